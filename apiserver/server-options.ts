@@ -9,7 +9,10 @@ import type { EtcdTransport } from './storage/etcd-transport.ts';
 import type { ServingTls } from './transport/serving-tls.ts';
 import type { AuthSettings } from './authorization/auth-settings.ts';
 
-/** The options of an API server. Texts are PEM. Names and defaults follow kube-apiserver's flags unless noted. */
+/**
+ * The options of an API server. Keys and certificates are PEM.
+ * Names and defaults follow kube-apiserver's flags unless noted.
+ */
 export interface ApiServerOptions extends AuthSettings, ServedApi {
   /** the URLs of the store, beginning with the own member */
   readonly etcdServers: readonly string[];

@@ -9,7 +9,7 @@ import type { Check, Entry } from './report/run-result.ts';
 import type { Scenario } from './scenario/scenario.ts';
 import { until } from './waits.ts';
 
-/** What runs beside the faults and judges their effect: a load, or an expectation. */
+/** A load or an expectation. It runs beside the faults and judges their effect. */
 export interface Part {
   afterFault?(record: FaultRecord): Promise<void>;
   /** called when all faults are healed, unless the run was interrupted */
@@ -31,7 +31,7 @@ const lineCharactersMax = 2000;
 const recoveryMs = 60_000;
 const readyzMs = 2000;
 
-/** What all parts of a run share: the cluster, the clock and the timeline. */
+/** The cluster, the clock and the timeline, which all parts of a run share. */
 export class Run {
   readonly scenario: Scenario;
   readonly cluster: ChaosCluster;

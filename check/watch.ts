@@ -231,7 +231,7 @@ function* resumeGap(before: Watched, after: Watched): Generator<string> {
   }
 }
 
-/** Returns the operations whose revisions a text names, for the report. */
+/** Returns the operations whose revisions a message names, for the report. */
 function makersOf(text: string, claims: Claims): number[] {
   const ids = new Set<number>();
   for (const [, digits] of text.matchAll(/\bat (\d+)\b/g)) {

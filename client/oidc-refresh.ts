@@ -77,7 +77,7 @@ export async function refreshTokens(settings: OidcSettings): Promise<Tokens> {
   return { 'id-token': answer.id_token, 'refresh-token': answer.refresh_token || refreshToken };
 }
 
-/** Keeps comments and the other entries. All scalars stay texts, so that they are written as they were. */
+/** Keeps comments and the other entries. All scalars stay strings, so that they are written as they were. */
 function withTokens(text: string, user: string, tokens: Tokens): string {
   const document = parseDocument(text, { schema: 'failsafe', uniqueKeys: false });
   const users = document.get('users');

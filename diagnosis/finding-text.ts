@@ -10,7 +10,7 @@ const eventsMax = 10;
 const lineMax = 1000;
 const marks = { broken: '✗', warning: '!', note: '·' } as const;
 
-/** Texts of the cluster must not control the terminal. */
+/** Strings from the cluster must not control the terminal. */
 const clean = (line: string): string =>
   printable(plainText(line.length > lineMax ? `${line.slice(0, lineMax)}…` : line));
 

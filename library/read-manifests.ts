@@ -35,7 +35,7 @@ async function buildKustomization(folder: string): Promise<string> {
 }
 
 /**
- * Returns texts with their names.
+ * Returns contents with their names.
  * Of a folder, these are the files that `kubectl apply -f` reads, or else its kustomization.
  */
 async function textsAt(path: string): Promise<{ readonly name: string; readonly text: string }[]> {

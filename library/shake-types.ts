@@ -1,4 +1,4 @@
-/** Choices for `shake()`, as the flags of `kuorum shake`. Times are texts such as `30s` or `5m`. */
+/** Choices for `shake()`, as the flags of `kuorum shake`. Times are strings such as `30s` or `5m`. */
 export interface ShakeOptions {
   /** The folder with the steps. */
   readonly steps: string;
@@ -59,7 +59,7 @@ export interface ShakePlan {
 export interface ShakeResult {
   /** The number of plans that did not run. Empty `findings` say nothing about them. */
   readonly notRun: number;
-  /** What went wrong without any fault: failed requests, errors in the operator's output, steps without an effect. */
+  /** Problems without any fault: failed requests, errors in the operator's output, steps without an effect. */
   readonly warnings: readonly string[];
   readonly findings: readonly ShakeFinding[];
   /** In the order in which they began. */

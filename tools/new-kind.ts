@@ -23,7 +23,7 @@ function fieldsOf({ typeName }: ResourceInfo): Field[] {
   });
 }
 
-/** Texts that clients must set. */
+/** Strings that clients must set. */
 const requiredTexts = (fields: readonly Field[]): string[] =>
   fields
     .filter(({ path, field: { node, fact } }) => {

@@ -6,7 +6,7 @@ import { parseYaml } from '../codec/yaml.ts';
 
 export interface ApplyPatch {
   readonly config: Record<string, unknown>;
-  /** a text for each duplicate key */
+  /** a message for each duplicate key */
   readonly duplicates: readonly string[];
   readonly strictError?: string;
 }

@@ -6,7 +6,7 @@
  *     v:"example.com/finalizer"                  the item of a set
  *     i:0                                        the item at an index
  *
- * Steps are equal if their texts are, because keys are sorted and values have the format of Kubernetes' encoder.
+ * Steps are equal if their strings are, because keys are sorted and values have the format of Kubernetes' encoder.
  */
 import { isObject } from '../meta/clone.ts';
 import { goJson, goQuote } from '../meta/go-text.ts';
@@ -89,7 +89,7 @@ export function compareText(a: string, b: string): number {
   return a.length - b.length;
 }
 
-/** The order of values of different kinds: numbers, texts, booleans, lists, maps, null. */
+/** The order of values of different kinds: numbers, strings, booleans, lists, maps, null. */
 function rankOf(value: unknown): number {
   if (value === null || value === undefined) return 5;
   const ranks: Readonly<Record<string, number>> = { number: 0, string: 1, boolean: 2 };

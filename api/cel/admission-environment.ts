@@ -1,4 +1,4 @@
-/** Compiles expressions of admission policies, with their variables and error texts. */
+/** Compiles expressions of admission policies, with their variables and error messages. */
 import { compile, refusalText, type Program } from './cel.ts';
 import type { Environment } from './environment.ts';
 import { kubernetesEnvironment } from './kubernetes-environment.ts';

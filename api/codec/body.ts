@@ -25,7 +25,7 @@ export type JsonObject = Record<string, unknown>;
 export interface DecodedBody {
   /** the object with apiVersion and kind, in Go's form and without unknown fields */
   object: JsonObject;
-  /** texts for Warning headers: `unknown field "spec.foo"` */
+  /** messages for Warning headers: `unknown field "spec.foo"` */
   warnings: string[];
 }
 

@@ -1,6 +1,6 @@
 /**
  * A JSON reader that keeps what JSON.parse loses and Kubernetes reports: duplicate keys, and the exact text of
- * numbers. Errors have the texts of Go's encoding/json.
+ * numbers. Errors have the messages of Go's encoding/json.
  */
 import { JsonCursor, stringEnd } from '../../base/text/json-cursor.ts';
 import { JsonSyntaxError, refuseJson } from '../../base/text/json-splitter.ts';

@@ -162,7 +162,7 @@ function converted({ errors: [error], contents }: Document.Parsed, lineOf: (offs
 
 /**
  * Tries the faster JSON reader, because most clients send JSON as YAML.
- * Returns undefined if the text is not JSON, or needs YAML's error texts.
+ * Returns undefined if the text is not JSON, or needs YAML's error messages.
  */
 function asJson(text: string): ParsedYaml | undefined {
   if (!/^\s*\{/.test(text)) return undefined;
@@ -217,7 +217,7 @@ export function readYamlFile(text: string): unknown {
   return first?.value ?? null;
 }
 
-/** Texts that only go-yaml reads as numbers. */
+/** Strings that only go-yaml reads as numbers. */
 const goNumber: ScalarTag = {
   tag: '!go',
   default: true,
@@ -225,7 +225,7 @@ const goNumber: ScalarTag = {
   resolve: plainScalar,
 };
 
-/** Writes YAML that means the same to every reader: it quotes texts such as `no` and `1_000`. */
+/** Writes YAML that means the same to every reader: it quotes strings such as `no` and `1_000`. */
 export const writeYaml = (value: unknown, options: ToStringOptions = {}): string =>
   stringify(value, (_, item) => exactIfLarge(item), {
     compat: 'yaml-1.1',

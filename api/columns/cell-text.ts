@@ -1,4 +1,4 @@
-/** The texts that several kinds' columns share, worded as kubectl's users know them. */
+/** The cells that several kinds' columns share, worded as kubectl's users know them. */
 import type { Container, PodTemplateSpec } from '../types/core-v1.ts';
 import type { LabelSelector, LabelSelectorRequirement, ObjectMeta } from '../types/meta-v1.ts';
 import { since } from './human-duration.ts';

@@ -9,7 +9,7 @@ export interface FoundField {
 /** Splits a path. Quoted names can contain delimiters. */
 const tokens = (path: string): string[] => path.match(/'(?:\\.|[^'\\])*'?|[.[\]]|[^.[\]']+/g) ?? [];
 
-/** Finds a path such as `.spec.labels['a.b']` in a schema. Returns a text with the reason if it does not exist. */
+/** Finds a path such as `.spec.labels['a.b']` in a schema. Returns a message with the reason if it does not exist. */
 export function findField(path: string, schema: SchemaProps, allowBrackets = true): FoundField | string {
   const rest = tokens(path);
   let found: FoundField = { path: '', schema };

@@ -37,7 +37,7 @@ const keyOf = (item: unknown, names: readonly string[]): Record<string, unknown>
       .map((name) => [name, (item as Record<string, unknown>)[name]]),
   );
 
-/** JSON with sorted keys, so that equal values have equal texts. */
+/** JSON with sorted keys, so that equal values have equal strings. */
 function canonical(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`;
   if (!isObject(value)) return JSON.stringify(value) ?? 'null';

@@ -57,7 +57,7 @@ function firstObstacle(schemas: readonly SchemaProps[] | undefined): string | un
   return undefined;
 }
 
-/** Returns all errors, sorted by their texts. */
+/** Returns all errors, sorted by their messages. */
 export function validateStructural(schema: SchemaProps, path: string): FieldError[] {
   const errors = completeness(schema, schema, path, path);
   invariants(schema, 'root', path, errors);

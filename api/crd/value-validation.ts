@@ -32,7 +32,7 @@ export function validateValue(
 }
 
 interface Place {
-  /** the path in the texts of errors */
+  /** the path in the messages of errors */
   readonly path: string;
   readonly root: string;
   readonly old: Old | undefined;

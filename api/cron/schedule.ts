@@ -1,6 +1,6 @@
 /**
  * Parses cron expressions: `minute hour day-of-month month day-of-week`, `@daily`, `@every 1h30m`.
- * Errors have robfig/cron's texts.
+ * Errors have robfig/cron's messages.
  */
 import { goDurationMs } from '../../base/time/go-duration.ts';
 
@@ -132,7 +132,7 @@ function parseExpression(text: string): CronSchedule {
   };
 }
 
-/** Returns the schedule, or a text with the error. */
+/** Returns the schedule, or a message with the error. */
 export function parseCronSchedule(text: string, knowsZone: (name: string) => boolean): CronSchedule | string {
   let rest = text;
   let zone: string | undefined;

@@ -53,7 +53,7 @@ export interface KindRules<T> {
   readonly checkNew?: (object: T) => Promise<FieldError[]>;
   /** the same for a new version of the `stored` object; `subresource` is '' for the object itself */
   readonly checkChange?: (object: T, stored: T, subresource: string, nowMs: number) => Promise<FieldError[]>;
-  /** Texts that clients get although the object is valid. `old` is absent on create. */
+  /** Messages that clients get although the object is valid. `old` is absent on create. */
   readonly warnings?: (object: T, old: T | undefined) => string[];
 
   /** defaults that the type table does not declare */

@@ -1,4 +1,4 @@
-/** Errors of single fields with the texts of Kubernetes' field package. */
+/** Errors of single fields with the messages of Kubernetes' field package. */
 import { isObject } from './clone.ts';
 import { roundedIfLarge } from './large-integer.ts';
 import { goJson, goQuote } from './go-text.ts';

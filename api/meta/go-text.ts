@@ -28,7 +28,7 @@ export function goQuote(text: string): string {
   return `"${inner}"`;
 }
 
-/** matches texts that need no escaping, which are the most common */
+/** matches strings that need no escaping, which are the most common */
 const isPlain = /^[ !#-%'-;=?-[\]-\u007f]*$/;
 const escapeOrUnlike = /[<>&\u2028\u2029]|\\./g;
 const codes: Readonly<Record<string, number>> = { '\\b': 8, '\\f': 12 };

@@ -1,7 +1,7 @@
 /**
  * Keeps the digits of int64 values above 2^53 in content without a Go type: custom resources and embedded objects.
  *
- * JSON.stringify cannot write a bigint, so in memory such a value is a text with a mark: `"\udc009007199254740993"`.
+ * JSON.stringify cannot write a bigint, so in memory such a value is a string with a mark: `"\udc009007199254740993"`.
  * The mark is half a surrogate pair, which no valid text contains. Copies, patches and comparisons need not know of it.
  * Code that asks for a value's type uses `largeIntegerOf`, and JSON that leaves the server is written by `exactJson`.
  */

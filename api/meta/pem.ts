@@ -1,4 +1,4 @@
-/** Parses PEM texts from clients in linear time. */
+/** Parses PEM strings from clients in linear time. */
 export interface PemBlock {
   /** `CERTIFICATE` */
   readonly type: string;

@@ -19,7 +19,7 @@ export class QuantityError extends Error {
 
 const wrongFormat = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
 const wrongSuffix = "unable to parse quantity's suffix";
-/** longer texts are refused at once */
+/** longer strings are refused at once */
 const textLengthMax = 256;
 const exponentMax = 64;
 
@@ -77,7 +77,7 @@ export function parseQuantity(text: string): Quantity {
   return { nano, format: small ? 'DecimalSI' : format };
 }
 
-/** True if Kubernetes keeps the text: it does so for short texts that look canonical. */
+/** True if Kubernetes keeps the string: it does so for short strings that look canonical. */
 function keepsText(format: QuantityFormat, exponent: number, whole: string, fraction: string): boolean {
   const digits = whole === '' ? '0' : whole;
   if (format === 'BinarySI') {

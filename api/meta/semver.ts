@@ -15,7 +15,7 @@ const problem = (text: string): string => {
   return `Invalid character(s) found in version ${JSON.stringify(text)}`;
 };
 
-/** Returns the version, or a text that says what is wrong with it. */
+/** Returns the version, or a message that says what is wrong with it. */
 export const parseSemver = (text: string): Semver | string => {
   const found = pattern.exec(text);
   if (found === null) return problem(text);
@@ -27,7 +27,7 @@ export const parseSemver = (text: string): Semver | string => {
   return numbers.some((number) => number > numberMax) ? 'value out of range' : { numbers, prerelease };
 };
 
-/** Returns undefined for a text that is no version. */
+/** Returns undefined for a string that is no version. */
 export const semverOf = (text = ''): Semver | undefined => {
   const version = parseSemver(text);
   return typeof version === 'string' ? undefined : version;

@@ -1,4 +1,4 @@
-/** Status answers with exactly the texts of Kubernetes' apimachinery, because kubectl and controllers parse them. */
+/** Status answers with exactly the messages of Kubernetes' apimachinery, because kubectl and controllers parse them. */
 import type { Status, StatusCause, StatusDetails } from '../types/meta-v1.ts';
 import { aggregateText, errorBody } from './field-error.ts';
 import type { FieldError } from './field-error.ts';

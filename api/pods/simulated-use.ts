@@ -25,7 +25,7 @@ const idle: Use = { nanoCores: 1e6, bytes: 10 * 1024 * 1024 };
 const periodMsDefault = 10 * 60_000;
 const nano = 1e9;
 
-/** Thousands of pods have the same few texts. */
+/** Thousands of pods have the same few strings. */
 const knownUnits = new Map<string, number | undefined>();
 const knownUnitsMax = 1_000;
 
@@ -55,7 +55,7 @@ interface Course {
   readonly periodMs: number;
 }
 
-/** Reads `250m`, or `100m..900m` with its period. Undefined for other texts. */
+/** Reads `250m`, or `100m..900m` with its period. Undefined for other strings. */
 function courseIn(text: string | undefined, every: string | undefined): Course | undefined {
   if (text === undefined) return undefined;
   const [low, high = text.includes('..') ? undefined : low] = text.split('..', 2).map(unitsIn);

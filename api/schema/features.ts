@@ -47,6 +47,6 @@ export const featuresOf = ({ emulatedMinor = newestMinor, featureGates }: Featur
 /** A gate as text: `GenericWorkload=true` */
 export const gatePattern = new RegExp(`^(${all.join('|')})=(true|false)$`);
 
-/** Reads texts that match `gatePattern`. */
+/** Reads strings that match `gatePattern`. */
 export const gatesFrom = (texts: readonly string[]): Map<Feature, boolean> =>
   new Map(texts.map((text) => [text.split('=')[0] as Feature, text.endsWith('=true')]));

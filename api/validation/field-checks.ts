@@ -1,4 +1,4 @@
-/** Checks that many kinds share. Paths are texts: `spec.containers[0].name`. */
+/** Checks that many kinds share. Paths are strings: `spec.containers[0].name`. */
 import { forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import {
@@ -79,7 +79,7 @@ export function intOrPercent(path: string, value: number | string | undefined): 
 /** 25 of `25%`; undefined: it is no percentage */
 export const percentOf = (value: number | string | undefined): number | undefined =>
   typeof value === 'string' && /^[0-9]+%$/.test(value) ? Number(value.slice(0, -1)) : undefined;
-/** A text that is no percentage counts as the number it is, or as 0. */
+/** A string that is no percentage counts as the number it is, or as 0. */
 export const isZeroIntOrPercent = (value: number | string | undefined): boolean =>
   (percentOf(value) ?? (Number(value ?? 0) || 0)) === 0;
 

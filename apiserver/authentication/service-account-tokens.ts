@@ -27,7 +27,7 @@ import {
 import type { PrivateClaims } from './service-account-claims.ts';
 import { sha256 } from './sha256.ts';
 
-/** Keys and issuers, as in the flags `--service-account-…`. Texts are PEM. */
+/** Keys and issuers, as in the flags `--service-account-…`. Keys and certificates are PEM. */
 export interface ServiceAccountKeys {
   /** an RSA key, or an EC key with the curve P-256, P-384 or P-521; without it, the server only checks tokens */
   readonly signingKey?: string;

@@ -14,7 +14,7 @@ interface CertificateUser {
   readonly validToMs: number;
 }
 
-/** Returns all values. Node has a text for one value, and an array for several. */
+/** Returns all values. Node has a string for one value, and an array for several. */
 const valuesOf = (value: string | string[] | undefined): string[] =>
   value === undefined ? [] : Array.isArray(value) ? value : [value];
 

@@ -8,7 +8,7 @@ import type { AuthorizerSetting } from './authorizers.ts';
 import type { AuditPolicy } from '../audit/audit-policy.ts';
 import type { AuditSink } from '../audit/audit-record.ts';
 
-/** An API server's options for authentication and authorization. Texts are PEM. */
+/** An API server's options for authentication and authorization. Keys and certificates are PEM. */
 export interface AuthSettings {
   /** without it, certificates identify no users */
   readonly clientCa?: string;

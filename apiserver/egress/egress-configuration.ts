@@ -1,4 +1,4 @@
-/** Reads an EgressSelectorConfiguration (apiserver.k8s.io). Errors have Kubernetes' texts. */
+/** Reads an EgressSelectorConfiguration (apiserver.k8s.io). Errors have Kubernetes' messages. */
 import { existsSync, readFileSync } from 'node:fs';
 import { isObject } from '../../api/meta/clone.ts';
 import {

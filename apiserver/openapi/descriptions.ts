@@ -1,12 +1,14 @@
 import { type DescriptionData, readDescriptions } from './descriptions.generated.ts';
 
 let read: DescriptionData | undefined;
-/** Loads the texts on demand, because many servers never need them. */
+/** Loads the descriptions on demand, because many servers never need them. */
 const data = (): DescriptionData => (read ??= readDescriptions());
 
 const conventions = 'More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md';
 
-/** The texts of metadata, spec and status, which are the same for all kinds and missing in the generated data. */
+/**
+ * The descriptions of metadata, spec and status, which are the same for all kinds and missing in the generated data.
+ */
 const commonFields: Readonly<Record<string, (kind: string) => string>> = {
   metadata: () => `Standard object's metadata. ${conventions}#metadata`,
   spec: (kind) => `Specification of the desired behavior of the ${kind}. ${conventions}#spec-and-status`,

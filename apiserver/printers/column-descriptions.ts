@@ -15,7 +15,7 @@ const sharedColumns: Readonly<Record<string, string>> = {
   Images: 'Images referenced by each container in the template.',
 };
 
-/** The columns of role bindings have the texts of an older version. */
+/** The columns of role bindings have the descriptions of an older version. */
 const newerSentence = (type: string): RegExp =>
   type.startsWith('io.k8s.api.rbac.') ? / This field is immutable\.$/ : /$/;
 

@@ -1,4 +1,4 @@
-/** longer texts are cut if all together are too long */
+/** longer messages are cut if all together are too long */
 const textLengthMax = 256;
 const totalLengthMax = 4 * 1024;
 

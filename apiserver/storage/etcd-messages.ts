@@ -50,7 +50,7 @@ export const keyValueOf = (kv: WireKeyValue): KeyValue => ({
   lease: String(kv.lease),
 });
 
-/** The kinds of etcd's errors by their texts. */
+/** The kinds of etcd's errors by their messages. */
 const kinds: readonly (readonly [RegExp, EtcdErrorKind])[] = [
   [/has been compacted/, 'compacted'],
   [/future revision/, 'future-revision'],

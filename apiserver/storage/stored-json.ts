@@ -10,7 +10,7 @@ export interface StoredJson {
 }
 
 const metadataStart = '"metadata":{';
-/** In a text, a quote would have a backslash before it, or end the text and have no name after it. */
+/** This cannot match inside a JSON string, where each quote is escaped. */
 const managedEnd = '}],"name":"';
 const managedStart = /^\{"metadata":\{(?:"resourceVersion":"\d+",)?(?="managedFields":\[\{)/;
 const startPattern = /^\{"kind":"([\w.-]+)","apiVersion":"([\w./-]+)","metadata":\{$/;

@@ -1,4 +1,4 @@
-/** The steps of a write that only compute, on texts instead of objects, so that a thread can do them. */
+/** The steps of a write that only compute, on strings instead of objects, so that a thread can do them. */
 import { encodeListItem } from '../../api/codec/protobuf.ts';
 import { parseObject } from '../../api/codec/body.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';

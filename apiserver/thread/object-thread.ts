@@ -3,7 +3,7 @@ import { StatusError } from '../../api/meta/status.ts';
 import type { Status } from '../../api/types/meta-v1.ts';
 import { serverThread } from './server-thread.ts';
 
-/** The output of one step, on texts instead of objects. */
+/** The output of one step, on strings instead of objects. */
 export interface StepOutput {
   /** for the client */
   readonly warnings: readonly string[];

@@ -9,7 +9,7 @@ export interface NamedCertificate {
   readonly names?: readonly string[];
 }
 
-/** The port's certificate and TLS settings. Texts are PEM. */
+/** The port's certificate and TLS settings. Keys and certificates are PEM. */
 export interface ServingTls {
   readonly cert: string;
   readonly key: string;

@@ -2,19 +2,19 @@ import type { SecureContext } from 'node:tls';
 import { trustingContext } from './trusted-certificates.ts';
 
 /**
- * The PEM texts of a client: the authority for the server's certificate, and optionally its own certificate and key.
+ * The PEM strings of a client: the authority for the server's certificate, and optionally its own certificate and key.
  */
 export interface ClientPem {
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
-  /** returns the current texts for each new connection: the same object until something changes */
+  /** returns the current strings for each new connection: the same object until something changes */
   readonly current?: () => ClientPem;
 }
 
 export const clientPemNow = (pem: ClientPem): ClientPem => pem.current?.() ?? pem;
 
-/** Caches the TLS context for a client's connections, because parsing the texts takes longer than connecting. */
+/** Caches the TLS context for a client's connections, because parsing the strings takes longer than connecting. */
 export function sharedContext(pem: ClientPem): () => SecureContext {
   let known: { readonly pem: ClientPem; readonly context: SecureContext } | undefined;
   return () => {

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 
-/** Returns a text that changes whenever one of the files is written or replaced. */
+/** Returns a string that changes whenever one of the files is written or replaced. */
 export function stampOf(paths: readonly string[]): string {
   return paths
     .map((path) => {

@@ -9,7 +9,7 @@ export interface Target {
 
 export const targetText = ({ host, port }: Target): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 
-/** Reads `10.244.1.5:80` or `[fd00::5]:80`. Undefined for other texts. */
+/** Reads `10.244.1.5:80` or `[fd00::5]:80`. Undefined for other strings. */
 export function parseTarget(text: string): Target | undefined {
   const [, bracketed, plain, digits] = /^(?:\[([^\]]+)\]|([^:[\]/]+)):(\d{1,5})$/.exec(text) ?? [];
   const host = bracketed ?? plain;

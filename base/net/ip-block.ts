@@ -74,5 +74,5 @@ export class IpBlock {
   }
 }
 
-/** Splits a text such as `10.244.0.0/16,fd00:10:244::/56`, where Kubernetes has one item per family. */
+/** Splits a string such as `10.244.0.0/16,fd00:10:244::/56`, where Kubernetes has one item per family. */
 export const familyItems = (text: string): string[] => (text === '' ? [] : text.split(','));

@@ -9,7 +9,7 @@ export function stringEnd(text: string, start: number): number {
   }
 }
 
-/** Reads a text that is a valid JSON value (see json-splitter.ts), so it needs no checks. */
+/** Reads a string that is a valid JSON value (see json-splitter.ts), so it needs no checks. */
 export class JsonCursor {
   readonly text: string;
   pos = 0;

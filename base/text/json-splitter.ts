@@ -160,7 +160,7 @@ const afterValue: State = (scan, c) => {
   return c === code(',') ? beginValue : refuse(c, 'after array element');
 };
 
-/** Throws the JsonSyntaxError for a text that JSON.parse has refused. */
+/** Throws the JsonSyntaxError for a string that JSON.parse has refused. */
 export function refuseJson(text: string): never {
   const scan = new Scan();
   let state = beginValue;
@@ -186,7 +186,7 @@ export class JsonSplitter {
   }
 
   /**
-   * Yields complete values as texts. It parses the text after a value only when you ask for the next
+   * Yields complete values as strings. It parses the text after a value only when you ask for the next
    * one. Throws JsonSyntaxError and JsonTooLongError.
    */
   *push(bytes: Uint8Array): Generator<string, void, void> {

@@ -34,7 +34,7 @@ export interface BenchResult {
   readonly notes: readonly string[];
   /** those of the notes that put the figures in doubt, or need an action */
   readonly warnings: readonly string[];
-  /** what could not be removed from somebody else's store or cluster */
+  /** the keys and objects that could not be removed from somebody else's store or cluster */
   readonly leftovers: readonly string[];
 }
 

@@ -24,7 +24,7 @@ export interface ApiTarget extends Measurable {
   readonly throttle: Throttle;
 }
 
-/** What a server has asked for with 429. All connections to it share this. */
+/** The pause that a server has requested with 429. All connections to it share this. */
 export interface Throttle {
   /** no request starts before this time of the monotonic clock */
   untilMs: number;

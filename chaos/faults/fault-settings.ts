@@ -6,7 +6,7 @@ export interface Placed {
   readonly place: string;
 }
 
-/** What a scenario says about a fault, besides its name. */
+/** A fault's settings in a scenario. */
 export interface FaultSettings extends Placed {
   /** `leader`, `follower`, the name of a replica or node, or a label selector of pods; absent: the seed chooses */
   readonly target?: string;
@@ -23,7 +23,7 @@ export interface FaultSettings extends Placed {
   readonly isExtra: boolean;
 }
 
-/** What the seed decides about a fault. That is everything, except for the leader and the pods at its time. */
+/** The seed's choices for a fault. Only the leader and the existing pods are found at run time. */
 export interface FaultDraw {
   readonly number: number;
   readonly entry: FaultSettings;

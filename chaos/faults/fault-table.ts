@@ -28,7 +28,7 @@ export interface FaultKind {
   readonly needs?: readonly Need[];
   /** the smallest cluster in which this fault is possible and differs from others; by default 1 */
   readonly replicasMin?: number;
-  /** what happens, before the names of its targets on the timeline; by default its name */
+  /** its label on the timeline, before the names of its targets; by default its name */
   readonly verb?: string;
   /** true if the replica still works, only worse, and so counts for a majority */
   readonly soft?: boolean;

@@ -27,7 +27,7 @@ export const checkOf = (name: string, problems: readonly string[]): Check => ({
 });
 
 /**
- * The content of `report.json`, from which the texts and the picture are made.
+ * The content of `report.json`, from which the summaries and the picture are made.
  * Times are milliseconds since the start of the load.
  */
 export interface ChaosResult extends Partial<ClientFigures> {
@@ -53,7 +53,7 @@ export interface ChaosResult extends Partial<ClientFigures> {
   readonly recording?: string;
 }
 
-/** What our own clients have seen. */
+/** The observations of our own clients. */
 export interface ClientFigures {
   readonly durationMs: number;
   readonly faultSummary: readonly FaultSummary[];

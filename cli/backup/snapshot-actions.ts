@@ -30,7 +30,7 @@ export async function save(file: string, address: StoreAddress): Promise<void> {
 export const fromLogText = (count: number): string =>
   `Recovered ${count} ${count === 1 ? 'change' : 'changes'} from etcd's write-ahead log that the database did not have yet`;
 
-/** Shows the errors of backups to the user without a stack, because their texts are complete. */
+/** Shows the errors of backups to the user without a stack, because their messages are complete. */
 export async function inWords<T>(action: () => Promise<T>): Promise<T> {
   try {
     return await action();

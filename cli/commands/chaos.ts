@@ -84,7 +84,7 @@ async function runWith(command: readonly string[], settings: ChaosSettings, flag
   const guard = endTogether(couldNotRun);
   const env = { ...process.env };
   const isOwn = settings.newCluster !== undefined;
-  // what we start again in the user's cluster must outlive us
+  // the components that we restart in the user's cluster must outlive us
   if (!isOwn) delete process.env[guard.variable];
   if (settings.clients !== undefined) print(settings.repeat);
   const cluster = await clusterFor(settings, flags, signal);

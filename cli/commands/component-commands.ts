@@ -97,7 +97,7 @@ interface OwnReader {
   readonly text: string;
   readonly help: () => string;
   readonly version: string;
-  /** runs the component, unless the flags only ask for a text */
+  /** runs the component, unless the flags only ask for the help or the version */
   readonly run: (args: string[]) => Promise<'run' | 'help' | 'version'>;
 }
 

@@ -108,7 +108,7 @@ function valuesOf(component: keyof typeof settable, known: readonly Flag[], flag
 
 /**
  * Refuses unknown flags and invalid values before the cluster has its files.
- * Returns a text for each flag without an effect.
+ * Returns a message for each flag without an effect.
  */
 export async function checkClusterFlags(layout: Layout, options: ComponentOptions): Promise<string[]> {
   const { loops } = readClusterFlags(layout, { flags: { ...options.flags, 'kube-apiserver': undefined } }, silentLog);

@@ -4,7 +4,7 @@ import { FlagValues } from '../flags/flags.ts';
 import type { FlagValue } from '../flags/flags.ts';
 import { rangeSource } from './node-ranges.ts';
 
-/** `fallback` of the flags that are texts, and what is given */
+/** `fallback` of the flags that are strings, and what is given */
 const sourceOf = (given: Readonly<Record<string, FlagValue>>) => {
   const defaults = controllerManagerFlags.map(
     ({ name, type, fallback }) => [name, type === 'text' ? fallback : undefined] as const,

@@ -4,7 +4,7 @@ import type { Flag } from './flags.ts';
 export interface TableFlag extends Flag {
   /** the least value, of a number or a duration in milliseconds */
   readonly atLeast?: number;
-  /** the allowed texts */
+  /** the allowed strings */
   readonly choices?: readonly string[];
 }
 

@@ -8,8 +8,8 @@ import { goBoolean, goInteger } from './go-values.ts';
 export interface Flag {
   readonly name: string;
   /**
-   * `number` is whole, and `float` may have a fraction. `ms` is a number of milliseconds, and `duration` a text such as
-   * `5s` or `100ms`. Both become milliseconds
+   * `number` is whole, and `float` may have a fraction. `ms` is a number of milliseconds, and `duration` a string such
+   * as `5s` or `100ms`. Both become milliseconds
    */
   readonly type: 'text' | 'number' | 'float' | 'boolean' | 'list' | 'ms' | 'duration';
   readonly text: string;

@@ -138,7 +138,7 @@ export function changeText({ revision, time, verb, object, before, by }: ObjectC
 
 /**
  * Yields the lines about one object, or about all without their values. `marks` has lines such as `318 fault: crash`,
- * whose texts follow the change of that revision, and such as `320 by the operator`, which name the author of a
+ * whose messages follow the change of that revision, and such as `320 by the operator`, which name the author of a
  * deletion.
  */
 export function* historyText(backup: BackupFile, target?: string, marks = ''): Generator<string> {

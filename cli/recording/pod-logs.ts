@@ -39,7 +39,7 @@ export function logsOf({ metadata, status }: Pod): WantedLog[] {
   );
 }
 
-/** The end of a text, from the beginning of a line. */
+/** The end of a string, from the beginning of a line. */
 export function lastPart(text: Buffer, bytesMax: number): Buffer {
   if (text.length <= bytesMax) return text;
   const part = text.subarray(text.length - bytesMax);

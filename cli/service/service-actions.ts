@@ -33,7 +33,7 @@ function unitNamed(name: string): string {
   throw new UserError(`--unit must consist of letters, digits, -, _ and dots, not ${JSON.stringify(name)}`);
 }
 
-/** Returns the texts of the units that `install` has written, by their names. */
+/** Returns the contents of the units that `install` has written, by their names. */
 function ownUnits(folder: string): Map<string, string> {
   const files = existsSync(folder) ? readdirSync(folder, { withFileTypes: true }) : [];
   const units = files.filter((file) => file.isFile() && file.name.endsWith('.service'));

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 
-/** What a systemd unit needs to run a cluster. */
+/** The settings of a systemd unit that runs a cluster. */
 export interface UnitFacts {
   readonly clusterName: string;
   readonly dataDir: string;

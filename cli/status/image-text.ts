@@ -9,13 +9,13 @@ const percent = (pulls: readonly PullProgress[]): string => {
   return `${Math.floor((100 * sum('receivedBytes')) / Math.max(1, sum('totalBytes')))} %`;
 };
 
-/** Returns a text such as `pulling nginx:1.27 (40 %)`, or '' without pulls. */
+/** Returns a string such as `pulling nginx:1.27 (40 %)`, or '' without pulls. */
 export function pullsText(pulls: readonly PullProgress[]): string {
   const [first] = pulls;
   if (first === undefined) return '';
   return `pulling ${pulls.length === 1 ? shortName(first.name) : `${pulls.length} images`} (${percent(pulls)})`;
 }
 
-/** Returns a text such as `Pulling nginx:1.27: 12.0 MB of 60.1 MB`. */
+/** Returns a string such as `Pulling nginx:1.27: 12.0 MB of 60.1 MB`. */
 export const pullLine = ({ name, receivedBytes, totalBytes }: PullProgress): string =>
   `Pulling ${shortName(name)}: ${sizeText(receivedBytes)} of ${sizeText(totalBytes)}`;

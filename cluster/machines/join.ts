@@ -132,7 +132,7 @@ const wishOf = (options: JoinOptions): object => ({
   nodeCount: options.own.config.nodes.count,
 });
 
-/** Makes all checks of a join, and returns the texts of its steps. Changes nothing. */
+/** Makes all checks of a join, and returns the descriptions of its steps. Changes nothing. */
 export async function describeJoin(options: JoinOptions, say: Say): Promise<string[]> {
   const { token, own } = options;
   const { dataDir } = own.config;

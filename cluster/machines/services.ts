@@ -1,4 +1,4 @@
-/** What a machine serves: to the machines in its table, to its own commands, and to strangers. */
+/** A machine's services for the machines in its table, for its own commands, and for unknown clients. */
 import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
 import { listenUnix, socketIn } from '../../base/net/unix-socket.ts';

@@ -146,7 +146,7 @@ async function performStart({ steps, stopped, voters }: Plan, run: Run): Promise
 
 /**
  * Performs the plan of a start. If the cluster does not work, stops the components that it has started, and rejects.
- * Otherwise resolves with a text for each faulty component, which names the next step.
+ * Otherwise resolves with a message for each faulty component, which names the next step.
  */
 export async function runPlan(given: Layout, planned: Plan, options: RunOptions): Promise<readonly string[]> {
   const { wanted } = planned;

@@ -1,4 +1,4 @@
-/** What this machine's link knows of the others, for processes and commands that decide by it. */
+/** The state of the other machines as this machine's link sees it, for other processes and commands. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeWholeSync } from '../../base/files/write-whole.ts';

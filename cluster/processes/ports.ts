@@ -53,7 +53,7 @@ const ownerText = ({ pid, command, cluster }: PortOwner): string =>
     ? `${command} (process ${pid})`
     : `another cluster, with \`kuorum down --data-dir ${shellQuote(cluster)}\``;
 
-/** Returns a text such as `nginx (process 12), node (process 13)`, or '' if no owner is known. */
+/** Returns a string such as `nginx (process 12), node (process 13)`, or '' if no owner is known. */
 const ownersText = (taken: readonly TakenPort[]): string => {
   const texts = taken.flatMap(({ owner }) => (owner === undefined ? [] : [ownerText(owner)]));
   return [...new Set(texts)].join(', ');

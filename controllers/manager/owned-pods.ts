@@ -35,7 +35,7 @@ export interface OwnedPodsOptions<O extends KubeObject> {
   readonly delayMs?: number;
   /** added to adopted pods and removed from released ones */
   readonly finalizer?: string;
-  /** the texts of events, if they differ from those of ReplicaSets */
+  /** the messages of events, if they differ from those of ReplicaSets */
   readonly words?: (verb: 'Create' | 'Delete', owner: O, pod: string) => string;
 }
 

@@ -20,5 +20,5 @@ export class WrittenVersions {
   }
 }
 
-/** Resource versions must be compared as numbers, not as texts. The API guarantees their order since 1.35. */
+/** Resource versions must be compared as numbers, not as strings. The API guarantees their order since 1.35. */
 const versionOf = ({ metadata }: KubeObject): bigint => BigInt(metadata?.resourceVersion || 0);

@@ -46,7 +46,7 @@ export class Preemptor {
     this.#options = options;
   }
 
-  /** Returns the victims, and reserves their room for the pod. Returns a text if preemption is impossible. */
+  /** Returns the victims, and reserves their room for the pod. Returns a message if preemption is impossible. */
   plan(pod: PodInfo, view: ClusterView, profile: Profile, startAt: number): Preemption | string {
     const found = this.#candidates(pod, view, profile, startAt);
     return typeof found === 'string' ? found : this.#nominate(pod.pod, leastHarmful(found));

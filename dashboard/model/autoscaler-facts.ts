@@ -28,7 +28,7 @@ const partOf = (metric: MetricSpec | MetricStatus | undefined): Metric =>
 const nameOf = ({ name, container, metric }: Metric): string =>
   container === undefined ? (name ?? metric?.name ?? '') : `${name ?? ''} of ${container}`;
 
-/** Returns the field of both that the autoscaler compares, as a text and a number. */
+/** Returns the field of both that the autoscaler compares, as a string and a number. */
 function comparedOf(target: Value, current: Value): readonly { readonly text: string; readonly amount: number }[] {
   if (target.averageUtilization !== undefined) {
     return [current, target].flatMap(({ averageUtilization: percent }) =>

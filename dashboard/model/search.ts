@@ -14,7 +14,7 @@ export interface Searched {
 
 /**
  * Returns how well the words fit: the lower the better; undefined if one does not.
- * A word may be in any of the three texts.
+ * A word may be in any of the three fields.
  */
 export function searchRank({ name, namespace, kind }: Searched, words: readonly string[]): number | undefined {
   let rank = name.length / 1000;

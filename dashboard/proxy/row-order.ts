@@ -3,7 +3,7 @@ import type { Cell, TableRequest, TableRow } from '../model/tables.ts';
 const numberDigits = 20;
 
 /**
- * Returns a text whose plain order is that of people: `web-9` before `web-10`.
+ * Returns a string that sorts in natural order: `web-9` before `web-10`.
  * To compare 10,000 rows by Intl.Collator takes 0.1 s.
  */
 const orderKey = (text: string): string =>
@@ -16,12 +16,12 @@ function nameKeyOf(row: TableRow): string {
   return known;
 }
 
-/** `app=web`, `!beta` and `tier in (a, b)` are label selectors; other texts are words to look for. */
+/** `app=web`, `!beta` and `tier in (a, b)` are label selectors; other strings are words to look for. */
 export const isSelector = (filter: string): boolean => /^[^\s]*[=!]|\s(not)?in\s*\(/.test(filter.trim());
 
 const compare = <T extends number | string>(a: T, b: T): number => (a < b ? -1 : a > b ? 1 : 0);
 
-/** Numbers come before texts. Ages are in the order of their times. */
+/** Numbers come before strings. Ages are in the order of their times. */
 function compareKeys(a: number | string, b: number | string): number {
   if (typeof a === 'number') return typeof b === 'number' ? a - b : -1;
   return typeof b === 'number' ? 1 : compare(a, b);

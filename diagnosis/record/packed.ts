@@ -1,7 +1,7 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 
 /**
- * Compressed texts, kept as strings of one byte a character, which V8 stores most compactly.
+ * Compressed strings, kept as strings of one byte a character, which V8 stores most compactly.
  *
  * An older version is compressed with the newer one as zlib's dictionary, so it takes about as much as the difference:
  *
@@ -11,7 +11,7 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 export type Packed = string;
 
 /**
- * One of several texts that are compressed together.
+ * One of several strings that are compressed together.
  * Pods of a Deployment are alike, so each takes about 200 bytes, and a tenth of the time.
  */
 export interface PackedTogether {
@@ -30,7 +30,7 @@ const inflated = (packed: Packed): string => inflateRawSync(Buffer.from(packed, 
 
 export const pack = (text: string): Packed => deflateRawSync(text, { level }).toString('latin1');
 
-/** Compresses JSON texts as one. */
+/** Compresses JSON strings as one. */
 export function packTogether(all: readonly string[]): PackedTogether[] {
   const texts = pack(all.join(separator));
   return all.map((_, index) => ({ texts, index }));

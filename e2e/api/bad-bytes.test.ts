@@ -163,7 +163,7 @@ void t.test('a plain member', async (t) => {
   });
 });
 
-/** How a TLS client with these texts gets on: '' when the server takes it and says something, or why not. */
+/** Connects with this certificate. Returns '' if the server accepts it and answers, or else the error. */
 function greet(port: number, tls: Partial<ClientTls>, ca: string): Promise<string> {
   return new Promise((resolve) => {
     const socket = connectTls({ port, host, ca, cert: tls.cert, key: tls.key, ALPNProtocols: ['h2'] });

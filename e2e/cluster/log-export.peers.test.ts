@@ -35,7 +35,7 @@ const collectorConfig = (port: number, file: string): object => ({
   },
 });
 
-/** Returns the texts that the collector has written, by their scope. */
+/** Returns the messages that the collector has written, by their scope. */
 function textsIn(file: string): Map<string, string[]> {
   const texts = new Map<string, string[]>();
   const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];

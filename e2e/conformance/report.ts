@@ -116,7 +116,7 @@ export function tableOf(outcomes: readonly TestOutcome[], groupOf: (name: string
   ];
 }
 
-/** What the repository keeps of a run: counts, failures, and why tests were left out. */
+/** The summary of a run that the repository keeps: counts, failures, and why tests were left out. */
 export function summaryOf(outcomes: readonly TestOutcome[]): object {
   const excused = outcomes.filter(({ outcome, reason }) => outcome !== 'failed' && reason !== undefined);
   const reasons = grouped(excused, ({ outcome, reason }) => `${outcome}: ${reason}`);

@@ -1,7 +1,7 @@
 import type { FuzzRequest } from './requests.ts';
 import type { RawAnswer } from './raw-client.ts';
 
-/** The start of unexpected errors. Other answers with status 500 have kube-apiserver's texts. */
+/** The start of unexpected errors. Other answers with status 500 have kube-apiserver's messages. */
 const accident = 'Internal error occurred: ';
 
 const reasonOfCode: Readonly<Record<number, readonly string[]>> = {

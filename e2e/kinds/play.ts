@@ -81,6 +81,6 @@ export async function play(send: Send, group: KindGroup): Promise<KindAnswer[]> 
   return answers;
 }
 
-/** Returns the texts of `299 - "text"` headers, which are joined by commas. */
+/** Returns the messages of `299 - "text"` headers, which are joined by commas. */
 export const warningsOf = (header: string | null): string[] =>
   [...(header ?? '').matchAll(/299 - "((?:[^"\\]|\\.)*)"/g)].map((match) => (match[1] ?? '').replaceAll('\\"', '"'));

@@ -80,7 +80,7 @@ const withoutTimes = (key: string, value: unknown): unknown =>
         .toSorted((a, b) => a.localeCompare(b))
     : value;
 
-/** Returns all objects as texts, without what a new write changes. */
+/** Returns all objects as strings, without what a new write changes. */
 async function contentOf(client: KubeClient): Promise<string[]> {
   const { groups } = await client.request<{ groups: { preferredVersion: { groupVersion: string } }[] }>('GET', '/apis');
   const versions = ['/api/v1', ...groups.map(({ preferredVersion }) => `/apis/${preferredVersion.groupVersion}`)];

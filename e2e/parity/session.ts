@@ -14,7 +14,7 @@ import { Naming } from './transcript.ts';
 import type { Identity } from './transcript.ts';
 import type { Answer, RawRequest, Stream, WireClient } from './wire-client.ts';
 
-/** A request whose keys and values may be texts, with one character for each byte. */
+/** A request whose keys and values may be strings, with one character for each byte. */
 type WithText<T> = {
   readonly [K in keyof T]?: Uint8Array extends T[K] ? Uint8Array | string : T[K];
 };

@@ -36,7 +36,7 @@ export interface RawAnswer {
   readonly body: Buffer;
 }
 
-/** The PEM texts of a client's certificate. */
+/** The PEM strings of a client's certificate. */
 export interface ClientTls {
   readonly ca: string;
   readonly cert: string;

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# other-machine.sh CHECKOUT DIFFERENCE…: runs first-minutes.sh as a new ordinary user, in namespaces that look like another machine. Needs
+# other-system.sh CHECKOUT DIFFERENCE…: runs first-minutes.sh as a new ordinary user, in namespaces that look like another machine. Needs
 # root, and changes nothing outside of them. Node.js and the checkout are below dot entries of the home, and /etc has mounts below it.
 #   docker             a file system is mounted below /var/lib, as while a Docker container runs
 #   habits             the umask is 027, and TMPDIR is in the home

@@ -15,9 +15,9 @@ export function otherSystemLacks(...programs: readonly string[]): false | string
   return ociMissing() ?? (!existsSync('/etc/subuid') && 'needs /etc/subuid');
 }
 
-/** Runs a new user's first minutes on a machine with these differences, which other-machine.sh lists. */
+/** Runs a new user's first minutes on a machine with these differences, which other-system.sh lists. */
 export async function onOtherSystem(differences: readonly string[]): Promise<{ isRight: boolean; output: string }> {
-  const words = [here('other-machine.sh'), here('../..'), ...differences];
+  const words = [here('other-system.sh'), here('../..'), ...differences];
   const child = spawn('bash', words, { stdio: ['ignore', 'pipe', 'pipe'] });
   const [output, errors] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
   return { isRight: child.exitCode === 0 && output.includes('all is right'), output: output + errors };

@@ -22,7 +22,7 @@ export interface KubernetesObject {
   readonly [field: string]: any;
 }
 
-/** `T` as the API sends it: times are texts, also where the types of a client library say `Date`. */
+/** `T` as the API sends it: times are strings, also where the types of a client library say `Date`. */
 export type Stored<T> = T extends Date ? string : T extends object ? { [Field in keyof T]: Stored<T[Field]> } : T;
 
 // oxlint-disable-next-line typescript/no-explicit-any

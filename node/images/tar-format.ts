@@ -4,7 +4,7 @@ export const blockBytes = 512;
 /** The most bytes for the names and attributes of one entry, far more than any file system accepts. */
 export const extensionBytesMax = 1024 * 1024;
 
-/** An entry's header with its extensions. Texts are latin1, so that names in any encoding keep their bytes. */
+/** An entry's header with its extensions. Strings are latin1, so that names in any encoding keep their bytes. */
 export interface TarHeader {
   readonly path: string;
   /** the type flag of POSIX: '0' file, '1' hard link, '2' symbolic link, '3' and '4' devices, '5' folder, '6' FIFO */

@@ -25,7 +25,7 @@ const retryMs = 10_000;
 const answerPollMs = 100;
 /** How long a failure counts for other pods with the same image. */
 const failureCountsMs = 5000;
-/** The most images that a text names. */
+/** The most images that a message names. */
 const namedMax = 5;
 
 /** Returns undefined if pods must wait for their images. */

@@ -3,7 +3,7 @@ import { RaftUnavailableError } from './types.ts';
 
 type Kind = RaftUnavailableError['kind'];
 
-/** The core's refusals as error kinds for clients, with a text. None of these requests was proposed. */
+/** The core's refusals as error kinds for clients, with a message. None of these requests was proposed. */
 const refusals: Readonly<Record<Refusal, [kind: Kind, why: string]>> = {
   'no-leader': ['no-leader', 'there is no leader now'],
   'not-leader': ['no-leader', 'this member does not lead, and passes nothing on'],

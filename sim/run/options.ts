@@ -42,7 +42,7 @@ export const usage = `Runs whole clusters in simulated time, each from one seed.
   --summary FILE  writes version, seeds, simulated and CPU seconds and violations there, as JSON
 `;
 
-/** Throws an error with a text for the user if an option is invalid. */
+/** Throws an error with a message for the user if an option is invalid. */
 export function parseOptions(argv: readonly string[]): SimOptions {
   const { values } = parseArgs({
     args: [...argv],

@@ -85,7 +85,7 @@ export function encodeMetaPage(id: 0 | 1, meta: Omit<BoltMeta, 'pageBytes'>): Bu
   return page;
 }
 
-/** Decodes a meta page from at least its first 80 bytes. Returns a text if the page is damaged. */
+/** Decodes a meta page from at least its first 80 bytes. Returns a message if the page is damaged. */
 export function decodeMetaPage(page: Buffer): BoltMeta | string {
   if (page.length < pageHeaderBytes + metaBytes) return 'it ends within its first page';
   const body = page.subarray(pageHeaderBytes, pageHeaderBytes + metaBytes);

@@ -3,7 +3,7 @@ import { sharedContext } from '../../base/crypto/client-pem.ts';
 import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import { trustingContext } from '../../base/crypto/trusted-certificates.ts';
 
-/** PEM texts of one side of a connection. */
+/** PEM strings of one side of a connection. */
 export interface TlsPem {
   readonly cert: string;
   readonly key: string;
@@ -17,7 +17,7 @@ export type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 
 export interface TlsSettings extends TlsPem {
   /**
-   * returns the current texts for each new connection: the same object until something changes.
+   * returns the current strings for each new connection: the same object until something changes.
    * Without it, the fields above are used
    */
   readonly current?: (() => TlsPem) | undefined;

@@ -201,7 +201,7 @@ const statusTexts: ReadonlyMap<number, string> = new Map(
 
 const literalText = (name: string, value: string): string => `\0${stringText(name)}${stringText(value)}`;
 
-/** Encodes a text by RFC 7541, section 5.2, with its length by section 5.1. */
+/** Encodes a string by RFC 7541, section 5.2, with its length by section 5.1. */
 function stringText(text: string): string {
   const { length } = text;
   if (length < 0x7f) return String.fromCharCode(length) + text;

@@ -1,5 +1,5 @@
 /**
- * Our proto texts as the descriptors that gRPC's reflection hands out: one FileDescriptorProto a package, named after
+ * Our proto sources as the descriptors that gRPC's reflection hands out: one FileDescriptorProto a package, named after
  * it (`etcdserverpb.proto`).
  */
 import protobuf from 'protobufjs';

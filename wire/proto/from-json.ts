@@ -1,7 +1,7 @@
 /**
  * Reads a message from JSON as protobuf maps it (https://protobuf.dev/programming-guides/json/): fields by their proto
  * name or in lowerCamel, bytes in base64, 64-bit integers as strings or numbers, enums by name or number.
- * Unknown fields are ignored. Errors have the texts of Go's protojson, which clients of etcd's gateway know.
+ * Unknown fields are ignored. Errors have the messages of Go's protojson, which clients of etcd's gateway know.
  */
 import protobuf from 'protobufjs';
 import { JsonCursor } from '../../base/text/json-cursor.ts';
@@ -90,7 +90,7 @@ const base64Form = /^[A-Za-z0-9+/]*={0,2}$/;
 function bytesOf(token: string): Uint8Array | undefined {
   if (!token.startsWith('"')) return undefined;
   const text = (JSON.parse(token) as string).replace(/[\r\n]/g, '');
-  // a text uses either the standard or the URL alphabet, not both
+  // a string uses either the standard or the URL alphabet, not both
   const standard = /[-_]/.test(text)
     ? /[+/]/.test(text)
       ? '!'

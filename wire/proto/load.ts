@@ -1,5 +1,5 @@
 /**
- * Turns proto3 texts into codecs. For each message an encode and a decode function is generated once, on first use.
+ * Turns proto3 sources into codecs. For each message an encode and a decode function is generated once, on first use.
  *
  * How values look in JavaScript:
  *   field names        camelCase (`range_end` → `rangeEnd`; `peerURLs`, `ID` stay)
@@ -219,7 +219,7 @@ function generate(type: protobuf.Type, types: { get(name: string): Generated }):
       if (r.pos !== end) throw new WireError('field of ${type.name} runs over the end of its message');
       return m;
     } };`;
-  // The source is made of our own schema texts alone, never of input.
+  // The source is made of our own schema sources alone, never of input.
   // oxlint-disable-next-line no-new-func, no-implied-eval
   const make = new Function('types', 'noBytes', 'WireError', source) as (...args: unknown[]) => Generated;
   return make(types, new Uint8Array(0), WireError);
@@ -315,6 +315,6 @@ class Proto implements LoadedProto {
   }
 }
 
-/** The texts are parsed on first use. */
+/** The sources are parsed on first use. */
 export const loadProto = (texts: string | readonly string[]): LoadedProto =>
   new Proto(typeof texts === 'string' ? [texts] : texts);

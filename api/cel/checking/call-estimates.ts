@@ -52,14 +52,14 @@ const readsArgument =
   ({ args: [first] }) =>
     first && { cost: scaled(first.size, times * traversalFactor) };
 
-/** Returns a text that is not longer than the argument. */
+/** Returns a string that is not longer than the argument. */
 const transformsTarget: Estimator = ({ target }) =>
   target && { cost: scaled(target.size, traversalFactor), size: target.size };
 
 const transformsArgument: Estimator = ({ args: [first] }) =>
   first && { cost: scaled(first.size, traversalFactor), size: first.size };
 
-/** Compares each element, and reads it if it is a text. */
+/** Compares each element, and reads it if it is a string. */
 const comparesElements: Estimator = ({ overload, target }) => {
   if (target === undefined) return undefined;
   const [element] = target.type.parameters;
@@ -119,7 +119,7 @@ const matches: Estimator = ({ target, args }) => {
   return text && pattern && { cost: patternCost(text, pattern) };
 };
 
-/** An address has 4 or 16 bytes. A text must be parsed first. */
+/** An address has 4 or 16 bytes. A string must be parsed first. */
 const address: Range = { min: 4, max: 16 };
 const containsAddress =
   (masks: boolean): Estimator =>
@@ -191,7 +191,7 @@ const sum: Estimator = ({ overload, args: [a, b] }) => {
   return isText(type!) ? { cost: scaled(size, traversalFactor), size } : undefined;
 };
 
-/** Converts between texts and bytes. A character has up to four bytes. */
+/** Converts between strings and bytes. A character has up to four bytes. */
 const toBytes: Estimator = ({ overload, args: [text] }) =>
   overload.args[0]!.kind === 'string'
     ? { cost: scaled(text!.size, traversalFactor), size: { min: text!.size.min, max: text!.size.max * 4 } }

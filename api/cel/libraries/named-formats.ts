@@ -15,7 +15,7 @@ const formatType = opaqueType('kubernetes.NamedFormat');
 
 class NamedFormat extends CelOpaque {
   readonly type = formatType;
-  /** returns the errors of a text; none if it has the format */
+  /** returns the errors of a string; none if it has the format */
   readonly check: (text: string) => readonly string[];
   /** the length of the format's pattern, for costs */
   readonly patternLength: number;

@@ -107,7 +107,7 @@ const isGlobalUnicast = (bytes: IpAddress): boolean =>
   !isLinkLocalUnicast(bytes) &&
   !(bytes.length === 4 && bytes.every((byte) => byte === 255));
 
-/** The cost depends on the length of the prefix. A text must be parsed first. */
+/** The cost depends on the length of the prefix. A string must be parsed first. */
 const containsCost =
   (masks: boolean): CallCost =>
   ([network, other]) => {

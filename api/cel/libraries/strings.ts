@@ -108,7 +108,7 @@ const upperAscii = (text: string): string => text.replaceAll(/[a-z]+/g, (letters
 const isSpace = (character: string | undefined): boolean =>
   character !== undefined && character !== '\uFEFF' && /[\s\u0085]/.test(character);
 
-/** Uses a loop, because a regular expression takes quadratic time for texts with much white space inside. */
+/** Uses a loop, because a regular expression takes quadratic time for strings with much white space inside. */
 function trim(text: string): string {
   let start = 0;
   let end = text.length;

@@ -1,4 +1,4 @@
-/** Reads an EncryptionConfiguration (apiserver.config.k8s.io/v1). Errors have Kubernetes' texts. */
+/** Reads an EncryptionConfiguration (apiserver.config.k8s.io/v1). Errors have Kubernetes' messages. */
 import { isObject } from '../../../api/meta/clone.ts';
 import { listOf, textOf, type Fields } from '../../../api/meta/configuration-fields.ts';
 import { aggregateText, invalid, required, type FieldError } from '../../../api/meta/field-error.ts';

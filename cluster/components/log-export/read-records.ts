@@ -3,7 +3,7 @@ import { parseLogLine } from '../../../node/kubelet/server/log-line.ts';
 import { timeNsOf } from './log-record.ts';
 import type { Attributes, LogRecord } from './log-record.ts';
 
-/** Records from the beginning of a text, and how many of its bytes they take. */
+/** Records from the beginning of a string, and how many of its bytes they take. */
 export interface Read {
   readonly records: readonly LogRecord[];
   readonly bytes: number;

@@ -1,4 +1,4 @@
-/** What `kuorum status` concludes from the answers of the machines. Pure. */
+/** The conclusions of `kuorum status` from the answers of the machines. Pure. */
 import { isRecoveredFrom, isVoting } from '../../state/config/machine-table.ts';
 import type { Machine, MachineTable } from '../../state/config/machine-table.ts';
 import { answerOf } from '../../link/asked.ts';

@@ -21,7 +21,7 @@ const flagsText = (flags: FlagMap): string =>
     .sort()
     .join(' ');
 
-/** Returns the values as texts, by their keys in cluster.yaml. */
+/** Returns the values as strings, by their keys in cluster.yaml. */
 export function sharedSettingsOf({ config, replicas }: Layout): Record<string, string> {
   const textOf = (key: string, value: unknown): string => {
     if (key.startsWith('flags.')) return flagsText(value as FlagMap);

@@ -15,7 +15,7 @@ interface Machine {
   settings?: Record<string, string>;
   isRoot?: boolean;
   platform?: string;
-  /** a text is why no node starts */
+  /** a string gives the reason why no node starts */
   trial?: object | string;
 }
 

@@ -26,7 +26,7 @@ const effects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 /** The nodes set these themselves. */
 const ownLabel = /^((beta\.)?kubernetes\.io\/(hostname|os|arch)|kuorum\.dev\/.*)$/;
 
-/** Returns the items of a list, or of a text with commas. A map's items are `key=value`. */
+/** Returns the items of a list, or of a string with commas. A map's items are `key=value`. */
 function itemsOf(name: string, value: Written = []): string[] {
   if (isTexts(value)) return [value].flat().flatMap((text) => text.split(',').map((item) => item.trim()));
   const pairs = Object.entries(value);

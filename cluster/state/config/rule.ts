@@ -6,7 +6,7 @@ export interface WrittenMap {
 
 export type Outcome<T> = { value: T } | { problem: string };
 
-/** Reads a key whose value is a text or a list of texts. */
+/** Reads a key whose value is a string or a list of strings. */
 export interface Rule<T> {
   readonly fallback: T;
   read(value: string | readonly string[]): Outcome<T>;

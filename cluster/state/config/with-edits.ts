@@ -29,7 +29,7 @@ export function withEdits(existing: ClusterConfig, before: KeyValues | undefined
 }
 
 /**
- * Returns texts such as `--nodes 3 (the file has 2)` for the file's keys that neither hold nor are overridden by
+ * Returns strings such as `--nodes 3 (the file has 2)` for the file's keys that neither hold nor are overridden by
  * `choices`.
  */
 export function keptFromFlags(config: ClusterConfig, given: KeyValues, choices: Choices): string[] {

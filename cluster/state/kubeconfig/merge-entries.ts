@@ -20,7 +20,7 @@ export class KubeconfigMergeError extends Error {
 type List = 'clusters' | 'users' | 'contexts';
 export const userOf = (name: string): string => `${name}-admin`;
 
-/** Parses the text. All scalars stay texts, so that the user's other entries do not change. */
+/** Parses the text. All scalars stay strings, so that the user's other entries do not change. */
 function read(source: string): Document {
   const document: Document = parseDocument(source, { schema: 'failsafe', uniqueKeys: false, prettyErrors: false });
   const [error] = document.errors;

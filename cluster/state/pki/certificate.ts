@@ -11,7 +11,7 @@ const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as con
 /** Certificates begin earlier, because clocks may differ a little. */
 const backdateMs = 5 * 60_000;
 
-/** PEM texts of a certificate and its key. */
+/** PEM strings of a certificate and its key. */
 export interface KeyPair {
   readonly cert: string;
   readonly key: string;

@@ -29,7 +29,7 @@ export const nodesFor = ({ spec }: Service, nodes: readonly Node[]): Node[] =>
       (spec?.externalTrafficPolicy === 'Local' || isReady(node)),
   );
 
-/** A text such as `a,b` that changes when load balancers need an update. */
+/** A string such as `a,b` that changes when load balancers need an update. */
 export const nodeSetText = (nodes: readonly Node[]): string =>
   nodes
     .map(({ metadata, spec }) => `${metadata?.name} ${spec?.providerID ?? ''}`)

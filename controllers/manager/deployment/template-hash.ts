@@ -6,7 +6,7 @@ export const templateHashLabel = 'pod-template-hash';
 /** The characters of Kubernetes' generated names: no vowels, and none that look alike. */
 const alphabet = 'bcdfghjklmnpqrstvwxz2456789';
 
-/** JSON with sorted keys and without undefined fields, so that equal templates have equal texts. */
+/** JSON with sorted keys and without undefined fields, so that equal templates have equal strings. */
 function canonical(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`;
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);

@@ -1,6 +1,6 @@
 /**
  * Computes what each metric of an autoscaler asks for, and its part of the status.
- * The texts are those of kube-controller-manager.
+ * The messages are those of kube-controller-manager.
  */
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import { formatQuantity, millisOf, parseQuantity } from '../../../api/meta/quantity.ts';

@@ -25,7 +25,7 @@ function resolve(node: DocumentNode, document: OpenApiDocument, within: readonly
     if (target === undefined || within.includes(ref)) return { type: 'object' };
     return resolve(target, document, [...within, ref]);
   }
-  // ports and quantities may be texts or numbers
+  // ports and quantities may be strings or numbers
   if (node.format === 'int-or-string' || (node.type === undefined && node.oneOf !== undefined))
     return { 'x-kubernetes-int-or-string': true };
   const inner = (child: DocumentNode): SchemaNode => resolve(child, document, within);

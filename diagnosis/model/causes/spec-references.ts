@@ -45,11 +45,11 @@ export function requiredBy(spec: PodSpec | undefined, namespace: string, withOpt
   return found;
 }
 
-/** Returns the texts with which a container is configured: its command, arguments and variables. */
+/** Returns the strings with which a container is configured: its command, arguments and variables. */
 export const settingsOf = ({ command = [], args = [], env = [] }: Container): string =>
   [...command, ...args, ...env.map(({ value }) => value ?? '')].join(' ');
 
-/** Returns the Services that a text names as `db.shop.svc`. */
+/** Returns the Services that a string names as `db.shop.svc`. */
 export const servicesIn = (text: string): Reference[] =>
   [...text.matchAll(/(?<![\w)}-])([a-z][a-z\d-]{0,62})\.([a-z\d-]{1,63})\.svc\b(?!\.clusterset)/g)].map(
     ([, name = '', namespace = '']) => ({

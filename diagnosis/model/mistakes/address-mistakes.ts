@@ -19,7 +19,9 @@ const inLog =
   /(?:bad address|ENOTFOUND|EAI_AGAIN|lookup|can't find|resolve(?: host(?:name)?)?(?: address)?:?|host name|in upstream|UnknownHostException:) ["'‘]?(?!(?:failed|error|the|for|of|host|name|address)\b(?![.-]))([a-z][\w.-]*)/;
 const inSetting = /(?:\/\/|@|^|=)([a-z][a-z\d.-]*)(?::\d+|\/[^@]*$)/;
 
-/** Returns the variable that holds a text. Those of Secrets are left out, because a match would tell their content. */
+/**
+ * Returns the variable that holds a string. Those of Secrets are left out, because a match would tell their content.
+ */
 const holderOf = (suspect: Suspect, holds: (value: string) => boolean) =>
   variablesOf(suspect).find(({ value = '', from }) => from?.source.kind !== 'Secret' && holds(value));
 

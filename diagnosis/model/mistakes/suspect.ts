@@ -21,7 +21,7 @@ export interface Suspect {
   readonly cluster: ClusterView;
 }
 
-/** A mistake that explains why a container fails. Its texts never hold a Secret's value. */
+/** A mistake that explains why a container fails. Its messages never hold a Secret's value. */
 export interface Mistake {
   readonly why: string;
   readonly advice: string;

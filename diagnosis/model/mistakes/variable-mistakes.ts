@@ -101,7 +101,7 @@ export function valueMistakes(suspect: Suspect): Mistake[] {
       return { why: `${subject} seems to be encoded with base64 twice.`, advice, field };
     }
     if (!isVariable) return [];
-    // texts of several lines, such as certificates, end with a newline by right
+    // strings of several lines, such as certificates, are meant to end with a newline
     if (/^[^\r\n]+[\r\n]+$/.test(value) && !/^[{[]/.test(value)) {
       const fix = isSecret
         ? 'Encode the value with `echo -n`, or use stringData'

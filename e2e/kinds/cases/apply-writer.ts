@@ -31,7 +31,7 @@ export class Writer {
     return { title, method: 'PATCH', path, contentType: applyType, body: { ...this.#head, ...body, metadata } };
   }
 
-  /** Sends a text unchanged. */
+  /** Sends a string unchanged. */
   applyText(title: string, name: string, body: unknown, manager = 'one'): KindCase {
     return { title, method: 'PATCH', path: this.#url(name, manager), contentType: applyType, body };
   }

@@ -101,7 +101,7 @@ const compressed = group('wire, compression', [
   ],
 ]);
 
-/** Malformed messages. Only the code is compared, because each library has its own texts. */
+/** Malformed messages. Only the code is compared, because each library has its own messages. */
 const malformed: readonly (readonly [string, readonly number[], CaseOptions?])[] = [
   ['a length beyond the end', [0x0a, 0x50, 1]],
   ['a tag that breaks off', [0x80]],
@@ -216,7 +216,7 @@ const deadlines = group('wire, deadlines', [
   ['a put with a long one', (s) => odd(s, '20 s', { headers: { 'grpc-timeout': '20S' } })],
 ]);
 
-/** For cases whose texts come from the gRPC library. */
+/** For cases whose messages come from the gRPC library. */
 const byLibrary = (cases: readonly ParityCase[]): ParityCase[] => cases.map((one) => ({ ...one, byLibrary: true }));
 
 export const wireCases = [

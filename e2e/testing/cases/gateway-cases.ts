@@ -1,7 +1,7 @@
 /** Requests to our JSON gateway and to etcd's, in this order, because answers depend on earlier ones. */
 export interface GatewayCase {
   readonly path: string;
-  /** the body: an object is sent as JSON, and a text unchanged */
+  /** the body: an object is sent as JSON, and a string unchanged */
   readonly body?: object | string;
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;

@@ -9,7 +9,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { certificateSigningRequests } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 
-/** PEM texts. */
+/** PEM strings. */
 export interface CertificatePair {
   readonly cert: string;
   readonly key: string;

@@ -33,7 +33,7 @@ export const noteConditions = (input: NodeInput, before: readonly NodeCondition[
     return [{ type, status: 'False', reason: otherwise[0], message: otherwise[1] }];
   });
 
-/** Joins the texts of these conditions. */
+/** Joins the messages of these conditions. */
 export function nodeNoteOf({ status }: Node): string | undefined {
   const texts = notes.flatMap(({ type }) => {
     const condition = status?.conditions?.find((each) => each.type === type);

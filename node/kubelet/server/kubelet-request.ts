@@ -15,7 +15,7 @@ export interface KubeletServerSettings {
   readonly address?: string;
   /** 0 for any free port, which the node's status shows */
   readonly port: number;
-  /** PEM texts */
+  /** PEM strings */
   readonly cert: string;
   readonly key: string;
   /** the authority for client certificates; absent if only tokens identify clients */

@@ -14,7 +14,7 @@ function record(type: number, data: Buffer): Buffer {
   return Buffer.concat([head, data]);
 }
 
-/** `big.example` has long texts, all other names the address 203.0.113.7. */
+/** `big.example` has long TXT records, all other names the address 203.0.113.7. */
 function answerTo(query: Buffer): Buffer {
   const end = nameEnd(query) + 4;
   const isLong = query.includes('big');

@@ -59,7 +59,7 @@ export class ProcessUsages {
   }
 }
 
-/** `stats`: texts of /proc/PID/stat. The kernel adds the time of ended processes to their parents. */
+/** `stats`: contents of /proc/PID/stat. The kernel adds the time of ended processes to their parents. */
 export function usageIn(stats: readonly string[]): ProcessUsage {
   let cpuNs = 0;
   let rssBytes = 0;

@@ -26,9 +26,9 @@ interface Held {
 }
 
 /**
- * `--auth-token=simple`: random texts, `<16 letters>.<index of the entry>`. Each member stores a token when it applies
- * the authentication, so all members know it. Each member counts a token's idle time separately. A restart drops all
- * tokens.
+ * `--auth-token=simple`: random strings, `<16 letters>.<index of the entry>`. Each member stores a token when it
+ * applies the authentication, so all members know it. Each member counts a token's idle time separately. A restart
+ * drops all tokens.
  */
 export class SimpleTokens implements TokenProvider {
   readonly #options: SimpleTokensOptions;

@@ -39,7 +39,7 @@ export interface IdentityParts {
   readonly callPeer: CallPeer | undefined;
   readonly holdPorts?: HoldPorts | undefined;
   readonly clock: Clock;
-  /** without it, peer URLs are equal only if their texts are */
+  /** without it, peer URLs are equal only if their strings are */
   readonly addresses?: PeerAddresses;
 }
 

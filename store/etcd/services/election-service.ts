@@ -17,7 +17,7 @@ import { streaming, unary } from './service.ts';
 import { enter, leaseOf, nextEvent, oldestUnder, prefixOf, waitForTurn, whileHeld } from './waiting-line.ts';
 import type { WatchHub } from '../driver/watch-hub.ts';
 
-/** the texts of etcd's client library, which has no codes for these errors */
+/** the messages of etcd's client library, which has no codes for these errors */
 const electionError = (text: string): GrpcError => new GrpcError(grpcCode.unknown, text);
 const notLeader = 'election: not leader';
 const noLeader = 'election: no leader';

@@ -49,7 +49,7 @@ const percentEncoded = (text: string): string =>
     .toString('latin1')
     .replace(/[^ -$&-~]/g, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`);
 
-/** Cuts a text that is too long. */
+/** Cuts a message that is too long. */
 function shortened(text: string): string {
   const encoded = percentEncoded(text);
   if (encoded.length <= messageBytesMax) return encoded;
