@@ -1,3 +1,5 @@
+import { pipeline } from 'node:stream';
+import { createGunzip } from 'node:zlib';
 import { Agent, type Headers, Response } from 'undici';
 import type { KubeObject } from '../api/meta/kube-object.ts';
 import type { ClientPem } from '../base/crypto/client-pem.ts';
@@ -65,7 +67,7 @@ export class RestClient {
     return new RestClient({ server: servers[0] ?? '', ca, cert, key, connections: 4, ...options });
   }
 
-  /** Resolves when the answer begins. */
+  /** Resolves when the answer begins. It accepts gzip, as Go's clients do. */
   async fetch(method: string, path: string, request: RestRequest = {}, signal?: AbortSignal): Promise<Response> {
     const { body, contentType = 'application/json', timeoutMs = timeoutMsDefault } = request;
     const isRaw = body === undefined || typeof body === 'string' || body instanceof Uint8Array;
@@ -73,7 +75,11 @@ export class RestClient {
       origin: this.#server,
       method,
       path,
-      headers: { ...(body !== undefined && { 'content-type': contentType }), ...request.headers },
+      headers: {
+        'accept-encoding': 'gzip',
+        ...(body !== undefined && { 'content-type': contentType }),
+        ...request.headers,
+      },
       body: isRaw ? body : JSON.stringify(body),
       headersTimeout: timeoutMs,
       signal,
@@ -83,7 +89,10 @@ export class RestClient {
       [values].flat().join(', '),
     ]);
     const status = answer.statusCode;
-    return new Response(statusesWithoutBody.has(status) ? null : answer.body, { status, headers });
+    const isGzipped = answer.headers['content-encoding'] === 'gzip';
+    // the reader of the result gets the pipeline's error
+    const content = isGzipped ? pipeline(answer.body, createGunzip(), () => {}) : answer.body;
+    return new Response(statusesWithoutBody.has(status) ? null : content, { status, headers });
   }
 
   async request(method: string, path: string, request: RestRequest = {}): Promise<RestAnswer> {
