@@ -62,6 +62,7 @@ async function compare(planes: readonly ControlPlane[]): Promise<void> {
   const targets = await Promise.all(planes.map(targetOf));
   for (const workload of workloads) {
     const name = workloadName({ ...workload, workload: workload.name });
+    console.log(name);
     const outcomes = await measure(workload, targets, workload.isCold ? { ...phases, rounds: 1 } : phases);
     for (const [i, { rounds, error }] of outcomes.entries()) {
       const { peer } = planes[i]!.store;
