@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -184,7 +184,7 @@ void t.test('requests are recorded', async (t) => {
   });
 });
 
-void t.test('a body is read for the record if its sender may send one, and if it is not too long', (t) => {
+void t.test('a request body is recorded only if the request is authorized and the body is not too long', (t) => {
   const sink = new MemorySink();
   const policy = readAuditPolicy(policyOf([{ level: 'Request' }]));
   const requestObject = (decision: string, text: string): unknown => {
@@ -267,4 +267,21 @@ void t.test('TruncatingSink removes the bodies of long events', (t) => {
     { auditID: 'b', requestObject: { x: 'y' } },
   ]);
   t.end();
+});
+
+void t.test('FileSink recovers after its file or its folder was deleted', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'kuorum-audit-'));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const path = join(folder, 'audit.log');
+  const sink = new FileSink({ path, bytesMax: 10, backupsMax: 0, ageMsMax: 0, compress: true });
+  sink.write('12345678');
+  rmSync(path);
+  t.ok(sink.write('abcdefgh'));
+  t.equal(readFileSync(path, 'utf8'), 'abcdefgh\n');
+  rmSync(folder, { recursive: true });
+  t.notOk(sink.write('lost'));
+  mkdirSync(folder);
+  t.ok(sink.write('back'));
+  t.equal(readFileSync(path, 'utf8'), 'back\n');
+  await sink.close();
 });

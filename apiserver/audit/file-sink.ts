@@ -2,6 +2,7 @@ import {
   closeSync,
   createReadStream,
   createWriteStream,
+  existsSync,
   fstatSync,
   openSync,
   readdirSync,
@@ -18,11 +19,11 @@ import type { AuditSink } from './audit-record.ts';
 export interface FileSinkOptions {
   /** `-` for standard output */
   readonly path: string;
-  /** the largest file, before it is renamed and a new one begins; 0 for no limit */
+  /** the size at which the file is rotated; 0 for no limit */
   readonly bytesMax: number;
-  /** the most renamed files to keep; 0 for all */
+  /** the maximum number of rotated files to keep; 0 for all */
   readonly backupsMax: number;
-  /** how long to keep renamed files; 0 for no limit */
+  /** how long to keep rotated files; 0 for no limit */
   readonly ageMsMax: number;
   readonly compress: boolean;
   readonly clock?: Clock;
@@ -66,16 +67,18 @@ export class FileSink implements AuditSink {
     }
   }
 
+  /** After a failure the old file stays open, and the next write tries again. */
   #rotate(): void {
     const { path, compress } = this.#options;
-    closeSync(this.#fd);
     const extension = extname(path);
     const stamp = new Date(this.#clock.nowMs()).toISOString().slice(0, -1).replaceAll(':', '-');
-    const aside = join(dirname(path), `${basename(path, extension)}-${stamp}${extension}`);
-    renameSync(path, aside);
+    const rotatedPath = join(dirname(path), `${basename(path, extension)}-${stamp}${extension}`);
+    if (existsSync(path)) renameSync(path, rotatedPath); // an operator may have moved or deleted it
+    const full = this.#fd;
     this.#fd = this.#open();
+    closeSync(full);
     this.#removeOld();
-    if (compress) this.#compressing = this.#compressing.then(() => compressed(aside)).catch(() => {});
+    if (compress && existsSync(rotatedPath)) this.#compressing = this.#compressing.then(() => compressed(rotatedPath)).catch(() => {});
   }
 
   #removeOld(): void {
