@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import { dirname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { systemClock } from '../../../base/clock.ts';
@@ -13,7 +12,7 @@ const restartMs = 10_000;
 const stopMs = 3000;
 
 /**
- * Sends the cluster's logs to a collector, if the user names one.
+ * Sends the cluster's logs to a collector, if one is configured.
  * Runs in a thread, because it must not delay connections.
  */
 export function startLogExport(layout: Layout, log: Log): Part[] {
@@ -28,8 +27,10 @@ export function startLogExport(layout: Layout, log: Log): Part[] {
   const file = join(dirname(ownProgram().file), '..', 'dist', 'log-export.cjs');
   let isStopped = false;
   let thread: Worker;
+  let ended: Promise<unknown>;
   const start = (): void => {
     thread = new Worker(file, { workerData: layout.dataDir });
+    ended = new Promise((resolve) => thread.once('exit', resolve));
     thread.once('error', (error) => log.error({ error: error.stack }, 'the export of logs failed; it starts again'));
     thread.once('exit', () => {
       if (!isStopped) systemClock.after(restartMs, () => isStopped || start());
@@ -38,7 +39,6 @@ export function startLogExport(layout: Layout, log: Log): Part[] {
   start();
   const stop = async (): Promise<void> => {
     isStopped = true;
-    const ended = once(thread, 'exit');
     thread.postMessage('stop', []);
     const cancel = systemClock.after(stopMs, () => void thread.terminate());
     await ended;
