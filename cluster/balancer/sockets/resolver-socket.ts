@@ -7,10 +7,12 @@ import type { Layout } from '../../state/layout/layout.ts';
 import { askNameservers, nameserversIn } from './ask-nameservers.ts';
 
 const connectionsMax = 1000;
-/** The most simultaneous queries of all clients. */
+/** The maximum number of concurrent queries across all clients. */
 const queriesMax = 1000;
 
-/** Answers the DNS queries of nodes and pods like this machine's resolver. The socket carries them like TCP. */
+/**
+ * Answers the DNS queries of nodes and pods like this machine's resolver. The socket uses the framing of DNS over TCP.
+ */
 export async function serveResolver(
   { runDir }: Pick<Layout, 'runDir'>,
   resolvConf = '/etc/resolv.conf',
@@ -19,9 +21,11 @@ export async function serveResolver(
   const open = new Set<Socket>();
   let queries = 0;
   const answer = async (query: Buffer): Promise<Buffer> => {
-    const found = ++queries > queriesMax ? failureOf(query) : await askNameservers(query, servers());
-    queries--;
-    return found;
+    try {
+      return ++queries > queriesMax ? failureOf(query) : await askNameservers(query, servers());
+    } finally {
+      queries--;
+    }
   };
   const server = createServer({ allowHalfOpen: true }, (client) => {
     open.add(client);
