@@ -16,3 +16,9 @@ export function inClusterConfig(environment: NodeJS.ProcessEnv, folder = account
     tokenFile,
   };
 }
+
+/** Returns the namespace of the pod in which this program runs, as kubectl finds it. */
+export function inClusterNamespace(environment: NodeJS.ProcessEnv, folder = account): string {
+  const file = `${folder}/namespace`;
+  return environment['POD_NAMESPACE'] || (existsSync(file) && readFileSync(file, 'utf8').trim()) || 'default';
+}

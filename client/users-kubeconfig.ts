@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { messageOf } from '../base/message-of.ts';
 import { environmentProxy } from '../base/net/environment-proxy.ts';
-import { inClusterConfig } from './in-cluster-config.ts';
+import { inClusterConfig, inClusterNamespace } from './in-cluster-config.ts';
 import { connectionOf, KubeconfigError, readKubeconfig } from './kubeconfig.ts';
 import type { Kubeconfig } from './kubeconfig.ts';
 import type { ClientConfig } from './types.ts';
@@ -28,7 +28,7 @@ const mergeKubeconfigs = (configs: readonly Kubeconfig[]): Kubeconfig => ({
   users: byName(configs.map(({ users }) => users)),
 });
 
-/** Without a `proxy-url`, the environment names the proxy. */
+/** Without a `proxy-url`, the proxy comes from the environment. */
 function withProxy(config: ClientConfig, environment: NodeJS.ProcessEnv): ClientConfig {
   const [server = ''] = config.servers;
   if (config.proxyUrl !== undefined || !URL.canParse(server)) return config;
@@ -41,7 +41,7 @@ function withProxy(config: ClientConfig, environment: NodeJS.ProcessEnv): Client
 }
 
 /**
- * Returns the cluster that kubectl would use with these files ($KUBECONFIG or ~/.kube/config), also if its user logs in
+ * Returns the cluster that kubectl would use with these files ($KUBECONFIG or ~/.kube/config), even if its user logs in
  * with a program. In a pod without a kubeconfig, it is the pod's cluster. Throws a KubeconfigError.
  */
 export function loadUsersCluster(
@@ -53,7 +53,12 @@ export function loadUsersCluster(
   const source = paths.join(', ');
   if (existing.length === 0) {
     const config = context === undefined ? inClusterConfig(environment) : undefined;
-    if (config) return { config: withProxy(config, environment), namespace: 'default', context: 'in-cluster' };
+    if (config)
+      return {
+        config: withProxy(config, environment),
+        namespace: inClusterNamespace(environment),
+        context: 'in-cluster',
+      };
     throw new KubeconfigError(`there is no kubeconfig: ${source} does not exist`);
   }
   const merged = mergeKubeconfigs(existing.map(readKubeconfig));
