@@ -1,4 +1,7 @@
-/** docs/internals/api-machinery.md: its code is that of the files, and its requests are answered as it says. */
+/**
+ * Checks that the code in docs/internals/api-machinery.md matches the source, and that its requests get the documented
+ * responses.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import t from 'tap';
 import { startTestServer } from './testing/test-server.ts';

@@ -27,7 +27,7 @@ import type { NodePaths } from './authorization/node-paths.ts';
 import { tokenTrackingHook } from './authentication/legacy-token-tracking.ts';
 import { StoredPolicySource } from './authorization/policy-reader.ts';
 import { RbacAuthorizer } from './authorization/rbac-authorizer.ts';
-import { forgetNames, RequestHeaderAuthenticator } from './authentication/request-header-authenticator.ts';
+import { stripIdentityHeaders, RequestHeaderAuthenticator } from './authentication/request-header-authenticator.ts';
 import { type ReviewEndpoint, reviewEndpoints } from './authorization/reviews.ts';
 import { ServiceAccountTokens } from './authentication/service-account-tokens.ts';
 import { TokenFile } from './authentication/token-file.ts';
@@ -71,13 +71,13 @@ function tokensOfAccounts(options: AuthOptions): ServiceAccountTokens | undefine
   return new ServiceAccountTokens({ store, nowMs, ...(audiences && { audiences }), ...serviceAccounts });
 }
 
-/** The answers of webhooks are kept for a duration, so their caches do not use the wall clock. */
+/** Webhook responses are cached for a fixed duration, so their caches use the monotonic clock. */
 const cacheTimeMs = (): number => systemClock.monotonicMs();
 
 function certificateAuthenticators({ requestHeader, clientCa, kubeletClient, nowMs }: AuthOptions): Authenticator[] {
   const found: Authenticator[] = [];
   if (requestHeader !== undefined) found.push(new RequestHeaderAuthenticator(requestHeader, nowMs));
-  // if TLS also trusts the proxy's authority, we must check which authority a certificate is from
+  // if TLS also trusts the proxy's CA, we must check which CA signed a certificate
   if (clientCa !== undefined) {
     const authorities = requestHeader === undefined ? undefined : authoritiesOf(clientCa);
     found.push(new X509Authenticator(nowMs, authorities, () => kubeletClient && clientPemNow(kubeletClient).cert));
@@ -126,7 +126,7 @@ export function createAuth(options: AuthOptions): Auth {
   });
   const authorizer = new UnionAuthorizer([healthAuthorizer, privilegedAuthorizer, configured]);
   const audit = options.audit && { ...options.audit, nowMs: options.nowMs };
-  const forgetful = options.requestHeader && forgetNames(options.requestHeader);
+  const stripHeadersStage = options.requestHeader && stripIdentityHeaders(options.requestHeader);
   const escalationGuard = new EscalationGuard({ authorizer, rbac, policy });
   return {
     authenticators,
@@ -134,7 +134,7 @@ export function createAuth(options: AuthOptions): Auth {
     stages: [
       ...(audit === undefined ? [] : [failedAuthenticationAudit(audit)]),
       authenticationStage(authenticators, anonymousPolicy(options.anonymous, options.bootstrapTokens)),
-      ...(forgetful === undefined ? [] : [forgetful]),
+      ...(stripHeadersStage === undefined ? [] : [stripHeadersStage]),
       ...(audit === undefined ? [] : [auditStage(audit)]),
       impersonationStage(authorizer, options.features?.has('ConstrainedImpersonation')),
       ...(options.fairness === undefined ? [] : [options.fairness]),

@@ -23,7 +23,7 @@ export interface CachedAddressesOptions {
   readonly podCidr?: string | undefined;
 }
 
-/** Knows the cluster's addresses from this server's watch caches. It computes derived data on first use. */
+/** Looks up the cluster's addresses in this server's watch caches. It computes derived data on first use. */
 export class CachedAddresses implements KnownAddresses {
   readonly #options: CachedAddressesOptions;
   readonly #addresses: ClusterAddresses;
@@ -66,7 +66,7 @@ export class CachedAddresses implements KnownAddresses {
     return this.#refusalOfService(address, isOwn);
   }
 
-  /** Returns why a Service's address cannot be reached. The proxy of real nodes leads it to any of the endpoints. */
+  /** Returns why a Service's address cannot be reached. On real nodes, the proxy may route it to any endpoint. */
   #refusalOfService(address: string, isOwn: (address: string) => boolean): string | undefined {
     const service = this.#objects(serviceKind).find((each) => (each as Service).spec?.clusterIPs?.includes(address));
     if (service === undefined) return `${address} is an address for Services, and none has it`;

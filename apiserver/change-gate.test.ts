@@ -30,7 +30,7 @@ void t.test('the gate refuses changes that were decided before the store returne
   t.equal((await admin.request('POST', leases, { body: lease })).status, 201, 'Leases can be renewed');
   t.equal((await admin.request('GET', configMaps)).status, 200);
 
-  const written = version + 1; // the Lease stands for what a restore writes
+  const written = version + 1; // the Lease stands in for the writes of a restore
   t.equal((await admin.request('DELETE', `${changeGatePath}?resourceVersion=${written}`)).status, 200);
   const { value } = await bookmark;
   t.equal(value?.type, 'BOOKMARK', 'watches without events learn the version, too');

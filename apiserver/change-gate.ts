@@ -16,12 +16,12 @@ export const changeGatePath = '/kuorum/change-gate';
 const closedMsMax = 10_000;
 /** Changes that began before the gate closed may take this long. */
 const drainMsMax = 1_000;
-/** Time for other watchers to take the events, because they do not tell what they have seen. */
+/** The time that other watchers get to process the events, because they do not report their progress. */
 const watchersCatchUpMs = 20;
 const cachesCatchUpMs = 5_000;
 
 const changingVerbs: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
-/** Leases say who is alive, and reviews and tokens are not stored. */
+/** The gate ignores Leases, which are heartbeats, and reviews and tokens, which are not stored. */
 const unstoredGroups: ReadonlySet<string> = new Set(['authentication.k8s.io', 'authorization.k8s.io']);
 
 const changesObjects = (info: RequestInfo): boolean =>
@@ -74,7 +74,7 @@ export class ChangeGate {
       await next();
     } finally {
       this.#running--;
-      if (this.#running === 0) for (const tell of this.#drained) tell();
+      if (this.#running === 0) for (const notify of this.#drained) notify();
     }
   };
 
@@ -88,7 +88,7 @@ export class ChangeGate {
     return [{ path: changeGatePath, match: 'exact', methods: ['PUT', 'DELETE'], handle }];
   }
 
-  /** Resolves when no change runs any more. */
+  /** Resolves when no change is in flight. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#cancelOpening();

@@ -1,4 +1,4 @@
-/** Clients of others, as they are: kubectl where it is installed, @kubernetes/client-node always. */
+/** Tests unmodified third-party clients: kubectl where it is installed, @kubernetes/client-node always. */
 import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -33,7 +33,7 @@ export interface DispatchOptions {
 
 const collectionVerbs: ReadonlySet<string> = new Set(['list', 'watch', 'deletecollection']);
 const writeVerbs: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'delete']);
-/** All servers of this process share the turns for writes. */
+/** All servers of this process share the event loop turns in which writes start. */
 const writeTurns = new SharedTurns();
 /** kube-apiserver's message. */
 const notInstalled = 'the request has been made before all known HTTP paths have been installed, please try again';
@@ -107,7 +107,7 @@ async function answerRoute(routes: RouteTable, ctx: RequestContext): Promise<voi
 
 /**
  * `/api/v1/namespaces/x` is parsed as part of the namespace x, so that administrators of x may use it.
- * No other namespace must be reachable that way, neither by `…/x/namespaces/y` nor by a list under x.
+ * That must not expose any other namespace, whether through `…/x/namespaces/y` or through a list under x.
  */
 const isNamespaceItself = ({ group, resource, namespace, name, fieldSelector }: RequestInfo): boolean =>
   group === '' && resource === 'namespaces' && name === namespace && fieldSelector === undefined;
@@ -122,14 +122,14 @@ async function answerResource(options: DispatchOptions, ctx: RequestContext): Pr
   const { namespaced } = entry.info;
   for (const warning of entry.custom?.warnings ?? []) ctx.reply.warn(warning);
   if (entry.deprecation !== undefined) ctx.reply.warn(entry.deprecation);
-  // `/api/v1/namespaces/x/nodes` is no path; neither is `/api/v1/pods/x`.
+  // `/api/v1/namespaces/x/nodes` is not a valid path; neither is `/api/v1/pods/x`.
   if (!namespaced && namespace !== '' && !isNamespaceItself(ctx.info)) return false;
   if (namespaced && namespace === '' && verb !== 'list' && verb !== 'watch') {
     if (entry.custom !== undefined) return false;
     if (ctx.info.path.split('/').filter(Boolean).length > (group === '' ? 3 : 4)) return false;
     throw newMethodNotAllowed();
   }
-  // Only a create uses the collection's path without a verb of its own.
+  // Apart from the collection verbs, only a create uses the collection's path.
   if (subresource === '' && (verb === 'create') !== (ctx.info.name === '') && !collectionVerbs.has(verb)) {
     throw newMethodNotAllowed();
   }

@@ -1,6 +1,6 @@
 /**
- * Requests that a real 1.32 server was sent, in order, and its answers, with the values in errors as 1.37 prints them:
- * ours must be the same.
+ * Replays requests that were recorded against a real 1.32 server, in order.
+ * Our responses must match the recorded ones, in which errors show values as 1.37 prints them.
  */
 import t from 'tap';
 import { isObject } from '../api/meta/clone.ts';
@@ -23,7 +23,7 @@ const skipped: readonly (readonly [RegExp, string])[] = [
 ];
 const unservedPaths = /customresource|ex\.io/;
 
-/** Values that differ from one server to the next, wherever they stand. */
+/** Values that differ from one server to the next, wherever they appear. */
 const replacements: readonly (readonly [RegExp, string])[] = [
   [/10\.0\.0\.0\/16/g, '<range>'],
   [/\b10\.(0|96)\.\d+\.\d+(\/16)?\b/g, '<ip>'],
@@ -33,13 +33,13 @@ const replacements: readonly (readonly [RegExp, string])[] = [
 ];
 const normal = (text: string): string => replacements.reduce((out, [from, to]) => out.replaceAll(from, to), text);
 
-/** conditions: written by a scheduler, of which there is none here */
+/** conditions: a scheduler writes them, and this test has none */
 const ignoredKeys: ReadonlySet<string> = new Set(['nodePort', 'conditions']);
 /** The volume of service account tokens, which this test server does not project. */
 const tokenVolume = /^kube-api-access-/;
 
-/** `*` where it stands in the expected value, ignored keys gone, differing values replaced. */
-/** Pods have a generation since 1.33, StatefulSets a default of this limit since 1.37. */
+/** `comparable` copies each `*` from the expected value, drops ignored keys and replaces server-specific values. */
+/** Pods have had a generation since 1.33, and StatefulSets a default `maxUnavailable` since 1.37. */
 const newerKeys = new Set(['generation', 'maxUnavailable']);
 
 function comparable(value: unknown, expected: unknown): unknown {

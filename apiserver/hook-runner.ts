@@ -45,7 +45,7 @@ export class HookRunner {
       } catch (error) {
         if (signal.aborted) return;
         if (error instanceof EtcdError && error.kind === 'no-space') {
-          // Clients free space through this server, so it gets ready now and runs the hook again later.
+          // Clients free space through this server, so it becomes ready now and runs the hook again later.
           this.#done.add(hook.name);
           sleep(fullStoreDelayMs, systemClock, signal).then(
             () => this.#run(hook, store),

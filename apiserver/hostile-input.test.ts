@@ -1,4 +1,4 @@
-/** Requests that once did harm, one line each. The fuzzer finds them (`npm run fuzz`); here they stay fixed. */
+/** Regression tests for harmful requests that the fuzzer (`npm run fuzz`) found, one line each. */
 import t from 'tap';
 import { systemClock } from '../base/clock.ts';
 import { startTestServer } from './testing/test-server.ts';
@@ -138,7 +138,7 @@ const cases: readonly Case[] = [
   ],
 ];
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 void t.test('hostile input gets an answer', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());

@@ -14,12 +14,12 @@ import type { AuthSettings } from './authorization/auth-settings.ts';
  * Names and defaults follow kube-apiserver's flags unless noted.
  */
 export interface ApiServerOptions extends AuthSettings, ServedApi {
-  /** the URLs of the store, beginning with the own member */
+  /** the URLs of the store, beginning with this server's own member */
   readonly etcdServers: readonly string[];
   /** returns the store's URLs if members can be added. Called when the member in use fails */
   readonly currentEtcdServers?: () => readonly string[];
   readonly etcdTls?: ClientPem;
-  /** the connection to the first of `etcdServers` if it is in this process; by default like the others */
+  /** the connection to the first of `etcdServers` if it is in this process; by default it connects as to the others */
   readonly ownMember?: () => EtcdTransport;
   /** default `/registry` */
   readonly etcdPrefix?: string;
@@ -35,7 +35,7 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   readonly externalHostname?: string;
   /** the header Strict-Transport-Security of every answer; default none */
   readonly strictTransportSecurity?: string;
-  /** the most simultaneous requests on one HTTP/2 connection; default 1,000 */
+  /** the maximum number of concurrent requests on one HTTP/2 connection; default 1,000 */
   readonly streamsPerConnection?: number;
   /** the address for clients and for the endpoints of the Service `kubernetes`; by default the server's address */
   readonly advertiseAddress?: string;
@@ -52,7 +52,7 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   readonly egress?: Egress;
   /** both ends included; default 30000 to 32767 */
   readonly serviceNodePorts?: { readonly first: number; readonly last: number };
-  /** changes to the default plugins of admission, and settings for some of them */
+  /** changes to the default admission plugins, and settings for some of them */
   readonly admission?: PluginChoice & Pick<AdmissionServices, 'podSecurity' | 'tolerationSeconds' | 'manifests'>;
   /** the limits of simultaneous requests; by default priority and fairness with 400 + 200 seats */
   readonly limits?: {
@@ -61,7 +61,7 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
     /** if false, only these two limits apply, and requests do not wait */
     readonly fairness: boolean;
   };
-  /** the time limit for requests that are no streams; default 60 s */
+  /** the time limit for requests that are not streams; default 60 s */
   readonly requestTimeoutMs?: number;
   /** watches end after a random time between this and twice as long; default 1800 s */
   readonly watchSecondsMin?: number;

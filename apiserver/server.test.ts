@@ -182,16 +182,16 @@ void t.test('bad requests', async (t) => {
   });
 
   await t.test('requests without credentials are refused', async (t) => {
-    const nobody = await server.clientFor(undefined);
-    const answer = await nobody.request('GET', configMaps);
+    const anonymous = await server.clientFor(undefined);
+    const answer = await anonymous.request('GET', configMaps);
     t.equal(answer.status, 401);
     t.hasStrict(answer.json, { kind: 'Status', reason: 'Unauthorized' });
-    t.equal((await nobody.request('GET', '/version')).status, 200);
+    t.equal((await anonymous.request('GET', '/version')).status, 200);
   });
 
   await t.test('an unknown user is forbidden', async (t) => {
-    const stranger = await server.clientFor('CN=jane');
-    const answer = await stranger.request('GET', configMaps);
+    const unknownUser = await server.clientFor('CN=jane');
+    const answer = await unknownUser.request('GET', configMaps);
     t.equal(answer.status, 403);
     t.match(answer.json['message'], /User "jane" cannot list resource "configmaps"/);
   });

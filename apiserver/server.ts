@@ -66,7 +66,7 @@ export interface ApiServer {
 const etcdPrefixDefault = '/registry';
 const serviceRangeDefault = '10.96.0.0/16';
 const graceMsDefault = 2_000;
-/** The longest time that a server which stops waits for its watch caches. */
+/** The maximum time that a stopping server waits for its watch caches. */
 const readyPollMs = 100;
 
 async function connectToMembers(options: ApiServerOptions, log: Log): Promise<EtcdClient> {
@@ -157,7 +157,7 @@ type PresenceParts = Pick<Foundation, 'client' | 'storages' | 'objects' | 'range
 type Presence = Pick<ServerPresence, 'start' | 'stop'>;
 
 /**
- * Tells the cluster of this server: always where it is, and with the feature StorageVersionAPI how it stores objects.
+ * Publishes this server's address and, with the feature StorageVersionAPI, the versions in which it stores objects.
  */
 function createPresence(parts: PresenceParts, host: string, port: number): Presence {
   const { client, storages, objects, ranges, options, log, enables } = parts;

@@ -30,7 +30,7 @@ const objectVerbs: Readonly<Record<string, VerbHandler>> = {
   deletecollection: deleteCollection,
 };
 
-/** The handlers that the records of kinds name. */
+/** The handlers for the subresource actions that the kind records refer to. */
 const subresourceHandlers: Readonly<Record<SubresourceAction, VerbHandler>> = {
   attach: podAttach,
   bind,

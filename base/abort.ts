@@ -13,7 +13,7 @@ export function linkedAbort(signals: readonly (AbortSignal | undefined)[]): {
   for (const signal of signals) {
     if (!signal) continue;
     if (signal.aborted) controller.abort(signal.reason);
-    setMaxListeners(0, signal); // a long-lived signal can have one listener per running request, which is no leak
+    setMaxListeners(0, signal); // a long-lived signal can have one listener per running request, which is not a leak
     const onAbort = (): void => controller.abort(signal.reason);
     signal.addEventListener('abort', onAbort, { once: true });
     undo.push(() => signal.removeEventListener('abort', onAbort));

@@ -3,7 +3,7 @@ import { Beat } from './time/beat.ts';
 
 export { rfc3339, rfc3339Micro } from './time/rfc3339.ts';
 
-/** The only access to the machine's clock. Parts get a Clock, so that a simulation can replace it. */
+/** The only access to the machine's clock. Other modules get a Clock, so that a simulation can replace it. */
 export interface Clock {
   /** wall clock, milliseconds since 1970; may jump, so it is for timestamps and dates, never for durations */
   nowMs(): number;
@@ -24,7 +24,7 @@ export interface Clock {
   advancedMs?(): number;
   /**
    * Calls `action` whenever the wall clock has been advanced, and with 0 soon after the machine's clock was set.
-   * Returns a function that ends this.
+   * Returns a function that unsubscribes.
    */
   onAdvance?(action: (byMs: number) => void): () => void;
 }
@@ -34,7 +34,7 @@ export const machineTimeMs = (clock: Pick<Clock, 'nowMs' | 'machineMs'>): number
   clock.machineMs?.() ?? clock.nowMs();
 
 /**
- * The monotonic clock plus the time that a test has let pass.
+ * The monotonic clock plus the time that a test has skipped.
  * For the durations of workloads, such as back-offs and grace periods.
  */
 export const elapsedMs = (clock: Pick<Clock, 'monotonicMs' | 'advancedMs'>): number =>
@@ -53,8 +53,8 @@ export const jumpBetween = (beforeMs: number, afterMs: number): number =>
 const originReadings = 5;
 
 /**
- * The wall clock's time when the monotonic clock began. `performance.timeOrigin` is wrong by as long as a busy machine
- * held up the start of the process, so this takes the shortest of several readings of both clocks.
+ * The wall clock's time when the monotonic clock began. `performance.timeOrigin` is off by however long a busy machine
+ * delayed the start of the process, so this uses the fastest of several readings of both clocks.
  */
 export function wallOrigin({ monotonicMs, nowMs }: Pick<Clock, 'monotonicMs' | 'nowMs'>): number {
   const readings = Array.from({ length: originReadings }, () => {
@@ -81,7 +81,7 @@ const advanceListeners = new Set<(byMs: number) => void>();
 export const wallClockAheadMs = (): number => aheadMs;
 
 /**
- * Lets the time of this thread's wall clock pass, for tests of schedules and deadlines.
+ * Advances this thread's wall clock, for tests of schedules and deadlines.
  * Timers, heartbeats and timeouts use the monotonic clock, which does not change.
  */
 export function advanceWallClock(byMs: number): void {
@@ -92,7 +92,7 @@ export function advanceWallClock(byMs: number): void {
 const jumpCheckMs = 5000;
 let stopJumpChecks: (() => void) | undefined;
 
-/** The operating system does not tell when its clock is set, so look now and then. */
+/** The operating system does not report when its clock is set, so poll for it. */
 function checkForJumps(): () => void {
   let lastMs = wallOffsetMs(systemClock);
   return inBackground(jumpCheckMs, () => {
@@ -149,13 +149,13 @@ export const inBackground = (periodMs: number, action: () => void): (() => void)
 const afterBeatMs = 5;
 
 /**
- * Returns the first time from `fromMs` on at which the process is awake for periodic work of whole seconds, by the
- * monotonic clock: for single timers that may come late.
+ * Returns the first monotonic time at or after `fromMs` when the process wakes for its whole-second periodic work.
+ * Use it for one-off timers that may fire late.
  */
 export const awakeFrom = (fromMs: number): number =>
   Math.ceil((fromMs + originMs) / 1000) * 1000 - originMs + afterBeatMs;
 
-/** Like `sleep`, but also resolves when the wall clock is advanced. For work that looks at deadlines now and then. */
+/** Like `sleep`, but also resolves when the wall clock is advanced. For work that checks deadlines periodically. */
 export async function sleepOrAdvance(delayMs: number, clock: Clock, ...signals: AbortSignal[]): Promise<void> {
   const { controller: woken, unlink } = linkedAbort(signals);
   const forget = clock.onAdvance?.(() => woken.abort());

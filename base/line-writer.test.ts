@@ -17,7 +17,7 @@ void t.test('LineWriter writes all lines in order', async (t) => {
   const lines = Array.from({ length: 2000 }, (_, i) => `line ${i} ${'é'.repeat(i % 50)}\n`);
   for (const line of lines.slice(0, 1000)) writer.write(line);
   while (!readFileSync(file, 'utf8').endsWith(lines[999]!)) await sleep(5);
-  await sleep(20); // the writer has heard of it, too
+  await sleep(20); // let the writer's callback run, too
   for (const line of lines.slice(1000, 1001)) writer.write(line);
   while (!readFileSync(file, 'utf8').endsWith(lines[1000]!)) await sleep(5);
   await sleep(20);
@@ -29,7 +29,7 @@ void t.test('LineWriter writes all lines in order', async (t) => {
 });
 
 void t.test(
-  'LineWriter on a full disk: nothing is thrown, little is kept, and flushSync comes back',
+  'LineWriter on a full disk: nothing is thrown, the buffer stays bounded, and flushSync returns',
   { skip },
   async (t) => {
     const fd = openSync(full!, 'w');

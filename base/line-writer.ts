@@ -4,15 +4,15 @@ import { systemClock } from './clock.ts';
 /** the limit of waiting lines; further ones are dropped */
 export const waitingCharsMax = 4 * 1024 * 1024;
 const busyMs = 10;
-/** the limit of attempts at the end of the process, for a reader that does not read */
+/** the maximum number of attempts at process exit, for a reader that does not read */
 const lastBusyTriesMax = 100;
 
 const isBusy = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'EAGAIN';
 
 /**
  * Writes lines to a file or a pipe in the background. If the disk is full, lines wait for the next attempt, and are
- * dropped if there are too many. So the process continues, and can end. (pino's own destination retries forever at the
- * end.)
+ * dropped if there are too many.
+ * So the process continues, and can exit. (pino's own destination retries forever at exit.)
  */
 export class LineWriter {
   readonly #fd: number;
@@ -37,7 +37,7 @@ export class LineWriter {
   }
 
   /**
-   * Writes all lines at the end of the process, when nothing can run in the background.
+   * Writes all lines at process exit, when nothing can run in the background.
    * Gives up if writing is impossible.
    */
   flushSync(): void {

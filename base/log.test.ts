@@ -21,7 +21,7 @@ async function written(format?: LogFormat): Promise<string[]> {
   return lines();
 }
 
-void t.test('a log line has each field once: the innermost part', async (t) => {
+void t.test('a log line has each field once, with the value of the innermost logger', async (t) => {
   const lines = await written();
   for (const line of lines) t.equal(line.match(/"part":/g)?.length, 1, line);
   const parts = lines.map((line) => JSON.parse(line) as { part: string; component: string; member: string });

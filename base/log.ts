@@ -14,7 +14,7 @@ export interface Log {
   child(bindings: Record<string, unknown>): Log;
 }
 
-/** `text` is for people */
+/** `text` is human-readable */
 export type LogFormat = 'json' | 'text';
 
 const streams: Readonly<Record<string, number>> = { default: 2, stderr: 2, stdout: 1 };
@@ -46,7 +46,8 @@ function targetTo(name: string, format: LogFormat | undefined): Target {
 type Bindings = Readonly<Record<string, unknown>>;
 
 /**
- * pino writes a field again for each child that sets it, and JSON may hold a name only once: the last one counts here.
+ * pino writes a field again for each child that sets it, but a JSON object must not repeat a key.
+ * Here the last value wins.
  */
 class BoundLog implements Log {
   readonly #root: Logger;
@@ -83,8 +84,8 @@ class BoundLog implements Log {
 }
 
 /**
- * Lines on each of `outputs`: stderr (the default), stdout, or files that are appended to.
- * They are JSON, and text on a terminal, where `format` does not say. Throws where an output cannot be opened.
+ * Creates a logger that writes to each of `outputs`: stderr (the default), stdout, or files that are appended to.
+ * Without `format`, lines are JSON, or text on a terminal. Throws if an output cannot be opened.
  */
 export function createLog(
   component: string,

@@ -3,11 +3,11 @@ export class OnePerKey {
   readonly #last = new Map<string, Promise<unknown>>();
 
   async run<T>(key: string, work: () => Promise<T>): Promise<T> {
-    const turn = (this.#last.get(key) ?? Promise.resolve()).then(work);
-    const settled = turn.catch(() => {});
+    const result = (this.#last.get(key) ?? Promise.resolve()).then(work);
+    const settled = result.catch(() => {});
     this.#last.set(key, settled);
     try {
-      return await turn;
+      return await result;
     } finally {
       if (this.#last.get(key) === settled) this.#last.delete(key);
     }

@@ -27,18 +27,18 @@ export function seededRandom(seed: number): Random {
   return { next, below: (bound) => Math.floor(next() * bound) };
 }
 
-/** Identities must be unique, so the system's come from the kernel. */
+/** Ids must be unique, so with `systemRandom` they come from the kernel. */
 const id64From = (random: Random): bigint =>
   random === systemRandom
     ? randomBytes(8).readBigUInt64BE()
     : (BigInt(random.below(2 ** 32)) << 32n) | BigInt(random.below(2 ** 32));
 
-/** A random 64-bit identity, never 0. */
+/** A random 64-bit id, never 0. */
 export function randomId64(random: Random = systemRandom): bigint {
   return id64From(random) || 1n;
 }
 
-/** Returns an unguessable text of characters from the alphabet. */
+/** Returns an unguessable string of characters from the alphabet. */
 export function randomSecret(length: number, alphabet: string, random: Random = systemRandom): string {
   const below = random === systemRandom ? randomInt : (bound: number): number => random.below(bound);
   let out = '';

@@ -4,7 +4,7 @@ import t from 'tap';
 import { kuorum, startCluster } from '../testing/local-cluster.ts';
 import type { ChaosResult } from './report/run-result.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 void t.test('kuorum chaos runs a command while it kills the leader of a running cluster, and heals it', async (t) => {
   const cluster = await startCluster({ replicas: 1, nodes: 0 });

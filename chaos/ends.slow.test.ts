@@ -7,9 +7,9 @@ import { eventually } from '../testing/eventually.ts';
 import { Cluster, runningComponents } from '../cluster/cluster.ts';
 import { kuorum, startKuorum } from '../testing/local-cluster.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
-/** Clients that pause for minutes must not hold up the end. */
+/** Clients that pause for minutes must not delay the end of the run. */
 const light = ['--replicas', '1', '--period', '60s'];
 
 void t.test('kuorum chaos exits with 2 if a run is too short for a fault', async (t) => {

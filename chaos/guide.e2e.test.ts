@@ -1,4 +1,4 @@
-/** Runs what docs/guides/chaos.md shows. nodes.slow.test.ts runs its scenario with real containers. */
+/** Runs the examples in docs/guides/chaos.md. nodes.slow.test.ts runs its scenario with real containers. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { playSession, sessionOf } from '../e2e/testing/documented-session.ts';
 import { execute, kuorumProgram } from '../testing/local-cluster.ts';
 import { guide, guideFiles } from './testing/guide-files.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 void t.test('the scenarios of the guide pass and fail as it shows', async (t) => {
   const cwd = t.testdir(guideFiles);

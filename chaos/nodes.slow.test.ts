@@ -10,7 +10,7 @@ import { ociMissing } from '../node/runtime/testing/busybox.ts';
 import type { RunResult } from './report/run-result.ts';
 import { guideFiles } from './testing/guide-files.ts';
 
-t.setTimeout(900_000); // for a file that hangs; busy machines are slow
+t.setTimeout(900_000); // only catches a hang; busy machines are slow
 const options = { skip: ociMissing() ?? false };
 
 const nodeFaults = ['node-power-cut', 'node-cut', 'kubelet-kill', 'node-pause'];

@@ -92,7 +92,7 @@ class ChaosRun {
     this.checks.push(...(await unlessAborted(Promise.all(this.#parts.map((part) => part.finish(faults))), signal)));
   }
 
-  /** The result does not wait long for connections to a cluster that may be unwell. */
+  /** The result does not wait long for connections to a cluster that may be unhealthy. */
   async close(): Promise<void> {
     const closed = Promise.allSettled([...this.#parts.map(async (part) => part.close?.()), this.run.sampler.stop()]);
     await Promise.race([closed, pause(closeWithinMs)]);
@@ -148,7 +148,10 @@ class ChaosRun {
     }
   }
 
-  /** Waits for the end of the faults, and says for what. Resolves with the problem, if the cluster is not well then. */
+  /**
+   * Waits for the end of the faults, and reports which components it waits for.
+   * Resolves with the problem if the cluster is still unhealthy.
+   */
   async #heal(runner: FaultRunner, faults: Promise<void>): Promise<string[]> {
     const { cluster, sampler, progress, signal } = this.run;
     const isOwn = cluster.network !== undefined;
@@ -158,16 +161,16 @@ class ChaosRun {
       'the Kubernetes API';
     const notes = setInterval(() => progress(`waiting for ${awaited()} to work again`), waitingNoteMs);
     const healed = faults.then(() => this.run.untilServing());
-    const isWell = await unlessAborted(healed, signal, isOwn ? 0 : healWithinMs)
+    const isHealthy = await unlessAborted(healed, signal, isOwn ? 0 : healWithinMs)
       .catch((error: unknown) => (signal.aborted ? undefined : Promise.reject(error as Error)))
       .finally(() => clearInterval(notes));
-    if (isWell) return [];
+    if (isHealthy) return [];
     const advice = isOwn ? '' : `; see \`kuorum status --data-dir ${shellQuote(cluster.layout.dataDir)}\``;
-    return [`${isWell === undefined ? 'not back yet' : 'not back after a minute'}: ${awaited()}${advice}`];
+    return [`${isHealthy === undefined ? 'not back yet' : 'not back after a minute'}: ${awaited()}${advice}`];
   }
 }
 
-/** Saves a recording if a check has failed and the cluster has objects of the user. */
+/** Saves a recording if a check has failed and the cluster contains the user's objects. */
 async function recordingOf(options: ChaosOptions, { run, checks }: ChaosRun): Promise<string | undefined> {
   const { clients, scenario, signal, progress } = options;
   const hasObjects = clients === undefined || scenario.setUp.length > 0;

@@ -62,7 +62,7 @@ export class Run {
   /** Adds a line to the timeline. */
   readonly tell = (source: Entry['source'], text: string): void => {
     const entry = { atMs: Math.round(this.nowMs()), source, text };
-    // the end matters most
+    // drop the oldest entries, because the latest matter most
     if (this.timeline.length >= entriesMax) this.timeline.splice(0, entriesMax / 2);
     this.timeline.push({ ...entry, text: text.slice(0, lineCharactersMax) });
     this.#onEntry(entry);

@@ -7,11 +7,11 @@ import type { Test } from 'tap';
 import { kuorum } from '../testing/local-cluster.ts';
 import type { RunResult } from './report/run-result.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const folder = mkdtempSync(join(tmpdir(), 'kuorum-chaos-test-'));
 t.teardown(() => rmSync(folder, { recursive: true, force: true }));
 
-/** A run of the short scenario in folders of its own, which finds nothing. */
+/** Runs the short scenario in its own folders, and expects no violations. */
 async function shortRun(t: Test, duration: string): Promise<RunResult> {
   const report = join(folder, `report-${duration}`);
   const dataDir = join(folder, `data-${duration}`);

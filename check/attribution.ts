@@ -15,10 +15,10 @@ export interface Placed {
   readonly writes: boolean;
 }
 
-/** The most unexplained revisions for which a report names the probable operation. */
+/** The maximum number of unexplained revisions for which a report names the probable operation. */
 const explainedMax = 10;
 
-/** An event that may have made a revision: a client's unanswered operation, or the end of a lease. */
+/** An event that may have made a revision: a client's unanswered operation, or a lease expiry. */
 interface Candidate {
   readonly operation?: Operation;
   readonly lease?: LeaseName;
@@ -27,7 +27,7 @@ interface Candidate {
 }
 
 /**
- * Assigns unanswered operations and ends of leases to the revisions that no answer accounts for. Each makes at
+ * Assigns unanswered operations and lease expiries to the revisions that no answer accounts for. Each makes at
  * most one revision, with the same events, and was called before anybody saw that revision. This is a perfect matching
  * by augmenting paths: if a revision's candidate is taken, the other revision looks for a new one.
  */
@@ -64,7 +64,8 @@ export function attribute(
 }
 
 /**
- * Returns by when revision `first + i` existed: when it was applied, or when an answer first showed it or a later one.
+ * Returns the time by which revision `first + i` must have existed: when it was applied, or when an answer first showed
+ * it or a later one.
  */
 export function seenAt(timeline: Timeline, placed: readonly Placed[]): number[] {
   const { first, last } = timeline;
@@ -145,7 +146,7 @@ class CandidateIndex {
     return [...found, ...this.#leaseEnds(timeline, revision).filter(({ earliest }) => earliest <= deadline)];
   }
 
-  /** Returns the end of the lease whose keys all disappear in this revision. */
+  /** Returns the expiry of the lease whose keys all disappear in this revision. */
   #leaseEnds(timeline: Timeline, revision: number): readonly Candidate[] {
     const events = timeline.events(revision);
     const [event] = events;
@@ -166,7 +167,7 @@ class CandidateIndex {
     return ends;
   }
 
-  /** Returns the lease that ended in this revision although it cannot have run out. */
+  /** Returns the lease that ended in this revision although it cannot have expired yet. */
   earlyEnd(timeline: Timeline, revision: number): LeaseName | undefined {
     return this.#leaseEnds(timeline, revision)[0]?.lease;
   }

@@ -8,7 +8,7 @@
  *                  reads     put a=1     ?        put b=2
  *                            reads    an unanswered write that fits, called before anyone saw 3
  *
- * It takes n log n steps and names the exact mistake.
+ * It takes n log n steps and reports the exact violation.
  * On small histories, the search in linearizability.ts confirms the result.
  */
 import { attribute, seenAt } from './attribution.ts';
@@ -69,15 +69,15 @@ export class ByRevision {
     this.#placed = placedOperations(operations);
   }
 
-  /** Adds the mistakes to the findings, and returns the operation that made each revision. */
+  /** Adds the violations to the findings, and returns the operation that made each revision. */
   check(operations: readonly Operation[], leases: LeaseTimes): Claims {
     const seen = seenAt(this.#timeline, this.#placed);
     const isRevoke = ({ operation }: Placed): boolean => operation.request.kind === 'lease-revoke';
     // a revocation's answer does not say whether it deleted keys.
     // So it made the revision only if no other operation did
     const placed = [
-      ...this.#placed.filter((one) => !isRevoke(one)).map((one) => this.#checkPlace(one, one.writes)),
-      ...this.#placed.filter(isRevoke).map((one) => this.#checkPlace(one, this.#revoked(one, seen))),
+      ...this.#placed.filter((one) => !isRevoke(one)).map((one) => this.#checkPosition(one, one.writes)),
+      ...this.#placed.filter(isRevoke).map((one) => this.#checkPosition(one, this.#revoked(one, seen))),
     ];
     this.#checkRealTime(placed);
     attribute(this.#timeline, operations, seen, leases, this.#claims, this.#findings);
@@ -90,7 +90,7 @@ export class ByRevision {
     this.#findings.add(checker, [text, ...lines].join('\n'), ids);
   }
 
-  #checkPlace(one: Placed, writes: boolean): Placed {
+  #checkPosition(one: Placed, writes: boolean): Placed {
     const { operation, response } = one;
     const { revision } = response;
     if (revision < this.#timeline.first || revision > this.#timeline.last) {

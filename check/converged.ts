@@ -3,9 +3,9 @@ import type { History, MemberState, Operation } from './history.ts';
 import type { Findings } from './report.ts';
 
 export interface LivenessLimits {
-  /** The most time from the end of the last fault to the first answered write after it, in units of Time. */
+  /** The maximum time from the end of the last fault to the first answered write after it, in units of Time. */
   readonly recoveryMax: number;
-  /** The most time for an answer, once `recoveryMax` has passed after the faults. Not checked if absent. */
+  /** The maximum time for an answer, once `recoveryMax` has passed after the faults. Not checked if absent. */
   readonly answerMax?: number;
 }
 

@@ -35,7 +35,9 @@ const changedAt = (watch: Watch, i: number, response: Partial<WatchResponse>): W
   responses: watch.responses.map((other, j) => (i === j ? { ...other, ...response } : other)),
 });
 
-/** Of a watch that gets several responses; the last one stays, so that what was left out is missing between others. */
+/**
+ * Corruptions of a watch with several responses. The last response stays, so that an omitted one leaves a visible gap.
+ */
 const watchChanges: Readonly<Record<string, (watch: Watch, place: number) => Watch>> = {
   'a response left out': (watch, place) => ({ ...watch, responses: watch.responses.filter((_, i) => i !== place) }),
   'a response twice': (watch, place) => ({

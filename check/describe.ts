@@ -2,7 +2,7 @@ import { noLease } from './history.ts';
 import type { Compare, Event, Key, Kv, Operation, Outcome, Request, Result, TxnStep } from './history.ts';
 import type { LeaseEndRequest } from './evaluate.ts';
 
-/** The most keys or steps that a message shows. */
+/** The maximum number of keys or steps that a message shows. */
 const shownMax = 6;
 
 const shown = (items: readonly string[], joiner = ', '): string =>

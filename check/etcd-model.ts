@@ -7,12 +7,12 @@ import type { Event, History, Key, Kv, LeaseName, Operation, Request, Response }
 import { LeaseTimes } from './lease-times.ts';
 import type { Model, Timed } from './linearizability.ts';
 
-/** An operation of the history, or the end of a lease, which no client requested. */
+/** An operation of the history, or a lease expiry, which no client requested. */
 export type ModelOperation = Operation | (Omit<Operation, 'request'> & { readonly request: LeaseEndRequest });
 
 type StateParts = Pick<EtcdState, 'revision' | 'compactRevision' | 'kvs' | 'leases' | 'trail' | 'before'>;
 
-/** Returns a hash of 52 bits, which fits a number. It joins two multiplicative hashes. */
+/** Returns a hash of 52 bits, which fits a number. It combines two multiplicative hashes. */
 function hashText(text: string, seed = 0): number {
   let a = 0xdeadbeef ^ seed;
   let b = 0x41c6ce57 ^ seed;
@@ -203,7 +203,7 @@ export class EtcdModel implements Model<EtcdState, ModelOperation> {
     return text === undefined ? next : `revision ${next.revision} is another one: ${text}`;
   }
 
-  /** A member may call a lease gone when it has run out, even before its end is in the log. */
+  /** A member may report an expired lease as gone, even before the expiry is in the log. */
   #keepAlive(state: EtcdState, operation: ModelOperation): EtcdState | string {
     const { request, outcome } = operation;
     const { lease } = request as { lease: LeaseName };
@@ -220,7 +220,7 @@ export class EtcdModel implements Model<EtcdState, ModelOperation> {
 
 /**
  * Selects the operations for the search. It leaves out those that certainly never happened, and serializable reads,
- * which may be stale. It adds the end of each lease, which may come at any time after the lease ran out.
+ * which may be stale. It adds the expiry of each lease, which may be applied at any time after the lease's TTL ran out.
  */
 export function timedOperations(
   history: Pick<History, 'operations' | 'unitsPerSecond' | 'initial' | 'revisions' | 'compactedByOthers'>,

@@ -45,7 +45,7 @@ export type Effect =
   | { readonly result: Result; readonly events: readonly Event[] }
   | { readonly error: StateError; readonly id?: Key };
 
-/** A member's own operation: a lease ended, and one revision deletes all its keys. */
+/** A member's own operation: a lease expired, and one revision deletes all its keys. */
 export interface LeaseEndRequest {
   readonly kind: 'lease-end';
   readonly lease: LeaseName;
@@ -117,7 +117,7 @@ const operands: Readonly<Record<Compare['target'], (kv: Kv | undefined) => strin
   lease: (kv) => kv?.lease ?? noLease,
 };
 
-/** Leases are numbers written as text, so the longer one is greater. */
+/** Lease ids are decimal strings, so it compares them as numbers. */
 function difference(compare: Compare, kv: Kv | undefined): number {
   const found = operands[compare.target](kv);
   if (compare.target !== 'lease') return sign(found, compare.operand);

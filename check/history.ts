@@ -195,7 +195,8 @@ export interface Operation {
   /** the member that got the request */
   readonly member?: string;
   /**
-   * the number of that member's start. Within one, serializable reads must not go back in time. Not checked if absent
+   * counts that member's restarts. Within one session, serializable reads must not go back in time.
+   * Not checked if absent
    */
   readonly session?: number;
   /** When the client sent the request, and when it knew the outcome. `return` means nothing for an unknown outcome. */
@@ -266,7 +267,7 @@ export interface RevisionRecord {
   readonly events: readonly Event[];
   /** when a member first applied it, if known */
   readonly time?: Time;
-  /** the lease whose end made this revision, if known */
+  /** the lease whose expiry made this revision, if known */
   readonly leaseEnd?: LeaseName;
 }
 
@@ -279,7 +280,7 @@ export interface MemberState {
   readonly appliedIndex?: number;
 }
 
-/** A lock or election that a member's answer gave to a client. */
+/** A lock or election that a member granted to a client. */
 export interface LockTaken {
   readonly name: string;
   readonly key: Key;

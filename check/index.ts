@@ -22,8 +22,8 @@ export type { Violation } from './report.ts';
 
 export interface CheckOptions {
   /**
-   * The most operations for which the search runs too; 0 for never. If the revisions alone cannot decide, the
-   * limit is ten times as high.
+   * The maximum number of operations for which the search also runs; 0 for never.
+   * If the revisions alone cannot decide, the limit is ten times as high.
    */
   readonly searchOperationsMax?: number;
   /** the steps after which the search gives up */
@@ -42,7 +42,7 @@ export interface CheckStats {
   readonly watches: number;
   readonly watchEvents: number;
   readonly revisions: number;
-  /** The results of both methods. `skipped` and `undecided` are no violations. */
+  /** The results of both methods. `skipped` and `undecided` are not violations. */
   readonly byRevision: 'checked' | 'undecided';
   readonly search: 'ok' | 'violation' | 'undecided' | 'skipped';
   readonly searchSteps: number;
@@ -71,7 +71,7 @@ export function checkHistory(history: History, options: CheckOptions = {}): Repo
     checkLeaseLives(history, timeline, findings);
     checkLocks(history.locks ?? [], timeline, findings);
     checkSerializable(timeline, history.operations, claims, findings);
-    if (toldOf(history) <= timeline.last || history.revisions !== undefined) {
+    if (highestWatchedRevision(history) <= timeline.last || history.revisions !== undefined) {
       checkWatches(history, timeline, claims, findings, options.watches);
     }
   }
@@ -92,10 +92,10 @@ function fill(timeline: Timeline, history: History, findings: Findings): boolean
 }
 
 /** Returns the highest revision that a watch shows. An unanswered write may have made it, so that no answer has it. */
-const toldOf = ({ watches = [] }: History): number =>
+const highestWatchedRevision = ({ watches = [] }: History): number =>
   watches.flatMap(({ responses }) => responses).reduce((high, { revision }) => Math.max(high, revision), 0);
 
-/** Runs the search. Its finding counts only if no other check found a mistake, because the others are more exact. */
+/** Runs the search. It is skipped if another check has found a violation, because the other checks are more precise. */
 function runSearch(
   history: History,
   options: CheckOptions,

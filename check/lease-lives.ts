@@ -5,11 +5,11 @@ import type { Findings } from './report.ts';
 import type { Timeline } from './timeline.ts';
 
 interface Life {
-  /** the number of grants, with those of unknown outcome */
+  /** the number of grants, including those of unknown outcome */
   grants: number;
   /** when the first call that may have revoked the lease began */
   revokedFrom: Time;
-  /** the revision that the lease's end made; absent if the lease had no keys */
+  /** the revision in which the lease ended; absent if the lease had no keys */
   end?: RevisionRecord & { readonly time: Time };
 }
 
@@ -48,8 +48,9 @@ function livesOf({ operations, revisions = [] }: History): Map<LeaseName, Life> 
  *     end                  * revision 7
  *     keep-alive              |---|ok         too late: it had ended (etcd 20271)
  *
- * A keep-alive during the end is wrong in any case: before the end it would have prevented it, and after the end it
- * came too late. A lease that is gone must have no keys. Leases whose id was granted twice are skipped.
+ * A successful keep-alive that overlaps the expiry is always wrong: if it came first, it would have prevented the
+ * expiry, and otherwise it came too late. A lease that is gone must have no keys. Leases whose id was granted twice are
+ * skipped.
  */
 export function checkLeaseLives(history: History, timeline: Timeline, findings: Findings): void {
   const lives = livesOf(history);

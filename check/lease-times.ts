@@ -5,11 +5,11 @@ import type { History, LeaseName, Operation, Time } from './history.ts';
 export interface Grant {
   readonly lease: LeaseName;
   readonly operation: Operation;
-  /** The earliest time at which it can have run out. If times are unknown, this is the call of the grant. */
+  /** The earliest time at which the lease can have expired. If times are unknown, this is the call of the grant. */
   readonly endEarliest: Time;
 }
 
-/** Derives from a history when each lease can have run out. */
+/** Derives from a history when each lease can have expired. */
 export class LeaseTimes {
   readonly #grants = new Map<LeaseName, Grant[]>();
 

@@ -69,7 +69,7 @@ void t.test('checkLinearizability on histories of registers', (t) => {
   t.end();
 });
 
-/** Every order is tried, without any cleverness. */
+/** Tries every order, without pruning. */
 function bruteForce(operations: readonly Timed<RegisterOp>[]): boolean {
   const search = (state: ReadonlyMap<Key, number>, left: readonly Timed<RegisterOp>[]): boolean => {
     if (left.every((operation) => operation.return === undefined)) return true;

@@ -1,6 +1,7 @@
 /**
  * Searches for an order of the operations that agrees with real time and that a model allows.
- * It follows Wing & Gong ("Testing and verifying concurrent objects"), with Lowe's memory of failed configurations.
+ * It follows Wing & Gong ("Testing and verifying concurrent objects"), with Lowe's memoization of failed
+ * configurations.
  *
  *     client 1  |-- write 1 --|
  *     client 2       |-- read → 0 --|          the search tries each possible first operation:
@@ -25,8 +26,8 @@ export interface Model<S, O> {
   /** Returns an integer below 2^52, which is equal for equal states and almost always different for others. */
   hash(state: S): number;
   /**
-   * Returns the state's place (`at`) right after the operation, if the outcome reveals it. Places never decrease, so
-   * the search drops a state that is beyond the place of a remaining operation.
+   * Returns the state's position (`at`) right after the operation, if the outcome reveals it.
+   * Positions never decrease, so the search drops a state that is beyond the position of a remaining operation.
    */
   position?(op: O): number | undefined;
   at?(state: S): number;
@@ -45,7 +46,7 @@ export type Verdict<O> =
   | { readonly verdict: 'unknown'; readonly steps: number };
 
 export interface SearchOptions {
-  /** the most steps of the model, in all */
+  /** the maximum total number of model steps */
   readonly stepsMax?: number;
 }
 export const stepsMaxDefault = 5_000_000;
@@ -60,7 +61,7 @@ export function checkLinearizability<S, O>(
 
 /**
  * A call or a return in a list sorted by time.
- * The search removes linearized operations, and puts them back when it steps back.
+ * The search removes linearized operations, and restores them when it backtracks.
  */
 interface Entry {
   readonly index: number;
@@ -101,7 +102,7 @@ class Search<S, O> {
   readonly #known: Entry;
   readonly #unknown: Entry;
   readonly #visited = new Set<number>();
-  readonly #places: Places;
+  readonly #positions: Positions;
   #left: number;
   #steps = 0;
 
@@ -126,7 +127,7 @@ class Search<S, O> {
     const order = (a: Entry, b: Entry): number => a.time - b.time || Number(a.isReturn) - Number(b.isReturn);
     this.#known = linked(entries.sort(order));
     this.#unknown = linked(open.sort(order));
-    this.#places = new Places(
+    this.#positions = new Positions(
       operations.map(({ op, return: end }) => (end === undefined ? undefined : model.position?.(op))),
     );
   }
@@ -181,7 +182,7 @@ class Search<S, O> {
     const next = this.#model.step(state, this.#operations[entry.index]!.op);
     if (next === undefined) return undefined;
     const at = this.#model.at?.(next);
-    if (at !== undefined && at > this.#places.lowestWithout(entry.index)) return undefined;
+    if (at !== undefined && at > this.#positions.lowestWithout(entry.index)) return undefined;
     const key = plus(plus(linearizedHash, this.#hashes[entry.index]!), this.#model.hash(next));
     if (this.#visited.has(key)) return undefined;
     this.#visited.add(key);
@@ -219,30 +220,30 @@ class Search<S, O> {
   #lift(entry: Entry): void {
     takeOut(entry);
     if (entry.match !== undefined) takeOut(entry.match);
-    this.#places.taken(entry.index);
+    this.#positions.taken(entry.index);
   }
 
   #unlift(entry: Entry): void {
     if (entry.match !== undefined) putBack(entry.match);
     putBack(entry);
-    this.#places.returned(entry.index);
+    this.#positions.returned(entry.index);
   }
 }
 
-/** Finds the lowest place among the remaining operations. */
-class Places {
+/** Finds the lowest position among the remaining operations. */
+class Positions {
   readonly #sorted: readonly number[];
-  readonly #places: readonly (number | undefined)[];
+  readonly #positions: readonly (number | undefined)[];
   readonly #rank = new Map<number, number>();
   readonly #taken: boolean[];
   /** all lower ranks are taken */
   #low = 0;
 
-  constructor(places: readonly (number | undefined)[]) {
-    this.#places = places;
-    this.#sorted = places
-      .flatMap((place, i) => (place === undefined ? [] : [i]))
-      .sort((a, b) => places[a]! - places[b]!);
+  constructor(positions: readonly (number | undefined)[]) {
+    this.#positions = positions;
+    this.#sorted = positions
+      .flatMap((position, i) => (position === undefined ? [] : [i]))
+      .sort((a, b) => positions[a]! - positions[b]!);
     this.#sorted.forEach((index, rank) => this.#rank.set(index, rank));
     this.#taken = this.#sorted.map(() => false);
   }
@@ -254,7 +255,7 @@ class Places {
       while (this.#taken[rank] === true) rank++;
     }
     const lowest = this.#sorted[rank];
-    return lowest === undefined ? Infinity : this.#places[lowest]!;
+    return lowest === undefined ? Infinity : this.#positions[lowest]!;
   }
 
   taken(index: number): void {

@@ -9,9 +9,9 @@ import type { Timeline } from './timeline.ts';
  */
 export function checkLocks(locks: readonly LockTaken[], timeline: Timeline, findings: Findings): void {
   for (const { name, key, revision, member, created } of locks) {
-    const line = timeline.list(`${name}/`, `${name}0`, revision);
-    const own = created ?? line.find((kv) => kv.key === key)?.createRevision;
-    const older = line.find((kv) => own !== undefined && kv.createRevision < own);
+    const waiters = timeline.list(`${name}/`, `${name}0`, revision);
+    const own = created ?? waiters.find((kv) => kv.key === key)?.createRevision;
+    const older = waiters.find((kv) => own !== undefined && kv.createRevision < own);
     if (own !== undefined && older === undefined) continue;
     const why = older === undefined ? 'its key does not exist' : `${describeKv(older)} was there before`;
     findings.add('Exclusive', `${member} gave lock ${name} to ${key} at revision ${revision}, and ${why}`);

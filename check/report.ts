@@ -10,7 +10,7 @@ export interface Violation {
   readonly watches?: readonly number[];
 }
 
-/** One mistake may show in a thousand places, so the report keeps only this many for each checker. */
+/** One bug may cause a thousand violations, so the report keeps only this many for each checker. */
 const violationsOfCheckerMax = 20;
 
 export class Findings {

@@ -47,7 +47,7 @@ export class Timeline {
     return this.first + this.#records.length;
   }
 
-  /** Appends the next revision, and returns the mistakes in it. */
+  /** Appends the next revision, and returns its inconsistencies. */
   append(record: RevisionRecord): string[] {
     const problems: string[] = [];
     const { revision, events } = record;
@@ -82,7 +82,7 @@ export class Timeline {
       return kv === undefined ? [] : [kv];
     }
     const found: Kv[] = [];
-    for (let i = this.#placeOf(key); i < this.#keys.length; i++) {
+    for (let i = this.#indexOf(key); i < this.#keys.length; i++) {
       if (!inRange(this.#keys[i]!, key, rangeEnd)) break;
       const kv = this.get(this.#keys[i]!, revision);
       if (kv !== undefined) found.push(kv);
@@ -121,7 +121,7 @@ export class Timeline {
     return `says that there was ${describeKv(prevKv)} before, where there was ${describeKv(before)}`;
   }
 
-  #placeOf(key: Key): number {
+  #indexOf(key: Key): number {
     let low = 0;
     let high = this.#keys.length;
     while (low < high) {
@@ -137,7 +137,7 @@ export class Timeline {
     if (stages === undefined) {
       stages = [];
       this.#stages.set(key, stages);
-      this.#keys.splice(this.#placeOf(key), 0, key);
+      this.#keys.splice(this.#indexOf(key), 0, key);
     }
     return stages;
   }

@@ -11,7 +11,7 @@ import type {
   Request,
   TxnResult,
 } from './history.ts';
-import { answer, operation, tellStory, told } from './testing/story.ts';
+import { answer, operation, tellStory, eventResponses } from './testing/story.ts';
 import type { Mutable, Story } from './testing/story.ts';
 
 interface Case {
@@ -224,8 +224,8 @@ const operationCases: Readonly<Record<string, Case>> = {
     corrupt: (story) => {
       Object.assign(operation(story, 21).request, { lease: '7' });
       events(story, 12)[0]!.kv.lease = '7';
-      told(story, 1).at(-1)!.events[0]!.kv.lease = '7';
-      told(story, 3).at(-1)!.events[0]!.kv.lease = '7';
+      eventResponses(story, 1).at(-1)!.events[0]!.kv.lease = '7';
+      eventResponses(story, 3).at(-1)!.events[0]!.kv.lease = '7';
     },
   },
   'keep-alive succeeds after a revocation (etcd 20271)': {
@@ -364,23 +364,24 @@ const watchCases: Readonly<Record<string, Case>> = {
   'a put on a watch without puts': {
     checker: 'Filter',
     says: /outside of what was asked for: put c=5/,
-    corrupt: (story) => told(story, 2)[1]!.events.push(events(story, 8)[0]!),
+    corrupt: (story) => eventResponses(story, 2)[1]!.events.push(events(story, 8)[0]!),
   },
   'reordered events': {
     checker: 'Ordered',
     says: /put b at 3 came after put a at 4/,
-    corrupt: (story) => story.watches[0]!.responses.splice(2, 2, told(story, 1)[2]!, told(story, 1)[1]!),
+    corrupt: (story) =>
+      story.watches[0]!.responses.splice(2, 2, eventResponses(story, 1)[2]!, eventResponses(story, 1)[1]!),
   },
   'an event twice': {
     checker: 'Unique',
     says: /came twice: put b=2 at 3/,
-    corrupt: (story) => story.watches[0]!.responses.splice(3, 0, told(story, 1)[1]!),
+    corrupt: (story) => story.watches[0]!.responses.splice(3, 0, eventResponses(story, 1)[1]!),
   },
   'a transaction torn apart': {
     checker: 'Atomic',
     says: /revision 9 came in more than one response/,
     corrupt: (story) => {
-      const whole = told(story, 1)[7]!;
+      const whole = eventResponses(story, 1)[7]!;
       const place = story.watches[0]!.responses.indexOf(whole);
       const [first, second] = whole.events;
       story.watches[0]!.responses.splice(place, 1, { ...whole, events: [first!] }, { ...whole, events: [second!] });
@@ -389,7 +390,7 @@ const watchCases: Readonly<Record<string, Case>> = {
   'half of a transaction': {
     checker: 'Reliable',
     says: /left out: put q=6 at 9/,
-    corrupt: (story) => told(story, 1)[7]!.events.pop(),
+    corrupt: (story) => eventResponses(story, 1)[7]!.events.pop(),
   },
   'progress ahead of events (etcd 15220)': {
     checker: 'Bookmarkable',
@@ -414,7 +415,7 @@ const watchCases: Readonly<Record<string, Case>> = {
   'response of a lower revision than its events': {
     checker: 'Bookmarkable',
     says: /put a at 4 came in a response of revision 3/,
-    corrupt: (story) => (told(story, 1)[2]!.revision = 3),
+    corrupt: (story) => (eventResponses(story, 1)[2]!.revision = 3),
   },
   'old events on a watch from the future (etcd 20221)': {
     checker: 'Resumable',
@@ -442,12 +443,12 @@ const watchCases: Readonly<Record<string, Case>> = {
   'creation said to be an update': {
     checker: 'IsCreate',
     says: /put b=2 at 3 says .*version 2\), though there was nothing before/,
-    corrupt: (story) => Object.assign(told(story, 1)[1]!.events[0]!.kv, { createRevision: 2, version: 2 }),
+    corrupt: (story) => Object.assign(eventResponses(story, 1)[1]!.events[0]!.kv, { createRevision: 2, version: 2 }),
   },
   'update said to be a creation': {
     checker: 'IsCreate',
     says: /put a=3 at 4 says .*though there was a=1/,
-    corrupt: (story) => Object.assign(told(story, 1)[2]!.events[0]!.kv, { createRevision: 4, version: 1 }),
+    corrupt: (story) => Object.assign(eventResponses(story, 1)[2]!.events[0]!.kv, { createRevision: 4, version: 1 }),
   },
   'event left out': {
     checker: 'Reliable',
@@ -463,27 +464,28 @@ const watchCases: Readonly<Record<string, Case>> = {
   'previous value wrong': {
     checker: 'PrevKV',
     says: /put a=3 at 4 came with the previous value a=old .*which was a=1/,
-    corrupt: (story) => (told(story, 1)[2]!.events[0]!.prevKv!.value = 'old'),
+    corrupt: (story) => (eventResponses(story, 1)[2]!.events[0]!.prevKv!.value = 'old'),
   },
   'previous value missing': {
     checker: 'PrevKV',
     says: /put c=7 at 10 came without its previous value c=5/,
-    corrupt: (story) => delete told(story, 1)[8]!.events[0]!.prevKv,
+    corrupt: (story) => delete eventResponses(story, 1)[8]!.events[0]!.prevKv,
   },
   'previous value where nothing was': {
     checker: 'PrevKV',
     says: /put b=2 at 3 came with the previous value b=2 .*which was nothing/,
-    corrupt: (story) => (told(story, 1)[1]!.events[0]!.prevKv = { ...told(story, 1)[1]!.events[0]!.kv }),
+    corrupt: (story) =>
+      (eventResponses(story, 1)[1]!.events[0]!.prevKv = { ...eventResponses(story, 1)[1]!.events[0]!.kv }),
   },
   'value that was never written': {
     checker: 'Genuine',
     says: /put of b=x .* never happened; it was a put of b=2/,
-    corrupt: (story) => (told(story, 1)[1]!.events[0]!.kv.value = 'x'),
+    corrupt: (story) => (eventResponses(story, 1)[1]!.events[0]!.kv.value = 'x'),
   },
-  'put told as a delete': {
+  'put reported as a delete': {
     checker: 'Genuine',
     says: /delete of .*b.* never happened; it was a put/,
-    corrupt: (story) => (told(story, 1)[1]!.events[0]!.type = 'delete'),
+    corrupt: (story) => (eventResponses(story, 1)[1]!.events[0]!.type = 'delete'),
   },
   'event of a revision that never was': {
     checker: 'Genuine',
@@ -497,7 +499,7 @@ const watchCases: Readonly<Record<string, Case>> = {
   'event before its write was asked for': {
     checker: 'Genuine',
     says: /put b=2 at 3 came at 12, before its write \(#2\) was asked for at 20/,
-    corrupt: (story) => (told(story, 1)[1]!.time = 12),
+    corrupt: (story) => (eventResponses(story, 1)[1]!.time = 12),
   },
   'cancelled for a compaction that took nothing it needs': {
     checker: 'CompactCancel',
@@ -547,7 +549,7 @@ void t.test(
   (t) => {
     const story = tellStory();
     Object.assign(operation(story, 18).request, { revision: 6 });
-    delete told(story, 1)[8]!.events[0]!.prevKv;
+    delete eventResponses(story, 1)[8]!.events[0]!.prevKv;
     story.watches[1]!.responses.push({ time: 1001, kind: 'canceled', revision: 11, compactRevision: 50 });
     const checkers = checkHistory({ ...story, unitsPerSecond: 10 }).violations.map(({ checker }) => checker);
     t.strictSame(checkers.sort(), ['CompactCancel', 'Linearizable', 'PrevKV']);

@@ -94,7 +94,7 @@ function* resumable(watched: Watched): Generator<string> {
   }
 }
 
-/** A put's event tells correctly whether it created the key. */
+/** A put's event correctly shows whether it created the key. */
 function* isCreate({ delivered, truth: { timeline } }: Watched): Generator<string> {
   for (const { event } of delivered) {
     const { key, createRevision, modRevision, version } = event.kv;

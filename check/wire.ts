@@ -28,7 +28,7 @@ export const bytesOf = (text: string): Uint8Array => {
 
 export const textOf = (bytes: Uint8Array = new Uint8Array()): string => latin1Of(bytes);
 
-/** The order of a range. The history does not record it, because it says nothing about the state. */
+/** The sort order of a range. The history does not record it, because it says nothing about the state. */
 export interface Sorting {
   readonly sortOrder: number;
   readonly sortTarget: number;

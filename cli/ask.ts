@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline/promises';
 
-/** True if a person can answer, because a script has no terminal. */
+/** True if stdin and stdout are a terminal, so that a user can answer a prompt. */
 export const canAsk = (): boolean => process.stdin.isTTY && process.stdout.isTTY;
 
 /** Returns the user's answer, or '' after Ctrl-C or Ctrl-D. */

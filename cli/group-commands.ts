@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 
-/** The list of `kuorum --help`: each command under its task, with a summary that fits one line. */
+/** The command list in `kuorum --help`: each command under its task, with a summary that fits one line. */
 const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Run a cluster': {
     up: 'start a cluster',
@@ -78,7 +78,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 /** Sorts the program's list of commands into groups. Each command's own help keeps its full description. */
 export function groupCommands(program: Command): void {
   const names = Object.values(groups).flatMap((group) => Object.keys(group));
-  // commander orders groups and their commands as they stand in this array
+  // commander lists groups and their commands in the order of this array
   (program.commands as Command[]).sort((a, b) => names.indexOf(a.name()) - names.indexOf(b.name()));
   for (const [task, group] of Object.entries(groups)) {
     for (const command of program.commands) {

@@ -3,9 +3,9 @@ import { createProgram } from './program.ts';
 const endQuietly = (): never => process.exit(0);
 
 /**
- * Prints help texts and versions from a small bundle (dist/help.cjs), which starts sooner than the whole program. Every
- * `import()` fails there. So this returns false if a command has to run or has reported an error, before anything has
- * happened: the whole program then reads the same arguments again.
+ * Prints help texts and versions from a small bundle (dist/help.cjs), which starts faster than the full program. Every
+ * `import()` fails there. So this returns false if a command has to run or has reported an error, before any side
+ * effect. The full program then parses the same arguments again.
  */
 export async function printHelp(argv: readonly string[]): Promise<boolean> {
   process.stdout.on('error', endQuietly); // `kuorum up --help | head -1` closes the pipe

@@ -4,7 +4,8 @@ import { UserError } from '../base/user-error.ts';
 import type { FlagValues } from './flags/flags.ts';
 
 /**
- * etcd calls readable lines `console`, and Kubernetes `text`. Undefined means text on a terminal and JSON elsewhere.
+ * etcd calls the human-readable format `console`, and Kubernetes calls it `text`.
+ * Undefined means text on a terminal and JSON elsewhere.
  */
 export function logFormatOf(value: string | undefined): LogFormat | undefined {
   if (value === undefined || value === 'json') return value;
@@ -12,6 +13,6 @@ export function logFormatOf(value: string | undefined): LogFormat | undefined {
   throw new UserError(`--logging-format must be json or text, not "${value}"`);
 }
 
-/** Returns the log of a component that runs alone, according to its flags. */
+/** Returns the logger of a standalone component, configured by its flags. */
 export const componentLog = (component: string, values: FlagValues): Log =>
   createLog(component, values.text('log-level'), ['stderr'], logFormatOf(values.optional('logging-format')));

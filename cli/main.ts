@@ -1,5 +1,5 @@
 import { UserError } from '../base/user-error.ts';
-import { errorForPeople } from '../cluster/process.ts';
+import { readableErrorText } from '../cluster/process.ts';
 import { createProgram } from './program.ts';
 
 /** Runs the command line. */
@@ -8,13 +8,13 @@ export async function main(argv: readonly string[]): Promise<void> {
     await createProgram().parseAsync([...argv]);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EPIPE') process.exit(0); // `kuorum logs front | head`
-    process.stderr.write(`kuorum: ${errorForPeople(error)}\n`);
+    process.stderr.write(`kuorum: ${readableErrorText(error)}\n`);
     // parts that started before the failure must not keep the process alive
     process.exit(error instanceof UserError ? error.exitCode : 1);
   }
 }
 
-// users cannot change how libraries call Node.js
+// hide deprecation warnings, because users cannot fix the libraries that cause them
 process.noDeprecation = true;
 // `kuorum logs front | head` closes the pipe. Commands that must continue without a reader handle this event themselves
 process.stdout.on('error', () => {

@@ -23,14 +23,14 @@ async function printed(...args: string[]): Promise<string> {
 }
 
 void t.test('every command suggests the right flag after a typo', async (t) => {
-  const slips: readonly [string[], RegExp][] = [
+  const typos: readonly [string[], RegExp][] = [
     [['up', '--replcas=3'], /Did you mean --replicas\?/],
     [['up', '--replcas', '3'], /Did you mean --replicas\?/],
     [['member', 'list', '--data-dri=x'], /Did you mean --data-dir\?/],
     [['scheduler', '--kubconfig=x'], /Did you mean --kubeconfig\?/],
     [['etcd', '--lsten-client-urls=x'], /did you mean --listen-client-urls\?/],
   ];
-  for (const [args, answer] of slips) {
+  for (const [args, answer] of typos) {
     const said: string[] = [];
     const write = process.stderr.write.bind(process.stderr);
     process.stderr.write = (text: string | Uint8Array): boolean => said.push(String(text)) > 0;

@@ -21,8 +21,8 @@ function suggestFlags(command: Command): void {
   const known = (): string[] => command.options.flatMap(({ long }) => long?.slice(2) ?? []);
   command.configureOutput({
     outputError: (text, write) => {
-      const slip = /^error: unknown option '--([^=']+)=/.exec(text)?.[1];
-      const name = slip === undefined ? undefined : closest(slip, known());
+      const typo = /^error: unknown option '--([^=']+)=/.exec(text)?.[1];
+      const name = typo === undefined ? undefined : closest(typo, known());
       write(name === undefined ? text : `${text.trimEnd()}\n(Did you mean --${name}?)\n`);
     },
   });

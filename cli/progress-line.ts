@@ -1,4 +1,6 @@
-/** A line at the end of a terminal that is drawn again and again. Other output does not get it. */
+/**
+ * A progress line that is redrawn in place at the bottom of a terminal. It is omitted if the stream is not a terminal.
+ */
 export class ProgressLine {
   readonly #stream: NodeJS.WriteStream;
 
@@ -15,7 +17,7 @@ export class ProgressLine {
     if (this.isShown) this.#stream.write(`\r\x1b[2K${line}`);
   }
 
-  /** Prints a line that stays. */
+  /** Prints a permanent line. */
   readonly say = (line: string): void => {
     this.draw('');
     this.#stream.write(`${line}\n`);

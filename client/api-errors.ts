@@ -5,7 +5,7 @@ const isCode = (error: unknown, code: number): error is ApiError => error instan
 
 export const isNotFound = (error: unknown): error is ApiError => isCode(error, 404);
 /**
- * True for a 404 of the whole path: the server does not have the resource type, or not yet.
+ * True for a 404 that means that the server does not serve the resource type, or not yet.
  * It says nothing about the object.
  */
 export const isPathNotFound = (error: unknown): error is ApiError =>

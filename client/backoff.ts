@@ -6,7 +6,7 @@ export interface BackoffOptions {
 }
 
 /**
- * An exponential backoff. Half of each delay is random, so that clients that failed together do not return together.
+ * An exponential backoff. Half of each delay is random, so that clients that failed together do not retry together.
  */
 export class Backoff {
   readonly #options: BackoffOptions;

@@ -1,7 +1,7 @@
 import { DurationHistogram } from '../base/metrics/duration-histogram.ts';
 import { Counts, histograms, metric, Series } from '../base/metrics/metrics-text.ts';
 
-/** Counts a program's requests to API servers, under the names of Kubernetes' client library. */
+/** Counts a program's requests to API servers, with client-go's metric names. */
 export class ClientMetrics {
   readonly #answers = new Counts();
   readonly #durations = new Series<DurationHistogram>();

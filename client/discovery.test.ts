@@ -2,7 +2,7 @@ import t from 'tap';
 import { discoverResources } from './discovery.ts';
 import type { KubeClient } from './types.ts';
 
-/** Answers by path, and notes what was requested. */
+/** A fake client that responds by path and records the requested paths. */
 function clientFor(answers: Readonly<Record<string, unknown>>): { client: KubeClient; paths: string[] } {
   const paths: string[] = [];
   const request = (_: string, path: string): Promise<unknown> => {

@@ -69,7 +69,7 @@ function summaryOf(groups: readonly APIGroupDiscovery[]): Discovery {
   return discovery;
 }
 
-/** Asks for each group version, as servers without aggregated discovery need it. */
+/** Requests each group version separately, for servers without aggregated discovery. */
 async function discoverEach(client: KubeClient, { groups }: APIGroupList, signal?: AbortSignal): Promise<Discovery> {
   const listed = groups.flatMap(({ preferredVersion, versions }) => [preferredVersion ?? [], versions].flat());
   const groupVersions = new Set(['v1', ...listed.map(({ groupVersion }) => groupVersion)]);

@@ -34,7 +34,7 @@ export interface EventRecorder {
     message: string,
     fieldPath?: string,
   ): void;
-  /** Sends queued events, then ends. */
+  /** Sends queued events, then stops. */
   stop(): Promise<void>;
 }
 
@@ -54,8 +54,8 @@ interface Written {
   count: number;
 }
 
-/** A cache of the newest `capacity` entries. */
-class Remembered<V> {
+/** An LRU cache of at most `rememberedEventsMax` entries. */
+class LruCache<V> {
   readonly #entries = new Map<string, V>();
 
   get(key: string): V | undefined {
@@ -74,7 +74,7 @@ class Remembered<V> {
   }
 }
 
-/** Writes core/v1 Events in the background, one at a time; drops them when too many wait. */
+/** Writes core/v1 Events in the background, one at a time; drops them when the queue is full. */
 export function createEventRecorder(options: EventRecorderOptions): EventRecorder {
   return new Recorder(options);
 }
@@ -84,8 +84,8 @@ class Recorder implements EventRecorder {
   readonly #clock: Clock;
   readonly #log: Log;
   readonly #queue = new BoundedQueue<Event>(queuedEventsMax);
-  readonly #written = new Remembered<Written>();
-  readonly #budgets = new Remembered<{ tokens: number; atMs: number }>();
+  readonly #written = new LruCache<Written>();
+  readonly #budgets = new LruCache<{ tokens: number; atMs: number }>();
   #sending: Promise<void> | undefined;
   #stopped = false;
   #sequence = 0;
@@ -105,10 +105,10 @@ class Recorder implements EventRecorder {
     fieldPath?: string,
   ): void {
     const { metadata } = object;
-    if (this.#stopped || !metadata?.name || !this.#spend(`${metadata.uid ?? metadata.name} ${type}`)) return;
+    if (this.#stopped || !metadata?.name || !this.#takeToken(`${metadata.uid ?? metadata.name} ${type}`)) return;
     const now = rfc3339(this.#clock.nowMs());
     const namespace = metadata.namespace ?? 'default';
-    // Unique without random numbers: like in client-go, names end with the nanoseconds in hex.
+    // As in client-go, names end with the time in nanoseconds in hex. That makes them unique without random numbers.
     const nanoseconds = BigInt(Math.floor(this.#clock.nowMs())) * 1_000_000n + BigInt(this.#sequence++ % 1e6);
     const { component, host } = this.#options;
     this.#queue.push({
@@ -180,7 +180,7 @@ class Recorder implements EventRecorder {
     this.#written.set(key, { name: event.metadata.name ?? '', namespace: event.metadata.namespace ?? '', count: 1 });
   }
 
-  #spend(object: string): boolean {
+  #takeToken(object: string): boolean {
     const nowMs = this.#clock.monotonicMs();
     const before = this.#budgets.get(object) ?? { tokens: burstPerObject, atMs: nowMs };
     const tokens = Math.min(burstPerObject, before.tokens + (nowMs - before.atMs) / refillMs);

@@ -25,11 +25,11 @@ interface Credential {
   readonly expirationTimestamp?: string;
 }
 
-/** Credentials that another program knows. */
+/** Credentials that an external program provides. */
 export interface CredentialSource {
-  /** returns the token, if the user has one; asks the program if the known credentials have expired */
+  /** returns the token, if the user has one; runs the program if the cached credentials have expired */
   token(): Promise<string | undefined>;
-  /** after a 401: the next call asks the program again */
+  /** after a 401: the next call runs the program again */
   forget(): void;
 }
 
@@ -42,7 +42,7 @@ const outputBytesMax = 1024 * 1024;
 /** A program may open a browser and wait for the user. */
 const programTimeoutMs = 5 * 60_000;
 
-/** As with kubectl, the program writes its prompts and errors to our error output, and reads the terminal itself. */
+/** As with kubectl, the program writes its prompts and errors to our stderr, and reads the terminal itself. */
 async function run(spec: ExecSpec, input: object, isInteractive: boolean): Promise<string> {
   const { command, installHint } = spec;
   const own = Object.fromEntries((spec.env ?? []).map(({ name, value }) => [name, value]));
@@ -51,8 +51,8 @@ async function run(spec: ExecSpec, input: object, isInteractive: boolean): Promi
     env,
     stdio: [isInteractive ? 'inherit' : 'ignore', 'pipe', 'inherit'],
   });
-  const late = new Error(`${command} did not end within ${programTimeoutMs / 60_000} minutes`);
-  const cancel = startTimer(programTimeoutMs, () => child.emit('error', late));
+  const timeoutError = new Error(`${command} did not end within ${programTimeoutMs / 60_000} minutes`);
+  const cancel = startTimer(programTimeoutMs, () => child.emit('error', timeoutError));
   try {
     const tooLong = (): Error => new Error(`${command} printed more than ${outputBytesMax} bytes`);
     const [output] = await Promise.all([readAtMost(child.stdout, outputBytesMax, tooLong), once(child, 'exit')]);
@@ -77,13 +77,13 @@ function statusIn(output: string, command: string): Credential | undefined {
   }
 }
 
-/** `cluster` is what programs get that want `provideClusterInfo`. */
+/** `cluster` is passed to the program if `provideClusterInfo` is set. */
 export function execCredential(spec: ExecSpec, cluster: object, clock: Clock = systemClock): ProgramCredentials {
   const apiVersion = spec.apiVersion ?? 'client.authentication.k8s.io/v1';
   let known: Credential | undefined;
-  let asking: Promise<Credential> | undefined;
+  let fetching: Promise<Credential> | undefined;
   let shown: { readonly of: Credential | undefined; readonly pem: ClientPem } | undefined;
-  const ask = async (): Promise<Credential> => {
+  const runProgram = async (): Promise<Credential> => {
     const interactive = spec.interactiveMode !== 'Never' && isatty(0);
     const input = { interactive, ...(spec.provideClusterInfo && { cluster }) };
     try {
@@ -102,8 +102,8 @@ export function execCredential(spec: ExecSpec, cluster: object, clock: Clock = s
   return {
     async token() {
       if (known === undefined || hasExpired(known)) {
-        asking ??= ask().finally(() => (asking = undefined));
-        known = await asking;
+        fetching ??= runProgram().finally(() => (fetching = undefined));
+        known = await fetching;
       }
       return known.token;
     },

@@ -18,7 +18,7 @@ async function serve(test: Test, listener?: RequestListener): Promise<{ server: 
   return { server, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
 }
 
-/** Answers with the request's authorization. */
+/** Answers with the request's Authorization header. */
 const echo: RequestListener = ({ headers }, response) =>
   void response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(headers.authorization));
 
@@ -51,7 +51,7 @@ function withProgram(test: Test, script: string) {
 }
 
 void t.test(
-  'a login program gets the extension of its cluster, and no time limit of a request runs meanwhile',
+  'a login program gets its cluster’s extension, and the request timeout does not start while it runs',
   async (t) => {
     const { url } = await serve(t, echo);
     const { write, runs } = withProgram(t, `echo '{"status":{"token":"t"}}'`);
@@ -70,14 +70,14 @@ void t.test(
   },
 );
 
-void t.test('a login program writes its prompts to our own error output', async (t) => {
+void t.test('a login program writes its prompts to our stderr', async (t) => {
   const { url: server } = await serve(t, echo);
   const script = 'console.log(JSON.stringify({ status: { token: String(fs.fstatSync(2).ino) } }))';
   const paths = withProgram(t, '').write({ server }, { command: process.execPath, args: ['-e', script] });
   t.equal(await authorizationBy(paths), `Bearer ${fstatSync(2).ino}`);
 });
 
-void t.test('a login program that fails runs once, and is named', async (t) => {
+void t.test('a login program that fails runs only once, and the error names it', async (t) => {
   const { url: server } = await serve(t, echo);
   const { write, runs } = withProgram(t, 'exit 3');
   await t.rejects(authorizationBy(write({ server })), { message: /login ended with exit code 3$/ });
@@ -88,7 +88,7 @@ void t.test('a login program that fails runs once, and is named', async (t) => {
   await t.rejects(authorizationBy(write({ server }, endless)), { message: /printed more than/ });
 });
 
-void t.test('the environment names the proxy, unless the kubeconfig does', async (t) => {
+void t.test('the proxy comes from the environment, unless the kubeconfig sets one', async (t) => {
   const path = join(t.testdir(), 'config');
   const proxyFor = (cluster: object, environment: NodeJS.ProcessEnv): string | undefined => {
     writeFileSync(path, kubeconfig({ server: 'https://api.test', ...cluster }, { token: 't' }));
@@ -103,41 +103,44 @@ void t.test('the environment names the proxy, unless the kubeconfig does', async
 
 const jwt = (exp: number): string => `h.${Buffer.from(JSON.stringify({ exp })).toString('base64url')}.s`;
 
-void t.test('the auth provider oidc renews an expired token once, and saves it where the user is', async (t) => {
-  const fresh = jwt(4e9);
-  const posts: string[] = [];
-  const api = await serve(t, echo);
-  const issuer = await serve(t, (request, response) => {
-    void text(request).then((body) => {
-      if (request.method === 'GET') return response.end(JSON.stringify({ token_endpoint: `${issuer.url}/token` }));
-      posts.push(`${request.headers.authorization} ${body}`);
-      if (!body.includes('refresh_token=once&client_id')) return response.writeHead(400).end('invalid_grant');
-      return response.end(JSON.stringify({ id_token: fresh, refresh_token: '007' }));
+void t.test(
+  'the auth provider oidc renews an expired token once, and saves it in the kubeconfig that defines the user',
+  async (t) => {
+    const fresh = jwt(4e9);
+    const posts: string[] = [];
+    const api = await serve(t, echo);
+    const issuer = await serve(t, (request, response) => {
+      void text(request).then((body) => {
+        if (request.method === 'GET') return response.end(JSON.stringify({ token_endpoint: `${issuer.url}/token` }));
+        posts.push(`${request.headers.authorization} ${body}`);
+        if (!body.includes('refresh_token=once&client_id')) return response.writeHead(400).end('invalid_grant');
+        return response.end(JSON.stringify({ id_token: fresh, refresh_token: '007' }));
+      });
     });
-  });
-  const config = { 'idp-issuer-url': issuer.url, 'client-id': 'me', 'client-secret': 's' };
-  const user = (more: object) => ({ 'auth-provider': { name: 'oidc', config: { ...config, ...more } } });
-  const lines = Object.entries({ ...config, 'id-token': jwt(1), 'refresh-token': 'once' });
-  const yaml = `# mine\nusers:\n- name: u\n  user:\n    auth-provider:\n      name: oidc\n      config:\n${lines.map(([key, value]) => `        ${key}: ${value}\n`).join('')}`;
-  const json = kubeconfig({ server: api.url }, user({ 'refresh-token': 'once' }));
-  const dir = t.testdir({ yaml, json, spent: kubeconfig({ server: api.url }, user({ 'refresh-token': 'spent' })) });
-  const paths = [join(dir, 'yaml'), join(dir, 'json')];
+    const config = { 'idp-issuer-url': issuer.url, 'client-id': 'me', 'client-secret': 's' };
+    const user = (more: object) => ({ 'auth-provider': { name: 'oidc', config: { ...config, ...more } } });
+    const lines = Object.entries({ ...config, 'id-token': jwt(1), 'refresh-token': 'once' });
+    const yaml = `# mine\nusers:\n- name: u\n  user:\n    auth-provider:\n      name: oidc\n      config:\n${lines.map(([key, value]) => `        ${key}: ${value}\n`).join('')}`;
+    const json = kubeconfig({ server: api.url }, user({ 'refresh-token': 'once' }));
+    const dir = t.testdir({ yaml, json, spent: kubeconfig({ server: api.url }, user({ 'refresh-token': 'spent' })) });
+    const paths = [join(dir, 'yaml'), join(dir, 'json')];
 
-  for (const _ of ['renews', 'reads the file']) t.equal(await authorizationBy(paths), `Bearer ${fresh}`);
-  const form = 'grant_type=refresh_token&refresh_token=once';
-  t.strictSame(posts, [`Basic bWU6cw== ${form}`, `undefined ${form}&client_id=me&client_secret=s`]);
-  t.equal(readFileSync(join(dir, 'yaml'), 'utf8'), yaml.replace(jwt(1), `"${fresh}"`).replace('once', '"007"'));
-  t.equal(statSync(join(dir, 'yaml')).mode & 0o777, 0o600);
-  t.equal(readFileSync(join(dir, 'json'), 'utf8'), json);
+    for (const _ of ['renews', 'reads the file']) t.equal(await authorizationBy(paths), `Bearer ${fresh}`);
+    const form = 'grant_type=refresh_token&refresh_token=once';
+    t.strictSame(posts, [`Basic bWU6cw== ${form}`, `undefined ${form}&client_id=me&client_secret=s`]);
+    t.equal(readFileSync(join(dir, 'yaml'), 'utf8'), yaml.replace(jwt(1), `"${fresh}"`).replace('once', '"007"'));
+    t.equal(statSync(join(dir, 'yaml')).mode & 0o777, 0o600);
+    t.equal(readFileSync(join(dir, 'json'), 'utf8'), json);
 
-  t.equal(await authorizationBy([join(dir, 'json')]), `Bearer ${fresh}`);
-  const saved = kubeconfig({ server: api.url }, user({ 'refresh-token': '007', 'id-token': fresh }));
-  t.strictSame(JSON.parse(readFileSync(join(dir, 'json'), 'utf8')), JSON.parse(saved), 'JSON stays JSON');
-  await t.rejects(authorizationBy([join(dir, 'spent')]), { message: /token: answered 400: invalid_grant$/ });
-  t.strictSame(readdirSync(dir).sort(), ['json', 'spent', 'yaml'], 'no lock is left');
-});
+    t.equal(await authorizationBy([join(dir, 'json')]), `Bearer ${fresh}`);
+    const saved = kubeconfig({ server: api.url }, user({ 'refresh-token': '007', 'id-token': fresh }));
+    t.strictSame(JSON.parse(readFileSync(join(dir, 'json'), 'utf8')), JSON.parse(saved), 'JSON stays JSON');
+    await t.rejects(authorizationBy([join(dir, 'spent')]), { message: /token: answered 400: invalid_grant$/ });
+    t.strictSame(readdirSync(dir).sort(), ['json', 'spent', 'yaml'], 'no lock is left');
+  },
+);
 
-void t.test('an unusable kubeconfig is refused by name', async (t) => {
+void t.test('an unusable kubeconfig is refused with an error that names the problem', async (t) => {
   const path = join(t.testdir(), 'config');
   const cases: [user: object, message: RegExp][] = [
     [{ 'auth-provider': { name: 'gcp' } }, /no auth-provider "gcp"; use exec with gke-gcloud-auth-plugin$/],

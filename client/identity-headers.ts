@@ -8,7 +8,7 @@ type Headers = Record<string, string | string[]>;
 /** As in client-go, we read token files again after this time, because tokens are renewed. */
 const tokenFileMaxAgeMs = 60_000;
 
-/** Encodes names of `extra`, which can contain any character, as %XX where a header's name does not allow it. */
+/** Percent-encodes the characters of an `extra` key that are not allowed in a header name. */
 const headerName = (text: string): string =>
   text
     .toLowerCase()

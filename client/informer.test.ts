@@ -154,7 +154,7 @@ void t.test('synced rejects when the informer stops before its first list', asyn
   await Promise.all([informer.stop(), test.rejects(synced, /stopped/)]);
 });
 
-void t.test('informer equals the server again after random writes, drops, refusals and compactions', async (test) => {
+void t.test('informer converges with the server after random writes, drops, refusals and compactions', async (test) => {
   for (const seed of [1, 2, 3]) {
     const random = seededRandom(seed);
     const { server, informer } = await start(test);
@@ -200,7 +200,7 @@ void t.test('informer equals the server again after random writes, drops, refusa
 
 const byText = (a: string, b: string): number => (a < b ? -1 : 1);
 void t.test(
-  'informer of a resource that may be unknown has no objects if the server refuses and lacks it',
+  'informer with mayBeUnknown is empty if the server returns 403 and does not serve the resource',
   async (test) => {
     const server = new FakeApiServer([configMaps]);
     const client = createKubeClient({ servers: [await server.listen()] });
@@ -210,7 +210,7 @@ void t.test(
       await client.close();
       await server.close();
     });
-    // a role that names no such resource, as before an upgrade
+    // the role does not list this resource, as before an upgrade
     server.intercept = (_, path) =>
       path.endsWith('/podgroups') ? new FakeStatus(403, 'Forbidden', 'podgroups is forbidden') : undefined;
     const informer = factory.informer(podGroups, { mayBeUnknown: true });
@@ -220,7 +220,7 @@ void t.test(
   },
 );
 
-void t.test('informer of a resource that may be forbidden has no objects if the server refuses', async (test) => {
+void t.test('informer with mayBeForbidden is empty if the server returns 403', async (test) => {
   const server = new FakeApiServer([podGroups]);
   const client = createKubeClient({ servers: [await server.listen()] });
   const factory = new InformerFactory(client);

@@ -18,7 +18,7 @@ import type {
   ResourceRef,
 } from './types.ts';
 
-/** A server that does not know a resource may learn it when it is upgraded. */
+/** The retry interval for a resource that the server does not serve. An upgrade may add it. */
 const unknownResourceMs = 60_000;
 
 export interface InformerFilter {
@@ -30,14 +30,20 @@ export interface InformerFilter {
 export interface InformerOptions<T extends KubeObject> extends InformerFilter, ResourceOptions {
   /** reduces cached objects. It must keep apiVersion, kind and metadata's name, namespace, uid and resourceVersion */
   readonly transform?: (object: T) => T;
-  /** The resource is new in Kubernetes: a server that does not know it has no such objects. Default: wait for it. */
+  /**
+   * For resources that are new in Kubernetes: treat the resource as empty if the server does not serve it.
+   * Default: wait for it.
+   */
   readonly mayBeUnknown?: boolean;
   /** The same for a resource that clients may read only if the server has a feature. */
   readonly mayBeForbidden?: boolean;
 }
 
 export interface InformerEnvironment extends ListWatchEnvironment {
-  /** Asks whether the server knows the resource: it also refuses one that it does not know, if no role names it. */
+  /**
+   * Checks whether the server serves the resource.
+   * A 403 is ambiguous, because an unknown resource also gets one if no role lists it.
+   */
   readonly isServed?: () => Promise<boolean>;
   readonly log?: Log;
 }
@@ -105,7 +111,7 @@ export class InformerFactory {
   }
 }
 
-/** Keeps the objects of a ListWatch in a cache, and tells handlers of each change. */
+/** Keeps the objects of a ListWatch in a cache, and notifies handlers of each change. */
 export class ResourceInformer<T extends KubeObject> implements Informer<T> {
   readonly #resource: ResourceClient<T>;
   readonly #options: InformerOptions<T>;
@@ -118,7 +124,7 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
   #running: Promise<void> | undefined;
   #hasSynced = false;
   #waiting: { resolve: () => void; reject: (error: Error) => void }[] = [];
-  #stopTelling: (() => void) | undefined;
+  #stopReporting: (() => void) | undefined;
 
   constructor(resource: ResourceClient<T>, options: InformerOptions<T> = {}, environment: InformerEnvironment = {}) {
     this.#resource = resource;
@@ -141,7 +147,7 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
   /** Handlers that are added later first get all existing objects. */
   addHandlers(handlers: InformerHandlers<T>): void {
     this.#handlers.push(handlers);
-    for (const object of this.#cache.list()) this.#tell(() => handlers.added?.(object));
+    for (const object of this.#cache.list()) this.#callHandler(() => handlers.added?.(object));
   }
 
   addIndex(name: string, valuesOf: (object: T) => string[]): void {
@@ -150,10 +156,10 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
 
   start(): void {
     this.#running ??= this.#listWatch.run(this.#abort.signal);
-    this.#stopTelling ??= this.#resource.tellSeen?.(() => this.#listWatch.seen);
+    this.#stopReporting ??= this.#resource.tellSeen?.(() => this.#listWatch.seen);
   }
 
-  /** Resolves after the first list; rejects if the informer stops before. */
+  /** Resolves after the first list; rejects if the informer stops first. */
   synced(): Promise<void> {
     if (this.#hasSynced) return Promise.resolve();
     if (this.#abort.signal.aborted) return Promise.reject(this.#stopped());
@@ -163,7 +169,7 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
   async stop(): Promise<void> {
     this.#abort.abort(this.#stopped());
     for (const waiter of this.#waiting.splice(0)) waiter.reject(this.#stopped());
-    this.#stopTelling?.();
+    this.#stopReporting?.();
     await this.#running;
   }
 
@@ -179,14 +185,14 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
         const { ref } = this;
         for (const item of items) {
           listed.push(
-            this.#kept({ ...item, apiVersion: item.apiVersion ?? apiVersionOf(ref), kind: item.kind ?? ref.kind }),
+            this.#trimmed({ ...item, apiVersion: item.apiVersion ?? apiVersionOf(ref), kind: item.kind ?? ref.kind }),
           );
         }
         return true;
       },
       complete: () => this.#replace(listed.splice(0)),
       event: (type, object) =>
-        type === 'DELETED' ? this.#remove(keyOf(object), this.#kept(object)) : this.#put(this.#kept(object)),
+        type === 'DELETED' ? this.#remove(keyOf(object), this.#trimmed(object)) : this.#put(this.#trimmed(object)),
       failed: (error) => this.#failed(error),
     };
   }
@@ -227,10 +233,10 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
   }
 
   /**
-   * Drops managedFields, which are about 40 % of a pod and which nobody reads here.
-   * Servers keep those of objects that are written without them.
+   * Drops managedFields, which are about 40 % of a pod and which no consumer of informers reads.
+   * Servers preserve them when an update omits them.
    */
-  #kept(object: T): T {
+  #trimmed(object: T): T {
     if (object.metadata?.managedFields) object.metadata.managedFields = undefined;
     return this.#options.transform ? this.#options.transform(object) : object;
   }
@@ -241,18 +247,18 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
     const previous = this.#cache.set(object);
     if (previous?.metadata?.resourceVersion === object.metadata?.resourceVersion && previous) return;
     for (const handlers of this.#handlers) {
-      this.#tell(() => (previous ? handlers.updated?.(previous, object) : handlers.added?.(object)));
+      this.#callHandler(() => (previous ? handlers.updated?.(previous, object) : handlers.added?.(object)));
     }
   }
 
   #remove(key: string, finalState?: T): void {
     const last = this.#cache.delete(key);
     if (last === undefined) return;
-    for (const handlers of this.#handlers) this.#tell(() => handlers.deleted?.(finalState ?? last));
+    for (const handlers of this.#handlers) this.#callHandler(() => handlers.deleted?.(finalState ?? last));
   }
 
   /** Catches errors of handlers, so that one does not end the informer for all. */
-  #tell(call: () => void): void {
+  #callHandler(call: () => void): void {
     try {
       call();
     } catch (error) {

@@ -1,4 +1,4 @@
-/** The limit of a line, and so of a watch event: far more than etcd's largest object. */
+/** The maximum size of a line, and so of a watch event: far more than etcd's largest object. */
 const lineBytesMax = 64 * 1024 * 1024;
 
 class LineTooLongError extends Error {

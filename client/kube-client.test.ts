@@ -37,7 +37,7 @@ void t.test('client creates, reads, changes and deletes', async (test) => {
   await test.rejects(resource.get('a', 'n'), { name: 'ApiError', code: 404, reason: 'NotFound' });
 });
 
-void t.test('client changes to another server if one is unreachable, and stays there', async (test) => {
+void t.test('client fails over to another server if one is unreachable, and stays there', async (test) => {
   const { server, client } = await fake(test, (url) => ({ servers: [deadServer, url] }));
   await client.resource(configMaps).create({ metadata: { name: 'a', namespace: 'n' } });
   await client.resource(configMaps).get('a', 'n');
@@ -86,7 +86,7 @@ void t.test('client retries after 429 according to Retry-After, up to a limit', 
   busy.close();
 });
 
-void t.test('client leaves a server that never answers', async (test) => {
+void t.test('client gives up on a server that never answers', async (test) => {
   const silent = createTcpServer((socket) => void socket.on('error', () => {}));
   await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(silent.address() as AddressInfo).port}`;

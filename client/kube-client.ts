@@ -38,7 +38,7 @@ const metadataAccept = {
 const tableType = 'application/json;as=Table;g=meta.k8s.io;v=v1,application/json';
 const tableAccept = { object: tableType, list: tableType };
 
-/** Creates a client with one identity and keep-alive TLS connections. It uses any of the servers that answers. */
+/** Creates a client with one identity and keep-alive TLS connections. It uses whichever server responds. */
 export function createKubeClient(config: ClientConfig, clock: Clock = systemClock): KubeClient {
   const transport = new Transport(config, clock);
   return clientOf(transport, undefined, () => transport.close());

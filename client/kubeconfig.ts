@@ -71,10 +71,10 @@ function textOf(path: string): string {
   }
 }
 
-/** Reads a kubeconfig whose file names are absolute afterwards, so that it can be merged with others. */
+/** Reads a kubeconfig and makes its file paths absolute, so that it can be merged with others. */
 export function readKubeconfig(path: string): Kubeconfig {
   const config = kubeconfigIn(textOf(path), path);
-  const full = (file: string | undefined): string | undefined => (file ? besideKubeconfig(file, path) : file);
+  const full = (file: string | undefined): string | undefined => (file ? resolveFromKubeconfig(file, path) : file);
   return {
     ...config,
     clusters: config.clusters?.map(({ name, cluster }) => ({
@@ -89,15 +89,15 @@ export function readKubeconfig(path: string): Kubeconfig {
         'client-key': full(user['client-key']),
         tokenFile: full(user.tokenFile),
         ...(user['auth-provider'] && { 'auth-provider': { ...user['auth-provider'], file: path } }),
-        ...(user.exec && { exec: { ...user.exec, command: commandBeside(user.exec.command, path) } }),
+        ...(user.exec && { exec: { ...user.exec, command: resolveCommand(user.exec.command, path) } }),
       },
     })),
   };
 }
 
 /** As in kubectl, a command without a slash is searched in PATH. */
-const commandBeside = (command: string, path: string): string =>
-  command.includes('/') ? besideKubeconfig(command, path) : command;
+const resolveCommand = (command: string, path: string): string =>
+  command.includes('/') ? resolveFromKubeconfig(command, path) : command;
 
 function kubeconfigIn(text: string, path: string): Kubeconfig {
   try {
@@ -140,7 +140,7 @@ export function connectionOf(
   };
   const ca = pem(cluster['certificate-authority-data'], cluster['certificate-authority']);
   const cert = pem(user['client-certificate-data'], user['client-certificate']);
-  // as in kubectl, what the file has itself comes first
+  // as in kubectl, static credentials take precedence over login programs
   const hasSecret = Boolean(user.token || user.tokenFile || username);
   return {
     servers: [cluster.server ?? fail(`cluster "${context.cluster ?? ''}" has no server`)],
@@ -163,7 +163,7 @@ function programOf(
   cluster: Cluster,
   ca: string | undefined,
 ): Pick<ClientConfig, 'credentials' | 'current'> {
-  // the cluster as `spec.cluster` of an ExecCredential shows it
+  // the cluster, in the format of an ExecCredential's `spec.cluster`
   const credentials = execCredential(exec, {
     server: cluster.server,
     'tls-server-name': cluster['tls-server-name'],
@@ -194,7 +194,7 @@ function providerOf(
 /** Like kubectl, an unreadable token file is an error only if there is no other token. */
 function tokenOf({ token, tokenFile }: User, path: string): Pick<ClientConfig, 'token' | 'tokenFile'> {
   if (!tokenFile) return token ? { token } : {};
-  return { token: token || readReferenced(tokenFile, path).trim(), tokenFile: besideKubeconfig(tokenFile, path) };
+  return { token: token || readReferenced(tokenFile, path).trim(), tokenFile: resolveFromKubeconfig(tokenFile, path) };
 }
 
 function impersonationOf(user: User, fail: (what: string) => never): Pick<ClientConfig, 'impersonate'> {
@@ -217,11 +217,11 @@ function proxyOf(cluster: Cluster, fail: (what: string) => never): Pick<ClientCo
   return { proxyUrl };
 }
 
-const besideKubeconfig = (file: string, kubeconfigPath: string): string =>
+const resolveFromKubeconfig = (file: string, kubeconfigPath: string): string =>
   isAbsolute(file) ? file : join(dirname(kubeconfigPath), file);
 
 function readReferenced(file: string, kubeconfigPath: string): string {
-  const full = besideKubeconfig(file, kubeconfigPath);
+  const full = resolveFromKubeconfig(file, kubeconfigPath);
   try {
     return readText(full, fileBytesMax);
   } catch (error) {

@@ -12,10 +12,10 @@ import type { KubeClient } from './types.ts';
 import type { Lease } from '../api/types/coordination-v1.ts';
 
 const timing = { leaseDurationMs: 2000, renewDeadlineMs: 1200, retryPeriodMs: 100 };
-/** a lease that nobody loses, however busy the machine is */
-const forLong = { leaseDurationMs: 600_000, renewDeadlineMs: 500_000, retryPeriodMs: 100 };
+/** times so long that the lease never expires, even on a busy machine */
+const longTimes = { leaseDurationMs: 600_000, renewDeadlineMs: 500_000, retryPeriodMs: 100 };
 
-/** Each candidate has a server of its own on one store, so that one alone can lose its server. */
+/** Each candidate has a server of its own on one store, so that a test can cut off a single candidate. */
 async function cluster(test: Test, identities: string[], times = timing) {
   const store = new FakeStore();
   const leading = new Set<string>();
@@ -61,8 +61,8 @@ void t.test('one of several candidates leads and keeps renewing', async (test) =
   test.equal(mostAtOnce(), 1);
 });
 
-void t.test('stop gives the lease back and another takes it at once', async (test) => {
-  const { leading, leader, lease } = await cluster(test, ['a', 'b'], forLong);
+void t.test('stop releases the lease, and another candidate acquires it at once', async (test) => {
+  const { leading, leader, lease } = await cluster(test, ['a', 'b'], longTimes);
   await eventually('a leader', () => leading.size === 1);
   const first = leader();
   await first?.elector.stop();
@@ -74,12 +74,12 @@ void t.test('stop gives the lease back and another takes it at once', async (tes
 void t.test('a waiting candidate sends no requests, and learns by a watch that the lease is free', async (test) => {
   const server = new FakeApiServer([leases]);
   const client = createKubeClient({ servers: [await server.listen()] });
-  // with these times it would ask again after minutes
+  // with these times polling would take minutes
   const options = {
     client,
     namespace: 'kube-system',
     name: 'x',
-    ...forLong,
+    ...longTimes,
     retryPeriodMs: 300_000,
     renewPeriodMs: 100,
   };
@@ -113,7 +113,7 @@ void t.test('a witness frees the Lease of a holder that is gone, and stops one t
   const leading = new Set<string>();
   const campaign = (identity: string): LeaderElector => {
     const witness = { isGone: (holder: string) => holder === gone, isCutOff: () => identity === gone };
-    const options = { client, namespace: 'kube-system', name: 'x', identity, ...forLong, witness };
+    const options = { client, namespace: 'kube-system', name: 'x', identity, ...longTimes, witness };
     return startLeaderElection(options, async (signal) => {
       leading.add(identity);
       await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
@@ -150,7 +150,7 @@ void t.test('with a witness, stop does not wait for a server that no longer answ
       ? client.request<T>(method, path, body, signal)
       : new Promise((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason as Error)));
   const witness = { isGone: () => false, isCutOff: () => false };
-  const options = { client: silent, namespace: 'kube-system', name: 'x', identity: 'a', ...forLong, witness };
+  const options = { client: silent, namespace: 'kube-system', name: 'x', identity: 'a', ...longTimes, witness };
   const elector = startLeaderElection(options, async (signal) => {
     await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
   });
@@ -204,7 +204,7 @@ void t.test('a leader that renews too slowly gets a longer lease', async (test) 
   test.ok((server.store.find(leases, 'kube-system', 'x') as Lease).spec!.leaseDurationSeconds! > 2, 'others know');
 });
 
-void t.test("a candidate with another clock waits for the lease's duration by its own", async (test) => {
+void t.test('a candidate measures the lease’s duration by its own clock, despite clock skew', async (test) => {
   const store = new FakeStore();
   const server = new FakeApiServer([leases], store);
   const client = createKubeClient({ servers: [await server.listen()] });
@@ -212,7 +212,7 @@ void t.test("a candidate with another clock waits for the lease's duration by it
   const spec = { holderIdentity: 'dead', leaseDurationSeconds: 1, renewTime: '2999-01-01T00:00:00.000000Z' };
   store.create(leases, 'kube-system', { metadata: { name: 'x' }, spec } as Lease);
   let led = false;
-  const options = { client, namespace: 'kube-system', name: 'x', identity: 'a', ...forLong };
+  const options = { client, namespace: 'kube-system', name: 'x', identity: 'a', ...longTimes };
   const elector = startLeaderElection(options, async (signal) => {
     led = true;
     await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));

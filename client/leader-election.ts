@@ -6,7 +6,7 @@ import type { Log } from '../base/log.ts';
 import { systemRandom } from '../base/random.ts';
 import type { Random } from '../base/random.ts';
 import { isAlreadyExists, isConflict, isNotFound, messageOf } from './api-errors.ts';
-import { looksEveryMs, restUnderWitness } from './lease-witness.ts';
+import { witnessCheckMs, waitForWitnessedRenewal } from './lease-witness.ts';
 import type { LeaseWitness } from './lease-witness.ts';
 import { linkedAbort } from '../base/abort.ts';
 import { leases, resourcePath } from './resources.ts';
@@ -46,14 +46,14 @@ export interface LeaderElector {
 
 const jitterFactor = 1.2;
 /**
- * Candidates with a witness do not need the release, and without a quorum it cannot succeed, as when a whole cluster
- * stops.
+ * A short timeout for releasing the Lease. Candidates with a witness do not depend on the release, and it cannot
+ * succeed without a quorum, such as when the whole cluster stops.
  */
 const witnessedReleaseMs = 1000;
 /** client-go's default duration; we never extend a lease beyond it */
 const durationMsMax = 15_000;
-/** each quick renewal reduces the extension by this factor */
-const calming = 0.95;
+/** each quick renewal multiplies `#durationFactor` by this */
+const durationFactorDecay = 0.95;
 
 /**
  * Campaigns for the Lease until it is stopped. While it holds the Lease, `lead(signal)` runs. `signal` aborts when the
@@ -90,12 +90,13 @@ class Campaign {
   readonly #renewMs: number;
   /**
    * The factor by which a lease lasts longer than configured. On a very busy machine, a leader may be unable to renew
-   * in time, and would start and stop its work forever. So losing a lease to nobody doubles this factor, and quick
-   * renewals reduce it to 1. Others wait for the recorded duration, so it grows only between two terms.
+   * in time, and would start and stop its work forever. So this factor doubles when the lease is lost without another
+   * candidate taking it, and quick renewals reduce it to 1. Others wait for the recorded duration, so it grows only
+   * between two terms.
    */
   #durationFactor = 1;
   #observedLease: Lease | undefined;
-  /** the last change of the record that we saw, by our own monotonic clock */
+  /** when we last saw the record change, by our own monotonic clock */
   #observedAtMs = 0;
   #renewedAtMs = 0;
   #leading = false;
@@ -164,13 +165,13 @@ class Campaign {
     const { client, namespace, name } = this.#options;
     const { controller: over, unlink } = linkedAbort([this.abort.signal]);
     let cancel = (): void => {};
-    const look = (): void => {
+    const checkExpiry = (): void => {
       if (!this.#isTaken()) over.abort();
-      else cancel = this.#clock.after(this.#validMs, look);
+      else cancel = this.#clock.after(this.#validMs, checkExpiry);
     };
-    look();
+    checkExpiry();
     const { witness } = this.#options;
-    const stopLooking = witness && this.#clock.every(looksEveryMs, () => this.#isTaken() || over.abort());
+    const stopChecking = witness && this.#clock.every(witnessCheckMs, () => this.#isTaken() || over.abort());
     const resourceVersion = this.#observedLease?.metadata?.resourceVersion ?? '';
     const options = { namespace, fieldSelector: `metadata.name=${name}`, resourceVersion, signal: over.signal };
     try {
@@ -183,7 +184,7 @@ class Campaign {
       if (!over.signal.aborted) this.#log.debug({ error: messageOf(error) }, 'the lease cannot be watched');
     } finally {
       cancel();
-      stopLooking?.();
+      stopChecking?.();
       unlink();
     }
   }
@@ -202,32 +203,32 @@ class Campaign {
     let renewed = true;
     let isCutOff = false;
     while (!isOver()) {
-      isCutOff = await this.#rest(renewed, over.signal);
+      isCutOff = await this.#waitForRenewal(renewed, over.signal);
       if (isOver() || isCutOff) break;
       renewed = await this.#tryAcquireOrRenew();
       if (!renewed && this.observed.holderIdentity !== this.#options.identity) break;
       const sinceMs = this.#clock.monotonicMs() - this.#renewedAtMs;
       if (sinceMs >= this.#deadlineMs) break;
       if (renewed && sinceMs < this.#shortestMs.deadline / 2)
-        this.#durationFactor = Math.max(1, this.#durationFactor * calming);
+        this.#durationFactor = Math.max(1, this.#durationFactor * durationFactorDecay);
     }
     const isLost = !isOver();
-    const isLostToNobody = isLost && this.observed.holderIdentity === this.#options.identity;
+    const isLostWithoutRival = isLost && this.observed.holderIdentity === this.#options.identity;
     if (isLost) this.#log.warn({ leader: this.observed.holderIdentity }, 'lost the lease');
     unlink();
     term.abort(new Error('no longer the leader'));
     this.#leading = false;
     await whenEnded;
-    // a leader that is cut off cannot release it, and the others do not wait for that
+    // a leader that is cut off cannot release it, and the other candidates do not wait for a release
     if (!isCutOff) await this.#release();
     const factorMax = Math.max(1, durationMsMax / this.#shortestMs.duration);
-    if (isLostToNobody) this.#durationFactor = Math.min(factorMax, this.#durationFactor * 2);
+    if (isLostWithoutRival) this.#durationFactor = Math.min(factorMax, this.#durationFactor * 2);
   }
 
   /** Waits until the next renewal. Returns true if this leader is cut off. */
-  async #rest(renewed: boolean, signal: AbortSignal): Promise<boolean> {
+  async #waitForRenewal(renewed: boolean, signal: AbortSignal): Promise<boolean> {
     const { witness } = this.#options;
-    if (witness !== undefined && renewed) return restUnderWitness(witness, this.#clock, this.#renewMs, signal);
+    if (witness !== undefined && renewed) return waitForWitnessedRenewal(witness, this.#clock, this.#renewMs, signal);
     await sleep(renewed ? this.#renewMs : this.#retryMs, this.#clock, signal).catch(() => {});
     return this.#isCutOff();
   }
@@ -235,7 +236,7 @@ class Campaign {
   async #tryAcquireOrRenew(): Promise<boolean> {
     const startedMs = this.#clock.monotonicMs();
     try {
-      // While we lead, our copy is what the server has; otherwise we get a conflict.
+      // While we lead, our copy should be current. If it is not, the update fails with a conflict.
       const held = this.isLeader() && this.#observedLease !== undefined;
       // Candidates may use a cached answer, because taking a lease with an outdated record fails with a conflict.
       const isWaiting = this.#observedLease !== undefined && !this.#leading;

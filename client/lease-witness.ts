@@ -2,7 +2,7 @@ import type { Clock } from '../base/clock.ts';
 import { linkedAbort, untilAborted } from '../base/abort.ts';
 
 /**
- * Notices the end of a Lease's holder before the Lease expires, so that renewals can be rare:
+ * Detects that a Lease's holder is gone before the Lease expires, so that renewals can be rare:
  *
  *     holder     is cut off ──▶ stops its work
  *     others                     ──▶ consider it gone ──▶ take the Lease before it expires
@@ -14,13 +14,13 @@ export interface LeaseWitness {
   isCutOff(): boolean;
 }
 
-export const looksEveryMs = 1000;
+export const witnessCheckMs = 1000;
 
 /**
  * Waits until the next renewal, at a multiple of `periodMs`, so that the renewals of several Leases share one write.
  * Returns earlier if the leader is cut off (`true`), or if its process was suspended and may have been replaced.
  */
-export async function restUnderWitness(
+export async function waitForWitnessedRenewal(
   witness: LeaseWitness,
   clock: Clock,
   periodMs: number,
@@ -29,18 +29,18 @@ export async function restUnderWitness(
   const { controller: over, unlink } = linkedAbort([signal]);
   const slot = (): number => Math.floor(clock.nowMs() / periodMs);
   const first = slot();
-  let lookedAtMs = clock.monotonicMs();
+  let checkedAtMs = clock.monotonicMs();
   // a clock that is set back would repeat a part of the slot
-  const latestMs = lookedAtMs + periodMs;
+  const latestMs = checkedAtMs + periodMs;
   let isCutOff = false;
-  const stopLooking = clock.every(looksEveryMs, () => {
-    const sinceMs = clock.monotonicMs() - lookedAtMs;
-    lookedAtMs += sinceMs;
+  const stopChecking = clock.every(witnessCheckMs, () => {
+    const sinceMs = clock.monotonicMs() - checkedAtMs;
+    checkedAtMs += sinceMs;
     isCutOff = witness.isCutOff();
-    if (isCutOff || slot() !== first || lookedAtMs >= latestMs || sinceMs > 2.5 * looksEveryMs) over.abort();
+    if (isCutOff || slot() !== first || checkedAtMs >= latestMs || sinceMs > 2.5 * witnessCheckMs) over.abort();
   });
   await untilAborted(over.signal);
-  stopLooking();
+  stopChecking();
   unlink();
   return isCutOff;
 }

@@ -15,9 +15,12 @@ const watchSecondsMin = 300;
 /** kube-apiserver sends a bookmark about every minute, so a watch is dead after twice that without data. */
 const watchIdleMsMax = 130_000;
 
-/** Receives lists, and each change after a list once and in order. The next call waits for a returned promise. */
+/**
+ * Receives lists, and each change after a list once and in order.
+ * If a method returns a promise, the next call waits for it.
+ */
 export interface Follower<T> {
-  /** A list begins: the first one, or another after the server has forgotten the history. */
+  /** A list begins: the first one, or a relist after the resource version has expired. */
   begin?(): void;
   /** Returns false if it wants no more pages. */
   page(list: KubeList<T>): boolean | Promise<boolean>;
@@ -53,7 +56,7 @@ export class ListWatch<T extends KubeObject> {
   readonly #idleMsMax: number;
   readonly #backoff: Backoff;
   #isWatching = false;
-  /** the start of the next watch; '' means list first */
+  /** where the next watch starts; '' means list first */
   #resourceVersion = '';
 
   constructor(

@@ -4,7 +4,7 @@ import type { KubeObject, Lister } from './types.ts';
 type IndexValues<T> = (object: T) => string[];
 
 /**
- * By value, the only object or a Map of objects by key.
+ * Maps each index value to a single object, or to a Map of objects by key.
  * Most values have one object, and a Map for each would take 200 bytes.
  */
 type Index<T> = Map<string, T | Map<string, T>>;

@@ -3,7 +3,7 @@ import { messageOf } from '../base/message-of.ts';
 import type { CredentialSource } from './exec-credential.ts';
 import type { OidcSettings } from './oidc-refresh.ts';
 
-/** A token that expires so soon may not reach the server in time. */
+/** A token that expires within this time may not reach the server in time. */
 const marginMs = 10_000;
 
 /** The API server checks the signature, so this reads only the expiry. */
@@ -22,8 +22,8 @@ function isValid(idToken: string): boolean {
  */
 export function oidcCredential(initial: OidcSettings, file: string, user: string): CredentialSource {
   let settings = initial;
-  let asking: Promise<string | undefined> | undefined;
-  const ask = async (): Promise<string | undefined> => {
+  let pending: Promise<string | undefined> | undefined;
+  const validToken = async (): Promise<string | undefined> => {
     try {
       if (settings['id-token'] && isValid(settings['id-token'])) return settings['id-token'];
       const { refreshTokens, saveTokens } = await import('./oidc-refresh.ts');
@@ -35,5 +35,5 @@ export function oidcCredential(initial: OidcSettings, file: string, user: string
       throw new Error(`the kubeconfig's oidc login failed: ${messageOf(error)}`, { cause: error });
     }
   };
-  return { token: () => (asking ??= ask().finally(() => (asking = undefined))), forget() {} };
+  return { token: () => (pending ??= validToken().finally(() => (pending = undefined))), forget() {} };
 }

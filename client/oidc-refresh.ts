@@ -49,7 +49,7 @@ async function askIssuer<T>(url: string, ca: string | undefined, init: RequestIn
   }
 }
 
-function authorityOf(settings: OidcSettings): string | undefined {
+function issuerCaOf(settings: OidcSettings): string | undefined {
   const { 'idp-certificate-authority': file, 'idp-certificate-authority-data': data } = settings;
   if (data) return Buffer.from(data, 'base64').toString();
   return file ? readText(file, fileBytesMax) : undefined;
@@ -60,7 +60,7 @@ export async function refreshTokens(settings: OidcSettings): Promise<Tokens> {
   const { 'idp-issuer-url': issuer = '', 'client-id': id = '', 'client-secret': secret = '' } = settings;
   const refreshToken = settings['refresh-token'];
   if (!refreshToken) throw new Error('it has no valid id-token, and no refresh-token. Log in again');
-  const ca = authorityOf(settings);
+  const ca = issuerCaOf(settings);
   const discovery = `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`;
   const { token_endpoint: endpoint } = await askIssuer<{ token_endpoint: string }>(discovery, ca);
   if (!endpoint) throw new Error(`${discovery} names no token_endpoint`);
@@ -68,7 +68,7 @@ export async function refreshTokens(settings: OidcSettings): Promise<Tokens> {
     const body = new URLSearchParams({ grant_type: 'refresh_token', refresh_token: refreshToken, ...more });
     return askIssuer<{ id_token: string; refresh_token: string }>(endpoint, ca, { method: 'POST', headers, body });
   };
-  // issuers want the client's password either in a header or in the form, and do not say where
+  // issuers want the client secret either in a header or in the form, and do not say where
   const basic = Buffer.from(`${encodeURIComponent(id)}:${encodeURIComponent(secret)}`).toString('base64');
   const answer = await post({}, { authorization: `Basic ${basic}` }).catch(() =>
     post({ client_id: id, ...(secret !== '' && { client_secret: secret }) }),
@@ -111,7 +111,7 @@ export async function saveTokens(file: string, user: string, tokens: Tokens): Pr
       const target = await realpath(file);
       const { uid, gid } = await stat(target);
       await writeWhole(target, withTokens(readText(target, fileBytesMax), user, tokens));
-      // a rename by root would take a user's kubeconfig away
+      // restore the owner, because a file that root replaces would belong to root
       if (process.getuid?.() === 0) await chown(target, uid, gid);
     } finally {
       await rm(lock, { force: true });

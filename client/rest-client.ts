@@ -17,7 +17,7 @@ export interface RestRequest {
   readonly body?: unknown;
   readonly contentType?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** for the whole answer; in a watch, until its start */
+  /** for the whole response; for a watch, only until the headers arrive */
   readonly timeoutMs?: number;
 }
 
@@ -67,7 +67,7 @@ export class RestClient {
     return new RestClient({ server: servers[0] ?? '', ca, cert, key, connections: 4, ...options });
   }
 
-  /** Resolves when the answer begins. It accepts gzip, as Go's clients do. */
+  /** Resolves when the response headers arrive. It accepts gzip, as Go's clients do. */
   async fetch(method: string, path: string, request: RestRequest = {}, signal?: AbortSignal): Promise<Response> {
     const { body, contentType = 'application/json', timeoutMs = timeoutMsDefault } = request;
     const isRaw = body === undefined || typeof body === 'string' || body instanceof Uint8Array;

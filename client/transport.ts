@@ -14,7 +14,7 @@ import { ServerConnection } from './http/server-connection.ts';
 import { ApiError } from './types.ts';
 import type { ClientConfig } from './types.ts';
 
-/** The limit of an answer in memory. */
+/** The maximum size of a buffered response. */
 const responseBytesMax = 512 * 1024 * 1024;
 const requestTimeoutMsDefault = 60_000;
 const serverDownMs = 2_000;
@@ -52,12 +52,13 @@ function surelyNotSent(error: unknown): boolean {
   if (error instanceof NotSentError) return true;
   const { code, errors, message } = error as { code?: string; errors?: unknown[]; message?: string };
   if (Array.isArray(errors) && errors.length > 0) return errors.every(surelyNotSent);
-  // Node's message if a peer disconnects during the handshake. The code ECONNRESET is the same as later.
+  // Node's message if a peer disconnects during the handshake.
+  // The code, ECONNRESET, does not distinguish this from a later reset.
   if (message?.includes('before secure TLS connection was established')) return true;
   return code !== undefined && notSentCodes.has(code);
 }
 
-/** Sends requests to one of several servers, and changes to the next if that is unreachable. */
+/** Sends requests to one of several servers, and fails over to the next if that is unreachable. */
 export class Transport {
   readonly #servers: ServerConnection[];
   readonly #clock: Clock;
@@ -91,7 +92,7 @@ export class Transport {
   }
 
   /**
-   * A login may wait for the user, so it does not count for the request's time.
+   * A login may wait for the user, so it does not count towards the request's timeout.
    * After a 401, tries once more with a new token.
    */
   async #afterLogin(request: TransportRequest, credentials: CredentialSource): Promise<unknown> {
@@ -152,7 +153,7 @@ export class Transport {
   }
 
   async #exchange(request: TransportRequest, signal: AbortSignal): Promise<Answer> {
-    // Repeat an interrupted read once, if possible at another server. Reads change nothing.
+    // Retry an interrupted read once, if possible on another server. Reads change nothing.
     for (let attemptsLeft = request.method === 'GET' ? 2 : 1; ; attemptsLeft--) {
       let finish = (): void => {};
       try {
@@ -170,7 +171,7 @@ export class Transport {
     }
   }
 
-  /** Retries while all servers are silent, because a handshake can take long on a busy machine. */
+  /** Retries after connection timeouts, because a handshake can take long on a busy machine. */
   async #send(request: TransportRequest, signal: AbortSignal, isWatch: boolean): Promise<Sent> {
     const untilMs = this.#clock.monotonicMs() + connectTimeoutMs;
     for (;;) {
@@ -292,7 +293,7 @@ function parseBody(answer: HttpAnswer, body: Buffer): unknown {
   return text === '' ? undefined : (JSON.parse(text) as unknown);
 }
 
-/** Reads `Warning: 299 - "text"`. A header has a character for each byte. */
+/** Reads `Warning: 299 - "text"`. Header values arrive as Latin-1, so it decodes them again as UTF-8. */
 const warningsOf = ({ headers }: HttpAnswer): string[] =>
   [...String(headers['warning'] ?? '').matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g)].map(([, text = '']) =>
     Buffer.from(text.replaceAll(/\\(.)/g, '$1'), 'latin1').toString(),

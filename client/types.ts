@@ -102,8 +102,8 @@ export interface ResourceClient<T extends KubeObject> {
   watch(options: WatchOptions): AsyncIterable<WatchEvent<T>>;
   /**
    * Informers register the version that they have seen; Infinity if they do not watch. The client sends the oldest one
-   * with its changes, which a cluster refuses if it has returned to a snapshot since then. Returns a function that ends
-   * this.
+   * with each write. The cluster refuses the write if it was restored to a snapshot since then. Returns a function that
+   * unregisters `seen`.
    */
   tellSeen?(seen: () => number): () => void;
 }
@@ -111,7 +111,10 @@ export interface ResourceClient<T extends KubeObject> {
 export interface ResourceOptions {
   /** get, list and watch request PartialObjectMetadata. Servers without support return whole objects */
   metadataOnly?: boolean;
-  /** they request a Table, with the columns of `kubectl get`. Servers without support return whole objects */
+  /**
+   * get, list and watch request a Table, with the columns of `kubectl get`.
+   * Servers without support return whole objects
+   */
   asTable?: boolean;
 }
 
@@ -155,8 +158,8 @@ export interface ClientConfig extends ClientPem {
   /** the total time limit of requests except watches; default 60 s */
   readonly requestTimeoutMs?: number;
   /**
-   * the client probes a server that owes an answer and is silent for this time, and gives it up if the probe fails;
-   * default 5 s
+   * the client probes a server that is silent for this time during a request, and aborts its requests if the probe
+   * fails; default 5 s
    */
   readonly probeAfterSilenceMs?: number;
 }

@@ -15,7 +15,7 @@ void t.test('work queue returns a key once, even if it was added several times',
 });
 
 void t.test(
-  'work queue looks again at a key that was added while a worker had it, never twice at once',
+  'work queue reprocesses a key that was added while a worker had it, but never concurrently',
   async (test) => {
     const queue = new WorkQueue({ name: 'test', workers: 4 });
     let running = 0;
@@ -95,7 +95,7 @@ void t.test('stop waits for workers, drops waiting keys and refuses new ones', a
   test.ok(queue.isIdle);
 });
 
-void t.test('work queue looks at delayed keys again when the wall clock is advanced', async (test) => {
+void t.test('work queue enqueues delayed keys at once when the wall clock is advanced', async (test) => {
   let advance = (): void => {};
   const onAdvance = (action: (byMs: number) => void): (() => void) => {
     advance = () => action(3_600_000);

@@ -5,10 +5,10 @@ import type { Log } from '../base/log.ts';
 import { isConflict, messageOf } from './api-errors.ts';
 
 const workersDefault = 5;
-/** The first delay of client-go's limiter. Its longest delay of 1000 s is too long for interactive use. */
+/** The base delay of client-go's rate limiter. Its longest delay of 1000 s is too long for interactive use. */
 const baseDelayMsDefault = 5;
 const maxDelayMsDefault = 60_000;
-/** The limit of setTimeout. A key that comes early is just checked once more. */
+/** Caps delays below the limit of setTimeout. Processing a key early is harmless. */
 const timerMsMax = 24 * 3600 * 1000;
 
 /** Hooks for metrics; each is called synchronously. */
@@ -29,7 +29,7 @@ export interface WorkQueueOptions {
   readonly metrics?: WorkQueueMetrics;
 }
 
-/** The end of a run: nothing, or the time until the next one. */
+/** The result of a reconcile: nothing, or the delay until the next one. */
 export type Requeue = { readonly requeueAfterMs: number } | void;
 
 /** Handles a key. Errors are retried with backoff. */
@@ -88,7 +88,7 @@ export class WorkQueue {
     this.#dispatch();
   }
 
-  /** If a key gets several delays, the earliest counts. */
+  /** If a key gets several delays, the earliest wins. */
   addAfter(key: string, delayMs: number): void {
     if (delayMs <= 0) {
       this.add(key);
@@ -140,7 +140,9 @@ export class WorkQueue {
     await Promise.all(this.#work);
   }
 
-  /** The delays may stand for times of the wall clock. A key that comes early is just checked once more. */
+  /**
+   * Enqueues all delayed keys, because their delays may depend on the wall clock. Processing a key early is harmless.
+   */
   #addDelayed(): void {
     const delayed = [...this.#delayed];
     this.#delayed.clear();
@@ -167,7 +169,7 @@ export class WorkQueue {
 
   async #process(key: string, addedMs: number, reconcile: Reconcile): Promise<void> {
     const { metrics, name } = this.#options;
-    // Continue in another turn, because event handlers call `add` and must not run reconcilers.
+    // Yield first, because event handlers call `add` and must not run reconcilers.
     await Promise.resolve();
     const startedMs = this.#clock.monotonicMs();
     metrics?.started?.(name, startedMs - addedMs);

@@ -1,2 +1,2 @@
-/** Released path, which the tests of cloud providers import from a checkout. */
+/** A stable import path: the tests of cloud providers import this file from a checkout. */
 export * from '../controllers/cloud/provider-conformance.ts';

@@ -1,2 +1,2 @@
-/** Released path, which cloud providers import from a checkout. */
+/** A stable import path: cloud providers import this file from a checkout. */
 export type * from '../controllers/cloud/provider.ts';

@@ -2,8 +2,8 @@
  * Runs clusters on this machine.
  * A start is: wanted + observed ──plan──▶ steps ──run──▶ processes and objects (see plan/).
  *
- * This is the main entry. files.ts, process.ts and host.ts are the others; they are apart because an import loads all
- * of an entry.
+ * This is the main entry point. files.ts, process.ts and host.ts are separate ones, because importing an entry point
+ * loads all of its modules.
  */
 export { serviceUrlOf } from './balancer/names/names-port.ts';
 export { dataDirFor, withClusterFolder } from './members/changes/cluster-folder.ts';
@@ -30,8 +30,8 @@ export { adminClient } from './state/pki/admin-client.ts';
 export { ensurePki, readPair } from './state/pki/cluster-pki.ts';
 export type { Plan } from './plan/plan.ts';
 export { replicasToHeal } from './members/lost-replicas.ts';
-export type { MemberWish } from './plan/plan-members.ts';
-export { changeMembers, healReplicas, performSteps, planWish, withRun } from './plan/run.ts';
+export type { MemberRequest } from './plan/plan-members.ts';
+export { changeMembers, healReplicas, performSteps, planMemberRequest, withRun } from './plan/run.ts';
 export type { RunOptions } from './plan/steps/step-kind.ts';
 export { type Step, stepText } from './plan/steps/steps.ts';
 export { type UpOptions, folderToStart, onWantedPorts, wantedFor } from './plan/wanted.ts';

@@ -6,7 +6,7 @@ export { homePath } from './state/config/home-path.ts';
 export { etcdFolderOf } from './state/folders/folder-content.ts';
 export { dataBehind, hasCluster, linkTarget } from './state/folders/linked-folder.ts';
 export {
-  betterPlace,
+  suggestFolder,
   checkBackupFile,
   clusterFolderFault,
   logFolderFault,

@@ -34,8 +34,8 @@ const quiet = (): void => {};
 
 /**
  * A cluster on this machine: a folder, and processes that outlive the one that started them. Components are named as in
- * `kuorum status`: `replica-1`, `front`, `node-1`. Commands that may run at the same time take turns with
- * changes/cluster-lock.ts.
+ * `kuorum status`: `replica-1`, `front`, `node-1`.
+ * Commands that may run at the same time are serialized by changes/cluster-lock.ts.
  */
 export class Cluster {
   readonly layout: Layout;
@@ -98,7 +98,7 @@ export class Cluster {
           throw new UserError(`Nothing was changed: ${messageOf(error)}. To restart anyway, add --allow-outage`);
         });
       }
-      const now = Cluster.open(layout.dataDir); // the change before may have removed a machine
+      const now = Cluster.open(layout.dataDir); // the previous change may have removed a machine
       const { steps } = await now.planUpgrade(allowsOutage);
       await performSteps(steps, { ...run, layout: now.layout });
       return steps.length > 0;
@@ -128,7 +128,7 @@ export class Cluster {
 
   /**
    * Kills a component, like a power cut. `kubeletOnly` keeps a node's containers running.
-   * Resolves with the process number, if the component has its own process.
+   * Resolves with the PID, if the component has its own process.
    */
   async kill(name: string, kubeletOnly = false): Promise<number | undefined> {
     return this.#halt(name, 'killed') ? undefined : killComponent(this.layout, name, kubeletOnly);

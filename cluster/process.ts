@@ -10,7 +10,7 @@ export {
 } from './components/component-options.ts';
 export { newIdentity } from './components/control-loops/new-identity.ts';
 export { ownProgram } from './state/layout/own-program.ts';
-export { errorForPeople, machineErrorText } from './processes/lifecycle/machine-error.ts';
+export { readableErrorText, machineErrorText } from './processes/lifecycle/machine-error.ts';
 export { type Part, dieLoudly, liveUntilSignal } from './processes/lifecycle/process-life.ts';
 export { componentEnvironment } from './processes/component-environment.ts';
 export { exitMessage } from './processes/exit-message.ts';

@@ -47,7 +47,7 @@ export interface Finding extends Named {
   /** true if the advice is not proven */
   readonly isGuess: boolean;
   readonly affected: readonly Named[];
-  /** those of the first affected object, the oldest first */
+  /** the events of the first affected object, oldest first */
   readonly events: readonly EventNote[];
   readonly log?: { readonly pod: string; readonly container: string; readonly lines: readonly string[] };
 }
@@ -133,8 +133,8 @@ async function findingOf(
 }
 
 /**
- * True for the object with `uid`, for those that it owns, for a Service of its pods, and for a namesake such as its
- * autoscaler.
+ * True for the object with `uid`, for those that it owns, for a Service of its pods, and for an object with the same
+ * name, such as its autoscaler.
  */
 function concerns(record: ClusterRecord, uid: string, link: ObjectLink): boolean {
   const target = record.objects.get(uid);
@@ -151,7 +151,7 @@ function concerns(record: ClusterRecord, uid: string, link: ObjectLink): boolean
   );
 }
 
-/** Returns what the dashboard shows as wrong, with the evidence. */
+/** Returns the same problems that the dashboard shows, with their evidence. */
 export async function diagnose(
   client: KubeClient,
   { record, knows }: Reading,

@@ -11,7 +11,7 @@ import type { Mistake, Source } from './model/mistakes/suspect.ts';
 
 const sourcesMax = 20;
 const timeoutMs = 5000;
-/** Shorter values are parts of too many words. */
+/** Shorter values are not redacted, because they occur inside too many words. */
 const hiddenLengthMin = 4;
 
 const decoded = (data: Readonly<Record<string, string>> = {}): [string, string][] =>

@@ -60,13 +60,13 @@ async function readKind(
 export async function readCluster(client: KubeClient, namespace: string): Promise<Reading> {
   const { resources, failures } = await discoverResources(client);
   const record = new ClusterRecord();
-  const places = new Map<string, string>();
+  const listedIn = new Map<string, string>();
   const unread = failures.map(({ groupVersion, message }) => ({ kind: groupVersion, reason: message }));
   await pLimit(listsAtOnceMax).map(resources, async (ref) => {
     const id = kindId(ref.resource, ref.group);
     if (!isFollowed({ id, verbs: ref.verbs })) return;
-    const read = (place: string): Promise<unknown> =>
-      readKind(client, ref, place, record).then(() => places.set(id, place));
+    const read = (scope: string): Promise<unknown> =>
+      readKind(client, ref, scope, record).then(() => listedIn.set(id, scope));
     await read('')
       .catch((error: unknown) =>
         isForbidden(error) && ref.namespaced ? read(namespace) : Promise.reject(error as Error),
@@ -78,5 +78,5 @@ export async function readCluster(client: KubeClient, namespace: string): Promis
       });
   });
   unread.sort((a, b) => a.kind.localeCompare(b.kind));
-  return { record, unread, knows: (kind, wanted) => places.get(kind) === '' || places.get(kind) === wanted };
+  return { record, unread, knows: (kind, wanted) => listedIn.get(kind) === '' || listedIn.get(kind) === wanted };
 }

@@ -9,11 +9,11 @@ import type { KubeClient, KubeObject, ResourceRef } from '../client/types.ts';
 import type { FoundObject } from './read-manifests.ts';
 import { differences } from './testkit/differences.ts';
 
-/** A new definition is served a moment after its creation. */
+/** A new CRD is served a moment after its creation. */
 const servedWithinMs = 10_000;
 const pollMs = 25;
 
-/** Objects of later ranks may need those of earlier ones. */
+/** These kinds are applied first, because other objects may depend on them. */
 const firstKinds = ['Namespace', 'CustomResourceDefinition'];
 const rankOf = ({ object }: FoundObject): number => (firstKinds.includes(object.kind) ? 0 : 1);
 
@@ -36,9 +36,9 @@ export async function findResource(
   return found && { group, version, resource: found.name, kind, namespaced: found.namespaced };
 }
 
-async function resourceOf(client: KubeClient, { object }: FoundObject, mayCome: boolean): Promise<ResourceRef> {
+async function resourceOf(client: KubeClient, { object }: FoundObject, mayAppearLater: boolean): Promise<ResourceRef> {
   const { apiVersion, kind } = object;
-  const deadline = systemClock.monotonicMs() + (mayCome ? servedWithinMs : 0);
+  const deadline = systemClock.monotonicMs() + (mayAppearLater ? servedWithinMs : 0);
   for (;;) {
     const found = await findResource(client, apiVersion, kind);
     if (found !== undefined) return found;
@@ -48,13 +48,13 @@ async function resourceOf(client: KubeClient, { object }: FoundObject, mayCome: 
   }
 }
 
-/** Removes what the API has added to an object, so that it can be applied whatever has happened to the original. */
+/** Removes the metadata that the API has added, so that the object can be applied even if the original has changed. */
 const withoutIdentity = (object: KubeObject): KubeObject => ({
   ...object,
   metadata: { ...object.metadata, uid: undefined, resourceVersion: undefined, managedFields: undefined },
 });
 
-/** As in kubectl, a field without a value is left out. The API would store `label:` as an empty text. */
+/** As in kubectl, a field without a value is left out. The API would store `label:` as an empty string. */
 function withoutNulls<T>(value: T): T {
   if (Array.isArray(value)) return value.map(withoutNulls) as T;
   if (!isObject(value)) return value;
@@ -66,7 +66,7 @@ async function applyOne(client: KubeClient, { object: given }: FoundObject, ref:
   const resource = client.resource(ref);
   const { name, uid, resourceVersion, managedFields } = given.metadata;
   const namespace = ref.namespaced ? given.metadata.namespace || 'default' : '';
-  // as in kubectl, a uid or version in a manifest is a condition only for an object that exists
+  // as in kubectl, a uid or version in a manifest is a precondition only for an object that exists
   const isCopy =
     managedFields !== undefined ||
     ((uid ?? resourceVersion) !== undefined && !(await ifFound(resource.get(name, namespace))));
@@ -79,7 +79,7 @@ async function applyOne(client: KubeClient, { object: given }: FoundObject, ref:
     if (/not declared|expected/.test(error.message) || !error.message.includes('duplicate entries for key'))
       throw new ApiError(400, 'BadRequest', error.message);
   }
-  // it also refuses a list with a key twice, such as a name in `env`, which `kubectl apply` stores
+  // it also refuses a list with a duplicate key, such as a name in `env`, which `kubectl apply` stores
   return resource.patch(name, 'merge', object, namespace).catch((error: unknown) => {
     if (!isNotFound(error)) throw error;
     return resource.create(object, namespace);
@@ -87,7 +87,7 @@ async function applyOne(client: KubeClient, { object: given }: FoundObject, ref:
 }
 
 /**
- * Applies the objects in their order, after namespaces and definitions.
+ * Applies the objects in their order, but namespaces and CRDs first.
  * Errors and warnings name the object and its file. `connect` returns a client that passes on the API's warnings.
  */
 export async function applyObjects(
@@ -107,7 +107,7 @@ export async function applyObjects(
       const ref = known.get(id) ?? (await resourceOf(client, found, hasDefinitions));
       known.set(id, ref);
       const stored = await applyOne(client, found, ref);
-      // generated files and copies have a status that nobody means to set
+      // generated files and copies contain a status that the user does not intend to set
       if (found.source === '' && metadata.uid === undefined && lacksStatus(stored, found.object))
         warn(`${title}: ${statusAdvice}`);
     }

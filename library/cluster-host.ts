@@ -10,17 +10,17 @@ interface Waiting {
   readonly reject: (error: Error) => void;
 }
 
-/** Flags and measurements of a test runner are not for the cluster. */
+/** The cluster must not inherit a test runner's Node.js flags and coverage settings. */
 const notInherited = { NODE_OPTIONS: undefined, NODE_V8_COVERAGE: undefined };
 
 const linesRead = 50;
-/** A cluster that was told to end may have deleted its folder, and the log with it. */
+/** A cluster that was asked to stop may have deleted its folder, and the log with it. */
 function reasonIn(logFile: string): string {
   const lines = existsSync(logFile) ? readFileSync(logFile, 'utf8').trimEnd().split('\n') : [];
   return exitMessage(lines.slice(-linesRead)) ?? 'its log shows no error';
 }
 
-/** The process of a cluster. It ends when this one does, and does not keep it from ending. */
+/** The process of a cluster. It exits when this process does, and does not keep this process alive. */
 export class ClusterHost {
   readonly #process: ChildProcess;
   readonly #waiting = new Map<number, Waiting>();
@@ -30,7 +30,7 @@ export class ClusterHost {
   constructor(log: number, logFile: string) {
     const { file, flags } = ownProgram();
     this.#process = spawn(process.execPath, [...flags, file, 'host-cluster'], {
-      detached: true, // Ctrl-C is for the tests, whose end it notices
+      detached: true, // Ctrl-C goes only to the tests; the cluster notices when they exit
       stdio: ['ignore', log, log, 'ipc'],
       env: { ...process.env, ...componentEnvironment, ...notInherited },
     });
@@ -49,13 +49,13 @@ export class ClusterHost {
     this.#process.unref();
   }
 
-  /** Rejects with the reason where the call fails, or the cluster has ended. */
+  /** Rejects with the reason if the call fails or the cluster has ended. */
   call<K extends keyof HostCalls>(call: K, ...args: Parameters<HostCalls[K]>): ReturnType<HostCalls[K]> {
     const id = ++this.#lastId;
     const answered = new Promise((resolve, reject) => {
       if (!this.#process.connected) return reject(new Error('the cluster has ended'));
       this.#waiting.set(id, { resolve, reject });
-      // both: if the process dies, its channel closes before its end is known
+      // ref both: if the process dies, its channel closes before the exit event arrives
       this.#process.ref();
       this.#process.channel?.ref();
       this.#process.send({ id, call, args } satisfies Request);

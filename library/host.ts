@@ -17,7 +17,7 @@ import {
   saveSnapshotFile,
 } from '../cluster/host.ts';
 import type { StoredState } from '../cluster/host.ts';
-import { componentOptionsVariable, dieLoudly, errorForPeople } from '../cluster/process.ts';
+import { componentOptionsVariable, dieLoudly, readableErrorText } from '../cluster/process.ts';
 import type { ComponentOptions, FlagReader } from '../cluster/process.ts';
 import { applyObjects } from './apply-objects.ts';
 import type { Answer, HostCalls, HostOptions, Place, Request, Warning } from './messages.ts';
@@ -43,7 +43,7 @@ async function configOf(options: HostOptions): Promise<ClusterConfig> {
 /** The cluster of a program that uses the library. It ends with that program. */
 class HostedCluster implements HostCalls {
   #layout: Layout | undefined;
-  /** undefined: all of the cluster is in this process */
+  /** undefined if the whole cluster runs in this process */
   #processes: Cluster | undefined;
   #isTemporary = false;
   #objects: ObjectServer | undefined;
@@ -84,7 +84,7 @@ class HostedCluster implements HostCalls {
 
   /** Starts a cluster whose replicas read these choices from their environment. */
   async #startProcesses(plan: Plan, components: ComponentOptions): Promise<void> {
-    const layout = this.#known;
+    const layout = this.#createdLayout;
     const replicas = everyPlace(layout); // `scale()` may add them
     const network = (this.#network = await PeerNetwork.start({ replicas }));
     const variablesOf = (name: string): Record<string, string> => ({
@@ -97,9 +97,9 @@ class HostedCluster implements HostCalls {
   }
 
   async #run(plan: Plan, options?: RunOptions): Promise<void> {
-    const { layout } = this.#several;
+    const { layout } = this.#multiProcess;
     try {
-      const faults = await this.#several.run(plan, options);
+      const faults = await this.#multiProcess.run(plan, options);
       if (faults.length > 0) throw new UserError(faults.join('\n'));
     } finally {
       this.#layout = findState(layout.dataDir) ?? layout;
@@ -108,8 +108,8 @@ class HostedCluster implements HostCalls {
   }
 
   async scale({ replicas, nodes, drainTimeoutMs }: ScaleOptions): Promise<void> {
-    const config = withChoices(this.#several.layout.config, { replicas, nodes }, 'names', false);
-    await this.#opened?.close(); // it knows the former replicas
+    const config = withChoices(this.#multiProcess.layout.config, { replicas, nodes }, 'names', false);
+    await this.#opened?.close(); // it has the old list of replicas
     this.#opened = undefined;
     await this.#run(await Cluster.plan({ config }), { drainTimeoutMs });
   }
@@ -119,7 +119,7 @@ class HostedCluster implements HostCalls {
   }
 
   objects(request: ObjectRequest): Promise<unknown> {
-    this.#objects ??= new ObjectServer(this.#connect(warn), this.#known.dataDir, warn);
+    this.#objects ??= new ObjectServer(this.#connect(warn), this.#createdLayout.dataDir, warn);
     return this.#objects.answer(request);
   }
 
@@ -158,18 +158,18 @@ class HostedCluster implements HostCalls {
 
   async killLeader(): Promise<string> {
     const leader = await this.#leader();
-    await this.#several.kill(leader);
+    await this.#multiProcess.kill(leader);
     return leader;
   }
 
   async pause(component?: string): Promise<string> {
     const name = component ?? (await this.#leader());
-    await this.#several.pause(name);
+    await this.#multiProcess.pause(name);
     return name;
   }
 
   async resume(component: string): Promise<void> {
-    await this.#several.resume(component);
+    await this.#multiProcess.resume(component);
   }
 
   async partition(replica?: string): Promise<string> {
@@ -184,7 +184,7 @@ class HostedCluster implements HostCalls {
   }
 
   async start(component: string): Promise<void> {
-    await this.#several.startComponent(component);
+    await this.#multiProcess.startComponent(component);
   }
 
   keepFolder(): Promise<void> {
@@ -203,31 +203,31 @@ class HostedCluster implements HostCalls {
   }
 
   #connect(onWarning: (text: string) => void): KubeClient {
-    return adminClient(this.#known, [this.#known.balancerUrl], 'kuorum-library', onWarning);
+    return adminClient(this.#createdLayout, [this.#createdLayout.balancerUrl], 'kuorum-library', onWarning);
   }
 
-  get #known(): Layout {
+  get #createdLayout(): Layout {
     if (this.#layout === undefined) throw new Error('the cluster has not been created');
     return this.#layout;
   }
 
   get #snapshots(): Snapshots {
-    const { balancerUrl, replicas } = this.#known;
+    const { balancerUrl, replicas } = this.#createdLayout;
     const running = (): string[] =>
-      replicas.filter(({ name }) => this.#several.stateOf(name).state === 'running').map(({ apiUrl }) => apiUrl);
-    this.#opened ??= new Snapshots(this.#known, this.#processes === undefined ? () => [balancerUrl] : running);
+      replicas.filter(({ name }) => this.#multiProcess.stateOf(name).state === 'running').map(({ apiUrl }) => apiUrl);
+    this.#opened ??= new Snapshots(this.#createdLayout, this.#processes === undefined ? () => [balancerUrl] : running);
     return this.#opened;
   }
 
   #networkOf(replica: string): PeerNetwork {
-    const { replicas } = this.#several.layout;
+    const { replicas } = this.#multiProcess.layout;
     if (!replicas.some(({ name }) => name === replica)) throw new UserError(`there is no replica "${replica}"`);
     if (this.#network === undefined || replicas.length === 1)
       throw new UserError('a partition needs `replicas: 3` or more');
     return this.#network;
   }
 
-  get #several(): Cluster {
+  get #multiProcess(): Cluster {
     if (this.#processes !== undefined) return this.#processes;
     throw new UserError(
       'this cluster is a single process. Start several with `replicas: 3`, or with `separateProcesses: true`',
@@ -237,7 +237,7 @@ class HostedCluster implements HostCalls {
   async #leader(): Promise<string> {
     const deadline = systemClock.monotonicMs() + leaderWithinMs;
     for (;;) {
-      const leader = await this.#several.leader();
+      const leader = await this.#multiProcess.leader();
       if (leader !== undefined) return leader;
       if (systemClock.monotonicMs() > deadline) throw new UserError('no replica leads');
       await sleep(pollMs);
@@ -253,7 +253,7 @@ async function answerTo(cluster: HostedCluster, { id, call, args }: Request): Pr
     const api = [error, (error as Error | undefined)?.cause].find((each) => each instanceof ApiError);
     return {
       id,
-      error: error instanceof ApiError ? error.message : errorForPeople(error),
+      error: error instanceof ApiError ? error.message : readableErrorText(error),
       refusal: api && { code: api.code, reason: api.reason },
     };
   }

@@ -1,3 +1,3 @@
-/** The entry of the package. */
+/** The entry point of the package. */
 export { shake } from './shake.ts';
 export { startCluster } from './start-cluster.ts';

@@ -1,12 +1,12 @@
 import type { ObjectRequest } from './testkit/messages.ts';
 import type { ClusterOptions, Manifest, ReplicatedCluster } from './types.ts';
 
-/** The library and the process of its cluster talk by these messages. */
+/** The messages between the library and its cluster's process. */
 
-/** The place of a cluster that is ready. */
+/** The connection details of a cluster that is ready. */
 export type Place = Pick<ReplicatedCluster, 'kubeconfig' | 'server'>;
 
-/** Options whose folder is settled. */
+/** Options whose data folder has been resolved. */
 export interface HostOptions extends ClusterOptions {
   readonly dataDir: string;
   /** deletes the folder at the end */
@@ -46,7 +46,7 @@ export interface Answer {
   readonly value?: unknown;
   /** why it failed */
   readonly error?: string;
-  /** the fields of an error of the API, which an Error would lose between processes */
+  /** the fields of an API error, which an Error would lose between processes */
   readonly refusal?: { readonly code: number; readonly reason: string };
 }
 

@@ -25,7 +25,7 @@ void t.test('readManifests reads files, folders and objects in order', async (t)
   t.strictSame(await namesOf(object, dir, b), ['Namespace n', `${a}: Pod s`, ...inB, ...inB]);
 });
 
-void t.test('readManifests takes lists and JSON streams apart', async (t) => {
+void t.test('readManifests splits lists and JSON streams into objects', async (t) => {
   const cases = {
     List: `{"apiVersion":"v1","kind":"List","items":[${json('a')},${json('b')}]}`,
     'typed list': 'apiVersion: v1\nkind: PodList\nitems: [{metadata: {name: a}}, {metadata: {name: b}}]',

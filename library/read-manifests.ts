@@ -10,7 +10,7 @@ import type { Manifest } from './types.ts';
 
 export interface FoundObject {
   readonly object: KubeObject & ManifestObject & { readonly metadata: { readonly name: string } };
-  /** `deploy/web.yaml: `, for errors; '' where it came as an object */
+  /** `deploy/web.yaml: `, for errors; '' if the caller passed an object */
   readonly source: string;
 }
 
@@ -21,7 +21,7 @@ const builders = [
 ] as const;
 const bytesMax = 256 * 1024 * 1024;
 
-/** Returns the manifests that the user's kustomize or kubectl makes of the folder. */
+/** Returns the manifests that the user's kustomize or kubectl builds from the folder. */
 async function buildKustomization(folder: string): Promise<string> {
   for (const [program, verb] of builders) {
     try {
@@ -35,8 +35,8 @@ async function buildKustomization(folder: string): Promise<string> {
 }
 
 /**
- * Returns contents with their names.
- * Of a folder, these are the files that `kubectl apply -f` reads, or else its kustomization.
+ * Returns file contents with their names.
+ * For a folder, these are the files that `kubectl apply -f` reads, or else its kustomization.
  */
 async function textsAt(path: string): Promise<{ readonly name: string; readonly text: string }[]> {
   const stat = statSync(path, { throwIfNoEntry: false });

@@ -1,4 +1,4 @@
-/** Choices for `shake()`, as the flags of `kuorum shake`. Times are strings such as `30s` or `5m`. */
+/** Options for `shake()`, matching the flags of `kuorum shake`. Times are strings such as `30s` or `5m`. */
 export interface ShakeOptions {
   /** The folder with the steps. */
   readonly steps: string;
@@ -8,9 +8,9 @@ export interface ShakeOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Ends the run within this time, unless the first run without faults takes longer. Default: all plans run. */
   readonly time?: string;
-  /** Runs only these plans: ids, or their first parts such as `crash` or `crash:2`. */
+  /** Runs only these plans: ids, or prefixes such as `crash` or `crash:2`. */
   readonly plans?: readonly string[];
-  /** The number of plans that run side by side. */
+  /** The number of plans that run in parallel. */
   readonly jobs?: number;
   /** A file with fields that are not compared. */
   readonly ignore?: string;
@@ -20,11 +20,11 @@ export interface ShakeOptions {
   readonly controllers?: string;
   /** The quiet time that ends a step. Default: `4s`. */
   readonly settle?: string;
-  /** How long a wrong state must last. Default: `20s`, or `65s` after a failed write. */
+  /** How long a wrong state must last before it is reported. Default: `20s`, or `65s` after a failed write. */
   readonly patience?: string;
   /** The folder for recordings. Default: a temporary one. */
   readonly recordings?: string;
-  /** A file for results in JUnit's XML. */
+  /** A file for results in JUnit XML format. */
   readonly junit?: string;
   /** Ends the run, with the results so far. */
   readonly signal?: AbortSignal;
@@ -48,11 +48,15 @@ export interface ShakeFinding {
 export interface ShakePlan {
   readonly id: string;
   readonly text: string;
-  /** `not reached`: the operator did not make the write this time. `not run`: the time was over. */
+  /** `not reached`: the operator did not make the write this time. `not run`: the time limit was reached. */
   readonly outcome: 'passed' | 'failed' | 'not reached' | 'not run';
-  /** Its share of its first run, in which other steps may have the faults of other plans. */
+  /**
+   * The plan's share of the duration of its first run. That run may also inject faults of other plans in other steps.
+   */
   readonly durationMs: number;
-  /** Only with `not run`: a difference that the plan has shown once, when the run ended before its repetition. */
+  /**
+   * Only with `not run`: a difference that the plan showed once, if the run ended before the plan could be repeated.
+   */
   readonly unconfirmed?: string;
 }
 
@@ -69,7 +73,7 @@ export interface ShakeResult {
 
 /**
  * Runs an operator with one fault at a time, and compares the results with those of clean runs.
- * Rejects with the reason if it cannot.
+ * Rejects with the reason if it cannot run.
  * @example
  * const { findings } = await shake({ steps: 'test/scenario', command: ['node', 'operator.js'] });
  * assert.deepEqual(findings, []);

@@ -21,7 +21,7 @@ const flagNames = [
   'junit',
 ] as const;
 
-/** See shake-types.ts. It runs `kuorum shake`, so that a test loads little. */
+/** See shake-types.ts. It runs `kuorum shake`, so that the test's process loads little code. */
 export async function shake(options: ShakeOptions): Promise<ShakeResult> {
   checkOptions('shake', options, [...flagNames, 'command', 'env', 'plans', 'signal']);
   const { command, env, plans = [], signal } = options;
@@ -36,7 +36,7 @@ export async function shake(options: ShakeOptions): Promise<ShakeResult> {
     process.execPath,
     [...flags, file, 'shake', ...args, '--json', json, '--', ...(command as string[])],
     {
-      // it notices the end of this process by its channel
+      // the IPC channel lets the child notice when this process exits
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       env: { ...process.env, NODE_OPTIONS: undefined, NODE_V8_COVERAGE: undefined, ...env },
     },

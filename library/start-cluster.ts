@@ -18,10 +18,10 @@ const optionNames = Object.keys({
   dataDir: true,
 } satisfies Record<keyof ClusterOptions, true>);
 
-/** Paths are the caller's: its process may have changed its folder. */
+/** Resolves paths in the caller's process, because its working directory may have changed. */
 const absolute = (manifest: Manifest): Manifest => (typeof manifest === 'string' ? resolve(manifest) : manifest);
 
-/** The process of the cluster has its content. */
+/** A handle to a snapshot. Its content stays in the cluster's process. */
 class TakenSnapshot implements Snapshot {
   readonly id: number;
   readonly host: ClusterHost;
@@ -121,7 +121,7 @@ class StartedCluster extends TestKit implements ReplicatedCluster {
   }
 }
 
-/** Makes a message that refers to logs name files that outlast the cluster. */
+/** Rewrites an error's references to logs, so that they point to files that outlive the cluster. */
 function withKeptLogs(error: unknown, logDir: string, isTemporary: boolean): unknown {
   const advice = /`kuorum logs ([\w-]+)`/g;
   if (!(error instanceof Error) || !existsSync(logDir)) return error;
@@ -132,7 +132,10 @@ function withKeptLogs(error: unknown, logDir: string, isTemporary: boolean): unk
   return new Error(message);
 }
 
-/** See types.ts. The cluster's code runs in another process, so that a test loads little and keeps its event loop. */
+/**
+ * See types.ts.
+ * The cluster's code runs in another process, so that the test loads little code and its event loop stays free.
+ */
 export async function startCluster(options: ClusterOptions = {}): Promise<ReplicatedCluster> {
   checkOptions('startCluster', options, optionNames);
   checkOptions('startCluster', options.flags ?? {}, ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler']);

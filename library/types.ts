@@ -2,9 +2,9 @@
 // The build makes the package's types from this file and the one that it imports, and drops the import.
 import type { ObjectHelpers } from './testkit/types.ts';
 
-/** Choices for `startCluster()`. */
+/** Options for `startCluster()`. */
 export interface ClusterOptions {
-  /** 1 (default), 3, 5 or 7. From three on, the cluster survives the loss of a replica. */
+  /** 1 (default), 3, 5 or 7. With three or more, the cluster survives the loss of a replica. */
   readonly replicas?: number;
   /** Number of nodes, 1 by default, or 0 with `controllers: false`. Without nodes, pods stay pending. */
   readonly nodes?: number;
@@ -14,7 +14,7 @@ export interface ClusterOptions {
    */
   readonly controllers?: boolean;
   /**
-   * `true` runs each replica and node in a process of its own, as `kuorum up` does. Default: `false` for a single
+   * `true` runs each replica and node in its own process, as `kuorum up` does. Default: `false` for a single
    * replica with simulated nodes, which starts faster in one process; otherwise always `true`.
    */
   readonly separateProcesses?: boolean;
@@ -24,8 +24,9 @@ export interface ClusterOptions {
    */
   readonly runtime?: string;
   /**
-   * A new cluster begins with the objects of this file: a snapshot's `save(file)`, or one of `kuorum snapshot save`,
-   * `kuorum backup` or etcd. Start it with as many nodes as the old one, or more. Default: an empty cluster.
+   * A new cluster starts with the objects in this file. The file can come from a snapshot's `save(file)`, `kuorum
+   * snapshot save`, `kuorum backup` or etcd. Start it with as many nodes as the old one, or more. Default: an empty
+   * cluster.
    */
   readonly snapshot?: string;
   /**
@@ -52,7 +53,7 @@ export type Manifest = string | object;
 
 export interface ClusterClock {
   /**
-   * Lets time pass for CronJobs, deadlines and everything else that the cluster keeps by its wall clock.
+   * Lets time pass for CronJobs, deadlines and everything else that depends on the cluster's wall clock.
    * Nodes stay ready, and tokens and certificates valid. Your own program's clock does not change.
    * @param duration such as `90s`, `1h30m` or `720h`
    */
@@ -62,11 +63,11 @@ export interface ClusterClock {
 /** The objects of a cluster at one moment. */
 export interface Snapshot {
   /**
-   * Writes the objects to a file, with which `startCluster({ snapshot: file })` begins.
+   * Writes the objects to a file, from which `startCluster({ snapshot: file })` can start a cluster.
    * It has the format of etcd's snapshots.
    */
   save(file: string): Promise<void>;
-  /** Forgets the objects, which frees memory. Snapshots end with their cluster, too. */
+  /** Deletes the snapshot, which frees memory. Snapshots are also deleted when their cluster stops. */
   delete(): Promise<void>;
 }
 
@@ -75,7 +76,7 @@ export interface RunningCluster extends ObjectHelpers {
   readonly kubeconfig: string;
   /** Address of the Kubernetes API, such as `https://127.0.0.1:20100`. */
   readonly server: string;
-  /** The cluster's folder. Its `logs` has a file for each process. */
+  /** The cluster's folder. Its `logs` subfolder has a file for each process. */
   readonly dataDir: string;
   /**
    * Applies manifests: files, folders with `.yaml`, `.yml` and `.json` files, kustomization folders, and objects, also
@@ -86,16 +87,15 @@ export interface RunningCluster extends ObjectHelpers {
   /** The cluster's clock. Only clusters in a single process have their own. */
   readonly clock: ClusterClock;
   /**
-   * Remembers all objects of the cluster, so that `restore()` returns to them. Waits until the nodes are ready, each
-   * namespace has its ServiceAccount `default` and `kube-root-ca.crt`, and nothing has changed for 0.2 s. A cluster can
-   * have several snapshots; each takes as much memory as its objects.
+   * Saves all objects of the cluster in memory, so that `restore()` can return to them. Waits until the nodes are
+   * ready, each namespace has its ServiceAccount `default` and `kube-root-ca.crt`, and nothing has changed for 0.2 s. A
+   * cluster can have several snapshots; each takes as much memory as its objects.
    */
   snapshot(): Promise<Snapshot>;
   /**
    * Brings back the objects of a snapshot. Programs that watch see ordinary events: objects are deleted, changed, or
-   * created again with their old `uid`. Resolves when the API shows the old state. What a program has decided before,
-   * it cannot write any more: the API refuses it with 409 (Conflict). The clock and the files in volumes do not go
-   * back.
+   * created again with their old `uid`. Resolves when the API shows the old state. The API refuses writes that are
+   * based on the state before the restore, with 409 (Conflict). The clock and the files in volumes are not restored.
    */
   restore(snapshot: Snapshot): Promise<void>;
   /**
@@ -107,7 +107,7 @@ export interface RunningCluster extends ObjectHelpers {
   [Symbol.asyncDispose](): Promise<void>;
 }
 
-/** The new size of a cluster. Absent numbers stay as they are. */
+/** The new size of a cluster. Omitted values stay unchanged. */
 export interface ScaleOptions {
   /** 1, 3, 5 or 7 */
   readonly replicas?: number;
@@ -142,7 +142,7 @@ export interface ReplicatedCluster extends RunningCluster {
   scale(size: ScaleOptions): Promise<void>;
 }
 
-/** Starts a Kubernetes cluster on this machine, with free ports of its own. Resolves when it is ready for use. */
+/** Starts a Kubernetes cluster on this machine, on free ports. Resolves when it is ready for use. */
 export declare function startCluster(
   options?: ClusterOptions & { readonly replicas?: 1; readonly separateProcesses?: false },
 ): Promise<RunningCluster>;

@@ -11,7 +11,7 @@ export interface KubeApiserver extends LoggedProcess {
   readonly url: string;
   /** the path of an administrator's kubeconfig */
   readonly kubeconfig: string;
-  /** the path of the authority's certificate, which pods get */
+  /** the path of the CA certificate, which pods get */
   readonly caFile: string;
   /** the time from the start of the process until it was ready */
   readonly readyMs: number;
@@ -50,7 +50,7 @@ export async function startKubeApiserver(options: KubeApiserverOptions): Promise
   writeFileSync(pki.path('sa.pub'), publicKey.export({ type: 'spki', format: 'pem' }));
   const port = await freePort();
   const etcdFiles = Object.entries({ cafile: 'ca.crt', certfile: 'client.crt', keyfile: 'client.key' });
-  const words = [
+  const args = [
     ...(program === 'kuorum' ? ['apiserver'] : []),
     `--etcd-servers=${etcdServers.join(',')}`,
     ...(etcd === undefined ? [] : etcdFiles.map(([flag, file]) => `--etcd-${flag}=${etcd.path(file)}`)),
@@ -70,7 +70,7 @@ export async function startKubeApiserver(options: KubeApiserverOptions): Promise
   const kubeconfig = writeKubeconfig(join(folder, 'admin.kubeconfig'), url, pki.ca, admin);
   const rest = RestClient.of(kubeconfig);
   const startedMs = performance.now();
-  const server = new LoggedProcess(program, words, { cwd: folder });
+  const server = new LoggedProcess(program, args, { cwd: folder });
   await server.untilReady('the API server', () => isReady(rest)).finally(() => void rest.close());
   return Object.assign(server, { url, kubeconfig, caFile: pki.path('ca.crt'), readyMs: performance.now() - startedMs });
 }

@@ -5,7 +5,7 @@ import type { Subject } from '../cluster/state/pki/certificate.ts';
 
 const days = 2;
 
-/** An authority with its signed files in a folder. */
+/** A folder with a CA and the certificates that it has signed. */
 export class CertificateFolder {
   readonly folder: string;
   readonly #ca: Awaited<ReturnType<typeof createCa>>;
@@ -22,7 +22,7 @@ export class CertificateFolder {
     return made;
   }
 
-  /** The authority's certificate as PEM. */
+  /** The CA certificate as PEM. */
   get ca(): string {
     return this.#ca.cert;
   }

@@ -35,7 +35,7 @@ const validity = ([from, to]: readonly [number, number] = [-1, 1]): { notBefore:
   notAfter: new Date(systemClock.nowMs() + to * dayMs),
 });
 
-/** An authority for a test. */
+/** A CA for tests. */
 export class TestCa {
   readonly cert: string;
   readonly #keys: webcrypto.CryptoKeyPair;
@@ -54,12 +54,12 @@ export class TestCa {
     return new TestCa(keys, await x509.X509CertificateGenerator.createSelfSigned({ ...fields, ...validity() }));
   }
 
-  /** Returns the authority's own self-signed certificate. */
+  /** Returns the CA's own self-signed certificate. */
   async own(): Promise<KeyPair> {
     return { cert: this.cert, key: await pemOfKey(this.#keys.privateKey) };
   }
 
-  /** Creates an authority that this one signs. */
+  /** Creates an intermediate CA that this CA signs. */
   async intermediate(name: string): Promise<TestCa> {
     const keys = await newKeys();
     return new TestCa(keys, await this.#sign(name, keys, authorityExtensions()));
@@ -83,7 +83,7 @@ export class TestCa {
     return { cert: certificate.toString('pem'), key: await pemOfKey(keys.privateKey) };
   }
 
-  /** Returns all that one side of mutual TLS needs. */
+  /** Returns everything that one side of mutual TLS needs. */
   async tlsFor(commonName: string, terms?: CertificateTerms): Promise<KeyPair & { readonly ca: string }> {
     return { ...(await this.issue(commonName === '' ? 'O=nameless' : `CN=${commonName}`, terms)), ca: this.cert };
   }

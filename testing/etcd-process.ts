@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { LoggedProcess } from './logged-process.ts';
 import { freePorts } from './ports.ts';
 
-/** A disk in memory if there is one, because these tests do not check durability. */
+/** A tmpfs if there is one, because these tests do not check durability. */
 const scratch = existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
 const ready = /ready to serve client requests|serving client traffic/;
 
@@ -30,10 +30,10 @@ export interface EtcdProcessesOptions {
   /** flags for TLS, with which URLs begin with https */
   readonly tls?: readonly string[];
   /** a single member's existing data, with its name and peer URL; `stop` keeps that data */
-  readonly existing?: Omit<Place, 'url'>;
+  readonly existing?: Omit<MemberSpec, 'url'>;
 }
 
-interface Place {
+interface MemberSpec {
   readonly name: string;
   readonly url: string;
   readonly peerUrl: string;
@@ -41,7 +41,7 @@ interface Place {
 }
 
 /** Returns the flags of one member, ours or a real one. */
-export function flagsOf({ name, url, peerUrl, dataDir }: Place, cluster: string): string[] {
+export function flagsOf({ name, url, peerUrl, dataDir }: MemberSpec, cluster: string): string[] {
   const flags = {
     name,
     'data-dir': dataDir,
@@ -55,32 +55,32 @@ export function flagsOf({ name, url, peerUrl, dataDir }: Place, cluster: string)
 }
 
 async function start(
-  { name, url, peerUrl }: Place,
+  { name, url, peerUrl }: MemberSpec,
   program: string,
   flags: readonly string[],
 ): Promise<EtcdMemberProcess> {
-  // the variable of `npm run test:grpc-js` must not repeat a flag
+  // the environment variable that `npm run test:grpc-js` sets must not duplicate a flag
   const env = flags.some((flag) => flag.startsWith('--grpc-server=')) ? { ETCD_GRPC_SERVER: undefined } : {};
   const member = new LoggedProcess(program, program === 'kuorum' ? ['etcd', ...flags] : flags, { env });
   await member.untilReady(`${name} of ${program}`, () => ready.test(member.log()));
   return Object.assign(member, { name, url, peerUrl, port: Number(new URL(url).port) });
 }
 
-/** Starts a cluster of real etcd's or of ours with the same flags. Resolves when all members answer. */
+/** Starts a cluster of real etcd or Kuorum members, with the same flags for both. Resolves when all members answer. */
 export async function startEtcd(options: EtcdProcessesOptions): Promise<EtcdProcesses> {
   const { program, count = 1, flags = [], tls, existing } = options;
   const folder = mkdtempSync(join(scratch, 'kuorum-etcd-'));
   const ports = await freePorts(count * 2);
   const scheme = tls === undefined ? 'http' : 'https';
-  const places = Array.from({ length: count }, (_, i) => ({
+  const specs = Array.from({ length: count }, (_, i) => ({
     name: `m${i + 1}`,
     url: `${scheme}://127.0.0.1:${ports[i * 2]}`,
     peerUrl: `${scheme}://127.0.0.1:${ports[i * 2 + 1]}`,
     dataDir: join(folder, `m${i + 1}`),
     ...existing,
   }));
-  const cluster = places.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
-  const starting = places.map((place) => start(place, program, [...flagsOf(place, cluster), ...flags, ...(tls ?? [])]));
+  const cluster = specs.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
+  const starting = specs.map((spec) => start(spec, program, [...flagsOf(spec, cluster), ...flags, ...(tls ?? [])]));
   const started = await Promise.allSettled(starting);
   const members = started.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
   const stop = async (): Promise<void> => {

@@ -3,14 +3,14 @@ import { within } from './within.ts';
 
 const pauseMsMin = 10;
 const pauseMsMax = 500;
-/** the limit of the last check, which may still be running when the time is up */
+/** the extra time for the last check, which may still be running when the time is up */
 const lastCheckMs = 60_000;
 
 type Check<T> = () => T | undefined | Promise<T | undefined>;
 
 /**
  * Calls `check` until its result is truthy, and returns that. Throws with `what` after `timeoutMs`.
- * The default is long enough for any busy machine. Pass a time only in tests of speed.
+ * The default is long enough for any busy machine. Pass a timeout only in performance tests.
  */
 export function eventually(what: string, check: Check<boolean>, timeoutMs?: number): Promise<void>;
 export function eventually<T>(what: string, check: Check<T>, timeoutMs?: number): Promise<T>;

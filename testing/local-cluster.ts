@@ -22,9 +22,11 @@ export interface Outcome {
   readonly stderr: string;
 }
 
-/** Longer limits for etcdctl. Its own, 2 s to connect and 5 s to answer, are too short for a busy machine. */
+/** Longer timeouts for etcdctl. Its defaults, 2 s to connect and 5 s to answer, are too short for a busy machine. */
 export const etcdctlTimeouts = { ETCDCTL_DIAL_TIMEOUT: '60s', ETCDCTL_COMMAND_TIMEOUT: '60s' };
-/** Returns the limits unless the flags set them, because etcdctl refuses both at once. */
+/**
+ * Returns the timeout variables unless flags set a timeout, because etcdctl refuses a flag together with its variable.
+ */
 const timeoutsBeside = (args: readonly string[]): Record<string, string> =>
   args.some((arg) => /--(dial|command)-timeout/.test(arg)) ? {} : etcdctlTimeouts;
 

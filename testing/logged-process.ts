@@ -5,7 +5,7 @@ import { kuorumProgram } from './local-cluster.ts';
 const logBytesMax = 1024 * 1024;
 const readyMsMax = 240_000;
 
-/** A server that a test runs, with the end of its output. */
+/** A server that a test runs, with the tail of its output. */
 export class LoggedProcess {
   readonly pid: number;
   readonly ended: Promise<void>;
@@ -13,8 +13,13 @@ export class LoggedProcess {
   #log = '';
 
   /** `program` is a path, or `kuorum`. */
-  constructor(program: string, words: readonly string[], options: { cwd?: string; env?: NodeJS.ProcessEnv } = {}) {
-    const { command, args, env } = program === 'kuorum' ? kuorumProgram(words) : { command: program, args: words };
+  constructor(
+    program: string,
+    programArgs: readonly string[],
+    options: { cwd?: string; env?: NodeJS.ProcessEnv } = {},
+  ) {
+    const { command, args, env } =
+      program === 'kuorum' ? kuorumProgram(programArgs) : { command: program, args: programArgs };
     const child = spawn(command, args, {
       stdio: ['ignore', 'pipe', 'pipe'],
       cwd: options.cwd,
@@ -41,7 +46,7 @@ export class LoggedProcess {
     return this.ended;
   };
 
-  /** Waits until the server is ready. If it ends or stays unready, stops it and throws with its last output. */
+  /** Waits until the server is ready. If it exits or stays unready, stops it and throws with its last output. */
   async untilReady(name: string, isReady: () => boolean | Promise<boolean>): Promise<void> {
     try {
       await eventually(`${name} is ready`, () => !this.isAlive() || isReady(), readyMsMax);

@@ -15,7 +15,7 @@ function isProgram(path: string): boolean {
 
 /**
  * Returns the path of a real program for comparisons, from PATH or from the folder of `npm run peers`
- * (tools/install-peers.sh). `etcd` and `etcdctl` are the system's own, `etcd-3.7` and the like those of a release line.
+ * (tools/install-peers.sh). `etcd` and `etcdctl` are the system's own, and names like `etcd-3.7` select a release line.
  * Undefined if it is missing. Tests that need it are skipped by name (see `lacking`).
  */
 export function findPeer(name: string): string | undefined {

@@ -28,7 +28,7 @@ const isFree = (port: number): Promise<boolean> =>
     probe.listen(port, '127.0.0.1', () => probe.close(() => resolve(true)));
   });
 
-/** Returns the first port of a group that is free and, as long as there are any, new for this test file. */
+/** Returns the first port of a free group. Prefers ports that this test file has not used yet. */
 async function choose(portsFrom: () => readonly number[]): Promise<number> {
   for (let attempt = 0; attempt < 2 * triesForNew; attempt++) {
     const ports = portsFrom();

@@ -23,7 +23,7 @@ void t.test('replaceFiles leaves the new files and the kept ones, and no leftove
   t.strictSame(found.sort(), ['main.cjs new', 'native/a/b.node new', 'page/main.js new', 'tests-5/a.js kept']);
 });
 
-void t.test('builds take turns, also after one has failed', async (t) => {
+void t.test('builds run one at a time, even after one has failed', async (t) => {
   const folder = t.testdir();
   const steps: string[] = [];
   const build = async (): Promise<void> => {
@@ -37,7 +37,7 @@ void t.test('builds take turns, also after one has failed', async (t) => {
   t.strictSame(readdirSync(folder), []);
 });
 
-void t.test('the lock of a dead process, or one that nobody renews, is taken over', async (t) => {
+void t.test('the lock of a dead process, or a lock that is not renewed, is taken over', async (t) => {
   const folder = t.testdir();
   const lock = join(folder, 'build.lock');
   writeFileSync(lock, String(spawnSync('true').pid));

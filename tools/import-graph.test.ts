@@ -1,38 +1,38 @@
 import t from 'tap';
-import { circlesOf, fileCircles, folderCircles, importsOf, type Import } from './import-graph.ts';
+import { cyclesOf, fileCycles, folderCycles, importsOf, type Import } from './import-graph.ts';
 
 const of = (file: string, ...lines: string[]): Import[] => importsOf(file, lines.map((line) => `${line}\n`).join(''));
 
-void t.test('circlesOf finds groups of nodes that reach each other', (t) => {
+void t.test('cyclesOf finds groups of nodes that reach each other', (t) => {
   const graph = new Map(
     Object.entries({ a: ['b', 'd'], b: ['c'], c: ['a'], d: ['e'], e: ['d'], f: ['a'] }).map(([from, to]) => [
       from,
       new Set(to),
     ]),
   );
-  t.strictSame(circlesOf(graph), [
+  t.strictSame(cyclesOf(graph), [
     ['d', 'e'],
     ['a', 'b', 'c'],
   ]);
   t.end();
 });
 
-void t.test('fileCircles counts types, but not import()', (t) => {
+void t.test('fileCycles counts type imports, but not import()', (t) => {
   const back = of('x/b.ts', "import { a } from './a.ts';");
   const circle = [['x/a.ts', 'x/b.ts']];
-  t.strictSame(fileCircles([...back, ...of('x/a.ts', "import { b, type C } from './b.ts';")]), circle);
-  t.strictSame(fileCircles([...back, ...of('x/a.ts', "export { b } from './b.ts';")]), circle);
-  t.strictSame(fileCircles([...back, ...of('x/a.ts', "import './b.ts';")]), circle);
-  t.strictSame(fileCircles([...back, ...of('x/a.ts', "import type { C } from './b.ts';")]), circle);
-  t.strictSame(fileCircles([...back, ...of('x/a.ts', "const b = await import('./b.ts');")]), []);
+  t.strictSame(fileCycles([...back, ...of('x/a.ts', "import { b, type C } from './b.ts';")]), circle);
+  t.strictSame(fileCycles([...back, ...of('x/a.ts', "export { b } from './b.ts';")]), circle);
+  t.strictSame(fileCycles([...back, ...of('x/a.ts', "import './b.ts';")]), circle);
+  t.strictSame(fileCycles([...back, ...of('x/a.ts', "import type { C } from './b.ts';")]), circle);
+  t.strictSame(fileCycles([...back, ...of('x/a.ts', "const b = await import('./b.ts');")]), []);
   t.end();
 });
 
-void t.test('folderCircles compares folders beside each other, types included', (t) => {
+void t.test('folderCycles compares sibling folders, including type imports', (t) => {
   const there = of('api/x/deep/1.ts', "import type { Y } from '../../y/2.ts';");
   const back = of('api/y/2.ts', "import { x } from '../x/other/3.ts';");
-  t.strictSame([...folderCircles([...there, ...back])], [['api', [['x', 'y']]]]);
+  t.strictSame([...folderCycles([...there, ...back])], [['api', [['x', 'y']]]]);
   const up = of('api/y/2.ts', "import { x } from '../x.ts';");
-  t.strictSame([...folderCircles([...there, ...up])], [['api', []]], 'a file beside the folders is in no circle');
+  t.strictSame([...folderCycles([...there, ...up])], [['api', []]], 'a file beside the folders is in no circle');
   t.end();
 });

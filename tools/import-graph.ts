@@ -1,4 +1,4 @@
-/** The imports of the project's sources, and circles among them. */
+/** The imports of the project's sources, and the cycles among them. */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 
@@ -12,7 +12,7 @@ export interface Import {
   readonly isLazy: boolean;
 }
 
-/** Integration tests and their tools may reach into the parts that they join. */
+/** Integration tests and their tools may import any of the parts that they test together. */
 export const isTestFile = (file: string): boolean => /\.test\.ts$|(^|\/)test(ing|data)\/|\/test-[^/]+$/.test(file);
 
 export function* sources(folder: string): Generator<string> {
@@ -40,7 +40,7 @@ export type Graph = ReadonlyMap<string, ReadonlySet<string>>;
  * Groups of nodes that reach each other (Tarjan's strongly connected components), each sorted: a ⇄ b → c gives [[a,
  * b]].
  */
-export function circlesOf(graph: Graph): string[][] {
+export function cyclesOf(graph: Graph): string[][] {
   const order = new Map<string, number>();
   const lowest = new Map<string, number>();
   const stack: string[] = [];
@@ -67,19 +67,19 @@ export function circlesOf(graph: Graph): string[][] {
   return circles;
 }
 
-function addArrow(graph: Map<string, Set<string>>, from: string, to: string): void {
+function addEdge(graph: Map<string, Set<string>>, from: string, to: string): void {
   graph.set(from, (graph.get(from) ?? new Set()).add(to));
 }
 
-/** Circles of files, also of their types. */
-export function fileCircles(imports: readonly Import[]): string[][] {
+/** Import cycles between files, including type imports. */
+export function fileCycles(imports: readonly Import[]): string[][] {
   const graph = new Map<string, Set<string>>();
-  for (const { file, target, isLazy } of imports) if (!isLazy && target !== undefined) addArrow(graph, file, target);
-  return circlesOf(graph);
+  for (const { file, target, isLazy } of imports) if (!isLazy && target !== undefined) addEdge(graph, file, target);
+  return cyclesOf(graph);
 }
 
-/** Circles between folders beside each other, by their parent: `a/x/1.ts` and `a/y/2.ts` concern x and y in a. */
-export function folderCircles(imports: readonly Import[]): Map<string, string[][]> {
+/** Import cycles between sibling folders, by parent folder: `a/x/1.ts` and `a/y/2.ts` concern x and y in a. */
+export function folderCycles(imports: readonly Import[]): Map<string, string[][]> {
   const graphs = new Map<string, Map<string, Set<string>>>();
   for (const { file, target } of imports) {
     if (target === undefined) continue;
@@ -90,7 +90,7 @@ export function folderCircles(imports: readonly Import[]): Map<string, string[][
     const parent = from.slice(0, depth).join('/');
     const graph = graphs.get(parent) ?? new Map<string, Set<string>>();
     graphs.set(parent, graph);
-    addArrow(graph, from[depth] ?? '', to[depth] ?? '');
+    addEdge(graph, from[depth] ?? '', to[depth] ?? '');
   }
-  return new Map([...graphs].map(([parent, graph]) => [parent, circlesOf(graph)]));
+  return new Map([...graphs].map(([parent, graph]) => [parent, cyclesOf(graph)]));
 }

@@ -1,5 +1,5 @@
 /**
- * Writes the lists that follow from the files in api/kinds: the records for the API server, and typed names of the
+ * Writes the lists derived from the files in api/kinds: the records for the API server, and typed names of the
  * resources for clients. Run it after you add or rename a kind: npm run kinds
  */
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
@@ -22,7 +22,7 @@ interface RecordFile {
   readonly isForClients: boolean;
 }
 
-/** Kinds that are only answers, or that the store keeps in another stable version. */
+/** Kinds that are never stored, or that the store keeps in another stable version. */
 const servedElsewhere = /^ {2}(stored: false|conversion: \{\n {4}group: '.*',\n {4}version: 'v\d+',)/m;
 
 function readRecord(root: string, path: string): RecordFile[] {
@@ -33,7 +33,7 @@ function readRecord(root: string, path: string): RecordFile[] {
   const info = resourceFor(group, version, plural);
   if (info === undefined) throw new Error(`${path}: the type table has no ${plural}.${version}.${group}`);
   const expected = recordPathOf(info);
-  // a second version has its name behind that of the kind
+  // the file of a second version has the version after the kind's name
   if (!`${folder}/${path}`.startsWith(expected)) throw new Error(`${folder}/${path}: should be ${expected}.ts`);
   return [{ path, name, info, isForClients: !servedElsewhere.test(text) }];
 }
@@ -47,7 +47,7 @@ function recordFiles(root: string): RecordFile[] {
     .flatMap((path) => readRecord(root, path));
 }
 
-/** Kinds of different groups may have one name: then the later one gets that of its folder before it. */
+/** Kinds of different groups may share a name. The later one is then prefixed with its folder's name. */
 function listText(records: readonly RecordFile[]): string {
   const taken = new Set<string>();
   const imports: string[] = [];
@@ -80,7 +80,7 @@ function clientText(records: readonly RecordFile[]): string {
   return [header, ...imports, "import type { ResourceRef } from './types.ts';", '', ...constants, ''].join('\n');
 }
 
-/** Path → content of what is generated. */
+/** Path → content of each generated file. */
 export function generatedFiles(root = '.'): ReadonlyMap<string, string> {
   const records = recordFiles(root);
   return new Map([

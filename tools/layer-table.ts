@@ -1,4 +1,4 @@
-/** The order of the project's folders. docs/internals/architecture.md shows the same tables: change both together. */
+/** The order of the project's folders. docs/internals/folders.md shows the same tables: change both together. */
 
 /** The longest matching folder decides. A folder may always import itself and base/. */
 export const mayImport: Readonly<Record<string, readonly string[]>> = {
@@ -127,7 +127,8 @@ export const unshipped: readonly string[] = ['bench/compare', 'e2e', 'testing'];
 
 /**
  * The only files of cluster/ that cli/, library/ and chaos/ may import.
- * After the four entries come modules that few commands need, and that would slow the start of the others.
+ * The four entry points come first.
+ * The rest are modules that few commands need, and that would slow down the startup of the others.
  */
 export const clusterEntries: readonly string[] = [
   'cluster.ts',
@@ -143,6 +144,7 @@ export const clusterEntries: readonly string[] = [
   'processes/runtime/node-trial.ts',
   'processes/faults/fault-server.ts',
   'state/pki/certificate.ts',
+  'state/layout/component-names.ts',
   'state/layout/store-flags.ts',
   'state/layout/scheduler-configuration.ts',
   'balancer/sockets/ask-nameservers.ts',
@@ -154,8 +156,8 @@ export const clusterEntries: readonly string[] = [
 export const pure: readonly string[] = ['raft/core', 'store/mvcc', 'store/auth', 'api', 'check'];
 
 /**
- * Rooms of a folder, from the lowest to the highest: each may import only those before it.
- * Files that stand directly in the folder connect the rooms, and no room may import them.
+ * The ordered subfolders (rooms) of a folder, from the lowest to the highest: each may import only those before it.
+ * Files directly in the folder connect the rooms, and no room may import them.
  */
 export const rooms: Readonly<Record<string, readonly string[]>> = {
   dashboard: ['model', 'page', 'proxy'],

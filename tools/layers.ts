@@ -1,14 +1,14 @@
 /**
- * Checks that folders import each other in the order of layer-table.ts, and nothing in a circle. Run: npm run ok layers
+ * Checks that folders import each other in the order of layer-table.ts, and without cycles. Run: npm run ok layers
  */
 import { readFileSync } from 'node:fs';
-import { fileCircles, folderCircles, importsOf, isTestFile, sources, type Import } from './import-graph.ts';
+import { fileCycles, folderCycles, importsOf, isTestFile, sources, type Import } from './import-graph.ts';
 import { clusterEntries, mayImport, pure, rooms, unshipped } from './layer-table.ts';
 
 const folders = [...Object.keys(mayImport), ...unshipped].sort((a, b) => b.length - a.length);
 const folderOf = (file: string): string | undefined => folders.find((folder) => file.startsWith(`${folder}/`));
 
-/** Why a file may not import that room, or the files that connect the rooms. */
+/** Returns the problem if a file imports a higher subfolder (room), or a file directly in the parent folder. */
 function roomProblemOf(file: string, target: string): string | undefined {
   for (const [folder, order] of Object.entries(rooms)) {
     if (!file.startsWith(`${folder}/`) || !target.startsWith(`${folder}/`)) continue;
@@ -38,14 +38,14 @@ function problemOf({ file, specifier, target }: Import): string | undefined {
   if (folder === home) return roomProblemOf(file, target);
   const needsEntry = folder === 'cluster' && !['bench', 'tools'].includes(home);
   if (needsEntry && !clusterEntries.includes(target.slice('cluster/'.length)))
-    return `${target} is no entry of cluster/; import it through cluster/cluster.ts`;
+    return `${target} is not an entry of cluster/; import it through cluster/cluster.ts`;
   if (folder === 'base' || allowed.includes(folder)) return undefined;
   return `${home}/ may not import ${folder}/ (${specifier})`;
 }
 
-/** The first cells of the table below a heading of docs/internals/architecture.md. */
+/** The first cells of the table below a heading of docs/internals/folders.md. */
 function documented(heading: string): string[] {
-  const text = readFileSync('docs/internals/architecture.md', 'utf8');
+  const text = readFileSync('docs/internals/folders.md', 'utf8');
   const [, section = ''] = text.split(`\n${heading}\n`);
   const end = section.search(/\n#+ /);
   return [...section.slice(0, end < 0 ? undefined : end).matchAll(/^\| `([\w/-]+)` /gm)].map(([, name]) => name ?? '');
@@ -55,12 +55,12 @@ function documentationProblems(): string[] {
   const top = documented('## Folders and their imports');
   const problems = Object.keys(mayImport)
     .filter((folder) => !top.includes(folder) && !['base', 'tools'].includes(folder))
-    .map((folder) => `docs/internals/architecture.md: the table of folders lacks ${folder}`);
+    .map((folder) => `docs/internals/folders.md: the table of folders lacks ${folder}`);
   for (const [folder, order] of Object.entries(rooms)) {
     const shown = documented(`### Inside \`${folder}\``);
     if (shown.join() !== order.join()) {
       problems.push(
-        `docs/internals/architecture.md: the rooms of ${folder}/ are ${order.join(', ')}, and it shows ${shown.join(', ')}`,
+        `docs/internals/folders.md: the rooms of ${folder}/ are ${order.join(', ')}, and it shows ${shown.join(', ')}`,
       );
     }
   }
@@ -68,11 +68,11 @@ function documentationProblems(): string[] {
 }
 
 function circleProblems(imports: readonly Import[]): string[] {
-  const problems = fileCircles(imports)
+  const problems = fileCycles(imports)
     // the simulated members, network and disk know each other's classes
     .filter(([first]) => !first?.startsWith('sim/simulator/'))
     .map((files) => `these files import each other: ${files.join(', ')}`);
-  for (const [parent, circles] of folderCircles(imports)) {
+  for (const [parent, circles] of folderCycles(imports)) {
     for (const circle of circles) {
       problems.push(`folders of ${parent || 'the project'}/ import each other in a circle: ${circle.join(', ')}`);
     }

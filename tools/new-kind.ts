@@ -24,7 +24,7 @@ function fieldsOf({ typeName }: ResourceInfo): Field[] {
 }
 
 /** Strings that clients must set. */
-const requiredTexts = (fields: readonly Field[]): string[] =>
+const requiredStrings = (fields: readonly Field[]): string[] =>
   fields
     .filter(({ path, field: { node, fact } }) => {
       const mayBeAbsent = fact.optional || fact.omitempty || fact.pointer || fact.default !== undefined;
@@ -59,7 +59,7 @@ function cellsOf(
 function recordText(info: ResourceInfo): string {
   const { group, version, resource, kind, namespaced } = info;
   const fields = fieldsOf(info);
-  const required = requiredTexts(fields);
+  const required = requiredStrings(fields);
   const cells = cellsOf(info, fields, required);
   const cellTexts = ['age', 'nameOf'].filter((text) => cells?.some((cell) => cell.startsWith(text)));
   const checks = required.map((path) => `...requiredText('${path}', ${valueOf(path)}),`);
@@ -99,7 +99,7 @@ function recordText(info: ResourceInfo): string {
   ].join('\n');
 }
 
-/** The least that the server accepts: `{ metadata, handler: 'example' }` */
+/** The smallest object that the server accepts: `{ metadata, handler: 'example' }` */
 function exampleText(required: readonly string[]): string {
   const example: Record<string, unknown> = {};
   for (const path of required) {
@@ -116,7 +116,7 @@ const testServer = '../../../apiserver/testing/test-server.ts';
 function testText(info: ResourceInfo): string {
   const { group, version, resource, kind, namespaced } = info;
   const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`;
-  const required = requiredTexts(fieldsOf(info));
+  const required = requiredStrings(fieldsOf(info));
   const refusals = required.map((path) => `  t.match(refused.json['message'], '${path}: Required value');`);
   return `import t from 'tap';
 import { startTestServer } from '${testServer}';

@@ -3,7 +3,7 @@
  * Only the files and folders here may use it in other ways.
  */
 
-/** They pass the time on, to be stored, shown, or used as a name. */
+/** These files pass the time on, to be stored, shown, or used as a name. */
 const stamps = [
   'apiserver/audit/audit-record.ts',
   'apiserver/create-',
@@ -40,8 +40,8 @@ const stamps = [
 ];
 
 /**
- * They compare it with dates: schedules, the validity of tokens and certificates, and ages for clean-ups that may come
- * late.
+ * These files compare it with dates: schedules, the validity of tokens and certificates, and ages for clean-ups that
+ * may run late.
  */
 const dates = [
   'apiserver/audit/file-sink.ts',
@@ -76,7 +76,7 @@ const dates = [
   'store/etcd/auth/jwt-tokens.ts',
 ];
 
-/** They compare it with stored times that StoredTimes, or code of their own, corrects when the clock is set. */
+/** These files compare it with stored times that StoredTimes, or their own code, corrects when the clock is set. */
 const corrected = [
   'base/time/stored-times.ts',
   'cluster/plan/objects/drain-nodes.ts',
@@ -98,10 +98,10 @@ const corrected = [
   'node/simulator/container-times.ts',
 ];
 
-/** They align periodic work with that of other processes, and never wait much longer than a period. */
+/** These files align periodic work with that of other processes, and never wait much longer than a period. */
 const phases = ['client/lease-witness.ts', 'node/kubelet/node/node-agent.ts'];
 
-/** They hand a date to somebody else. */
+/** These files compute a date for other code or another process. */
 const makeDates = [
   'base/time/wall-clock-shift.ts',
   'cluster/machines/',
@@ -117,7 +117,7 @@ const isAmong = (prefixes: readonly string[], file: string): boolean =>
 const reading = String.raw`(?:[\w.#]*[cC]locks?\.nowMs\(\)|machineTimeMs\([\w.#]+\)|Date\.now\(\))`;
 const timestamp = new RegExp(String.raw`(?:rfc3339(?:Micro)?|new Date)\(${reading}\)`, 'g');
 const anyReading = new RegExp(String.raw`${reading}|[cC]lock\.nowMs\b|\{[^}]*\bnowMs\b[^}]*\} = [\w.#]*[cC]lock;`);
-/** A reading plus a delay, or a reading kept under the name of a stopwatch. */
+/** A reading plus a delay, or a reading assigned to a name like `start` or `deadline`. */
 const duration = new RegExp(
   String.raw`${reading} \+ |\+ ${reading}|\b(?:const|let) (?:began|begin|start|started|since|deadline|due|until|retryAt)(?:Ms)? = ${reading}`,
 );

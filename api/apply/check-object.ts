@@ -34,7 +34,7 @@ class Walk {
     this.problems.push(typedProblem(this.#path, message));
   }
 
-  #below(element: PathElement, value: unknown, schema: TypedSchema): void {
+  #visitChild(element: PathElement, value: unknown, schema: TypedSchema): void {
     this.#path.push(element);
     this.visit(value, schema);
     this.#path.pop();
@@ -58,14 +58,14 @@ class Walk {
       return;
     }
     for (const key of Object.keys(value)) {
-      const own = valueSchema(schema, key);
-      if (own === undefined) {
+      const fieldSchema = valueSchema(schema, key);
+      if (fieldSchema === undefined) {
         this.#path.push(fieldElement(key));
         this.#problem('field not declared in schema');
         this.#path.pop();
         return;
       }
-      this.#below(fieldElement(key), value[key], own);
+      this.#visitChild(fieldElement(key), value[key], fieldSchema);
     }
   }
 
@@ -88,7 +88,7 @@ class Walk {
         if (seen.has(element) && !this.#allowDuplicates) this.#duplicate(element);
         seen.add(element);
       }
-      this.#below(element, item, schema.element());
+      this.#visitChild(element, item, schema.element());
     }
   }
 

@@ -1,4 +1,4 @@
-/** Compares two objects and gives the differences as sets of fields (structured-merge-diff, typed/compare.go). */
+/** Compares two objects and returns the differences as sets of fields (structured-merge-diff, typed/compare.go). */
 import { grouped } from '../../base/grouped.ts';
 import { isObject } from '../meta/clone.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
@@ -48,7 +48,7 @@ class Walk {
     builder.add(this.#path, this.#depth);
   }
 
-  #below(element: PathElement, left: unknown, right: unknown, schema: TypedSchema): void {
+  #compareChild(element: PathElement, left: unknown, right: unknown, schema: TypedSchema): void {
     this.#path[this.#depth++] = element;
     this.compare(left, right, schema);
     this.removed.leave(this.#depth);
@@ -76,14 +76,14 @@ class Walk {
     // two empty values are a leaf, because null and {} differ
     if (schema.atomic || (isEmptyValue(mapLeft) && isEmptyValue(mapRight))) return this.#leaf(left, right);
     for (const key in mapLeft) {
-      const own = valueSchema(schema, key);
+      const fieldSchema = valueSchema(schema, key);
       const other = mapRight !== undefined && Object.hasOwn(mapRight, key) ? mapRight[key] : undefined;
-      if (own !== undefined) this.#below(fieldElement(key), mapLeft[key], other, own);
+      if (fieldSchema !== undefined) this.#compareChild(fieldElement(key), mapLeft[key], other, fieldSchema);
     }
     for (const key in mapRight) {
       if (mapLeft !== undefined && Object.hasOwn(mapLeft, key)) continue;
-      const own = valueSchema(schema, key);
-      if (own !== undefined) this.#below(fieldElement(key), undefined, mapRight[key], own);
+      const fieldSchema = valueSchema(schema, key);
+      if (fieldSchema !== undefined) this.#compareChild(fieldElement(key), undefined, mapRight[key], fieldSchema);
     }
     return false;
   }
@@ -101,10 +101,10 @@ class Walk {
     return false;
   }
 
-  /** Compares the items with one key: usually one on each side. Several are compared as a whole. */
+  /** Compares the items that share a key, usually one on each side. Duplicates are compared as a group. */
   #items(element: PathElement, left: unknown[], right: unknown[], schema: ListSchema): void {
     if (left.length <= 1 && right.length <= 1) {
-      this.#below(element, left[0], right[0], schema.element());
+      this.#compareChild(element, left[0], right[0], schema.element());
       return;
     }
     if (left.length >= 2 && right.length >= 2) {
@@ -112,11 +112,11 @@ class Walk {
       return;
     }
     if (left.length >= 2) {
-      if (right.length > 0) this.#below(element, undefined, right[0], schema.element());
+      if (right.length > 0) this.#compareChild(element, undefined, right[0], schema.element());
       this.#mark(element, this.removed);
       return;
     }
-    if (left.length > 0) this.#below(element, left[0], undefined, schema.element());
+    if (left.length > 0) this.#compareChild(element, left[0], undefined, schema.element());
     this.#mark(element, this.changed);
   }
 

@@ -1,6 +1,6 @@
 /**
- * Handles the managedFields of a request around the merge itself (apimachinery, managedfields). Entries of updates are
- * merged, get a time, lose fields that no manager can own, and are limited in number.
+ * Handles the managedFields of a request around the merge itself (apimachinery, managedfields). It merges and
+ * timestamps the entries of updates, strips fields that no manager can own, and caps the number of entries.
  */
 import { clone, isObject } from '../meta/clone.ts';
 import { newBadRequest, StatusError } from '../meta/status.ts';
@@ -57,7 +57,7 @@ export interface FieldScope {
   readonly convertsNameOnly?: boolean;
   /** an empty object of this kind in Go's form */
   readonly zero: Json;
-  /** converts a merged object to Go's form with defaults. The result shares nothing. Throws for wrong types */
+  /** converts a merged object to Go's form with defaults. The result is a deep copy. Throws for wrong types */
   complete(object: Json): Json;
 }
 
@@ -178,7 +178,7 @@ function capped(managed: Managed): Managed {
 
 /**
  * Returns the object with its managedFields after any write except an apply. `live` is undefined for a new object.
- * If that fails (for example because list items have no unique keys), it keeps the live ones.
+ * If that fails (for example because list items have no unique keys), it keeps the live object's managedFields.
  */
 export function manageUpdate(
   scope: FieldScope,
@@ -190,7 +190,7 @@ export function manageUpdate(
   const before = live ?? scope.zero;
   try {
     const managed = managedOf(scope, before, object);
-    // an object without managers gets its first ones with an apply
+    // an existing object without managers is not tracked until its first apply
     if (managed.fields.size === 0 && live !== undefined) return withManagedFields(object, undefined);
     const step = {
       live: withManagedFields(before, undefined),
@@ -243,7 +243,7 @@ function checkConfig(config: Json, schema: TypedSchema, apiVersion: string): voi
   }
 }
 
-/** Like Kubernetes, refuses an object that has no form in the version of one of its managers. */
+/** Like Kubernetes, refuses an object that does not match the schema of a version that one of its managers uses. */
 function checkOtherVersions({ versions, apiVersion }: FieldScope, { fields }: Managed, object: Json): void {
   for (const version of new Set([...fields.values()].map((each) => each.apiVersion))) {
     const schema = version === apiVersion ? undefined : versions.schemaOf(version);

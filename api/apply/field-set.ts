@@ -15,7 +15,7 @@ import { canonicalElement, compareElements, PathElementError, type PathElement }
 export interface FieldSet {
   readonly [element: PathElement]: FieldSet;
 }
-/** A set during its construction. */
+/** A set that is still being built. */
 export interface GrowingFieldSet {
   [element: PathElement]: GrowingFieldSet;
 }
@@ -83,7 +83,7 @@ function combined(a: FieldSet, keep: (node: FieldSet, element: PathElement) => F
   return changed || Object.hasOwn(a, self) ? result : a;
 }
 
-/** Returns the members of `a` that are not in `b`. Members below those of `b` stay. */
+/** Returns the members of `a` that are not in `b`. Keeps the descendants of members of `b`. */
 export function difference(a: FieldSet, b: FieldSet): FieldSet {
   return combined(a, (node, element) => {
     const other = at(b, element);

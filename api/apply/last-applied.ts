@@ -26,7 +26,7 @@ export const hasLastApplied = (object: Json): boolean => Boolean(annotationsOf(o
 
 /**
  * Returns the fields that client-side apply has set and that have not changed since.
- * Clients that change to server-side apply may take them over. Returns undefined without a valid annotation.
+ * Clients that switch to server-side apply may take them over. Returns undefined without a valid annotation.
  */
 export function fieldsOfLastApplied(live: Json, apiVersion: string, schema: TypedSchema): FieldSet | undefined {
   const text = annotationsOf(live)?.[lastAppliedAnnotation];

@@ -65,7 +65,7 @@ export function managerId({ manager, operation, apiVersion, subresource }: Manag
 export const managerInfo = (id: ManagerId): ManagerInfo =>
   knownInfos.get(id) ?? remember(knownInfos, id, JSON.parse(id) as ManagerInfo);
 
-/** The entries are invalid. The text is Kubernetes'. */
+/** The entries are invalid. The message matches Kubernetes. */
 export class ManagedFieldsError extends Error {
   override name = 'ManagedFieldsError';
 }
@@ -82,8 +82,8 @@ function checkEntry(entry: ManagedFieldsEntry, index: number): void {
 }
 
 /**
- * Reads entries. `trusted` are those of the stored object, which we wrote: it reuses equal sets from there
- * without checks. Throws ManagedFieldsError.
+ * Reads entries. `trusted` holds the stored object's entries.
+ * This server wrote them, so equal sets are reused from them without validation. Throws ManagedFieldsError.
  */
 export function readManaged(
   entries: readonly ManagedFieldsEntry[] | undefined,
@@ -138,7 +138,7 @@ export function writeManaged({ fields, times }: Managed): ManagedFieldsEntry[] |
   for (const [id, { set, sorted, apiVersion, applied }] of fields) {
     const { manager, operation, subresource } = managerInfo(id);
     const time = times.get(id);
-    // no spreads here, because they would take most of the time
+    // avoid object spread here: it would dominate the run time
     const entry: ManagedFieldsEntry = {};
     if (manager) entry.manager = manager;
     entry.operation = applied ? 'Apply' : operation;

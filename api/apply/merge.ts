@@ -54,7 +54,7 @@ function indexed(schema: ListSchema, list: readonly unknown[]): Indexed {
 
 /**
  * Common items are in the order of the right side. Items that are only on the left stay as close as possible to
- * their old place.
+ * their old position.
  *
  *     left [a b c d], right [d b x]  →  [a c d b x]
  */

@@ -33,12 +33,12 @@ class Walk {
     if (schema.atomic) this.#add();
     else if (isObject(value)) {
       for (const key of Object.keys(value)) {
-        const own = valueSchema(schema, key);
-        if (own === undefined) continue;
+        const fieldSchema = valueSchema(schema, key);
+        if (fieldSchema === undefined) continue;
         this.#below(fieldElement(key), () => {
-          this.visit(value[key], own);
-          const isHollow = value[key] === null || (isObject(value[key]) && isEmptyValue(value[key]));
-          if (isHollow || schema.field(key) === undefined) this.#add();
+          this.visit(value[key], fieldSchema);
+          const isNullOrEmpty = value[key] === null || (isObject(value[key]) && isEmptyValue(value[key]));
+          if (isNullOrEmpty || schema.field(key) === undefined) this.#add();
         });
       }
     }

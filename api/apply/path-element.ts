@@ -32,7 +32,7 @@ export const valueElement = (value: unknown): PathElement => `v:${goJson(value)}
 export const keyElement = (pairs: readonly (readonly [name: string, value: unknown])[]): PathElement =>
   `k:{${pairs.map(([name, value]) => `${goJson(name)}:${goJson(value)}`).join(',')}}`;
 
-/** The text is not a path element. */
+/** The string is not a valid path element. */
 export class PathElementError extends Error {
   override name = 'PathElementError';
 }
@@ -143,7 +143,7 @@ function valueText(value: unknown): string {
   return String(value);
 }
 
-/** The text in messages: `.replicas`, `[containerPort=80,protocol="TCP"]`, `[="x"]`, `[0]`. */
+/** Formats an element for messages: `.replicas`, `[containerPort=80,protocol="TCP"]`, `[="x"]`, `[0]`. */
 export function elementText(element: PathElement): string {
   const rest = element.slice(2);
   switch (element.charAt(0)) {

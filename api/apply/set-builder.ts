@@ -2,8 +2,8 @@ import { isEmptySet, self, type FieldSet, type GrowingFieldSet } from './field-s
 import type { PathElement } from './path-element.ts';
 
 /**
- * Collects paths during a walk over an object. It follows the walk's path, so adding the current place
- * takes one step instead of the whole way from the root.
+ * Collects paths during a walk over an object.
+ * It follows the walk's path, so adding the current path takes one step instead of a traversal from the root.
  */
 export class SetBuilder {
   readonly #root: GrowingFieldSet = {};

@@ -117,7 +117,7 @@ function schemaOfNode(node: TypeNode, fact?: FieldFact): TypedSchema {
   }
 }
 
-/** Uses the field's list type, or else the strategy of strategic patches. */
+/** Uses the field's list type, or else its strategic merge patch strategy. */
 function listSchema(element: TypeNode, fact: FieldFact | undefined): ListSchema {
   const merged = fact?.patchStrategy?.split(',').includes('merge') ?? false;
   const keys = fact?.listMapKeys ?? (fact?.listType === undefined && merged ? keysOf(fact?.patchMergeKey) : []);

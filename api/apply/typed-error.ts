@@ -8,7 +8,7 @@ export interface TypedProblem {
   readonly message: string;
 }
 
-/** The object does not match its schema. The text is that of structured-merge-diff. */
+/** The object does not match its schema. The message matches structured-merge-diff. */
 export class TypedError extends Error {
   override name = 'TypedError';
   constructor(problems: readonly TypedProblem[]) {

@@ -4,7 +4,7 @@
  * their structural schema (openapi-schema.ts), and objects without a schema from their values (`deducedSchema`).
  */
 export interface TypedSchema {
-  /** If a schema has several of these fields, the value decides. */
+  /** If a schema has several of these fields, the value's type selects one. */
   readonly scalar?: ScalarKind;
   readonly list?: ListSchema;
   readonly map?: MapSchema;

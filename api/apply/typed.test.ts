@@ -78,7 +78,7 @@ void t.test('removeFields removes fields and items, but no parts of atomic value
   t.end();
 });
 
-void t.test('reconciled gives a value that has become atomic one owner', (t) => {
+void t.test('reconciled treats a value that has become atomic as a single field', (t) => {
   const set = setOf(['f:spec', 'f:nodeSelector', 'f:a'], ['f:metadata', 'f:labels', 'f:a']);
   t.strictSame(reconciled(set, pod), setOf(['f:spec', 'f:nodeSelector'], ['f:metadata', 'f:labels', 'f:a']));
   const fine = setOf(['f:spec', 'f:nodeSelector'], ['f:unknown', 'f:x']);

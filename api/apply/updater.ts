@@ -1,7 +1,7 @@
 /**
  * Computes the field managers after an update or an apply (structured-merge-diff, merge/update.go). An update takes
- * over the fields that it changes. An apply owns the fields of its configuration, and removes fields that it named
- * before if nobody else owns them.
+ * over the fields that it changes. An apply owns the fields of its configuration, and removes fields that it no longer
+ * lists, unless another manager owns them.
  */
 import { compareObjects, type Comparison } from './compare.ts';
 import { ApplyConflict, conflictsOf } from './conflicts.ts';
@@ -24,7 +24,7 @@ import type { TypedSchema } from './typed-schema.ts';
 
 type Json = Record<string, unknown>;
 
-/** The versions of a kind. Objects name theirs in `apiVersion`. */
+/** The versions of a kind. An object's version is its `apiVersion`. */
 export interface Versions {
   /** undefined if the version no longer exists */
   schemaOf(apiVersion: string): TypedSchema | undefined;

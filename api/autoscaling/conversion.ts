@@ -1,25 +1,32 @@
-/** Converts HorizontalPodAutoscalers between v1 and v2. Annotations of v1 contain the fields that v1 lacks. */
+/** Converts HorizontalPodAutoscalers between v1 and v2. Fields that v1 lacks are stored in its annotations. */
 import type * as V1 from '../types/autoscaling-v1.ts';
 import type * as V2 from '../types/autoscaling-v2.ts';
 import { specFromV1, specToV1, statusFromV1, statusToV1 } from './v1-metrics.ts';
 
 const prefix = 'autoscaling.alpha.kubernetes.io/';
-const own = ['metrics', 'current-metrics', 'conditions', 'behavior', 'scale-down-tolerance', 'scale-up-tolerance'];
+const conversionKeys = [
+  'metrics',
+  'current-metrics',
+  'conditions',
+  'behavior',
+  'scale-down-tolerance',
+  'scale-up-tolerance',
+];
 export const utilizationDefault = 80;
 
 type Metadata = V1.HorizontalPodAutoscaler['metadata'];
 
 /** Removes the annotations that only conversions write. */
-function withoutOwn(metadata: Metadata): Metadata {
+function withoutConversionAnnotations(metadata: Metadata): Metadata {
   if (metadata?.annotations === undefined) return metadata;
   const annotations = Object.entries(metadata.annotations).filter(
-    ([key]) => !key.startsWith(prefix) || !own.includes(key.slice(prefix.length)),
+    ([key]) => !key.startsWith(prefix) || !conversionKeys.includes(key.slice(prefix.length)),
   );
   const { annotations: _, ...kept } = metadata;
   return annotations.length > 0 ? { ...kept, annotations: Object.fromEntries(annotations) } : kept;
 }
 
-const isCpuShare = ({ type, resource }: V2.MetricSpec): boolean =>
+const isCpuUtilization = ({ type, resource }: V2.MetricSpec): boolean =>
   type === 'Resource' && resource?.name === 'cpu' && resource.target.averageUtilization !== undefined;
 
 export const cpuShare = (averageUtilization: number): V2.MetricSpec => ({
@@ -100,7 +107,7 @@ const condition = (it: V2.HorizontalPodAutoscalerCondition): object => ({
 function annotationsOf({ spec, status }: V2.HorizontalPodAutoscaler): Record<string, string> {
   const annotations: Record<string, string> = {};
   const add = (key: string, value: unknown): void => void (annotations[prefix + key] = JSON.stringify(value));
-  const others = (spec?.metrics ?? []).filter((metric) => !isCpuShare(metric));
+  const others = (spec?.metrics ?? []).filter((metric) => !isCpuUtilization(metric));
   if (others.length > 0) add('metrics', others.map(specToV1));
   if (status?.currentMetrics?.length) add('current-metrics', status.currentMetrics.map(statusToV1));
   if (spec?.behavior) {
@@ -113,9 +120,9 @@ function annotationsOf({ spec, status }: V2.HorizontalPodAutoscaler): Record<str
 
 export function autoscalerToV1(object: V2.HorizontalPodAutoscaler): V1.HorizontalPodAutoscaler {
   const { spec, status } = object;
-  const metadata = withoutOwn(object.metadata);
+  const metadata = withoutConversionAnnotations(object.metadata);
   const annotations = { ...metadata?.annotations, ...annotationsOf(object) };
-  const share = spec?.metrics?.find(isCpuShare)?.resource?.target.averageUtilization;
+  const share = spec?.metrics?.find(isCpuUtilization)?.resource?.target.averageUtilization;
   const cpu = status?.currentMetrics?.find(({ type, resource }) => type === 'Resource' && resource?.name === 'cpu');
   const used = cpu?.resource?.current.averageUtilization;
   const { metrics: _, behavior: __, ...kept } = spec ?? ({} as V2.HorizontalPodAutoscalerSpec);
@@ -157,7 +164,7 @@ export function autoscalerFromV1(object: V1.HorizontalPodAutoscaler): V2.Horizon
   return {
     kind: 'HorizontalPodAutoscaler',
     apiVersion: 'autoscaling/v2',
-    metadata: withoutOwn(object.metadata) ?? {},
+    metadata: withoutConversionAnnotations(object.metadata) ?? {},
     spec: {
       ...kept,
       metrics: metrics.length > 0 ? metrics : [cpuShare(utilizationDefault)],

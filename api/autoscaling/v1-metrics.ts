@@ -3,7 +3,7 @@ import type * as V1 from '../types/autoscaling-v1.ts';
 import type * as V2 from '../types/autoscaling-v2.ts';
 
 /** Drops undefined fields. Fields must be given in Go's order. */
-function given<T extends object>(fields: { [K in keyof T]: T[K] | undefined }): T {
+function withoutUndefined<T extends object>(fields: { [K in keyof T]: T[K] | undefined }): T {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as T;
 }
 
@@ -11,26 +11,26 @@ const zero = '0';
 const isZero = (quantity: string | undefined): boolean =>
   quantity === undefined || /^[+-]?0+(\.0*)?[a-zA-Z]*$/.test(quantity);
 const reference = ({ kind, name, apiVersion }: V2.CrossVersionObjectReference): V1.CrossVersionObjectReference =>
-  given({ kind, name, apiVersion: apiVersion || undefined });
+  withoutUndefined({ kind, name, apiVersion: apiVersion || undefined });
 
-/** Converts the target of metrics by utilization or by value. */
+/** Converts a resource metric's target, which is a utilization or an average value. */
 const share = ({
   target,
 }: V2.ResourceMetricSource): { targetAverageUtilization?: number; targetAverageValue?: string } =>
-  given({ targetAverageUtilization: target.averageUtilization, targetAverageValue: target.averageValue });
+  withoutUndefined({ targetAverageUtilization: target.averageUtilization, targetAverageValue: target.averageValue });
 const shareTarget = (utilization: number | undefined, averageValue: string | undefined): V2.MetricTarget =>
-  given({
+  withoutUndefined({
     type: utilization === undefined ? 'AverageValue' : 'Utilization',
     averageValue,
     averageUtilization: utilization,
   });
 
 export const specToV1 = ({ type, object, pods, resource, containerResource, external }: V2.MetricSpec): V1.MetricSpec =>
-  given<V1.MetricSpec>({
+  withoutUndefined<V1.MetricSpec>({
     type,
     object:
       object &&
-      given({
+      withoutUndefined({
         target: reference(object.describedObject),
         metricName: object.metric.name,
         targetValue: object.target.value ?? zero,
@@ -39,7 +39,7 @@ export const specToV1 = ({ type, object, pods, resource, containerResource, exte
       }),
     pods:
       pods &&
-      given({
+      withoutUndefined({
         metricName: pods.metric.name,
         targetAverageValue: pods.target.averageValue ?? zero,
         selector: pods.metric.selector,
@@ -52,7 +52,7 @@ export const specToV1 = ({ type, object, pods, resource, containerResource, exte
     },
     external:
       external &&
-      given({
+      withoutUndefined({
         metricName: external.metric.name,
         metricSelector: external.metric.selector,
         targetValue: external.target.value,
@@ -61,12 +61,12 @@ export const specToV1 = ({ type, object, pods, resource, containerResource, exte
   });
 
 const identifier = (name: string, selector: V2.MetricIdentifier['selector']): V2.MetricIdentifier =>
-  given({ name, selector });
+  withoutUndefined({ name, selector });
 
 function objectTarget({ averageValue, targetValue }: V1.ObjectMetricSource): V2.MetricTarget {
   if (averageValue === undefined) return { type: 'Value', value: targetValue ?? zero };
   // v1 cannot omit the value, so 0 stands for a missing one
-  return given({ type: 'AverageValue', value: isZero(targetValue) ? undefined : targetValue, averageValue });
+  return withoutUndefined({ type: 'AverageValue', value: isZero(targetValue) ? undefined : targetValue, averageValue });
 }
 
 export const specFromV1 = ({
@@ -77,7 +77,7 @@ export const specFromV1 = ({
   containerResource,
   external,
 }: V1.MetricSpec): V2.MetricSpec =>
-  given<V2.MetricSpec>({
+  withoutUndefined<V2.MetricSpec>({
     type,
     object: object && {
       describedObject: reference(object.target),
@@ -99,7 +99,7 @@ export const specFromV1 = ({
     },
     external: external && {
       metric: identifier(external.metricName, external.metricSelector),
-      target: given({
+      target: withoutUndefined({
         type: external.targetValue === undefined ? 'AverageValue' : 'Value',
         value: external.targetValue,
         averageValue: external.targetAverageValue,
@@ -110,15 +110,18 @@ export const specFromV1 = ({
 const used = ({
   current,
 }: V2.ResourceMetricStatus): { currentAverageUtilization?: number; currentAverageValue: string } =>
-  given({ currentAverageUtilization: current.averageUtilization, currentAverageValue: current.averageValue ?? zero });
+  withoutUndefined({
+    currentAverageUtilization: current.averageUtilization,
+    currentAverageValue: current.averageValue ?? zero,
+  });
 
 export const statusToV1 = (status: V2.MetricStatus): V1.MetricStatus => {
   const { type, object, pods, resource, containerResource, external } = status;
-  return given<V1.MetricStatus>({
+  return withoutUndefined<V1.MetricStatus>({
     type,
     object:
       object &&
-      given({
+      withoutUndefined({
         target: reference(object.describedObject),
         metricName: object.metric.name,
         currentValue: object.current.value ?? zero,
@@ -127,7 +130,7 @@ export const statusToV1 = (status: V2.MetricStatus): V1.MetricStatus => {
       }),
     pods:
       pods &&
-      given({
+      withoutUndefined({
         metricName: pods.metric.name,
         currentAverageValue: pods.current.averageValue ?? zero,
         selector: pods.metric.selector,
@@ -140,7 +143,7 @@ export const statusToV1 = (status: V2.MetricStatus): V1.MetricStatus => {
     },
     external:
       external &&
-      given({
+      withoutUndefined({
         metricName: external.metric.name,
         metricSelector: external.metric.selector,
         currentValue: external.current.value ?? zero,
@@ -150,16 +153,16 @@ export const statusToV1 = (status: V2.MetricStatus): V1.MetricStatus => {
 };
 
 const use = (averageUtilization: number | undefined, averageValue: string | undefined): V2.MetricValueStatus =>
-  given({ averageValue: averageValue ?? zero, averageUtilization });
+  withoutUndefined({ averageValue: averageValue ?? zero, averageUtilization });
 
 export const statusFromV1 = (status: V1.MetricStatus): V2.MetricStatus => {
   const { type, object, pods, resource, containerResource, external } = status;
-  return given<V2.MetricStatus>({
+  return withoutUndefined<V2.MetricStatus>({
     type,
     object: object && {
       describedObject: reference(object.target),
       metric: identifier(object.metricName, object.selector),
-      current: given({ value: object.currentValue ?? zero, averageValue: object.averageValue }),
+      current: withoutUndefined({ value: object.currentValue ?? zero, averageValue: object.averageValue }),
     },
     pods: pods && {
       metric: identifier(pods.metricName, pods.selector),
@@ -176,7 +179,7 @@ export const statusFromV1 = (status: V1.MetricStatus): V2.MetricStatus => {
     },
     external: external && {
       metric: identifier(external.metricName, external.metricSelector),
-      current: given({ value: external.currentValue ?? zero, averageValue: external.currentAverageValue }),
+      current: withoutUndefined({ value: external.currentValue ?? zero, averageValue: external.currentAverageValue }),
     },
   });
 };

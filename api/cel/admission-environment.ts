@@ -128,7 +128,7 @@ export const environmentOf = ({ params, authorizer, patches, variables }: Enviro
 export interface Expression {
   readonly text: string;
   readonly program: Program | undefined;
-  /** the error text for refusing the policy; '' if the expression compiles */
+  /** the error message with which the policy is rejected; '' if the expression compiles */
   readonly error: string;
 }
 

@@ -27,7 +27,7 @@ const run = (expression: string): unknown => {
   return toJson(outcome.value);
 };
 
-void t.test('evaluate answers as cel-go does', async (t) => {
+void t.test('evaluate returns the same results as cel-go', async (t) => {
   const cases: readonly (readonly [string, unknown])[] = [
     ['object.spec.replicas > 2 && object.spec.name.startsWith("w")', true],
     ['object.spec.missing', 'error: no such key: missing'],
@@ -184,14 +184,14 @@ void t.test('evaluate stops expressions that take too long', async (t) => {
   t.ok('error' in dear, 'what is too dear is not begun');
 });
 
-void t.test('compile refuses expressions too long and too deep', async (t) => {
+void t.test('compile refuses expressions that are too long or too deeply nested', async (t) => {
   for (const expression of ['1'.repeat(100_001), `${'('.repeat(1000)}1${')'.repeat(1000)}`]) {
     t.ok('error' in compile(expression, environment));
   }
   t.notOk('error' in compile(Array.from({ length: 2000 }, () => 'true').join(' && '), environment), 'long is not deep');
 });
 
-void t.test('no name reaches a prototype', async (t) => {
+void t.test('field names cannot access JavaScript prototypes', async (t) => {
   for (const name of ['__proto__', 'constructor', 'toString']) {
     t.equal(run(`has(object.${name})`), false);
     t.equal(run(`object.spec.${name}`), `error: no such key: ${name}`);
@@ -271,7 +271,7 @@ void t.test('escapeProperty returns names that expressions can use', async (t) =
   t.equal(escapeProperty('ä'), undefined);
 });
 
-void t.test('the time for long texts grows linearly', (t) => {
+void t.test('long strings are processed in linear time', (t) => {
   const ms = cpuMs(() => {
     t.equal(parseDuration('1'.repeat(500_000)), undefined);
     const spaces = `a${' '.repeat(500_000)}a`;

@@ -1,4 +1,4 @@
-/** The conformance tests of the CEL specification, but for what Kubernetes leaves out or wants otherwise. */
+/** The conformance tests of the CEL specification, except for features that Kubernetes omits or changes. */
 import type { Type } from '@bufbuild/cel-spec/cel/expr/checked_pb.js';
 import type { Value } from '@bufbuild/cel-spec/cel/expr/value_pb.js';
 import { getConformanceSuite, type IncrementalTestSuite } from '@bufbuild/cel-spec/testdata/tests.js';
@@ -29,12 +29,12 @@ import { ArrayList, CelUint, EntryMap, type CelValue } from './values.ts';
 type SimpleTest = NonNullable<IncrementalTestSuite['tests'][number]>['original'];
 
 /** Protocol buffers, and extensions that Kubernetes does not have. */
-const elsewhere =
+const unsupportedSuites =
   /^(block_ext|dynamic|enums|proto2|proto3|proto2_ext|encoders_ext|wrappers|type_deduction|network_ext|math_ext|bindings_ext|unknowns)\b/;
 const messages = /TestAllTypes|google\.protobuf|cel\.bind|math\.|proto\./;
 
-/** Kubernetes wants lists and maps of one type, and answers these otherwise. */
-const otherwise: readonly RegExp[] = [
+/** Kubernetes requires homogeneous lists and maps, and gives different results in these tests. */
+const knownDifferences: readonly RegExp[] = [
   /string_ext\/value_errors\/(last)?index_?of_out_of_range/i,
   /string_ext\/format\/(.*infinity|NaN|.*halfway|.*support|dyntype|.*scientific.*)/,
   /optionals\/(map_null_entry_no_such_key|map_present_key_invalid_field|optional_chaining_13)/,
@@ -111,7 +111,7 @@ interface Setting {
   readonly variables: Record<string, CelValue>;
 }
 
-/** undefined: it declares what there is not here */
+/** Returns undefined if the test declares something that is not supported here. */
 const settingOf = (test: SimpleTest): Setting | undefined => {
   let env = kubernetesEnvironment;
   for (const { name, declKind } of test.typeEnv) {
@@ -134,7 +134,7 @@ const same = (got: CelValue, wanted: CelValue): boolean => {
   return celEqual(got, wanted);
 };
 
-/** '' where it is as wanted; undefined where it is not for us. */
+/** Returns '' if the test passes; undefined if it does not apply. */
 const judge = (test: SimpleTest): string | undefined => {
   const { resultMatcher: matcher } = test;
   if (test.container !== '' || test.disableCheck || messages.test(test.expr)) return undefined;
@@ -156,10 +156,10 @@ void t.test('the conformance tests of CEL', (t) => {
   let passed = 0;
   const walk = (suite: IncrementalTestSuite, path: string): void => {
     for (const inner of suite.suites) walk(inner, path === '' ? inner.name : `${path}/${inner.name}`);
-    if (elsewhere.test(path)) return;
+    if (unsupportedSuites.test(path)) return;
     for (const { original } of suite.tests) {
       const title = `${path}/${original.name}`;
-      if (otherwise.some((pattern) => pattern.test(title))) continue;
+      if (knownDifferences.some((pattern) => pattern.test(title))) continue;
       const verdict = judge(original);
       if (verdict === undefined) continue;
       if (verdict === '') passed++;

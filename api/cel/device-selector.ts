@@ -53,7 +53,7 @@ class DeviceValue extends CelObject {
 
 /**
  * Names of attributes by domain.
- * A domain without any gives an empty map, so that `has()` works without a check of the domain.
+ * An unknown domain yields an empty map, so `has()` works without first checking the domain.
  */
 class Domains extends CelMap {
   readonly #known: EntryMap;
@@ -85,7 +85,7 @@ function attributeValue({ bool, int, string, version, bools, ints, strings, vers
   return fromJson(bool ?? int ?? string);
 }
 
-/** `gpu.example.com/model` has its own domain, and `model` that of the driver. */
+/** `gpu.example.com/model` names its domain; a bare `model` belongs to the driver's domain. */
 function byDomain<T>(
   named: Readonly<Record<string, T>> | undefined,
   driver: string,
@@ -110,7 +110,7 @@ const deviceValue = (driver: string, device: Device): DeviceValue =>
     capacity: byDomain(device.capacity, driver, ({ value }) => quantityValue(value)),
   });
 
-/** Throws an error with Kubernetes' text if the expression fails for this device. */
+/** Throws an error with Kubernetes' message if the expression fails for this device. */
 export type DeviceSelects = (driver: string, device: Device) => boolean;
 
 /** The cost limit of one selector for one device. */
@@ -125,7 +125,7 @@ const selectsBy =
     return outcome.value;
   };
 
-/** Compiles a selector. Throws an error with Kubernetes' text if that fails. */
+/** Compiles a selector. Throws an error with Kubernetes' message if that fails. */
 export function deviceSelector(expression: string): DeviceSelects {
   const compiled = compile(expression, environment);
   if ('error' in compiled) throw new Error(`CEL compile error: ${refusalText(compiled)}`);

@@ -10,7 +10,7 @@ const offsetText = (seconds: number): string => {
   return `${seconds < 0 ? '-' : '+'}${two(minutes / 60)}:${two(minutes % 60)}`;
 };
 
-/** RFC 3339 with only the necessary digits of a second: `2023-01-01T00:00:00.5Z`. */
+/** RFC 3339 without trailing zeros in the fractional seconds: `2023-01-01T00:00:00.5Z`. */
 export const formatTimestamp = ({ nanos, offsetSeconds }: CelTimestamp): string => {
   let seconds = nanos / nanosPerSecond;
   let rest = nanos % nanosPerSecond;
@@ -35,7 +35,7 @@ export const formatDuration = ({ nanos }: CelDuration): string => {
   return `${sign}${size / nanosPerSecond}${fraction}s`;
 };
 
-/** Uses an exponent from 10^`exponentMin` on, and below 1e-4. */
+/** Uses exponent notation for magnitudes of at least 10^`exponentMin` or below 1e-4. */
 const doubleText = (value: number, exponentMin: number): string => {
   if (Number.isNaN(value)) return 'NaN';
   if (!Number.isFinite(value)) return value > 0 ? '+Inf' : '-Inf';

@@ -40,14 +40,14 @@ const jsonPatchFields: Readonly<Record<string, CelType>> = {
 };
 
 /** The type of fields that do not exist. */
-const nothingFits = structType('');
+const unknownFieldType = structType('');
 
 /** Types that are named only by the path of their field. */
 export const patchStructs = (name: string): StructDeclaration | undefined => {
   if (name === jsonPatchType.name) {
     return {
       type: jsonPatchType,
-      field: (field) => (Object.hasOwn(jsonPatchFields, field) ? jsonPatchFields[field] : nothingFits),
+      field: (field) => (Object.hasOwn(jsonPatchFields, field) ? jsonPatchFields[field] : unknownFieldType),
       construct: (fields) => new FieldsObject(jsonPatchType, fields, ''),
     };
   }
@@ -70,7 +70,7 @@ const check = (value: CelValue, path: string): void => {
   }
 };
 
-/** Converts an object from an expression to JSON. Each type in it must match its place. */
+/** Converts an object from an expression to JSON. Each nested type name must match its field path. */
 export const objectJson = (value: CelValue): unknown => {
   check(value, value instanceof CelObject ? objectType.name : '');
   return toJson(value);

@@ -7,7 +7,7 @@ import { EvaluationError } from './errors.ts';
 const compiledMax = 256;
 const compiled = new Map<string, RE2JS>();
 
-/** Compiles a pattern. Throws an error with Go's text. */
+/** Compiles a pattern. Throws an error with Go's message. */
 export const compilePattern = (pattern: string): RE2JS => {
   const known = compiled.get(pattern);
   if (known !== undefined) return known;

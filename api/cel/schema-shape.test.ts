@@ -21,7 +21,7 @@ const around = (node: SchemaNode): SchemaNode[] => [
   { type: 'object', properties: { a: node } },
 ];
 
-void t.test('hasShape is true for exactly the schemas that shapeOf gives a shape', (t) => {
+void t.test('hasShape is true exactly when shapeOf returns a shape', (t) => {
   const cases = leaves
     .flatMap(around)
     .flatMap(around)

@@ -65,8 +65,8 @@ export interface ShapeField {
 }
 
 /**
- * Bounds for cost estimates: `sizeMax` is the highest number of elements or characters, `sizeMin` the shortest text in
- * JSON.
+ * Bounds for cost estimates: `sizeMax` is the maximum number of elements or characters, and `sizeMin` is the minimum
+ * length as JSON.
  */
 interface Sized {
   readonly type: CelType;

@@ -101,7 +101,7 @@ export const valueOf = (shape: Shape, value: unknown): CelValue => {
   }
 };
 
-/** A list. Sets and maps ignore the order in comparisons, and `+` joins or merges them. */
+/** A list. With the list type `set` or `map`, comparisons ignore the order, and `+` is a union or a merge. */
 class SchemaList extends CelList {
   readonly #shape: ListShape;
   readonly #items: readonly unknown[];

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { parseDuration, parseSchemaDuration } from './time-text.ts';
 
-void t.test("a field's duration may have days, weeks and words", (t) => {
+void t.test('a duration field accepts days, weeks and spelled-out units', (t) => {
   const same = {
     '1h30m': '90m',
     '7d': '168h',

@@ -19,7 +19,7 @@ const units: Readonly<Record<string, bigint>> = {
 export const parseDuration = (text: string): CelDuration | undefined => {
   const [, sign, rest] = /^([+-]?)(.*)$/s.exec(text)!;
   if (rest === '0') return checkedDuration(0n);
-  // unambiguous, because the engine would try every way to match the same digits
+  // the pattern must be unambiguous, or the regex engine would backtrack over the same digits
   const part = /(\d+(?:\.\d*)?|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/y;
   let nanos = 0n;
   while (part.lastIndex < rest!.length) {

@@ -31,7 +31,7 @@ export class CelType {
     this.parameters = parameters;
   }
 
-  /** Returns the text in CEL's messages. */
+  /** Formats the type as in CEL's error messages. */
   toString(): string {
     if (this.kind === 'error') return '!error!';
     if (this.kind === 'null') return 'null';

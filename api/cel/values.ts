@@ -32,7 +32,7 @@ export class CelUint {
 export class CelTimestamp {
   /** since 1970, UTC */
   readonly nanos: bigint;
-  /** the offset of the original zone from UTC, which the text form uses again */
+  /** the offset of the original zone from UTC, which is kept for formatting */
   readonly offsetSeconds: number;
 
   constructor(nanos: bigint, offsetSeconds = 0) {
@@ -78,7 +78,7 @@ export abstract class CelList {
   }
 }
 
-/** A list that shares its backing array. Appending to the list at the end of the backing copies nothing. */
+/** A list that shares its backing array. Appending copies nothing if the list spans the whole array. */
 export class ArrayList extends CelList {
   readonly #backing: CelValue[];
   readonly size: number;
@@ -108,14 +108,14 @@ export abstract class CelMap {
   abstract find(key: CelValue): CelValue | undefined;
   abstract keys(): Iterable<CelValue>;
 
-  /** answers `key in map` if `find` has a default value */
+  /** implements `key in map` if `find` has a default value */
   contains?(key: CelValue): boolean;
 
   /** compares parts that no key can reach */
   restEquals?(other: CelMap): boolean;
 }
 
-/** Returns the same text for equal numbers of any type, because they are the same key. */
+/** Returns the same string for equal numbers of any type, because they are the same key. */
 export const mapKey = (key: CelValue): string | undefined => {
   switch (typeof key) {
     case 'string':
@@ -234,7 +234,7 @@ const anyList = listType(dynType);
 const anyMap = mapType(dynType, dynType);
 const anyOptional = optionalType(dynType);
 
-/** Returns the number of elements, code points or bytes for costs; 1 for values without a size. */
+/** Returns the number of elements, UTF-16 units or bytes for costs; 1 for values without a size. */
 export const sizeOf = (value: CelValue): number => {
   if (typeof value === 'string') return value.length;
   if (value instanceof Uint8Array) return value.length;

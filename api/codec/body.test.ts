@@ -20,7 +20,7 @@ function messageOf(run: () => unknown): string {
   return 'no error';
 }
 
-void t.test('errors for wrong types, unknown and duplicate fields have Go’s words', (t) => {
+void t.test('errors for wrong types, unknown and duplicate fields match Go’s messages', (t) => {
   for (const { input, error } of readTestdata<{ input: string; error: string }[]>('../testdata/decode-errors.json')) {
     const { apiVersion, kind } = JSON.parse(input) as { apiVersion: string; kind: string };
     const gvk = { ...parseGroupVersion(apiVersion), kind };
@@ -69,7 +69,7 @@ void t.test('null in a map of bytes becomes empty, and a required field of bytes
   t.end();
 });
 
-void t.test('bodies with another object are refused', (t) => {
+void t.test('bodies that are not the expected object are refused', (t) => {
   const cases: [name: string, body: string, message: string][] = [
     [
       'no JSON',
@@ -145,7 +145,7 @@ void t.test('objects have Go’s form', (t) => {
   t.end();
 });
 
-void t.test('hostile keys stay data in maps, and are unknown as fields', (t) => {
+void t.test('keys such as __proto__ are plain data in maps, and unknown fields in structs', (t) => {
   const body = '{"data":{"__proto__":"a","constructor":"b"},"__proto__":{"data":{"c":"d"}},"hasOwnProperty":1}';
   const { object, warnings } = decodeBody(encode(body), 'application/json', configMap);
   t.strictSame(Object.keys(object['data'] as object), ['__proto__', 'constructor']);
@@ -158,7 +158,7 @@ void t.test('hostile keys stay data in maps, and are unknown as fields', (t) => 
 void t.test('YAML bodies decode like JSON, and duplicates are strict errors with their line', (t) => {
   const yaml = 'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: x\ndata:\n  a: "1"\n  a: "2"\n';
   const { object, warnings } = decodeBody(encode(yaml), 'application/yaml', configMap);
-  // as files of old Mac editors have it
+  // CR line endings, as old Mac editors write them
   t.strictSame(decodeBody(encode(yaml.replaceAll('\n', '\r')), 'application/yaml', configMap), { object, warnings });
   t.strictSame(object['data'], { a: '2' });
   t.strictSame(warnings, ['yaml: unmarshal errors:\n  line 7: key "a" already set in map']);
@@ -173,7 +173,7 @@ void t.test('YAML bodies decode like JSON, and duplicates are strict errors with
   t.end();
 });
 
-void t.test('a patch whose result is no object is Invalid', (t) => {
+void t.test('a patch whose result is not a valid object is Invalid', (t) => {
   t.match(
     messageOf(() => decodePatched({ spec: { replicas: 'x' } }, deployment)),
     / "" is invalid: patch: Invalid value: .*json: cannot unmarshal string into Go struct field DeploymentSpec.spec.replicas/,

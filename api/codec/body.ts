@@ -1,5 +1,5 @@
 /**
- * Decodes request bodies of all media types. Invalid bodies are a BadRequest with the real server's text.
+ * Decodes request bodies of all media types. Invalid bodies are a BadRequest with the real server's message.
  */
 import { yamlText } from '../../base/text/yaml-text.ts';
 import { withMarkedIntegers } from '../meta/large-integer.ts';
@@ -17,7 +17,7 @@ import { decodeEnvelope, decodeRaw, ProtobufError } from './protobuf.ts';
 import { DecodeError, decodeStruct } from './strict.ts';
 import { parseYaml } from './yaml.ts';
 
-/** `?fieldValidation=` decides about unknown and duplicate fields. A server's default is Warn. */
+/** `?fieldValidation=` controls how unknown and duplicate fields are handled. A server's default is Warn. */
 export type FieldValidation = 'Ignore' | 'Warn' | 'Strict';
 
 export type JsonObject = Record<string, unknown>;
@@ -40,7 +40,7 @@ const isInputError = (error: unknown): error is Error =>
   error instanceof ProtobufError ||
   error instanceof JsonSyntaxError;
 
-/** Decodes a body. Throws StatusError: 400 if it is not an `expected`, 415 for an unsupported media type. */
+/** Decodes a body. Throws StatusError: 400 if it is not of the `expected` kind, 415 for an unsupported media type. */
 export function decodeBody(
   bytes: Uint8Array,
   mediaType: string,
@@ -180,7 +180,7 @@ function kindOf(value: unknown, expected: GroupVersionKind): GroupVersionKind {
   };
 }
 
-/** Throws if the body has another kind. Another version of the same kind has a different text. */
+/** Throws if the body has another kind. Another version of the same kind gets a different message. */
 function checkExpected(gvk: GroupVersionKind, expected: GroupVersionKind): void {
   const schema = schemaOf(expected);
   // options are the same in all groups; beta versions may share their types with v1

@@ -1,6 +1,6 @@
 /**
- * Decides which fields Go's encoding/json writes. Objects always have exactly that form, so our answers equal those of
- * a real server: no nulls, no empty optional lists, but `status: {}` and a required `containers: null`.
+ * Decides which fields Go's encoding/json writes. Objects always have exactly that form, so our responses match those
+ * of a real server: no nulls, no empty optional lists, but `status: {}` and a required `containers: null`.
  */
 import type { SchemaField, StructSchema, TypeNode } from '../schema/schema.ts';
 import { structOf } from '../schema/schema.ts';
@@ -30,7 +30,7 @@ const zeroValues: Partial<Record<TypeNode['kind'], unknown>> = {
   duration: '0s',
 };
 
-/** Larger numbers are written with digits that exceed an int64, and Go's clients could not read the object. */
+/** Larger numbers serialize to values outside the int64 range, so Go clients could not decode the object. */
 const writableMax = 2 ** 63 - 1024;
 
 export const writableInteger = (value: number): number => Math.max(-writableMax, Math.min(writableMax, value));

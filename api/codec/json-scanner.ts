@@ -7,7 +7,7 @@ import { JsonSyntaxError, refuseJson } from '../../base/text/json-splitter.ts';
 import { setOwn } from '../meta/clone.ts';
 import { integerValue } from '../meta/large-integer.ts';
 
-/** The limit of nesting, so that no recursion can overflow the stack. */
+/** The maximum nesting depth, so that no recursion can overflow the stack. */
 export const nestingMax = 1000;
 
 export { JsonSyntaxError };
@@ -22,7 +22,7 @@ export class JsonNumber {
 
 export interface ScannedJson {
   value: unknown;
-  /** the duplicate keys of each object, in order. The last value counts */
+  /** the duplicate keys of each object, in order. The last value wins */
   duplicates: ReadonlyMap<object, ReadonlySet<string>>;
 }
 
@@ -33,7 +33,7 @@ function scalar(token: string): unknown {
   return isExact ? value : new JsonNumber(token);
 }
 
-/** Reads the next value of a valid text, and adds its duplicate keys. */
+/** Reads the next value from valid JSON, and records its duplicate keys. */
 function readValue(json: JsonCursor, duplicates: Map<object, Set<string>>, depth: number): unknown {
   const token = json.token();
   if (token !== '[' && token !== '{') return scalar(token);
@@ -78,7 +78,7 @@ function countKeys(text: string): number | undefined {
   return keys;
 }
 
-/** Counts the keys in a value; NaN if it is nested too deeply or has too large integers. */
+/** Counts the keys in a value; NaN if it is nested too deeply or contains an unsafe integer. */
 function keysOf(value: unknown, depth: number): number {
   if (typeof value === 'number') return Number.isSafeInteger(value) ? 0 : NaN;
   if (value === null || typeof value !== 'object') return 0;

@@ -1,6 +1,6 @@
 /**
- * Reads files of objects as `kubectl apply -f` does: YAML documents, JSON objects one after the other, and lists in
- * both.
+ * Reads files of objects as `kubectl apply -f` does: YAML documents, concatenated JSON objects, and lists in either
+ * format.
  */
 import { UserError } from '../../base/user-error.ts';
 import { isObject } from '../meta/clone.ts';
@@ -15,23 +15,24 @@ export interface ManifestObject {
 }
 
 /**
- * Takes a `List` or a list such as `PodList` apart, and refuses what is no object of the API. `place` begins an error.
+ * Expands a `List` or a list such as `PodList` into its items, and rejects values that are not API objects.
+ * `errorPrefix` is the prefix of error messages.
  */
-export function objectsOf(value: unknown, place = ''): ManifestObject[] {
+export function objectsOf(value: unknown, errorPrefix = ''): ManifestObject[] {
   if (value === null || value === undefined) return [];
   const { apiVersion, kind, metadata, items } = value as Partial<ManifestObject> & { items?: unknown };
   if (typeof apiVersion !== 'string' || typeof kind !== 'string') {
     const missing = Object.entries({ apiVersion, kind }).filter(([, each]) => typeof each !== 'string');
     const name = typeof metadata?.name === 'string' ? ` in the object ${metadata.name}` : '';
     throw new UserError(
-      `${place}${missing.map(([key]) => key).join(' and ')} ${missing.length > 1 ? 'are' : 'is'} missing${name}`,
+      `${errorPrefix}${missing.map(([key]) => key).join(' and ')} ${missing.length > 1 ? 'are' : 'is'} missing${name}`,
     );
   }
   if (!kind.endsWith('List') || (items !== null && !Array.isArray(items))) return [value as ManifestObject];
-  // the API leaves the type out of the items
+  // the API omits apiVersion and kind from list items
   const type = kind === 'List' ? {} : { apiVersion, kind: kind.slice(0, -'List'.length) };
   return (items ?? []).flatMap((item: unknown, i) =>
-    objectsOf(isObject(item) ? { ...type, ...item } : item, `${place}item ${i + 1}: `),
+    objectsOf(isObject(item) ? { ...type, ...item } : item, `${errorPrefix}item ${i + 1}: `),
   );
 }
 
@@ -41,13 +42,13 @@ function jsonEnds(text: string): number[] {
   let depth = 0;
   let isInString = false;
   for (let at = 0; at < text.length; at++) {
-    const sign = text.charAt(at);
-    if (isInString && sign === '\\') at++;
-    else if (depth > 0 && sign === '"') isInString = !isInString;
+    const char = text.charAt(at);
+    if (isInString && char === '\\') at++;
+    else if (depth > 0 && char === '"') isInString = !isInString;
     else if (isInString) continue;
-    else if (sign === '{') depth++;
-    else if (depth === 0 && sign.trim() !== '') break;
-    else if (sign === '}' && --depth === 0) ends.push(at + 1);
+    else if (char === '{') depth++;
+    else if (depth === 0 && char.trim() !== '') break;
+    else if (char === '}' && --depth === 0) ends.push(at + 1);
   }
   return ends;
 }
@@ -65,12 +66,12 @@ function documentsIn(text: string): ParsedYaml[] {
 }
 
 /**
- * Files that were joined keep their byte order marks: at the start of a line, or behind a JSON object without a line
- * end.
+ * Concatenated files keep their byte order marks: at the start of a line, or after a JSON object with no trailing
+ * newline.
  */
-const joinedMark = /^\ufeff|(?<=\})\ufeff(?=\{\s*")/gm;
+const byteOrderMarks = /^\ufeff|(?<=\})\ufeff(?=\{\s*")/gm;
 
-/** Frequent reasons why a file is no manifest, which the parser's words do not name. */
+/** Common causes of an invalid manifest that the parser's error message does not explain. */
 const hints: readonly (readonly [RegExp, string])[] = [
   [/^```/m, 'the file has the ``` of Markdown'],
   [/^[\w -]*:?\u00a0/m, 'the file has non-breaking spaces'],
@@ -79,12 +80,12 @@ const hints: readonly (readonly [RegExp, string])[] = [
 ];
 
 /**
- * Returns all objects of a file's text. `onDuplicate` hears of each key that a map has twice; without it, they are
+ * Returns all objects of a file's text. `onDuplicate` is called for each duplicate key; without it, duplicate keys are
  * errors.
  */
 export function objectsIn(text: string, file: string, onDuplicate?: (text: string) => void): ManifestObject[] {
   try {
-    return documentsIn(text.replaceAll(joinedMark, '')).flatMap(({ value, duplicates }, i, all) => {
+    return documentsIn(text.replaceAll(byteOrderMarks, '')).flatMap(({ value, duplicates }, i, all) => {
       for (const duplicate of duplicates) {
         if (onDuplicate === undefined) throw new UserError(duplicate);
         onDuplicate(`${file}: ${duplicate}`);
@@ -98,5 +99,5 @@ export function objectsIn(text: string, file: string, onDuplicate?: (text: strin
   }
 }
 
-/** The files of a folder that `kubectl apply -f` reads: all with these endings, but not those in folders below it. */
+/** The files of a folder that `kubectl apply -f` reads: those with these extensions, not including subfolders. */
 export const isManifestName = (name: string): boolean => /\.(ya?ml|json)$/i.test(name);

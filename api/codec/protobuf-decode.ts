@@ -187,7 +187,7 @@ function readSpecial(node: SpecialNode, bytes: Uint8Array, embedded: DecodeEmbed
   }
 }
 
-/** Reads a union: the schema is field 1 (2 if the alternative is a bool), and the alternative the other one. */
+/** Reads a union: the schema is field 1 (2 if the alternative is a bool), and the alternative is the other field. */
 function readSchemaOr(
   node: TypeNode & { kind: 'schemaOr' },
   bytes: Uint8Array,

@@ -1,6 +1,6 @@
 /**
- * Encodes objects exactly like Kubernetes' generated Go code: fields in ascending order; scalars and structs without
- * pointers always, even if zero; repeated numbers unpacked; maps sorted by key.
+ * Encodes objects exactly like Kubernetes' generated Go code: fields in ascending order; non-pointer scalars and
+ * structs always written, even if zero; repeated numbers unpacked; maps sorted by key.
  */
 import protobuf from 'protobufjs/minimal.js';
 import { exactJson } from '../meta/large-integer.ts';
@@ -134,7 +134,7 @@ function writeMessage(writer: Writer, node: MessageNode, value: unknown): void {
 
 const jsonSchema: TypeNode = { kind: 'struct', name: jsonSchemaType, go: 'v1.JSONSchemaProps' };
 
-/** The schema is field 1, or for a bool 2; what else it may be the other one. */
+/** Writes a union: the schema is field 1 (2 if the alternative is a bool), and the alternative is the other field. */
 function writeSchemaOr(writer: Writer, { other }: TypeNode & { kind: 'schemaOr' }, value: unknown): void {
   const isSchema = value !== null && typeof value === 'object' && !Array.isArray(value);
   if (other === 'bool') tag(writer, 1, varint).bool(value === true || isSchema);

@@ -65,7 +65,7 @@ void t.test('unknown field numbers of any wire type are skipped', (t) => {
   t.end();
 });
 
-void t.test('hostile map keys stay data', (t) => {
+void t.test('map keys such as __proto__ are plain data', (t) => {
   const data = JSON.parse('{"__proto__":"x","constructor":"y","toString":"z"}') as Record<string, string>;
   const decoded = decodeObject(encodeObject({ metadata: {}, data }, configMap));
   t.strictSame(Object.keys(decoded['data'] as object).sort(), ['__proto__', 'constructor', 'toString']);
@@ -84,7 +84,7 @@ const caught = (run: () => unknown): unknown => {
 
 void t.test('broken bytes are refused, never misread', (t) => {
   const whole = encodeObject({ metadata: { name: 'x', labels: { a: 'b' } }, data: { a: 'b' } }, configMap);
-  // after the 21 bytes of prefix and type, what is left is a whole message of an empty object
+  // the first 21 bytes (prefix and type) are by themselves a valid message for an empty object
   for (let length = 0; length < whole.length - 4; length++) {
     if (length === 21) continue;
     t.throws(() => decodeObject(whole.subarray(0, length)), ProtobufError, `cut off after ${length} bytes`);

@@ -23,7 +23,7 @@ export interface StructDecoding {
   strictErrors: string[];
 }
 
-/** the limit of reported errors */
+/** the maximum number of reported errors */
 const strictErrorsMax = 100;
 
 interface Context {
@@ -31,7 +31,7 @@ interface Context {
   readonly strictErrors: Set<string>;
 }
 
-/** The place of a value: strict errors name it with indexes, type errors without. */
+/** The location of a value. Strict errors include list indexes in its path; type errors do not. */
 interface Place {
   readonly path: string;
   /** the struct that contains the value, and the field's path without indexes; '' at the root */
@@ -238,7 +238,7 @@ function decodeTime(value: unknown, node: Scalar, place: Place): unknown {
 
 const base64Alphabet = /[^A-Za-z0-9+/]/;
 
-/** Checks base64 like Go: it requires padding and the standard alphabet, and ignores line ends. */
+/** Checks base64 like Go: it requires padding and the standard alphabet, and ignores newlines. */
 function canonicalBase64(text: string): string {
   const compact = text.replaceAll(/[\r\n]/g, '');
   const body = compact.replace(/={0,2}$/, '');

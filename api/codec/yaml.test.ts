@@ -37,7 +37,7 @@ const scalars: Readonly<Record<string, unknown>> = {
   '!own 1': '1',
 };
 
-void t.test('parseYaml gives values the meaning that they have to kubectl', (t) => {
+void t.test('parseYaml interprets scalars as kubectl does', (t) => {
   for (const [text, value] of Object.entries(scalars)) t.strictSame(parseYaml(`a: ${text}`).value, { a: value }, text);
   t.end();
 });
@@ -57,7 +57,7 @@ void t.test('parseYaml reads merges, aliases and loose indentation as kubectl do
   t.end();
 });
 
-void t.test('readYamlFile refuses what has no JSON value, or would be ignored', (t) => {
+void t.test('readYamlFile refuses YAML that has no JSON equivalent or would be ignored', (t) => {
   const levels = Array.from({ length: 9 }, (_, i) => `l${i + 1}: &l${i + 1} [${`*l${i},`.repeat(9)}]`);
   const cases: readonly (readonly [string, RegExp])[] = [
     ['a: *x', /unknown anchor 'x'/],
@@ -76,7 +76,7 @@ void t.test('readYamlFile refuses what has no JSON value, or would be ignored', 
   t.end();
 });
 
-void t.test('writeYaml writes texts so that they stay texts', (t) => {
+void t.test('writeYaml writes strings so that they are read back as strings', (t) => {
   const texts = Object.fromEntries(
     [...Object.keys(scalars), '<<', '1_0.5', '+_1', '1e1_0', '.5_0'].map((text) => [text, text]),
   );

@@ -1,7 +1,7 @@
 /**
- * The reader of all YAML that Kubernetes defines: requests, manifests, kubeconfigs and configuration files. It gives
- * the JSON values that sigs.k8s.io/yaml gives. The package `yaml` reads the syntax, and yaml-scalar.ts says what
- * unquoted values mean.
+ * The reader of all YAML that Kubernetes defines: requests, manifests, kubeconfigs and configuration files. It returns
+ * the same JSON values as sigs.k8s.io/yaml. The package `yaml` parses the syntax, and yaml-scalar.ts resolves unquoted
+ * values.
  */
 import { Composer, Lexer, LineCounter, Parser, isAlias, isMap, isScalar, isSeq, stringify } from 'yaml';
 import { largeIntegerOf, roundedIfLarge } from '../meta/large-integer.ts';
@@ -12,9 +12,9 @@ import { setOwn } from '../meta/clone.ts';
 import { JsonSyntaxError, nestingMax, plain, scanJson } from './json-scanner.ts';
 import { plainScalar } from './yaml-scalar.ts';
 
-/** Reading these takes seconds of CPU time, during which a server is blocked. A usual manifest of 3 MiB has fewer. */
+/** Parsing this many tokens blocks a server for seconds of CPU time. A typical manifest of 3 MiB has fewer. */
 const bodyTokensMax = 750_000;
-/** far more than an object of the API can have */
+/** far larger than any API object */
 const fileLengthMax = 16 * 1024 * 1024;
 
 export interface ParsedYaml {
@@ -53,7 +53,7 @@ function* tokensOf(text: string, lines: LineCounter): Generator<CST.Token, void>
   yield* parser.end();
 }
 
-/** Counting tokens takes a small part of the time of parsing them. A character makes at most two. */
+/** Counting tokens is much faster than parsing them. A character produces at most two tokens. */
 function hasMoreTokens(text: string, most: number): boolean {
   if (text.length * 2 <= most) return false;
   let count = 0;
@@ -83,7 +83,7 @@ class Converter {
   readonly duplicates: string[] = [];
   readonly #lineOf: (offset: number) => number;
   readonly #anchors = new Map<string, ParsedNode>();
-  /** an anchor may be defined again, so an alias keeps the node that it named at its own place */
+  /** an anchor may be redefined, so each alias remembers the node that it first resolved to */
   readonly #targets = new Map<ParsedNode, ParsedNode>();
   #values = 0;
   #copies = 0;
@@ -153,8 +153,8 @@ function merge(object: Record<string, unknown>, merged: unknown): void {
 
 function converted({ errors: [error], contents }: Document.Parsed, lineOf: (offset: number) => number): ParsedYaml {
   if (error !== undefined) {
-    const words = error.message.includes('call stack') ? 'exceeded max depth' : error.message;
-    throw refusal(`line ${lineOf(error.pos[0])}: ${words}`);
+    const reason = error.message.includes('call stack') ? 'exceeded max depth' : error.message;
+    throw refusal(`line ${lineOf(error.pos[0])}: ${reason}`);
   }
   const converter = new Converter(lineOf);
   return { value: converter.value(contents, 0), duplicates: converter.duplicates };
@@ -175,7 +175,7 @@ function asJson(text: string): ParsedYaml | undefined {
   }
 }
 
-/** Yields at least one document. `firstLine` is the place of the text in its file. */
+/** Yields at least one document. `firstLine` is the line number at which the text starts in its file. */
 function* documentsOf(source: string, tokensMax: number, firstLine: number): Generator<ParsedYaml, void> {
   const text = withLineFeeds(source);
   const json = asJson(text);
@@ -208,7 +208,7 @@ export const parseYamlDocuments = (text: string, firstLine = 1, tokensMax = Infi
 
 /**
  * Reads a configuration file; null if it is empty.
- * Also refuses what would be ignored: a second document, and duplicate keys.
+ * Also refuses content that would be silently ignored: a second document, and duplicate keys.
  */
 export function readYamlFile(text: string): unknown {
   const [first, ...others] = parseYamlDocuments(text, 1, bodyTokensMax);

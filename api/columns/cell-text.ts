@@ -1,4 +1,4 @@
-/** The cells that several kinds' columns share, worded as kubectl's users know them. */
+/** Formats the table cells that several kinds share, with the text that kubectl shows. */
 import type { Container, PodTemplateSpec } from '../types/core-v1.ts';
 import type { LabelSelector, LabelSelectorRequirement, ObjectMeta } from '../types/meta-v1.ts';
 import { since } from './human-duration.ts';
@@ -31,7 +31,7 @@ function requirementText(requirement: LabelSelectorRequirement): string {
   return forms[requirement.operator] ?? '<error>';
 }
 
-/** A selector in the words of `-l`: `app=a,tier in (x,y)`. `empty` where it selects everything. */
+/** Formats a selector in the syntax of `-l`: `app=a,tier in (x,y)`. Returns `empty` if it selects everything. */
 export function selectorText(selector: LabelSelector | undefined, empty = none): string {
   if (selector === undefined || selector === null) return none;
   const terms: [string, string][] = Object.entries(selector.matchLabels ?? {}).map(([key, value]) => [
@@ -65,7 +65,7 @@ const accessModeLetters: Readonly<Record<string, string>> = {
   ReadWriteOncePod: 'RWOP',
 };
 
-/** In a fixed order, each once. */
+/** Abbreviates the access modes, in a fixed order and without duplicates. */
 export const accessModesText = (modes: readonly string[] | undefined): string =>
   Object.entries(accessModeLetters)
     .filter(([mode]) => modes?.includes(mode))

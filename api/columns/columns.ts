@@ -3,7 +3,7 @@ import type { TableRowCondition } from '../types/meta-v1.ts';
 export type Cell = string | number | boolean | null;
 
 /**
- * The description of a column: its text, or the type and field of the API that has it (`['core.v1.PodSpec',
+ * The description of a column: a string, or the API type and field whose description it reuses (`['core.v1.PodSpec',
  * 'nodeName']`).
  */
 export type ColumnText = string | readonly [type: string, field: string];
@@ -13,6 +13,6 @@ export interface Columns<T> {
   /** the cells of a row, in the order of the type table's columns, wide ones included */
   cells(object: T, nowMs: number): Cell[];
   conditions?(object: T): TableRowCondition[] | undefined;
-  /** by the column's name; columns that all kinds share need none */
+  /** descriptions by column name; not needed for columns that all kinds share */
   readonly texts?: Readonly<Record<string, ColumnText>>;
 }

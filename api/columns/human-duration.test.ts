@@ -34,7 +34,7 @@ const cases: [number, string][] = [
   [9 * 365 * d + 40 * d, '9y'],
 ];
 
-void t.test('humanDuration is precise while young and coarse when old', async (t) => {
+void t.test('humanDuration is precise for short durations and coarse for long ones', async (t) => {
   for (const [ms, text] of cases) t.equal(humanDuration(ms), text, `${ms} ms`);
 });
 

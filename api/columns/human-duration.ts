@@ -1,10 +1,11 @@
 /**
- * How long ago, as kubectl shows it: precise while young, coarse when old (k8s.io/apimachinery/pkg/util/duration).
+ * Formats an age like kubectl: short durations are precise, long ones are coarse
+ * (k8s.io/apimachinery/pkg/util/duration).
  *
  *     119 s → 119s    125 s → 2m5s    10 min 7 s → 10m    4 h 20 min → 4h20m    3 d 5 h → 3d5h    9 d → 9d    3 y 4 d → 3y4d
  */
 interface Step {
-  /** this step serves durations below so many `major` units */
+  /** this step applies to durations below this many `major` units */
   readonly below: number;
   readonly major: Unit;
   /** the remainder is shown in this unit, unless it is zero */
@@ -33,7 +34,7 @@ const steps: readonly Step[] = [
   { below: Number.POSITIVE_INFINITY, major: year },
 ];
 
-/** `durationMs` may be slightly negative: clocks differ. From two seconds on it is `<invalid>`. */
+/** `durationMs` may be slightly negative because of clock skew. At -2 s or less, the result is `<invalid>`. */
 export function humanDuration(durationMs: number): string {
   const seconds = Math.trunc(durationMs / 1000);
   if (seconds < -1) return '<invalid>';
@@ -47,7 +48,7 @@ export function humanDuration(durationMs: number): string {
   return '<unknown>';
 }
 
-/** Time since an RFC 3339 timestamp, `<unknown>` where there is none. */
+/** Time since an RFC 3339 timestamp, or `<unknown>` without one. */
 export function since(timestamp: string | undefined, nowMs: number): string {
   if (!timestamp) return '<unknown>';
   const then = Date.parse(timestamp);

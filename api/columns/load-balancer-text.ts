@@ -3,7 +3,7 @@ interface Ingress {
   hostname?: string;
 }
 
-/** Addresses of a load balancer, each once and sorted. */
+/** Addresses of a load balancer, sorted and without duplicates. */
 export const loadBalancerText = (ingress: readonly Ingress[] | undefined): string =>
   [...new Set((ingress ?? []).map((entry) => entry.ip || entry.hostname || '').filter((text) => text !== ''))]
     .sort()

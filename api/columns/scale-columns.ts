@@ -2,7 +2,7 @@ import type { Scale } from '../types/autoscaling-v1.ts';
 import { age, nameOf } from './cell-text.ts';
 import type { Columns } from './columns.ts';
 
-/** Of the Scale that `/scale` answers. It is no resource of its own, so it has no record. */
+/** The columns of the Scale that `/scale` returns. Scale is only a subresource, so it has no kind record. */
 export const scaleColumns: Columns<Scale> = {
   cells: (object, nowMs) => [
     nameOf(object),

@@ -1,5 +1,5 @@
 export const phaseOf = (object: { metadata?: { deletionTimestamp?: string } }, phase: string | undefined): string =>
   object.metadata?.deletionTimestamp ? 'Terminating' : (phase ?? '');
 
-/** where the class stood before there was a field for it */
+/** the legacy annotation that predates the `storageClassName` field */
 export const oldClassAnnotation = 'volume.beta.kubernetes.io/storage-class';

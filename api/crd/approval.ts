@@ -1,4 +1,4 @@
-/** Groups of the Kubernetes project. Their definitions need an approval. */
+/** CRDs in the API groups of the Kubernetes project need this approval annotation. */
 import { invalid, required, type FieldError } from '../meta/field-error.ts';
 import { goQuote } from '../meta/go-text.ts';
 import type { CustomResourceDefinition, CustomResourceDefinitionCondition } from '../types/apiextensions-v1.ts';
@@ -47,7 +47,7 @@ const reasons: Record<State, string> = {
   bypassed: 'UnapprovedAnnotation',
 };
 
-/** Returns the approval condition; undefined for all other groups. */
+/** Returns the approval condition; undefined if the group is not protected. */
 export function approvalCondition(definition: CustomResourceDefinition): CustomResourceDefinitionCondition | undefined {
   if (!isProtected(definition.spec.group)) return undefined;
   const { state, reason } = approvalOf(definition);

@@ -2,7 +2,7 @@ import { deepEqual } from '../meta/deep-equal.ts';
 import { isObject } from '../meta/clone.ts';
 import { fieldSchemaOf, itemsOf, listMapKeys, listType, type SchemaProps } from './schema-props.ts';
 
-/** The old value at the same place; undefined if it cannot be identified. */
+/** The old value at the same path; undefined if it cannot be identified. */
 export interface Old {
   readonly value: unknown;
 }

@@ -55,7 +55,7 @@ export class CustomKind {
   readonly gvk: GroupVersionKind;
   readonly schema: SchemaProps | undefined;
   readonly #options: CustomKindOptions;
-  /** compiled with the first write, because many definitions never get objects */
+  /** compiled on the first write, because many definitions never get objects */
   #rules: { readonly run: RuleRunner | undefined } | undefined;
 
   constructor(options: CustomKindOptions) {
@@ -64,7 +64,7 @@ export class CustomKind {
     this.schema = options.schema;
   }
 
-  /** Decodes a request's body. Throws StatusError 400, or 415 for other formats than JSON and YAML. */
+  /** Decodes a request's body. Throws StatusError 400, or 415 for formats other than JSON and YAML. */
   decode(bytes: Uint8Array, mediaType: string, validation: FieldValidation): DecodedBody {
     if (!bodyTypes.includes(mediaType)) throw newUnsupportedMediaType(bodyTypes);
     const input = readBody(bytes, mediaType, this.gvk);

@@ -17,7 +17,7 @@ const accepted = (of: CustomResourceDefinition): CustomResourceDefinition => {
   return { ...of, ...(status && { status }) };
 };
 
-void t.test('withNames gives a definition names that are free in its group', (t) => {
+void t.test('withNames accepts only names that are unused in the group', (t) => {
   const first = accepted(definition('foos', 'Foo', ['f']));
   t.hasStrict(first.status, {
     acceptedNames: { plural: 'foos', kind: 'Foo', shortNames: ['f'] },

@@ -1,8 +1,8 @@
 import type { FieldError } from '../meta/field-error.ts';
 
 /**
- * The results of checking one value against one schema. `matches` counts the checks that passed: if no alternative of
- * several fits, the user sees the errors of the closest one.
+ * The results of checking one value against one schema. `matches` counts the checks that passed: if none of several
+ * alternatives matches, the user sees the errors of the closest one.
  */
 export class Findings {
   readonly errors: FieldError[] = [];

@@ -2,7 +2,7 @@ import t from 'tap';
 import { cpuMs } from '../../base/testing/cpu-ms.ts';
 import { effectiveFormat, matchesFormat } from './formats.ts';
 
-/** format → what is of it, what is not */
+/** format → valid strings, invalid strings */
 const rows: Readonly<Record<string, readonly [good: string[], bad: string[]]>> = {
   date: [['2024-02-29'], ['2023-02-29', '2024-13-01', 'x']],
   'date-time': [
@@ -38,7 +38,7 @@ const rows: Readonly<Record<string, readonly [good: string[], bad: string[]]>> =
   'k8s-short-name': [['a-b'], ['A', '-a', 'a'.repeat(64)]],
 };
 
-void t.test('a long row of digits is quickly refused as a duration', (t) => {
+void t.test('a long string of digits is quickly refused as a duration', (t) => {
   t.ok(cpuMs(() => t.notOk(matchesFormat('duration', '1'.repeat(500_000)))) < 10_000);
   t.end();
 });

@@ -81,7 +81,7 @@ function isCreditCard(text: string): boolean {
 const byte = '\\s*(?:0|[1-9]\\d?|1\\d\\d?|2[0-4]\\d|25[0-5])\\s*';
 const label = '[a-z0-9](?:[-a-z0-9]*[a-z0-9])?';
 
-/** By name without hyphens, because `date-time` and `datetime` are equal. */
+/** Keyed by format name without hyphens, because `date-time` and `datetime` are the same format. */
 const checks: Readonly<Record<string, (text: string) => boolean>> = {
   bsonobjectid: whole(/^[0-9a-f]{24}$/i),
   uri: isRequestUri,

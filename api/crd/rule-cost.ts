@@ -1,5 +1,5 @@
 /**
- * Limits the cost of a definition's rules. A definition with too expensive rules is refused.
+ * Limits the cost of a definition's rules. A definition is refused if its rules are too expensive.
  */
 import type { Program } from '../cel/cel.ts';
 import { estimateCost } from '../cel/checking/cost-estimate.ts';
@@ -23,7 +23,7 @@ const budgetError = (path: string, what: string, factor: number): FieldError => 
 };
 
 /**
- * Returns the highest number of values that each schema can have in one object; undefined if only the request's size
+ * Returns the maximum number of values that each schema can have in one object; undefined if only the request's size
  * limits it.
  */
 function cardinalities(root: SchemaProps): Map<SchemaProps, number | undefined> {
@@ -47,11 +47,11 @@ interface Cost {
   readonly cost: number;
 }
 
-/** Reports too expensive rules, except those in `stored`, which were accepted before. */
+/** Reports rules that are too expensive, except those in `stored`, which were accepted before. */
 export class CostCheck {
   readonly #root: SchemaProps;
   readonly #stored: ReadonlySet<string>;
-  /** computed with the first rule, because most schemas have none */
+  /** computed when the first rule is checked, because most schemas have none */
   #times: Map<SchemaProps, number | undefined> | undefined;
   readonly #costs: Cost[] = [];
 
@@ -62,7 +62,7 @@ export class CostCheck {
 
   check(schema: SchemaProps, { rule, program, message }: CompiledRule, shape: Shape, path: string): FieldError[] {
     this.#times ??= cardinalities(this.#root);
-    const often = this.#times.get(schema) ?? Math.floor(requestBytesMax / (shape.sizeMin + 1));
+    const cardinality = this.#times.get(schema) ?? Math.floor(requestBytesMax / (shape.sizeMin + 1));
     const errors: FieldError[] = [];
     const note = (one: Program | undefined, field: string, what: string, times: number): void => {
       if (one === undefined) return;
@@ -72,7 +72,7 @@ export class CostCheck {
         errors.push(budgetError(`${path}.${field}`, what, cost / ruleCostMax));
       }
     };
-    note(program, 'rule', 'estimated rule cost', often);
+    note(program, 'rule', 'estimated rule cost', cardinality);
     note(message, 'messageExpression', 'estimated messageExpression cost', 1);
     return errors;
   }

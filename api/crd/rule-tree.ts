@@ -10,7 +10,7 @@ import { compileRules, selfTypeName, type CompiledRule } from './compiled-rule.t
 import { isUnchanged, oldItem, type Old } from './correlation.ts';
 import { additionalOf, embedded, itemsOf, mapType, validations, type SchemaProps } from './schema-props.ts';
 
-/** the limit for all rules on one object together, about a second */
+/** the total cost limit for all rules on one object, about a second */
 const objectCostMax = 10_000_000;
 const messageBytesMax = 5 * 1024;
 
@@ -67,20 +67,20 @@ export function ruleRunnerOf(schema: SchemaProps | undefined): RuleRunner | unde
 interface Place {
   readonly path: string;
   readonly old: Old | undefined;
-  /** true if the nearest identifiable value, this one or a parent, has not changed */
+  /** true if this value is unchanged; if it has no matching old value, the nearest parent that has one is compared */
   isUnchanged(): boolean;
 }
 
-const nowhere = '<nil>';
+const nilPath = '<nil>';
 
 class RuleRun {
   readonly errors: FieldError[] = [];
-  #left = objectCostMax;
+  #remainingBudget = objectCostMax;
 
   visit(node: Node, value: unknown, place: Place): void {
-    if (value === null || value === undefined || this.#left < 0) return;
+    if (value === null || value === undefined || this.#remainingBudget < 0) return;
     for (const rule of node.rules) {
-      if (this.#left < 0) return;
+      if (this.#remainingBudget < 0) return;
       this.#apply(rule, node, value, place);
     }
     if (Array.isArray(value)) this.#visitItems(node, value, place);
@@ -112,7 +112,7 @@ class RuleRun {
 
   #apply({ compiled, shape }: NodeRule, node: Node, value: unknown, place: Place): void {
     const { rule, program, error, usesOldSelf } = compiled;
-    const own = place.path === '' ? nowhere : place.path;
+    const own = place.path === '' ? nilPath : place.path;
     const type = node.schema.type ?? '';
     if (program === undefined) {
       this.errors.push(invalid(own, type, `rule compile error: ${error ?? ''}`));
@@ -122,8 +122,8 @@ class RuleRun {
     if (usesOldSelf && before === undefined && !rule.optionalOldSelf) return;
     const variables = variablesOf(shape, value, before, rule.optionalOldSelf ?? false);
     const outcome = evaluate(program, variables, perCallCostMax);
-    this.#left -= outcome.cost;
-    if (this.#left < 0) {
+    this.#remainingBudget -= outcome.cost;
+    if (this.#remainingBudget < 0) {
       const why = 'validation failed due to running out of cost budget, no further validation rules will be run';
       this.errors.push(invalid(own, type, why));
       return;
@@ -145,16 +145,16 @@ class RuleRun {
       why = `'${error.message}': call arguments did not match a supported operator, function or macro signature for rule: ${text}`;
     } else if (error instanceof CostExceeded) {
       why = `'${error.message}': no further validation rules will be run due to call cost exceeds limit for rule: ${text}`;
-      this.#left = -1;
+      this.#remainingBudget = -1;
     }
     this.errors.push(invalid(path, type, why));
   }
 
-  /** Returns undefined if the expression gives no usable text. */
+  /** Returns undefined if the expression produces no usable message. */
   #messageOf({ message }: CompiledRule, variables: Variables): string | undefined {
     if (message === undefined) return undefined;
     const outcome = evaluate(message, variables, perCallCostMax);
-    this.#left -= outcome.cost;
+    this.#remainingBudget -= outcome.cost;
     if ('error' in outcome || typeof outcome.value !== 'string') return undefined;
     const text = outcome.value.trim();
     return text === '' || text.length > messageBytesMax || /[\n\r]/.test(text) ? undefined : text;

@@ -76,7 +76,7 @@ export const additionalOf = (schema: SchemaProps | undefined): SchemaProps | und
 export const propertyOf = (schema: SchemaProps | undefined, name: string): SchemaProps | undefined =>
   schema?.properties !== undefined && Object.hasOwn(schema.properties, name) ? schema.properties[name] : undefined;
 
-/** The schema of a field: that of its property, or else that of additional properties. */
+/** Returns a field's schema from `properties`, or else from `additionalProperties`. */
 export const fieldSchemaOf = (schema: SchemaProps | undefined, name: string): SchemaProps | undefined =>
   propertyOf(schema, name) ?? additionalOf(schema);
 

@@ -77,7 +77,7 @@ function mapOf(schema: SchemaProps, isResource: boolean): MapSchema {
   };
 }
 
-/** Returns the typed schema of a custom kind. Without a schema, it depends on the values. */
+/** Returns the typed schema of a custom kind. Without a schema, it is deduced from the values. */
 export function typedCustomSchema(schema: SchemaProps | undefined): TypedSchema {
   if (schema === undefined) {
     const map = mapOf({ type: 'object', [preserve]: true }, true);

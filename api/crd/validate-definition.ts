@@ -27,7 +27,7 @@ type Version = CustomResourceDefinitionVersion;
 const schemaOfVersion = (version: Version): SchemaProps | undefined =>
   version.schema?.openAPIV3Schema as SchemaProps | undefined;
 
-/** Replaces null, which a body without versions has. */
+/** Replaces null with an empty list. A body without versions decodes to null. */
 const withVersions = (definition: Definition): Definition => {
   const versions = (definition.spec.versions as Version[] | null) ?? [];
   return { ...definition, spec: { ...definition.spec, versions } };
@@ -109,7 +109,7 @@ function validateScope(scope: string): FieldError[] {
 
 /**
  * True if a field is equal in all versions.
- * Kubernetes' internal form then moves it out of the versions, and errors name that place.
+ * Kubernetes' internal form then moves it out of the versions, and errors use that path.
  */
 const isShared = (versions: readonly Version[], of: (version: Version) => unknown): boolean =>
   versions.every((version) => deepEqual(of(version) ?? null, of(versions[0] as Version) ?? null));
@@ -226,7 +226,7 @@ function validateVersionSchema(
   return [...errors, ...costs.total(at)];
 }
 
-/** Returns the stored expressions, which later rules do not refuse. */
+/** Returns the CEL rules that are already stored. They are exempt from the per-rule cost limit. */
 function rulesOf(old: Definition | undefined): ReadonlySet<string> {
   const schemas = (old?.spec.versions ?? []).map(schemaOfVersion).filter((schema) => schema !== undefined);
   const all = schemas.flatMap(schemasWithin);

@@ -1,4 +1,4 @@
-/** Checks that a schema is structural: constraints of a value must come with its type. */
+/** Checks that a schema is structural: each value that has constraints must also declare its type. */
 import { deepEqual } from '../meta/deep-equal.ts';
 import { errorText, forbidden, invalid, required, type FieldError } from '../meta/field-error.ts';
 import { patternError } from './pattern.ts';
@@ -170,7 +170,7 @@ function junctors(schema: SchemaProps, path: string, skipAnyOf: boolean, skipFir
   return errors;
 }
 
-/** fields that are forbidden there, with the text of the error */
+/** fields that are forbidden below allOf, anyOf, oneOf and not, with their error messages */
 const forbiddenBelow: readonly (readonly [keyof SchemaProps, string])[] = [
   ['type', 'must be empty to be structural'],
   ['additionalProperties', 'must be undefined to be structural'],

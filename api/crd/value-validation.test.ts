@@ -49,12 +49,12 @@ const rows: [title: string, value: unknown, schema: SchemaProps, expected: strin
   ['characters are counted, not their bytes', { a: '😀😀' }, object({ a: { type: 'string', maxLength: 2 } }), []],
 ];
 
-void t.test('validateValue answers like kube-openapi', (t) => {
+void t.test('validateValue returns the same errors as kube-openapi', (t) => {
   for (const [title, value, schema, expected] of rows) t.strictSame(texts(value, schema), expected, title);
   t.end();
 });
 
-void t.test('a backtracking pattern does not delay others', (t) => {
+void t.test('a pattern prone to catastrophic backtracking is checked quickly', (t) => {
   const schema = object({ a: { type: 'string', pattern: '^(a+)+$' } });
   t.equal(texts({ a: `${'a'.repeat(5_000)}!` }, schema).length, 1);
   t.end();

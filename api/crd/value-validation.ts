@@ -1,6 +1,6 @@
 /**
- * Validates values by OpenAPI schemas, with the errors of kube-openapi's validator. We need our own validator, because
- * errors in unchanged parts are ignored (ratcheting), so each step needs the old value too.
+ * Validates values against OpenAPI schemas, with the errors of kube-openapi's validator. We need our own validator,
+ * because errors in unchanged parts are ignored (ratcheting), so each step needs the old value too.
  */
 import { isObject } from '../meta/clone.ts';
 import { printedValue } from './json-path.ts';
@@ -32,18 +32,18 @@ export function validateValue(
 }
 
 interface Place {
-  /** the path in the messages of errors */
+  /** the path shown in error messages */
   readonly path: string;
   readonly root: string;
   readonly old: Old | undefined;
 }
 
 /** Kubernetes' text for a missing path. */
-const nowhere = '<nil>';
+const nilPath = '<nil>';
 
 function fieldOf({ path, root }: Place): string {
   const below = path.replace(/^\./, '');
-  if (below === '') return root === '' ? nowhere : root;
+  if (below === '') return root === '' ? nilPath : root;
   return root === '' ? below : `${root}.${below}`;
 }
 
@@ -151,7 +151,7 @@ function checkNumber(value: number, schema: SchemaProps, place: Place, findings:
   if (more.length === 0 && !isInRange(value, type, format)) {
     const suffix = format === '' ? '(default format)' : `with format ${format}`;
     findings.add(
-      invalid(nowhereBut(place), '', `Checked value must be of type ${type ?? ''} ${suffix} in ${place.path}`),
+      invalid(rootPathOf(place), '', `Checked value must be of type ${type ?? ''} ${suffix} in ${place.path}`),
     );
   }
   const { multipleOf, maximum, minimum } = schema;
@@ -166,7 +166,7 @@ function checkNumber(value: number, schema: SchemaProps, place: Place, findings:
 }
 
 /** The path of errors that belong to no field. */
-const nowhereBut = ({ root }: Place): string => (root === '' ? nowhere : root);
+const rootPathOf = ({ root }: Place): string => (root === '' ? nilPath : root);
 
 function isMultiple(value: number, factor: number): boolean {
   const times = factor < 1 ? (1 / factor) * value : value / factor;
@@ -249,7 +249,7 @@ function checkField(
 }
 
 function checkJunctors(value: unknown, schema: SchemaProps, place: Place, findings: Findings): void {
-  const refuse = (what: string): void => findings.add(invalid(nowhereBut(place), '', `${goQuote(place.path)} ${what}`));
+  const refuse = (what: string): void => findings.add(invalid(rootPathOf(place), '', `${goQuote(place.path)} ${what}`));
   if (schema.anyOf?.length) checkAnyOf(value, schema.anyOf, place, findings, refuse);
   if (schema.oneOf?.length) checkOneOf(value, schema.oneOf, place, findings, refuse);
   if (schema.allOf?.length) {

@@ -20,7 +20,7 @@ void t.test('nextTimeMs finds the same times as robfig/cron', (test) => {
     ['CRON_TZ=America/New_York 0 9 * jul *', 'UTC', '2026-01-01T00:00:00Z', '2026-07-01T13:00:00Z'],
     // clocks go forward at 2:00: that day has no 2:30
     ['30 2 * * *', 'Europe/Berlin', '2026-03-28T12:00:00Z', '2026-03-30T00:30:00Z'],
-    // clocks go back at 3:00: there are two
+    // clocks go back at 3:00: 2:30 occurs twice
     ['30 2 * * *', 'Europe/Berlin', '2026-10-25T00:30:00Z', '2026-10-25T01:30:00Z'],
     // midnight does not exist
     ['0 0 * * *', 'Africa/Cairo', '2026-04-23T12:00:00Z', '2026-04-24T21:00:00Z'],

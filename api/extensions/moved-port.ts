@@ -1,8 +1,8 @@
-/** The error in a load balancer's port status if the port opens at another number: `kuorum.dev/open-at-8080` */
-const elsewhere = 'kuorum.dev/open-at-';
+/** The error in a load balancer's port status if it listens on a different port number: `kuorum.dev/open-at-8080` */
+const movedPortPrefix = 'kuorum.dev/open-at-';
 
-export const movedPortReason = (port: number): string => `${elsewhere}${port}`;
+export const movedPortReason = (port: number): string => `${movedPortPrefix}${port}`;
 
-/** Returns the number at which the port opens; undefined if it does not open. */
+/** Returns the port number that is used instead; undefined if the port could not be opened. */
 export const movedPortOf = (reason: string): number | undefined =>
-  reason.startsWith(elsewhere) ? Number(reason.slice(elsewhere.length)) : undefined;
+  reason.startsWith(movedPortPrefix) ? Number(reason.slice(movedPortPrefix.length)) : undefined;

@@ -1,2 +1,5 @@
-/** The header in which informers of our own programs send the oldest version that one of them has seen. */
+/**
+ * Kuorum's own clients send this header with writes.
+ * It holds the resource version that their slowest informer has reached.
+ */
 export const seenHeader = 'kuorum-seen';

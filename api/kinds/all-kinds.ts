@@ -5,7 +5,7 @@ import type { Kind } from './kind.ts';
 import { kinds } from './kinds.generated.ts';
 import { resourceV1beta1 } from './resource/v1beta1.ts';
 
-/** By version and kind. Other beta versions have the objects of the stable one. */
+/** Keyed by version and kind. Other beta versions use the same object format as the stable version. */
 const forms: Readonly<Record<string, Readonly<Record<string, UnstableForm>>>> = {
   'resource.k8s.io/v1beta1': resourceV1beta1,
 };
@@ -22,5 +22,5 @@ const unstableKinds = unstableVersions.flatMap((unstable) => {
   });
 });
 
-/** All built-in kinds, also those that are served only on request. */
+/** All built-in kinds, including those that are served only when enabled. */
 export const allKinds: readonly Kind[] = [...kinds, ...unstableKinds];

@@ -1,4 +1,4 @@
-/** One row a rule: a kind that is fine, changed at one place, and what a real server says of it. */
+/** One row per rule: a valid object with one change, and the errors that a real server returns for it. */
 import t from 'tap';
 import { utf8ToBase64 } from '../meta/base64.ts';
 import { errorText } from '../meta/field-error.ts';

@@ -1,6 +1,6 @@
 /**
- * Fills in what an object leaves out, as a real server does on every decode. Two sources: defaults declared in the type
- * table, and the functions of the kinds' records. Both apply wherever the type stands, parents before children.
+ * Sets defaults for omitted fields, as a real server does on every decode. Defaults come from the type table and from
+ * the functions in the kind records. Both apply wherever a type appears, parents before children.
  */
 import { isObject } from '../meta/clone.ts';
 import { formatQuantity, milliQuantityOf, millisOf, parseQuantity } from '../meta/quantity.ts';
@@ -17,7 +17,7 @@ type Json = Record<string, unknown>;
 interface StructDefaults {
   readonly run: Defaulter<never> | undefined;
   readonly declared: readonly { name: string; value: unknown }[];
-  /** fields below which something may have defaults */
+  /** fields whose nested values may have defaults */
   readonly nested: readonly { name: string; node: TypeNode }[];
 }
 
@@ -35,7 +35,7 @@ function planOf(schema: StructSchema, run: Defaulter<never> | undefined): Struct
   for (const { name, node, fact } of schema.fields.values()) {
     if (fact.default !== undefined) {
       const value = declaredDefault(fact.default);
-      // a zero default shows only where the field is a pointer
+      // a zero default is visible only if the field is a pointer
       if (value !== undefined && (fact.pointer || Boolean(value))) declared.push({ name, value });
     }
     if (innermost(node).kind === 'struct' || innermost(node).kind === 'quantity') nested.push({ name, node });
@@ -43,7 +43,7 @@ function planOf(schema: StructSchema, run: Defaulter<never> | undefined): Struct
   return { run, declared, nested };
 }
 
-/** Resource lists have no finer grain than a thousandth. */
+/** Rounds the quantities of a resource list to milli-units. */
 function roundToMilli(resources: Json): void {
   for (const key of Object.keys(resources)) {
     const quantity = parseQuantity(String(resources[key]));
@@ -53,16 +53,16 @@ function roundToMilli(resources: Json): void {
   }
 }
 
-/** By the full names of types: `io.k8s.api.core.v1.PodSpec`. */
+/** Yields each defaulter with the full name of its type: `io.k8s.api.core.v1.PodSpec`. */
 function* defaultersOf(kinds: readonly Kind[]): Generator<readonly [typeName: string, run: Defaulter<never>]> {
   for (const { info, defaults, partDefaults = {} } of kinds) {
-    const home = info.typeName.slice(0, info.typeName.lastIndexOf('.') + 1);
+    const packagePrefix = info.typeName.slice(0, info.typeName.lastIndexOf('.') + 1);
     if (defaults !== undefined) yield [info.typeName, defaults];
-    for (const [name, run] of Object.entries(partDefaults)) yield [home + name, run];
+    for (const [name, run] of Object.entries(partDefaults)) yield [packagePrefix + name, run];
   }
 }
 
-/** The defaults of these kinds, and of the types that they consist of. */
+/** The defaults of these kinds, and of their nested types. */
 export class Defaults {
   readonly #defaulters: ReadonlyMap<string, Defaulter<never>>;
   readonly #plans = new Map<string, StructDefaults>();

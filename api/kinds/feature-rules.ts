@@ -58,7 +58,7 @@ export function dropDisabledFields(
   }
 }
 
-/** Where objects have their pod spec, in errors. */
+/** The path of the pod spec in error messages, by kind. */
 const podSpecPaths: Readonly<Record<string, string>> = {
   Pod: 'spec',
   PodTemplate: 'template.spec',

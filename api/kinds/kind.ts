@@ -1,4 +1,4 @@
-/** One record a kind: all that the API server must know of a built-in kind beyond the type table. */
+/** Each built-in kind has one record, with everything that the API server needs beyond the type table. */
 import type { Columns } from '../columns/columns.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import type { FieldReader } from '../meta/fields.ts';
@@ -8,14 +8,14 @@ import type { Feature } from '../schema/features.ts';
 import type { PodSpec } from '../types/core-v1.ts';
 import type { WriteContext } from './write-context.ts';
 
-/** Changes the object that it is given. */
+/** Sets defaults in place. */
 export type Defaulter<T> = (object: T) => void;
 
 /** Rules for objects of type `T`. All of them are optional: the type table suffices to serve a kind. */
 export interface KindRules<T> {
-  /** false: the server answers requests for it and stores nothing, as for reviews */
+  /** false if the server answers requests without storing anything, as for reviews */
   readonly stored?: boolean;
-  /** below the store's prefix, as kube-apiserver lays it out (`services/specs`); default: the plural */
+  /** the key path below the store's prefix, as in kube-apiserver (`services/specs`); default: the plural */
   readonly storage?: string;
   /** `metadata.generation` counts changes of these fields, or of all but the metadata; absent: no generation */
   readonly generationOf?: readonly string[] | 'all';
@@ -27,9 +27,9 @@ export interface KindRules<T> {
   readonly unconditionalUpdate?: boolean;
   /** a PUT creates an object that does not exist; default false */
   readonly createOnUpdate?: boolean;
-  /** DELETE answers with the object, not with a Status; default false */
+  /** DELETE responds with the object, not with a Status; default false */
   readonly returnsDeleted?: boolean;
-  /** a DELETE without a propagation policy orphans the dependents, as it did before there were policies */
+  /** a DELETE without a propagation policy orphans the dependents, which is the legacy behavior */
   readonly orphansByDefault?: boolean;
   /** clients get this warning with such a DELETE */
   readonly deleteWarning?: string;
@@ -39,21 +39,23 @@ export interface KindRules<T> {
   readonly ttlSeconds?: number;
 
   /**
-   * Errors of a new object. It is decoded and defaulted, and has its name and namespace.
-   * Default: those of its metadata.
+   * Validates a new object, which is decoded and defaulted and has its name and namespace.
+   * Default: validates only the metadata.
    */
   readonly validate?: (object: T) => FieldError[];
-  /** Errors of a new version. It has the old resourceVersion, uid and creationTimestamp if its sender left them out. */
+  /**
+   * Validates an update. The object has the old resourceVersion, uid and creationTimestamp if the client omitted them.
+   */
   readonly validateUpdate?: (object: T, old: T) => FieldError[];
-  /** Errors of a change through `/status`. The object has the old spec. Default: those of its metadata. */
+  /** Validates an update through `/status`. The object has the old spec. Default: validates only the metadata. */
   readonly validateStatusUpdate?: (object: T, old: T) => FieldError[];
-  /** by subresource, such as `approval`; default: `validateUpdate` */
+  /** validators by subresource, such as `approval`; default: `validateUpdate` */
   readonly validateSubresource?: Readonly<Record<string, (object: T, old: T) => FieldError[]>>;
   /** asynchronous checks of a new object; clients see their errors before those of `validate` */
   readonly checkNew?: (object: T) => Promise<FieldError[]>;
-  /** the same for a new version of the `stored` object; `subresource` is '' for the object itself */
+  /** the same for an update of the `stored` object; `subresource` is '' for the object itself */
   readonly checkChange?: (object: T, stored: T, subresource: string, nowMs: number) => Promise<FieldError[]>;
-  /** Messages that clients get although the object is valid. `old` is absent on create. */
+  /** Returns warnings for a valid object. `old` is absent on create. */
   readonly warnings?: (object: T, old: T | undefined) => string[];
 
   /** defaults that the type table does not declare */
@@ -63,7 +65,7 @@ export interface KindRules<T> {
 
   /** changes a new object before it is stored */
   readonly prepareForCreate?: (object: T, context: WriteContext) => void;
-  /** restores fields of the old version that the request may leave out or not change */
+  /** restores fields of the old version that the request may omit or must not change */
   readonly prepareForUpdate?: (object: T, old: T, context: WriteContext) => void;
   /** the same for `/status`: restores the metadata */
   readonly prepareForStatusUpdate?: (object: T, old: T, context: WriteContext) => void;
@@ -75,30 +77,33 @@ export interface KindRules<T> {
    */
   readonly resetFields?: Readonly<Record<string, readonly string[]>>;
 
-  /** of kinds that hold a pod or a template of one */
+  /** returns the pod spec, for pods and for kinds with a pod template */
   readonly podSpecOf?: (object: T) => PodSpec | undefined;
   /** seconds to wait until a kubelet confirms the deletion; absent or 0: the object is removed at once */
   readonly graceSecondsOf?: (object: T, requested: number | undefined) => number;
-  /** reasons beyond `metadata.finalizers` to keep a deleted object for now */
+  /** true if something other than `metadata.finalizers` blocks the removal of a deleted object */
   readonly heldBy?: (object: T) => boolean;
   /** changes an object when it is marked as deleted */
   readonly markDeleted?: (object: T) => void;
 
-  /** the effect of requests for a subresource; default: read and change the object, and with `scale` its replicas */
+  /**
+   * the action that handles each subresource; by default, requests read or update the object, or its replicas for
+   * `scale`
+   */
   readonly subresourceActions?: Readonly<Record<string, SubresourceAction>>;
   /** the part of the server that reserves addresses and ports for the objects */
   readonly allocator?: AllocatorName;
   /**
-   * Paths of two places that may hold one object. Rules tell that from two equal ones, which a copy through JSON loses.
+   * Two paths that may refer to the same object. The rules depend on this identity, which a copy through JSON loses.
    */
   readonly sharedParts?: readonly [taker: readonly string[], owner: readonly string[]];
-  /** for a version that the store does not keep, or not always: how to convert it */
+  /** converts to and from the stored version, if that may differ from this version */
   readonly conversion?: Conversion;
-  /** the version that the real server stores, if it is none that we serve: `apiextensions.k8s.io/v1beta1` */
+  /** the version that the real server stores, if we do not serve that version: `apiextensions.k8s.io/v1beta1` */
   readonly storageVersion?: string;
   readonly scale?: ScaleAccess<T>;
 
-  /** the columns of `kubectl get`; default: name and creation */
+  /** the columns of `kubectl get`; default: name and creation time */
   readonly columns?: Columns<T>;
   /** fields that a field selector may name; default: name and namespace */
   readonly fieldLabels?: Readonly<Record<string, FieldReader>>;
@@ -119,7 +124,7 @@ export type SubresourceAction =
   | 'requestToken';
 
 export interface Conversion {
-  /** of the stored form */
+  /** the group, version and kind of the stored form */
   readonly group: string;
   readonly version: string;
   readonly kind: string;
@@ -128,7 +133,7 @@ export interface Conversion {
   fromStored(object: KubeObject): KubeObject;
 }
 
-/** Where `/scale` reads and writes. */
+/** Accessors for the fields that `/scale` reads and writes. */
 export interface ScaleAccess<T> {
   replicas(object: T): number;
   statusReplicas(object: T): number;
@@ -139,11 +144,11 @@ export interface ScaleAccess<T> {
   setReplicas?(object: T, replicas: number): void;
 }
 
-/** A kind as the server uses it: any object may be given to its rules. */
+/** A kind as the server uses it: its rules are typed to accept any object. */
 export interface Kind extends KindRules<KubeObject> {
   readonly info: ResourceInfo;
   readonly storage: string;
-  /** bodies that are not for `/status` cannot change it */
+  /** true if the kind has a status that only `/status` can change */
   readonly hasStatus: boolean;
   readonly unconditionalUpdate: boolean;
   readonly createOnUpdate: boolean;

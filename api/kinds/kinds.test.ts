@@ -16,7 +16,7 @@ void t.test('every resource of the type table has one record', (t) => {
   t.end();
 });
 
-void t.test('records name parts, columns and fields that exist', (t) => {
+void t.test('kind records refer only to nested types, columns and fields that exist', (t) => {
   for (const { info, partDefaults = {}, columns, resetFields = {}, generationOf = [] } of kinds) {
     const { group, version, kind } = info;
     for (const part of Object.keys(partDefaults)) t.ok(typeOf(group, version, part), `${kind}: ${part}`);
@@ -44,7 +44,7 @@ void t.test('subresources that are neither the object nor its scale have an acti
   t.end();
 });
 
-void t.test('every built-in group has its place in the order of groups', (t) => {
+void t.test('every built-in group has an entry in groupOrder', (t) => {
   const groups = [...builtInGroups].filter((group) => group !== 'apiregistration.k8s.io');
   t.strictSame(Object.keys(groupOrder).sort(), groups.sort(), 'the groups of api/kinds/groups.ts');
   t.end();

@@ -6,17 +6,17 @@ import { apiVersionOf, type GroupVersionKind } from '../schema/schema.ts';
 import type { Kind, KindRules } from './kind.ts';
 
 /**
- * Converts objects of an unstable version that have another form than the stable ones.
+ * Converts objects of an unstable version whose structure differs from the stable version.
  * Neither function changes its argument.
  */
 export interface UnstableForm<Stable = KubeObject, Unstable = KubeObject> {
   readonly toStable: (object: Unstable) => Stable;
   readonly toUnstable: (object: Stable) => Unstable;
-  /** of types that only the unstable version has */
+  /** defaults for types that only the unstable version has */
   readonly partDefaults?: Kind['partDefaults'];
 }
 
-/** The server calls the functions with objects of the kind only. */
+/** The server calls the functions only with objects of this kind, so the cast is safe. */
 export const unstableForm = <Stable, Unstable>(form: UnstableForm<Stable, Unstable>): UnstableForm =>
   form as unknown as UnstableForm;
 
@@ -35,7 +35,8 @@ function replaceFields(object: KubeObject, next: KubeObject): void {
 }
 
 /**
- * The rules of the stable kind for objects of the unstable version. Selectors read fields that are the same in both.
+ * Adapts the stable kind's rules to objects of the unstable version.
+ * Selectors need no conversion, because their fields are the same in both.
  */
 function convertedRules(stable: Kind, { toStable, toUnstable, partDefaults }: UnstableForm): KindRules<KubeObject> {
   const { validate, validateUpdate, validateStatusUpdate, warnings, columns } = stable;
@@ -74,7 +75,7 @@ function deprecationOf(unstable: UnstableVersion, kind: string): string | undefi
   return `${group}/${version} ${kind} ${since}${recommendsV1 ? `; use ${group}/v1 ${kind}` : ''}`;
 }
 
-/** The kind under its unstable version: the same rules, and the store keeps one version. */
+/** Derives the record for an unstable version of a kind. Both versions share their rules and their stored version. */
 export function unstableKind(stable: Kind, unstable: UnstableVersion, form?: UnstableForm): Kind {
   const { group, resource, kind } = stable.info;
   const stored = stable.conversion ?? stable.info;

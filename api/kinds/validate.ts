@@ -13,7 +13,7 @@ function recordOf(gvk: GroupVersionKind): Kind {
   return record;
 }
 
-/** These groups take finalizers without a slash, as custom resources do. */
+/** These groups accept finalizers without a slash, as custom resources do. */
 const withAnyFinalizers = new Set(
   ['admissionregistration', 'apiextensions', 'apiregistration', 'node'].map((name) => `${name}.k8s.io`),
 ).add('policy');
@@ -27,14 +27,14 @@ function validateNewFinalizers({ group }: GroupVersionKind, { metadata }: KubeOb
   );
 }
 
-/** Errors of a new object: decoded, defaulted, with its name generated and its namespace set. */
+/** Validates a new object, which is already decoded, defaulted, named and placed in its namespace. */
 export function validateCreate(gvk: GroupVersionKind, object: KubeObject): FieldError[] {
   const { validate, info } = recordOf(gvk);
   const errors = validate?.(object) ?? validateObjectMeta(object.metadata, info.namespaced, nameIsDnsSubdomain);
   return [...errors, ...validateNewFinalizers(gvk, object)];
 }
 
-/** `object` has the old resourceVersion, uid and creationTimestamp if its sender left them out. */
+/** `object` has the old resourceVersion, uid and creationTimestamp if the client omitted them. */
 export const validateUpdate = (gvk: GroupVersionKind, object: KubeObject, old: KubeObject): FieldError[] => [
   ...(recordOf(gvk).validateUpdate?.(object, old) ?? validateObjectMetaUpdate(object.metadata, old.metadata)),
   ...validateNewFinalizers(gvk, object, old),

@@ -1,4 +1,4 @@
-/** On Endpoints and EndpointSlices: when the pod or Service changed that they follow. */
+/** On Endpoints and EndpointSlices: the time of the pod or Service change that triggered the update. */
 export const triggerAnnotation = 'endpoints.kubernetes.io/last-change-trigger-time';
-/** The object as `kubectl apply` sent it last. */
+/** The object as `kubectl apply` last sent it. */
 export const lastAppliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration';

@@ -13,5 +13,5 @@ export function base64ToBytes(text: string): Uint8Array {
   return bytes;
 }
 
-/** Returns the number of bytes in a base64 text. */
+/** Returns the decoded length of a base64 string. */
 export const base64Length = (text: string): number => protobuf.util.base64.length(text);

@@ -4,7 +4,7 @@ const isEmptyList = (value: unknown): boolean =>
 const isEmpty = (value: unknown): boolean =>
   isEmptyList(value) || (typeof value === 'object' && Object.keys(value as object).length === 0);
 
-function equalBut(isAbsent: (value: unknown) => boolean, a: unknown, b: unknown): boolean {
+function equalIgnoring(isAbsent: (value: unknown) => boolean, a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (isAbsent(a) && isAbsent(b)) return true;
   if (a === null || b === null || typeof a !== 'object' || typeof b !== 'object') return false;
@@ -13,26 +13,26 @@ function equalBut(isAbsent: (value: unknown) => boolean, a: unknown, b: unknown)
       Array.isArray(a) &&
       Array.isArray(b) &&
       a.length === b.length &&
-      a.every((item, i) => equalBut(isAbsent, item, b[i]))
+      a.every((item, i) => equalIgnoring(isAbsent, item, b[i]))
     );
   }
   const left = a as Record<string, unknown>;
   const right = b as Record<string, unknown>;
   for (const key of Object.keys(left)) {
-    if (!equalBut(isAbsent, left[key], Object.hasOwn(right, key) ? right[key] : undefined)) return false;
+    if (!equalIgnoring(isAbsent, left[key], Object.hasOwn(right, key) ? right[key] : undefined)) return false;
   }
   for (const key of Object.keys(right)) if (!Object.hasOwn(left, key) && !isAbsent(right[key])) return false;
   return true;
 }
 
 /** Compares JSON values. Missing fields, empty lists and empty objects are equal. */
-export const semanticEqual = (a: unknown, b: unknown): boolean => equalBut(isEmpty, a, b);
+export const semanticEqual = (a: unknown, b: unknown): boolean => equalIgnoring(isEmpty, a, b);
 
 /**
  * Compares specs like Kubernetes' semantic equality: a missing field equals an empty list, but not an empty object.
- * For example, `podSelector: {}` selects all pods, and no `podSelector` none.
+ * For example, `podSelector: {}` selects all pods, but a missing `podSelector` selects none.
  */
-export const specEqual = (a: unknown, b: unknown): boolean => equalBut(isEmptyList, a, b);
+export const specEqual = (a: unknown, b: unknown): boolean => equalIgnoring(isEmptyList, a, b);
 
 /** Compares JSON values exactly, except for the order of keys. */
 export function deepEqual(a: unknown, b: unknown): boolean {

@@ -1,4 +1,4 @@
-/** Errors of single fields with the messages of Kubernetes' field package. */
+/** Field validation errors, with the messages of Kubernetes' field package. */
 import { isObject } from './clone.ts';
 import { roundedIfLarge } from './large-integer.ts';
 import { goJson, goQuote } from './go-text.ts';
@@ -25,7 +25,7 @@ export interface FieldError {
   readonly detail: string;
 }
 
-const words: Record<FieldErrorType, string> = {
+const typeMessages: Record<FieldErrorType, string> = {
   FieldValueNotFound: 'Not found',
   FieldValueRequired: 'Required value',
   FieldValueDuplicate: 'Duplicate value',
@@ -72,7 +72,7 @@ export const forbidden = (field: string, detail: string): FieldError => ({
   field,
   detail,
 });
-/** `supported` is in the order of the message */
+/** The message lists `supported` in the given order. */
 export const notSupported = (field: string, badValue: unknown, supported: readonly string[]): FieldError => ({
   type: 'FieldValueNotSupported',
   field,
@@ -91,7 +91,10 @@ export const tooMany = (field: string, actual: number, max: number): FieldError 
   detail: `must have at most ${max} ${max === 1 ? 'item' : 'items'}`,
 });
 
-/** Go writes the keys of maps in order. Maps of strings are labels and the like; structs rarely look like that. */
+/**
+ * Sorts map keys, as Go does.
+ * An object with only string values is assumed to be a map (such as labels), because few structs have that shape.
+ */
 function withSortedMaps(value: unknown): unknown {
   if (!isObject(value)) return value;
   const entries = Object.entries(value);
@@ -109,7 +112,7 @@ function valueText(value: unknown): string {
 /** The message without the field: `Invalid value: -1: must be greater than or equal to 0` */
 export function errorBody(error: FieldError): string {
   const showsValue = !withoutValue.has(error.type) && error.badValue !== undefined && error.badValue !== omitValue;
-  const head = showsValue ? `${words[error.type]}: ${valueText(error.badValue)}` : words[error.type];
+  const head = showsValue ? `${typeMessages[error.type]}: ${valueText(error.badValue)}` : typeMessages[error.type];
   return error.detail === '' ? head : `${head}: ${error.detail}`;
 }
 

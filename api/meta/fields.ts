@@ -21,7 +21,7 @@ export interface FieldMatcher {
   toString(): string;
 }
 
-/** Reads the value at a path of names; '' if there is none. */
+/** Reads the value at a dotted path; '' if there is none. */
 function read(object: unknown, path: string): string {
   let at: unknown = object;
   for (const name of path.split('.')) {
@@ -54,11 +54,11 @@ export const fieldOr =
   (object) =>
     read(object, path) || fallback;
 
-/** Labels that are paths: `fieldPaths('metadata.name', 'status.phase')` */
+/** Creates field labels whose names are their paths: `fieldPaths('metadata.name', 'status.phase')` */
 export const fieldPaths = (...paths: string[]): FieldLabels =>
   Object.fromEntries(paths.map((path) => [path, fieldAt(path)]));
 
-/** The labels of all objects in namespaces. */
+/** The field labels of all namespaced objects. */
 export const metadataLabels = fieldPaths('metadata.name', 'metadata.namespace');
 
 /** Splits a selector. Values can contain `,` and `=` after a backslash. */
@@ -97,13 +97,13 @@ export function fieldRequirements(selector: string): FieldRequirement[] {
 
 /**
  * Returns the only value that a selector allows for a field.
- * Authorization uses it, so it must match the list's own parser.
+ * Authorization uses it, so it must parse the selector exactly as a list request does.
  */
 export function pinnedValue(selector: string, field: string): string | undefined {
   try {
     return fieldRequirements(selector).find((each) => each.equals && each.field === field)?.value;
   } catch (error) {
-    // the list itself will refuse an invalid selector
+    // the list request itself will refuse an invalid selector
     if (error instanceof SelectorError) return undefined;
     throw error;
   }
@@ -125,7 +125,7 @@ function readerOf(labels: FieldLabels | undefined, field: string): FieldReader {
 
 export const escapeValue = (value: string): string => value.replaceAll(/[\\,=]/g, (c) => `\\${c}`);
 
-/** Parses `fieldSelector=` for a kind with these labels. Throws SelectorError with Kubernetes' text. */
+/** Parses `fieldSelector=` for a kind with these labels. Throws SelectorError with Kubernetes' message. */
 export function parseFieldSelector(selector: string, labels?: FieldLabels): FieldMatcher {
   const parsed = fieldRequirements(selector).map((requirement) => ({
     requirement,

@@ -32,7 +32,7 @@ void t.test('selectors match labels', (t) => {
   t.end();
 });
 
-void t.test('bad selectors are refused in Kubernetes’ words', (t) => {
+void t.test('bad selectors are refused with Kubernetes’ messages', (t) => {
   const cases: [selector: string, message: string][] = [
     ['a in (', "unable to parse requirement: found '', expected: ',', ')' or identifier"],
     ['a in b', "unable to parse requirement: found 'b' expected: '('"],

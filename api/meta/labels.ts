@@ -22,7 +22,7 @@ export interface LabelMatcher {
   toString(): string;
 }
 
-/** The selector is invalid. The message is that of Kubernetes' BadRequest. */
+/** The selector is invalid. The message matches Kubernetes' BadRequest. */
 export class SelectorError extends Error {
   override name = 'SelectorError';
 }
@@ -72,7 +72,7 @@ function requirementText(r: Requirement): string {
   return `${r.operator === '!' ? '!' : ''}${r.key}${before}${[...r.values].sort().join(',')}${after}`;
 }
 
-/** Creates a matcher of all requirements, which must be sorted by key. */
+/** Creates a matcher that checks all requirements. It sorts them by key. */
 export function matcherOf(requirements: readonly Requirement[]): LabelMatcher {
   const sorted = [...requirements].sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0));
   return {
@@ -134,7 +134,7 @@ class Parser {
     this.#tokens = scan(selector);
   }
 
-  /** Returns the next token. `in` and `notin` are plain words in the place of a key or value. */
+  /** Returns the next token. `in` and `notin` are plain words where a key or value is expected. */
   #peek(): Scanned {
     const at = this.#tokens[this.#position] as Scanned;
     return at.token === 'in' || at.token === 'notin' ? { token: 'word', text: at.text } : at;
@@ -236,7 +236,7 @@ function valueErrors(key: string, operator: SelectorOperator, values: readonly s
   return errors;
 }
 
-/** Parses `labelSelector=`. Throws SelectorError with Kubernetes' text. */
+/** Parses `labelSelector=`. Throws SelectorError with Kubernetes' message. */
 export const parseLabelSelector = (selector: string): LabelMatcher => matcherOf(new Parser(selector).parse());
 
 const objectOperators: Record<string, SelectorOperator> = {

@@ -2,20 +2,21 @@
  * Keeps the digits of int64 values above 2^53 in content without a Go type: custom resources and embedded objects.
  *
  * JSON.stringify cannot write a bigint, so in memory such a value is a string with a mark: `"\udc009007199254740993"`.
- * The mark is half a surrogate pair, which no valid text contains. Copies, patches and comparisons need not know of it.
- * Code that asks for a value's type uses `largeIntegerOf`, and JSON that leaves the server is written by `exactJson`.
+ * The mark is half a surrogate pair, which no valid Unicode string contains. Copies, patches and comparisons need no
+ * special handling. Code that asks for a value's type uses `largeIntegerOf`, and JSON that leaves the server is written
+ * by `exactJson`.
  */
 
 const mark = '\udc00';
 const marked = /^\udc00-?[1-9]\d{15,18}$/;
 
-/** Returns the JSON value of an integer. Like Go, it takes those beyond int64 as floats. */
+/** Returns the JSON value of an integer. Like Go, it treats values beyond int64 as floats. */
 export function integerValue(exact: bigint): number | string {
   const rounded = Number(exact);
   return Number.isSafeInteger(rounded) || BigInt.asIntN(64, exact) !== exact ? rounded : `${mark}${exact}`;
 }
 
-/** Returns undefined for all other values. */
+/** Returns the exact value of a marked integer; undefined for any other value. */
 export const largeIntegerOf = (value: unknown): bigint | undefined =>
   typeof value === 'string' && value[0] === mark && marked.test(value) ? BigInt(value.slice(1)) : undefined;
 
@@ -25,10 +26,10 @@ export function roundedIfLarge(value: unknown): unknown {
   return exact === undefined ? value : Number(exact);
 }
 
-/** a whole text that is no key, as JSON.stringify writes the mark */
+/** matches a marked integer in the output of JSON.stringify, unless it is an object key */
 const markedInJson = /(?<!\\)"\\udc00(-?[1-9]\d{15,18})"(?!:)/g;
 
-/** Like JSON.stringify. */
+/** Like JSON.stringify, but writes marked integers as plain numbers. */
 export function exactJson(value: unknown, indent?: number): string {
   const json = JSON.stringify(value, undefined, indent) ?? 'null';
   return json.includes('\\udc00') ? json.replaceAll(markedInJson, '$1') : json;

@@ -36,13 +36,13 @@ void t.test('names', (t) => {
   t.end();
 });
 
-void t.test('long hostile names are answered quickly', (t) => {
+void t.test('long malicious names are rejected quickly', (t) => {
   const long = `${'a-'.repeat(100_000)}!`;
   for (const check of [isDns1123Subdomain, isQualifiedName, isLabelValue]) t.ok(check(long).length > 0);
   t.end();
 });
 
-void t.test('texts are quoted like in Go', (t) => {
+void t.test('strings are quoted like in Go', (t) => {
   t.equal(goQuote('a"b\\c\n\u0001\u007fé\u200b😀'), '"a\\"b\\\\c\\n\\x01\\x7fé\\u200b😀"');
   t.end();
 });

@@ -1,6 +1,6 @@
 /**
  * Checks names, label keys and label values.
- * Each check returns Kubernetes' error messages, or an empty list if the text is valid.
+ * Each check returns Kubernetes' error messages, or an empty list if the value is valid.
  */
 const dns1123Label = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
 const underscoredLabel = '_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?';
@@ -67,14 +67,14 @@ export function isDns1123Subdomain(value: string): string[] {
   return [...errors, regexMessage(what, dns1123Subdomain, 'example.com')];
 }
 
-/** Names of drivers may have capital letters. */
+/** Driver names may contain uppercase letters. */
 export function isDns1123SubdomainCaseless(value: string): string[] {
   if (isDns1123Subdomain(value.toLowerCase()).length === 0) return [];
   const what = `an RFC 1123 subdomain must consist of alphanumeric characters, '-' or '.', ${alphanumericEnds}`;
   return [regexMessage(what, dns1123Subdomain, 'Example.com')];
 }
 
-/** Search domains of resolvers may have underscores. */
+/** DNS search domains may contain underscores. */
 export function isDns1123SubdomainWithUnderscore(value: string): string[] {
   const errors = byteLength(value) > dns1123SubdomainMaxLength ? [maxLenMessage(dns1123SubdomainMaxLength)] : [];
   if (value.split('.').every((part) => underscoredLabelRegex.test(part))) return errors;
@@ -129,7 +129,7 @@ export function isLabelValue(value: string): string[] {
   return [...errors, regexMessage(what, labelValue, 'MyValue', 'my_value', '12345')];
 }
 
-/** Refuses `..` and names that start with it, because they would leave the ConfigMap's mount directory. */
+/** Refuses `..` and names that start with it, because they could escape the ConfigMap's mount directory. */
 function dotErrors(value: string): string[] {
   if (value === '.') return ["must not be '.'"];
   if (value === '..') return ["must not be '..'"];
@@ -187,7 +187,7 @@ export function isPortName(value: string): string[] {
   return errors;
 }
 
-/** Checks a name, or with `prefix` a generateName, whose end is still unknown. */
+/** Checks a name, or with `prefix` a generateName, whose suffix is not generated yet. */
 export type NameCheck = (name: string, prefix: boolean) => string[];
 
 /** A prefix may end with a hyphen, because a generated suffix follows. */
@@ -203,7 +203,7 @@ export const nameIsDnsSubdomain: NameCheck = named(isDns1123Subdomain);
 export const nameIsDnsLabel: NameCheck = named(isDns1123Label);
 export const nameIsDns1035Label: NameCheck = named(isDns1035Label);
 
-/** For RBAC and similar kinds: any text that fits into one segment of a path. */
+/** For RBAC and similar kinds: any string that is valid as a single URL path segment. */
 export const nameIsPathSegment: NameCheck = (name) => {
   if (name === '.' || name === '..') return [`may not be '${name}'`];
   return ['/', '%'].filter((c) => name.includes(c)).map((c) => `may not contain '${c}'`);

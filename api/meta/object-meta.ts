@@ -9,7 +9,7 @@ import { byteLength, isDns1123Label, isQualifiedName } from './names.ts';
 import type { NameCheck } from './names.ts';
 
 export const fieldImmutable = 'field is immutable';
-/** the limit of all keys and values together */
+/** the maximum total size of all keys and values */
 export const annotationsBytesMax = 256 * 1024;
 export const fieldManagerLengthMax = 128;
 
@@ -74,7 +74,7 @@ export function validateFinalizers(finalizers: string[] | undefined, path: strin
 const standardFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
 const lacksDomain = (finalizer: string): boolean => !finalizer.includes('/') && !standardFinalizers.has(finalizer);
 
-/** Most built-in kinds refuse names without a slash. Custom resources only warn of them. */
+/** Most built-in kinds refuse names without a slash. For custom resources, they only cause a warning. */
 export const validateFinalizerDomain = (finalizer: string, path: string): FieldError[] =>
   lacksDomain(finalizer)
     ? [invalid(path, finalizer, 'name is neither a standard finalizer name nor is it fully qualified')]
@@ -83,7 +83,7 @@ export const validateFinalizerDomain = (finalizer: string, path: string): FieldE
 export const addedFinalizers = (meta: ObjectMeta | undefined, old: ObjectMeta | undefined): string[] =>
   [...new Set(meta?.finalizers)].filter((finalizer) => !old?.finalizers?.includes(finalizer)).sort();
 
-/** The warnings of custom resources. `old` is absent on create. */
+/** Returns the finalizer warnings for a custom resource. `old` is absent on create. */
 export const finalizerWarnings = (meta: ObjectMeta | undefined, old: ObjectMeta | undefined): string[] =>
   addedFinalizers(meta, old)
     .filter(lacksDomain)

@@ -1,2 +1,2 @@
-/** Our clients ask for lists and watches without managedFields by this parameter, which other API servers ignore. */
+/** Our clients set this query parameter to omit managedFields from lists and watches. Other API servers ignore it. */
 export const omitsManagedFields = 'omitManagedFields';

@@ -4,7 +4,7 @@ import { certificateRequestIn, pemBlocks } from './pem.ts';
 const block = (type: string, body: string, end = type): string =>
   `-----BEGIN ${type}-----${body}-----END ${end}-----\n`;
 
-void t.test('pemBlocks finds blocks with matching first and last lines', (t) => {
+void t.test('pemBlocks finds blocks with matching BEGIN and END lines', (t) => {
   const text = `${block('A', 'x', 'B')}-----BEGIN A-----${block('A', 'y')}text ${block('B', 'z')}-----BEGIN C-----`;
   t.strictSame(
     [...pemBlocks(text)],

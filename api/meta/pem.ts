@@ -2,14 +2,14 @@
 export interface PemBlock {
   /** `CERTIFICATE` */
   readonly type: string;
-  /** the text between its two lines */
+  /** the text between the BEGIN and END lines */
   readonly body: string;
 }
 
 const dashes = '-----';
 const begin = `${dashes}BEGIN `;
 
-/** Yields each block whose end line directly follows its start line, without other marked lines between them. */
+/** Yields each block whose BEGIN line is followed by a matching END line, with no other `-----` between them. */
 export function* pemBlocks(text: string): Generator<PemBlock> {
   let start = text.indexOf(begin);
   while (start >= 0) {
@@ -26,8 +26,8 @@ export function* pemBlocks(text: string): Generator<PemBlock> {
 
 /**
  * Returns the base64 of the first block; undefined if that is not a certificate request, or has headers. All code that
- * reads requests uses this function, and other signers also take the first block. So the signed request is always the
- * checked one.
+ * reads requests uses this function, and other signers also take the first block.
+ * So the request that is signed is always the one that was validated.
  */
 export function certificateRequestIn(pem: string): string | undefined {
   const [first] = pemBlocks(pem);
@@ -38,6 +38,6 @@ export function certificateRequestIn(pem: string): string | undefined {
 /** The base64 of a block, without line breaks. */
 export const base64In = ({ body }: PemBlock): string => body.replaceAll(/\s/g, '');
 
-/** Writes a block from its base64, in lines as other programs write them. */
+/** Formats base64 as a PEM block, with the usual 64 characters per line. */
 export const pemText = (type: string, base64: string): string =>
   `${dashes}BEGIN ${type}${dashes}\n${base64.replaceAll(/.{64}(?=.)/g, '$&\n')}\n${dashes}END ${type}${dashes}\n`;

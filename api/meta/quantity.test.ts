@@ -39,7 +39,7 @@ void t.test('arithmetic is exact', (t) => {
   t.end();
 });
 
-void t.test('hostile texts are refused at once', (t) => {
+void t.test('malicious strings are refused immediately', (t) => {
   for (const text of ['9'.repeat(300), '1e999999999', '1E99999999999999999999', '', ' 1', '1 ', '١']) {
     t.throws(() => parseQuantity(text), QuantityError, text.slice(0, 20));
   }

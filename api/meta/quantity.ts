@@ -55,7 +55,7 @@ function divideUp(value: bigint, by: bigint): bigint {
 const scaled = (value: bigint, exponent: number): bigint =>
   exponent >= 0 ? value * 10n ** BigInt(exponent) : divideUp(value, 10n ** BigInt(-exponent));
 
-/** Parses a quantity. Throws QuantityError with Kubernetes' text. */
+/** Parses a quantity. Throws QuantityError with Kubernetes' message. */
 export function parseQuantity(text: string): Quantity {
   if (text === '' || text.length > textLengthMax) throw new QuantityError(wrongFormat);
   const match = /^([+-]?)([0-9]*)(?:\.([0-9]*))?([eEinumkKMGTP]*[-+]?[0-9]*)$/.exec(text);
@@ -116,7 +116,7 @@ function binaryText(value: bigint): string {
   return `${mantissa}${exponent === 0 ? '' : binarySuffixes.get(exponent)}`;
 }
 
-/** Returns Kubernetes' text for the quantity. */
+/** Formats the quantity like Kubernetes. */
 export function formatQuantity(quantity: Quantity): string {
   const { nano, format, text } = quantity;
   if (text !== undefined) return text;
@@ -151,6 +151,6 @@ export const milliQuantityOf = (milli: bigint): Quantity => ({ nano: milli * 1_0
 
 /** Returns whole units (bytes, pods), rounded away from zero. */
 export const unitsOf = (quantity: Quantity): bigint => divideUp(quantity.nano, nanoPerUnit);
-/** Returns thousandths (milli-CPUs), rounded away from zero. */
+/** Returns milli-units (such as millicores), rounded away from zero. */
 export const millisOf = (quantity: Quantity): bigint => divideUp(quantity.nano, 1_000_000n);
 export const isWhole = (quantity: Quantity): boolean => quantity.nano % nanoPerUnit === 0n;

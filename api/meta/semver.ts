@@ -27,7 +27,7 @@ export const parseSemver = (text: string): Semver | string => {
   return numbers.some((number) => number > numberMax) ? 'value out of range' : { numbers, prerelease };
 };
 
-/** Returns undefined for a string that is no version. */
+/** Returns undefined for a string that is not a valid version. */
 export const semverOf = (text = ''): Semver | undefined => {
   const version = parseSemver(text);
   return typeof version === 'string' ? undefined : version;

@@ -1,4 +1,6 @@
-/** Status answers with exactly the messages of Kubernetes' apimachinery, because kubectl and controllers parse them. */
+/**
+ * Status responses with exactly the messages of Kubernetes' apimachinery, because kubectl and controllers parse them.
+ */
 import type { Status, StatusCause, StatusDetails } from '../types/meta-v1.ts';
 import { aggregateText, errorBody } from './field-error.ts';
 import type { FieldError } from './field-error.ts';
@@ -16,7 +18,7 @@ export interface GroupKind {
   readonly kind: string;
 }
 
-/** An error answer. Throw it anywhere in a request's code; the server sends `status`. */
+/** An error response. Throw it anywhere in a request handler; the server sends `status`. */
 export class StatusError extends Error {
   override name = 'StatusError';
   readonly status: Status;
@@ -49,7 +51,7 @@ function failureStatus(code: number, reason: string, message: string, details?: 
   };
 }
 
-/** The answer of a DELETE that does not return the object. */
+/** The response to a DELETE that does not return the object. */
 export const successStatus = (details: StatusDetails): Status => ({
   kind: 'Status',
   apiVersion: 'v1',
@@ -79,7 +81,7 @@ const retry = (seconds: number): StatusDetails => (seconds > 0 ? { retryAfterSec
 export const newNotFound = (of: GroupResource, name: string): StatusError =>
   new StatusError(404, 'NotFound', `${qualified(of)} ${goQuote(name)} not found`, detailsOf(of, name));
 
-/** The answer for an unknown path. */
+/** The response for an unknown path. */
 export const newPathNotFound = (): StatusError =>
   new StatusError(404, 'NotFound', 'the server could not find the requested resource', {});
 
@@ -110,7 +112,7 @@ export const newConflict = (
     detailsOf(of, name),
   );
 
-/** The answer to a server-side apply with conflicts. */
+/** The response to a server-side apply with conflicts. */
 export const newApplyConflict = (causes: StatusCause[], message: string): StatusError =>
   new StatusError(409, 'Conflict', message, { causes });
 
@@ -144,7 +146,7 @@ export const newMethodNotSupported = (of: GroupResource, action: string): Status
     detailsOf(of, ''),
   );
 
-/** The answer if the path does not support the method. */
+/** The response if the path does not support the method. */
 export const newMethodNotAllowed = (): StatusError =>
   new StatusError(405, 'MethodNotAllowed', 'the server does not allow this method on the requested resource', {});
 
@@ -185,7 +187,7 @@ export const newServiceUnavailable = (message: string): StatusError =>
 export const newInternalError = (message: string): StatusError =>
   new StatusError(500, 'InternalError', `Internal error occurred: ${message}`, { causes: [{ message }] });
 
-/** Stored objects of a list cannot be decrypted or decoded. `values` has at least one. */
+/** Stored objects of a list cannot be decrypted or decoded. `values` must not be empty. */
 export function newStorageReadError(
   of: GroupResource,
   place: string,

@@ -1,6 +1,6 @@
 /**
  * Times of the API: `2026-01-02T03:04:05Z` (Time, whole seconds) and `2026-01-02T03:04:05.000006Z` (MicroTime), always
- * UTC. It computes them from the calendar, without Date.
+ * UTC. This module uses calendar arithmetic instead of Date.
  */
 export interface Instant {
   /** seconds since 1970-01-01T00:00:00Z */
@@ -40,7 +40,7 @@ const leap = (year: number): boolean => (year % 4 === 0 && year % 100 !== 0) || 
 const daysIn = (year: number, month: number): number =>
   month === 2 ? (leap(year) ? 29 : 28) : [4, 6, 9, 11].includes(month) ? 30 : 31;
 
-/** The text is not a valid time. The message is Go's. */
+/** The string is not a valid time. The message is Go's. */
 export class TimeError extends Error {
   override name = 'TimeError';
 }
@@ -76,8 +76,8 @@ function numberAt(text: string, from: number, to: number): number {
 }
 
 /**
- * True for times that `formatTime` (or `formatMicroTime`) would write alike.
- * Nearly all are, and this is much faster than to parse them.
+ * True for times that `formatTime` (or `formatMicroTime`) would write identically.
+ * Nearly all times have this form, and this check is much faster than parsing.
  */
 export function isNormalTime(text: string, isMicro = false): boolean {
   if (text.length !== (isMicro ? microTimeLength : timeLength) || !text.endsWith('Z')) return false;
@@ -90,26 +90,26 @@ export function isNormalTime(text: string, isMicro = false): boolean {
   return numberAt(text, 11, 13) <= 23 && numberAt(text, 14, 16) <= 59 && numberAt(text, 17, 19) <= 59;
 }
 
-/** Parses RFC 3339. Throws TimeError with Go's text. */
+/** Parses RFC 3339. Throws TimeError with Go's message. */
 export function parseTime(text: string, layout = '2006-01-02T15:04:05Z07:00'): Instant {
   const quote = (t: string): string => JSON.stringify(t);
   const fail = (why: string): TimeError => new TimeError(`parsing time ${quote(text)}${why}`);
   const numbers: number[] = [];
   let rest = text;
-  const stuck = (piece: string): TimeError =>
+  const cannotParse = (piece: string): TimeError =>
     fail(` as ${quote(layout)}: cannot parse ${quote(rest)} as ${quote(piece)}`);
   for (const [piece, pattern] of pieces) {
     const found = pattern.exec(rest)?.[0];
-    if (found === undefined) throw stuck(piece);
+    if (found === undefined) throw cannotParse(piece);
     if (piece.length > 1) numbers.push(Number(found));
     rest = rest.slice(found.length);
   }
   const micro = layout.includes('.');
   const fraction = /^[.,](\d+)/.exec(rest);
-  if (micro && (fraction === null || (fraction[1] as string).length !== 6)) throw stuck('.000000');
+  if (micro && (fraction === null || (fraction[1] as string).length !== 6)) throw cannotParse('.000000');
   if (fraction !== null) rest = rest.slice(fraction[0].length);
   const zone = /^(?:Z|([+-])(\d{2}):(\d{2}))/.exec(rest);
-  if (zone === null) throw stuck('Z07:00');
+  if (zone === null) throw cannotParse('Z07:00');
   rest = rest.slice(zone[0].length);
   if (rest !== '') throw fail(`: extra text: ${quote(rest)}`);
   const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0] = numbers;

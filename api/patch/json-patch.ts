@@ -4,9 +4,9 @@ import type { Operation } from 'fast-json-patch';
 import { clone, isObject } from '../meta/clone.ts';
 import { newBadRequest, newRequestEntityTooLarge, newUnprocessablePatch } from '../meta/status.ts';
 
-/** of one patch */
+/** the maximum number of operations in one patch */
 export const operationsMax = 10_000;
-/** the limit of all `copy` operations of a patch together, in characters of JSON, because copies of copies grow fast */
+/** the maximum total size of a patch's `copy` operations, in characters of JSON, because copies of copies grow fast */
 const copiedLengthMax = 3 * 1024 * 1024;
 
 const typeName = (value: unknown): string =>
@@ -52,13 +52,13 @@ function isAbsentMember(document: unknown, pointer: string): boolean {
   return isObject(parent) && !Object.hasOwn(parent, unescaped(pointer.slice(end + 1)));
 }
 
-function located(document: unknown, operation: Operation): Operation {
+function withResolvedPaths(document: unknown, operation: Operation): Operation {
   const own = clone(operation);
   if (!isObject(own)) return own;
   if ('from' in own && typeof own.from === 'string') own.from = countedFromStart(document, own.from, false);
   if (typeof own.path !== 'string') return own;
   if (fromEnd.test(own.path)) {
-    // a moved item has left its old place before we compute the new one
+    // for a move, remove the item first, and then resolve the target index
     const isMove = own.op === 'move';
     const before = isMove
       ? jsonpatch.applyOperation(clone(document), { op: 'remove', path: own.from }).newDocument
@@ -82,7 +82,7 @@ export function applyJsonPatch(document: unknown, patch: unknown): unknown {
   let copied = 0;
   for (const given of patch as Operation[]) {
     try {
-      const operation = located(result, given);
+      const operation = withResolvedPaths(result, given);
       const isNullTest = isObject(operation) && operation.op === 'test' && operation.value === null;
       if (isNullTest && isAbsentMember(result, operation.path)) continue;
       if (isObject(operation) && operation.op === 'copy') {

@@ -14,8 +14,8 @@ function positions(list: readonly unknown[], mergeKey: string): Map<unknown, num
 }
 
 /**
- * Splits `merged` into the items in `order`, sorted like that, and the others, sorted like `live`.
- * It then inserts the others at their places in `live`, as far as possible.
+ * Splits `merged` into the items that `order` lists, in that order, and the others, in the order of `live`.
+ * It then interleaves both, keeping the relative order of `live` where possible.
  */
 export function orderMerged(
   merged: readonly unknown[],
@@ -24,20 +24,20 @@ export function orderMerged(
   mergeKey: string,
 ): unknown[] {
   const ordered = positions(order, mergeKey);
-  const was = positions(live, mergeKey);
+  const livePositions = positions(live, mergeKey);
   const placeIn = (places: Map<unknown, number>, item: unknown): number => places.get(identity(item, mergeKey)) ?? -1;
   const named = merged.filter((item) => placeIn(ordered, item) >= 0);
   const others = merged.filter((item) => placeIn(ordered, item) < 0);
   named.sort((a, b) => placeIn(ordered, a) - placeIn(ordered, b));
-  others.sort((a, b) => placeIn(was, a) - placeIn(was, b));
+  others.sort((a, b) => placeIn(livePositions, a) - placeIn(livePositions, b));
   const result: unknown[] = [];
   let next = 0;
   for (const item of others) {
-    // a new item of `order` has no old place to compare, so it comes first
+    // a new item of `order` has no position in `live`, so it comes first
     while (next < named.length) {
-      const stood = placeIn(was, item);
-      const place = placeIn(was, named[next]);
-      if (stood >= 0 && place >= 0 && stood < place) break;
+      const itemIndex = placeIn(livePositions, item);
+      const place = placeIn(livePositions, named[next]);
+      if (itemIndex >= 0 && place >= 0 && itemIndex < place) break;
       result.push(named[next++]);
     }
     result.push(item);

@@ -3,7 +3,7 @@
  *
  *     containers: [{name: a, image: 1}, {name: b}]        live
  *     containers: [{name: b, $patch: delete}, {name: c}]  patch
- *     containers: [{name: c}, {name: a, image: 1}]        result: items of the patch first, unless it orders them
+ *     containers: [{name: c}, {name: a, image: 1}]        result: the patch's items first, unless it sets an order
  *
  * Directives: `$patch: replace|delete` in maps and list items, `$retainKeys`, `$setElementOrder/<list>`,
  * `$deleteFromPrimitiveList/<list>`. Rules and messages are those of apimachinery's strategicpatch package.
@@ -21,7 +21,7 @@ const retainKeys = '$retainKeys';
 const setElementOrder = '$setElementOrder';
 const deleteFromPrimitiveList = '$deleteFromPrimitiveList';
 
-/** An error in the patch that a real server answers with 500 and this text. */
+/** An error in the patch that a real server answers with 500 and this message. */
 const fault = (message: string): StatusError => new StatusError(500, '', message);
 
 /** The rules for patching a field. */

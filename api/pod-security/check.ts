@@ -2,7 +2,7 @@ import { goQuote } from '../meta/go-text.ts';
 import type { Container, EphemeralContainer, PodSpec } from '../types/core-v1.ts';
 import type { ObjectMeta } from '../types/meta-v1.ts';
 
-/** A setting of a pod that its level forbids. */
+/** A pod setting that the Pod Security level forbids. */
 export interface Violation {
   readonly reason: string;
   readonly detail: string;
@@ -20,7 +20,7 @@ export interface Check {
   readonly id: string;
   readonly level: 'baseline' | 'restricted';
   readonly versions: readonly { readonly since: number; readonly check: CheckFunction }[];
-  /** a check of the baseline that this one includes */
+  /** the baseline check that this one supersedes */
   readonly overrides?: string;
 }
 

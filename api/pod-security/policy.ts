@@ -3,7 +3,7 @@ import { invalid, type FieldError } from '../meta/field-error.ts';
 
 export type Level = 'privileged' | 'baseline' | 'restricted';
 
-/** A minor version of Kubernetes 1, or the newest */
+/** The minor version x of Kubernetes 1.x, or 'latest'. */
 export type PolicyVersion = number | 'latest';
 
 export interface LevelVersion {

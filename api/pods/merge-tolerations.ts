@@ -16,7 +16,7 @@ function covers(a: Toleration, b: Toleration): boolean {
   return isEqualOperator(a.operator) && b.operator === 'Equal' && (a.value ?? '') === (b.value ?? '');
 }
 
-/** Joins the lists and drops tolerations that others cover. Of equal ones, the first stays. */
+/** Joins the lists and drops tolerations that others cover. Keeps the first of any duplicates. */
 export function mergeTolerations(first: readonly Toleration[], second: readonly Toleration[]): Toleration[] {
   const all = [...first, ...second];
   const merged: Toleration[] = [];

@@ -51,4 +51,4 @@ export function nodeSelectionOf({ spec }: Pod): Selects {
   };
 }
 
-export const nodeSuitsPod = (node: Node, pod: Pod): boolean => nodeSelectionOf(pod)(node);
+export const nodeMatchesPod = (node: Node, pod: Pod): boolean => nodeSelectionOf(pod)(node);

@@ -46,7 +46,10 @@ export function aggregateResources(spec: PodSpec, kind: ResourceKind): ReadonlyM
 const has = (list: Record<string, string> | undefined, name: string): boolean =>
   list !== undefined && Object.hasOwn(list, name);
 
-/** Pod-level limits are at least the requests, where all containers have limits. */
+/**
+ * If all containers limit a resource, defaults its pod-level limit to the larger of their total and the pod-level
+ * request.
+ */
 function defaultLimits(spec: PodSpec, requests: Record<string, string>, limits: Record<string, string>): void {
   const containers = [...(spec.containers ?? []), ...(spec.initContainers ?? [])];
   const sums = aggregateResources(spec, 'limits');
@@ -59,9 +62,9 @@ function defaultLimits(spec: PodSpec, requests: Record<string, string>, limits: 
 }
 
 /**
- * Completes pod-level resources if a pod has any: limits of huge pages from its containers, requests from those of the
- * containers, or else from the limits, and then other limits. Without `fixed`, as in Kubernetes 1.36, only limits cause
- * defaults for requests, and there are none for other limits.
+ * Defaults the pod-level resources if the pod sets any. Huge page limits come from the containers. Requests come from
+ * the containers' requests, or else from the pod's limits. Other limits are defaulted last. Without `fixed`, as in
+ * Kubernetes 1.36, requests are defaulted only if the pod has limits, and other limits are never defaulted.
  */
 export function defaultPodLevelResources(spec: PodSpec, fixed: boolean): void {
   const { resources } = spec;

@@ -96,7 +96,9 @@ const volumeKinds: Readonly<Record<string, string>> = {
   azureFile: 'secrets (via azureFile volumes)',
 };
 
-/** Returns the first kind of object that the pod needs from the API, as in the error text; '' if it needs none. */
+/**
+ * Returns the first kind of object that the pod needs from the API, as named in the error message; '' if it needs none.
+ */
 export function referencedKind(pod: Pod): string {
   if (pod.spec?.serviceAccountName) return 'serviceaccounts';
   const { secrets, configMaps } = podReferences(pod);

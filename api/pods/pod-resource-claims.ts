@@ -1,19 +1,19 @@
-/** Finds the claims by which a pod gets devices. */
+/** Finds the ResourceClaims through which a pod gets devices. */
 import type { Pod, PodResourceClaim } from '../types/core-v1.ts';
 import type { ResourceClaim } from '../types/resource-v1.ts';
 
-/** The scheduler adds it to allocated claims, so that their devices stay taken until no pod uses them. */
+/** The scheduler adds it to allocated claims, so that their devices stay allocated until no pod uses them. */
 export const claimFinalizer = 'resource.kubernetes.io/delete-protection';
 
 export interface ClaimOfPod {
   readonly name: string;
-  /** created for this pod, so another claim with the name does not count */
+  /** created for this pod, so an unrelated claim with the same name must not be used */
   readonly isOwn: boolean;
 }
 
 /**
  * Returns the claim of an entry of `spec.resourceClaims`; `missing` until it is created from its template; `needless`
- * if the pod does without one.
+ * if the entry needs no claim.
  */
 export function claimOfEntry(pod: Pod, entry: PodResourceClaim): ClaimOfPod | 'missing' | 'needless' {
   if (entry.resourceClaimName !== undefined) return { name: entry.resourceClaimName, isOwn: false };
@@ -22,7 +22,9 @@ export function claimOfEntry(pod: Pod, entry: PodResourceClaim): ClaimOfPod | 'm
   return created.resourceClaimName === undefined ? 'needless' : { name: created.resourceClaimName, isOwn: true };
 }
 
-/** Returns all claims that exist for the pod, with the one that the scheduler made for its extended resources. */
+/**
+ * Returns all claims that exist for the pod, including the one that the scheduler created for its extended resources.
+ */
 export function claimsOfPod(pod: Pod): ClaimOfPod[] {
   const claims = (pod.spec?.resourceClaims ?? []).flatMap((entry) => {
     const claim = claimOfEntry(pod, entry);

@@ -1,7 +1,7 @@
 import { QuantityError, millisOf, parseQuantity, unitsOf } from '../meta/quantity.ts';
 import type { Container, Pod } from '../types/core-v1.ts';
 
-/** Amounts by resource name: thousandths of a CPU, bytes of memory, units of all else. */
+/** Amounts by resource name: millicores for CPU, bytes for memory, whole units for other resources. */
 export type Amounts = Readonly<Record<string, number>>;
 
 /** Converts a quantity to the resource's unit; 0 if it is invalid. */
@@ -61,8 +61,8 @@ type Requests = Readonly<Record<string, string>> | undefined;
 const differ = (a: Requests, b: Requests): boolean => a !== undefined && JSON.stringify(a) !== JSON.stringify(b ?? {});
 
 /**
- * Returns what a pod holds on its node: during a resize, the largest of what it asks for, was promised and has.
- * A resize that the node cannot fulfil does not count.
+ * Returns the resources that a pod occupies on its node. During a resize, this is the maximum of the requested,
+ * allocated and actual resources. An infeasible resize is ignored.
  */
 export function heldRequests(pod: Pod, of: ContainerAmounts = requestsOf): Record<string, number> {
   const { spec, status } = pod;
@@ -83,13 +83,13 @@ export function heldRequests(pod: Pod, of: ContainerAmounts = requestsOf): Recor
   if (!isResized && ofPod.length === 0) return asked;
   const withRequests = (which: (container: Container) => Requests): Record<string, number> =>
     podRequests(pod, (container) => of({ ...container, resources: { requests: { ...which(container) } } }));
-  const promised = withRequests((one) => statuses.get(one.name)?.allocatedResources ?? one.resources?.requests);
+  const allocated = withRequests((one) => statuses.get(one.name)?.allocatedResources ?? one.resources?.requests);
   const actual = withRequests(({ name, resources }) => {
     const own = statuses.get(name);
     return own?.resources?.requests ?? own?.allocatedResources ?? resources?.requests;
   });
   const overhead = amountsOf(spec?.overhead);
-  const held = ofPod.reduce((most, list) => maxOf(most, sumOf(amountsOf(list), overhead)), maxOf(promised, actual));
+  const held = ofPod.reduce((most, list) => maxOf(most, sumOf(amountsOf(list), overhead)), maxOf(allocated, actual));
   const pending = status?.conditions?.find(({ type }) => type === 'PodResizePending');
   return pending?.reason === 'Infeasible' ? held : maxOf(asked, held);
 }

@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { Container, Node, Pod, PodSpec, Taint, Toleration } from '../types/core-v1.ts';
-import { nodeSuitsPod } from './node-selection.ts';
+import { nodeMatchesPod } from './node-selection.ts';
 import { assumedRequests, podRequests } from './pod-resources.ts';
 import { qosClassOf } from './qos-class.ts';
 import { untoleratedTaint } from './tolerations.ts';
@@ -70,7 +70,7 @@ void t.test('untoleratedTaint returns the first taint without a toleration', (t)
   t.end();
 });
 
-void t.test('nodeSuitsPod joins nodeSelector and required affinity', (t) => {
+void t.test('nodeMatchesPod combines nodeSelector and required affinity', (t) => {
   const node: Node = { metadata: { name: 'n1', labels: { zone: 'a', cpus: '8' } } };
   const affinity = (...terms: object[]): Partial<PodSpec> => ({
     affinity: {
@@ -91,6 +91,6 @@ void t.test('nodeSuitsPod joins nodeSelector and required affinity', (t) => {
     ['by name', affinity({ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['n1'] }] }), true],
     ['both must hold', { nodeSelector: { zone: 'b' }, ...affinity(expression('zone', 'Exists')) }, false],
   ];
-  for (const [name, spec, suits] of cases) t.equal(nodeSuitsPod(node, pod(spec)), suits, name);
+  for (const [name, spec, suits] of cases) t.equal(nodeMatchesPod(node, pod(spec)), suits, name);
   t.end();
 });

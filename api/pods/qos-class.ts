@@ -4,11 +4,11 @@ import { amountOf } from './pod-resources.ts';
 export type QosClass = 'Guaranteed' | 'Burstable' | 'BestEffort';
 const counted = ['cpu', 'memory'];
 
-interface Asking {
+interface WithResources {
   readonly resources?: ResourceRequirements;
 }
 
-function isGuaranteed({ resources }: Asking): boolean {
+function isGuaranteed({ resources }: WithResources): boolean {
   return counted.every((name) => {
     const limit = resources?.limits?.[name];
     const request = resources?.requests?.[name] ?? limit;
@@ -17,7 +17,7 @@ function isGuaranteed({ resources }: Asking): boolean {
   });
 }
 
-const asksForNothing = ({ resources }: Asking): boolean =>
+const asksForNothing = ({ resources }: WithResources): boolean =>
   counted.every((name) =>
     [resources?.requests, resources?.limits].every((list) => amountOf(name, list?.[name] ?? '0') === 0),
   );
@@ -25,7 +25,7 @@ const asksForNothing = ({ resources }: Asking): boolean =>
 /** https://kubernetes.io/docs/concepts/workloads/pods/pod-qos/ */
 export function qosClassOf(pod: Pod): QosClass {
   // pod-level resources replace those of the containers
-  const containers: Asking[] = pod.spec?.resources
+  const containers: WithResources[] = pod.spec?.resources
     ? [pod.spec]
     : [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
   if (containers.every(asksForNothing)) return 'BestEffort';

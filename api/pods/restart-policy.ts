@@ -4,7 +4,7 @@ import type { Container, ContainerRestartRule, PodSpec } from '../types/core-v1.
 /** An init container that always restarts is a sidecar. Other containers can have the same policy. */
 export const isSidecar = (initContainer: Container): boolean => initContainer.restartPolicy === 'Always';
 
-/** Returns the first rule for the exit code. Rules need a restart policy of the container. */
+/** Returns the first rule that matches the exit code. Rules apply only if the container has its own restart policy. */
 function restartRuleFor(container: Container, exitCode: number): ContainerRestartRule | undefined {
   if (container.restartPolicy === undefined) return undefined;
   return container.restartPolicyRules?.find(({ exitCodes }) => {

@@ -34,7 +34,7 @@ void t.test('simulatedUse stays within the container’s limits', (t) => {
   t.end();
 });
 
-void t.test('a range rises and falls once a period, by the clock', (t) => {
+void t.test('a range rises and falls once per period, based on clock time', (t) => {
   const wave = podWith({ 'kuorum.dev/simulate': 'cpu=100m..900m every=4m' });
   t.strictSame(
     [0, 1, 2, 3, 4].map((minutes) => Math.round(useOf(wave, 0, minutes * minuteMs)[0])),
@@ -43,7 +43,7 @@ void t.test('a range rises and falls once a period, by the clock', (t) => {
   t.end();
 });
 
-void t.test('the first container bears the pod’s share of its workload’s load', (t) => {
+void t.test('the first container reports the pod’s share of its workload’s load', (t) => {
   const share = loadIn('cpu=500m memory=20Mi', 0);
   t.strictSame(useOf(podWith({}), 0, 0, share), [500, 20]);
   t.strictSame(useOf(podWith({}), 1, 0, share), [1, 10]);
@@ -52,7 +52,7 @@ void t.test('the first container bears the pod’s share of its workload’s loa
   t.end();
 });
 
-void t.test('simulatedCounters grow by what simulatedUse tells', (t) => {
+void t.test('simulatedCounters grow at the rate that simulatedUse reports', (t) => {
   for (const text of ['', 'cpu=250m memory=64Mi', 'cpu=100m..900m every=4m']) {
     const annotations = { 'kuorum.dev/simulate': text };
     const at = (ms: number): number => simulatedCounters(annotations, 'web', minuteMs, ms).cpuNanoseconds;

@@ -3,7 +3,7 @@ import { parseQuantity, QuantityError } from '../meta/quantity.ts';
 import { parseDurationMs, settingsIn, simulationOf } from './simulation.ts';
 
 /**
- * The use of CPU and memory that simulated containers report. Annotations set it:
+ * The CPU and memory usage that simulated containers report. Annotations set it:
  *
  *     kuorum.dev/simulate: "cpu=250m memory=64Mi"   on a pod: each of its containers uses this much
  *     kuorum.dev/load: "cpu=2"                      on a Deployment or another owner: its ready pods share two CPUs
@@ -25,7 +25,7 @@ const idle: Use = { nanoCores: 1e6, bytes: 10 * 1024 * 1024 };
 const periodMsDefault = 10 * 60_000;
 const nano = 1e9;
 
-/** Thousands of pods have the same few strings. */
+/** Caches parsed quantities, because thousands of pods use the same few strings. */
 const knownUnits = new Map<string, number | undefined>();
 const knownUnitsMax = 1_000;
 
@@ -48,36 +48,36 @@ function readUnits(text: string): number | undefined {
   }
 }
 
-/** An amount that stays, or rises and falls. */
-interface Course {
+/** An amount that is constant or oscillates. */
+interface UsageCurve {
   readonly low: number;
   readonly high: number;
   readonly periodMs: number;
 }
 
 /** Reads `250m`, or `100m..900m` with its period. Undefined for other strings. */
-function courseIn(text: string | undefined, every: string | undefined): Course | undefined {
+function parseCurve(text: string | undefined, every: string | undefined): UsageCurve | undefined {
   if (text === undefined) return undefined;
   const [low, high = text.includes('..') ? undefined : low] = text.split('..', 2).map(unitsIn);
   if (low === undefined || high === undefined) return undefined;
   return { low, high, periodMs: parseDurationMs(every ?? '') || periodMsDefault };
 }
 
-const amountAt = ({ low, high, periodMs }: Course, atMs: number): number =>
+const amountAt = ({ low, high, periodMs }: UsageCurve, atMs: number): number =>
   periodMs === Infinity ? low : low + ((high - low) * (1 - Math.cos((2 * Math.PI * atMs) / periodMs))) / 2;
 
-/** Returns the amount multiplied with the seconds since `fromMs`: the integral of `amountAt`. */
-function sumOver({ low, high, periodMs }: Course, fromMs: number, toMs: number): number {
+/** Returns the amount accumulated since `fromMs`: the integral of `amountAt` over seconds. */
+function sumOver({ low, high, periodMs }: UsageCurve, fromMs: number, toMs: number): number {
   const seconds = (toMs - fromMs) / 1000;
   if (periodMs === Infinity) return low * seconds;
   const wave = (ms: number): number => (periodMs / 1000 / 2 / Math.PI) * Math.sin((2 * Math.PI * ms) / periodMs);
   return low * seconds + ((high - low) * (seconds - wave(toMs) + wave(fromMs))) / 2;
 }
 
-/** Returns what an annotation's text sets, and leaves out the rest. */
+/** Returns the usage that an annotation sets, and omits values that it does not set. */
 function useIn({ cpu, memory, every }: Readonly<Record<string, string>>, nowMs: number): Partial<Use> {
-  const cores = courseIn(cpu, every);
-  const bytes = courseIn(memory, every);
+  const cores = parseCurve(cpu, every);
+  const bytes = parseCurve(memory, every);
   return {
     ...(cores !== undefined && { nanoCores: amountAt(cores, nowMs) * nano }),
     ...(bytes !== undefined && { bytes: amountAt(bytes, nowMs) }),
@@ -85,7 +85,8 @@ function useIn({ cpu, memory, every }: Readonly<Record<string, string>>, nowMs: 
 }
 
 /**
- * Returns the counters of a container as its runtime knows it: without limits, and without the load of its workload.
+ * Returns a container's usage counters as its runtime reports them: without limits, and without the load of its
+ * workload.
  */
 export function simulatedCounters(
   annotations: Readonly<Record<string, string>>,
@@ -94,9 +95,9 @@ export function simulatedCounters(
   nowMs: number,
 ): { readonly cpuNanoseconds: number; readonly bytes: number } {
   const { cpu, memory, every } = simulationOf(annotations, container);
-  const { nanoCores: still } = idle;
-  const cores = courseIn(cpu, every) ?? { low: still / nano, high: still / nano, periodMs: Infinity };
-  const bytes = courseIn(memory, every);
+  const { nanoCores: idleNanoCores } = idle;
+  const cores = parseCurve(cpu, every) ?? { low: idleNanoCores / nano, high: idleNanoCores / nano, periodMs: Infinity };
+  const bytes = parseCurve(memory, every);
   return {
     cpuNanoseconds: Math.round(sumOver(cores, startedMs, nowMs) * nano),
     bytes: Math.round(bytes === undefined ? idle.bytes : amountAt(bytes, nowMs)),
@@ -109,21 +110,23 @@ export const loadIn = (text: string, nowMs: number): Partial<Use> => useIn(setti
 /** A container cannot use more than its limits. */
 function limited({ resources }: Container, { nanoCores, bytes }: Use): Use {
   const { cpu, memory } = resources?.limits ?? {};
-  const [cores, most] = [cpu, memory].map((limit) => (limit === undefined ? undefined : unitsIn(limit)));
+  const [cores, bytesMax] = [cpu, memory].map((limit) => (limit === undefined ? undefined : unitsIn(limit)));
   return {
     nanoCores: Math.round(Math.min(nanoCores, (cores ?? Infinity) * nano)),
-    bytes: Math.round(Math.min(bytes, most ?? Infinity)),
+    bytes: Math.round(Math.min(bytes, bytesMax ?? Infinity)),
   };
 }
 
 /**
- * Returns what a running container uses now. `share` is the pod's part of its workload's load, which the first
- * container bears.
+ * Returns a running container's current usage. `share` is the pod's share of its workload's load, and is attributed to
+ * the first container.
  */
 export function simulatedUse(pod: Pod, container: Container, nowMs: number, share: Partial<Use> = {}): Use {
   const own = useIn(simulationOf(pod.metadata?.annotations ?? {}, container.name), nowMs);
-  const borne = container === pod.spec?.containers[0] ? share : {};
+  const containerShare = container === pod.spec?.containers[0] ? share : {};
   const total = (field: keyof Use): number =>
-    own[field] === undefined && borne[field] === undefined ? idle[field] : (own[field] ?? 0) + (borne[field] ?? 0);
+    own[field] === undefined && containerShare[field] === undefined
+      ? idle[field]
+      : (own[field] ?? 0) + (containerShare[field] ?? 0);
   return limited(container, { nanoCores: total('nanoCores'), bytes: total('bytes') });
 }

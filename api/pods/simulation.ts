@@ -1,7 +1,7 @@
 import { goDurationMs } from '../../base/time/go-duration.ts';
 
 /**
- * Annotations that tell how a simulated pod behaves, as `name=value` words:
+ * Annotations that control how a simulated pod behaves, as `name=value` pairs:
  *
  *     kuorum.dev/simulate: "exit=1 after=2s"
  *     kuorum.dev/simulate.web: "cpu=250m memory=64Mi"   for the container `web` alone
@@ -11,15 +11,15 @@ export const simulateAnnotation = 'kuorum.dev/simulate';
 /** Returns `{exit: '1', after: '2s'}` for `exit=1 after=2s`. */
 export function settingsIn(text: string): Record<string, string> {
   if (text === '') return {};
-  const words = text.split(/[\s,]+/).filter((word) => word.includes('='));
-  return Object.fromEntries(words.map((word) => [word.slice(0, word.indexOf('=')), word.slice(word.indexOf('=') + 1)]));
+  const pairs = text.split(/[\s,]+/).filter((word) => word.includes('='));
+  return Object.fromEntries(pairs.map((word) => [word.slice(0, word.indexOf('=')), word.slice(word.indexOf('=') + 1)]));
 }
 
 /** Returns the settings of a container. Its own annotation overrides the pod's. */
 export const simulationOf = (annotations: Readonly<Record<string, string>>, container: string) =>
   settingsIn(annotations[`${simulateAnnotation}.${container}`] ?? annotations[simulateAnnotation] ?? '');
 
-/** Reads what `sleep` takes (seconds, `2d`, `infinity`), or a duration of Go. Undefined for other strings. */
+/** Parses an argument of `sleep` (seconds, `2d`, `infinity`) or a Go duration. Undefined for other strings. */
 export function parseDurationMs(text: string): number | undefined {
   if (/^inf(inity)?$/i.test(text)) return Infinity;
   const [, amount, days] = /^(\d+(?:\.\d+)?)(d?)$/.exec(text) ?? [];

@@ -1,4 +1,4 @@
-/** The history of use that nodes answer with: an hour in detail, and a day. */
+/** The ranges of usage history that nodes serve: an hour at high resolution, and a day. */
 export const usageRanges = {
   hour: { periodMs: 15_000, slots: 240 },
   day: { periodMs: 300_000, slots: 288 },
@@ -7,7 +7,7 @@ export type UsageRange = keyof typeof usageRanges;
 
 export interface UsageSelection {
   readonly range: UsageRange;
-  /** '' for the node alone; default: all, and the node itself */
+  /** '' selects only the node; by default, all namespaces and the node are selected */
   readonly namespace?: string;
   /** only pods whose names begin with this */
   readonly podPrefix?: string;

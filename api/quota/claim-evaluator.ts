@@ -12,7 +12,7 @@ const betaAnnotation = 'volume.beta.kubernetes.io/storage-class';
 const classOf = ({ metadata, spec }: PersistentVolumeClaim): string =>
   metadata?.annotations?.[betaAnnotation] ?? spec?.storageClassName ?? '';
 
-/** The requested size in whole bytes, or the size that a failed expansion uses. */
+/** The requested size in whole bytes, or the allocated size if that is larger, as after a failed expansion. */
 function storageOf({ spec, status }: PersistentVolumeClaim): Quantity | undefined {
   const asked = quantityList(spec?.resources?.requests);
   if (!asked.has('storage')) return undefined;

@@ -6,7 +6,7 @@ const group = 'resource.k8s.io';
 const claimCount = countName(group, 'resourceclaims');
 /** `gpu.deviceclass.resource.k8s.io/devices` */
 const classSuffix = '.deviceclass.resource.k8s.io/devices';
-/** the number of devices for requests that want all: the limit of an allocation */
+/** a request for all devices is charged this many, the maximum per allocation */
 const devicesMax = 32n;
 
 interface DeviceCount {
@@ -18,7 +18,7 @@ interface DeviceCount {
 const countOf = ({ allocationMode, count = 0 }: DeviceCount): bigint =>
   allocationMode === 'All' ? devicesMax : allocationMode === 'ExactCount' ? BigInt(count) : 0n;
 
-/** Counts devices by class. Of several alternatives, the highest number counts. */
+/** Counts devices by class. With several subrequests, it charges the highest count. */
 function devicesOf({ exactly, firstAvailable }: DeviceRequest): Map<string, bigint> {
   const most = new Map<string, bigint>();
   const requests: readonly DeviceCount[] = firstAvailable?.length ? firstAvailable : exactly ? [exactly] : [];

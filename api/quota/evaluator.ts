@@ -15,7 +15,7 @@ export interface Evaluator<T = unknown> {
   readonly resource: string;
   /** true if the write can change the usage */
   handles(write: QuotaOperation, object: T, old: T | undefined): boolean;
-  /** returns the limited names that apply to this resource */
+  /** returns the quota's resource names that apply to this resource */
   matching(names: Iterable<string>): string[];
   usage(object: T, nowMs: number): QuantityList;
   /** the reason to refuse an object with these limits; '' if it is valid */

@@ -4,7 +4,7 @@ import { countEvaluator, type Evaluator } from './evaluator.ts';
 import { podEvaluator } from './pod-evaluator.ts';
 import { serviceEvaluator } from './service-evaluator.ts';
 
-/** Kinds with other limits than their number. */
+/** Evaluators for kinds whose quotas cover more than the object count. */
 export const specialEvaluators: readonly Evaluator<never>[] = [
   podEvaluator,
   serviceEvaluator,

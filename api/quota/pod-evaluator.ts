@@ -20,7 +20,7 @@ const podNames: ReadonlySet<string> = new Set([
   'pods',
 ]);
 /** If a quota limits these, every container must set them. */
-const mustBeSaid: ReadonlySet<string> = new Set([
+const mustBeSpecified: ReadonlySet<string> = new Set([
   'cpu',
   'memory',
   'requests.cpu',
@@ -40,7 +40,7 @@ const isExtended = (name: string): boolean =>
 const isExtendedName = (name: string): boolean =>
   name.startsWith(requestsPrefix) && (!isNative(name) || name.startsWith(requestsPrefix + implicitPrefix));
 
-/** Returns the usage by the quota's names for requests and limits. */
+/** Converts requests and limits to usage, keyed by quota resource name. */
 function computeUsage(requests: QuantityList, limits: QuantityList): Map<string, Quantity> {
   const usage = new Map<string, Quantity>([['pods', one]]);
   for (const name of byRequestAndLimit) {
@@ -69,7 +69,7 @@ function isAlive({ metadata, status }: Pod, nowMs: number): boolean {
 
 const isTerminating = ({ spec }: Pod): boolean => (spec?.activeDeadlineSeconds ?? -1) >= 0;
 
-function looksElsewhere({ spec }: Pod): boolean {
+function hasCrossNamespaceAffinity({ spec }: Pod): boolean {
   const { podAffinity, podAntiAffinity } = spec?.affinity ?? {};
   const terms: PodAffinityTerm[] = [podAffinity, podAntiAffinity].flatMap((affinity) => [
     ...(affinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
@@ -91,7 +91,7 @@ const isInScope = (scope: ScopedResourceSelectorRequirement, pod: Pod): boolean 
     case 'PriorityClass':
       return matchesScope(scope, pod.spec?.priorityClassName || undefined);
     case 'CrossNamespacePodAffinity':
-      return looksElsewhere(pod);
+      return hasCrossNamespaceAffinity(pod);
     default:
       return false;
   }
@@ -106,9 +106,9 @@ function problem(names: readonly string[], pod: Pod): string {
   const missing = new Map<string, Set<string>>();
   for (const container of [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])]) {
     const { requests, limits } = container.resources ?? {};
-    const said = computeUsage(quantityList(requests), quantityList(limits));
+    const specified = computeUsage(quantityList(requests), quantityList(limits));
     for (const name of names) {
-      if (!mustBeSaid.has(name) || said.has(name)) continue;
+      if (!mustBeSpecified.has(name) || specified.has(name)) continue;
       missing.set(name, (missing.get(name) ?? new Set()).add(container.name));
     }
   }

@@ -144,7 +144,7 @@ void t.test('a quota counts the objects in its scopes', (t) => {
   t.end();
 });
 
-void t.test('usageOf counts resources of living pods, and all pods as objects', (t) => {
+void t.test('usageOf counts resources of active pods, and all pods as objects', (t) => {
   const evaluator = evaluatorOf('', 'pods');
   if (evaluator === undefined) return t.end();
   const overdue = { deletionTimestamp: '1970-01-01T00:00:00Z', deletionGracePeriodSeconds: 30 };

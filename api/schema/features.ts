@@ -4,7 +4,7 @@ export type ServedMinor = (typeof servedMinors)[number];
 export const newestMinor = 37;
 
 /**
- * The features of Kubernetes that the API server can switch, each with the minor version since which it is on by
+ * The Kubernetes feature gates that the API server supports, each with the minor version since which it is on by
  * default.
  */
 const since = {
@@ -37,7 +37,7 @@ export const isFeature = (name: string): name is Feature => Object.hasOwn(since,
 export interface FeatureChoice {
   /** --emulated-version: the minor version of Kubernetes whose API to serve; default the newest */
   readonly emulatedMinor?: ServedMinor;
-  /** --feature-gates: differences from what the version has */
+  /** --feature-gates: overrides of the version's defaults */
   readonly featureGates?: ReadonlyMap<Feature, boolean>;
 }
 

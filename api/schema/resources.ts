@@ -79,7 +79,7 @@ const inVersion = (info: ResourceInfo, version: string): ResourceInfo => ({
   ),
 });
 
-/** The same resources in versions that are served only on request. */
+/** The same resources in versions that are served only when enabled. */
 export const unstableResources: readonly ResourceInfo[] = unstableVersions.flatMap(
   ({ group, version, resources: names, main = 'v1' }) =>
     resources

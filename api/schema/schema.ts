@@ -32,7 +32,7 @@ const unversioned = new Set(['Status', 'APIVersions', 'APIGroupList', 'APIGroup'
 
 /**
  * A field's type, as codecs need it.
- * `named`: the Go name for messages. Structs are resolved by name when walked, since types may contain themselves.
+ * `go` is the Go type name for messages. Structs are resolved by name when walked, since types may contain themselves.
  */
 export type TypeNode =
   | { readonly kind: 'string' | 'bool' | 'bytes' | 'any'; readonly go: string }
@@ -120,7 +120,7 @@ const goNameOf = (full: string): string => full.split('.').slice(-2).join('.');
 
 const nodes = new Map<string, TypeNode>();
 
-/** The meaning of a type expression of the table, e.g. `[]io.k8s.api.core.v1.Container`. */
+/** Resolves a type expression of the table, e.g. `[]io.k8s.api.core.v1.Container`. */
 function typeNode(type: string): TypeNode {
   const known = nodes.get(type);
   if (known !== undefined) return known;
@@ -193,7 +193,7 @@ export interface GroupVersionKind {
 }
 
 /**
- * The full group for its first label, for example `rbac` → `rbac.authorization.k8s.io`.
+ * Maps a group's first DNS label to the full group, for example `rbac` → `rbac.authorization.k8s.io`.
  * Other groups with the same label have no types here.
  */
 const groupOfLabel = new Map(resourceFacts.map(({ group }) => [group.split('.')[0], group]));

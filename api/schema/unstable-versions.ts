@@ -1,5 +1,5 @@
 /**
- * Beta and alpha versions, which a server serves only on request (`--runtime-config`).
+ * Beta and alpha versions, which a server serves only when enabled (`--runtime-config`).
  * Their types are those of the main version, unless the type table has others.
  */
 export interface UnstableVersion {
@@ -8,7 +8,9 @@ export interface UnstableVersion {
   readonly resources: readonly string[];
   /** the version with a record in api/kinds, in which the store keeps the objects; default v1 */
   readonly main?: string;
-  /** the minor version of Kubernetes since which clients get a warning; three later, the version is gone */
+  /**
+   * the minor version of Kubernetes since which clients get a warning; the API version is removed three releases later
+   */
   readonly deprecatedIn?: number;
   /** the warning recommends v1 */
   readonly recommendsV1?: boolean;
@@ -71,7 +73,7 @@ export const unstableVersions: readonly UnstableVersion[] = [
   },
 ];
 
-/** The minor version of Kubernetes that no longer has the version. */
+/** The first minor version of Kubernetes that no longer serves this API version. */
 export const endOf = ({ deprecatedIn = Infinity }: UnstableVersion): number => deprecatedIn + 3;
 
 /** The unstable version of a resource, or of any resource in the group. */

@@ -1,4 +1,7 @@
-/** The status of a StorageVersion: what each API server reports, and whether all store objects in the same version. */
+/**
+ * The status of a StorageVersion: what each API server reports, and whether all servers store objects in the same
+ * version.
+ */
 import type {
   ServerStorageVersion,
   StorageVersionCondition,
@@ -11,7 +14,7 @@ export function commonVersionOf(servers: readonly ServerStorageVersion[] = []): 
   return others.every((version) => version === first) ? first : undefined;
 }
 
-/** Returns the status with other reports. `now` is the time in RFC 3339. */
+/** Returns the status with its reports replaced. `now` is the time in RFC 3339. */
 export function withReports(
   { conditions = [], commonEncodingVersion: before }: StorageVersionStatus,
   storageVersions: readonly ServerStorageVersion[],

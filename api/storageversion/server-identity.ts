@@ -1,3 +1,3 @@
-/** The label of the Leases by which others know that API servers live, and its value. */
+/** The label key and value of the identity Leases, which show that an API server is alive. */
 export const identityLabel = 'apiserver.kubernetes.io/identity';
 export const identityValue = 'kube-apiserver';

@@ -37,7 +37,7 @@ const named = (title: string): Exchange => {
   return found;
 };
 
-/** The kind that the path takes, as the body says it. */
+/** Maps the resource in a request path to the kind that its body must have. */
 const kinds: Record<string, string> = { pods: 'Pod', services: 'Service', deployments: 'Deployment' };
 
 function expectedKind(exchange: Exchange): GroupVersionKind {
@@ -46,7 +46,10 @@ function expectedKind(exchange: Exchange): GroupVersionKind {
   return { ...parseGroupVersion(String(body['apiVersion'])), kind: kinds[resource] ?? String(body['kind']) };
 }
 
-/** answered, never stored: they have no names; Jobs get their selector, claims a finalizer from the server */
+/**
+ * Skipped cases. Reviews are never stored and have no name.
+ * The server adds a selector to Jobs and a finalizer to claims.
+ */
 const reviews = /^selfsubject|^job |^persistentvolumeclaim/;
 
 const bytes = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
@@ -56,7 +59,7 @@ function created(exchange: Exchange): { gvk: GroupVersionKind; object: JsonObjec
   const { object, warnings } = decodeBody(bytes(exchange.request.body), 'application/json', gvk);
   const namespace = /\/namespaces\/([^/]+)\//.exec(exchange.request.path)?.[1];
   if (namespace !== undefined) (object['metadata'] as JsonObject)['namespace'] = namespace;
-  // admission names the account before an object is validated
+  // admission sets the service account before an object is validated
   const spec = object['spec'];
   if (gvk.kind === 'Pod' && isObject(spec)) spec['serviceAccountName'] = 'default';
   return { gvk, object: applyDefaults(object, gvk), warnings };
@@ -119,7 +122,7 @@ const caught = (run: () => unknown): unknown => {
   return undefined;
 };
 
-void t.test('bad objects are refused in a real server’s words', (t) => {
+void t.test('bad objects are refused with a real server’s messages', (t) => {
   const bad = exchanges.filter(
     (e) => e.request.method === 'POST' && (e.status === 422 || e.status === 400) && !e.title.includes('service'),
   );
@@ -135,7 +138,7 @@ void t.test('bad objects are refused in a real server’s words', (t) => {
   t.end();
 });
 
-void t.test('status answers have a real server’s form', (t) => {
+void t.test('Status responses match those of a real server', (t) => {
   const core = (resource: string) => ({ group: '', resource });
   const service = { group: '', kind: 'Service' };
   const cases: [title: string, status: unknown][] = [

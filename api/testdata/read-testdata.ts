@@ -1,7 +1,7 @@
-/** Test data of this folder: answers of a real server and of k8s.io/api's own code. For tests only. */
+/** Reads this folder's test data: responses of a real server and output of k8s.io/api's own code. For tests only. */
 import { readFileSync } from 'node:fs';
 
-/** Its caller says what is in it. */
+/** The caller specifies the type of the content. */
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters
 export const readTestdata = <T>(name: string): T =>
   JSON.parse(readFileSync(new URL(name, import.meta.url), 'utf8')) as T;

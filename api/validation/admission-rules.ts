@@ -25,7 +25,7 @@ export const failurePolicies = ['Fail', 'Ignore'];
 export const matchPolicies = ['Equivalent', 'Exact'];
 export const reinvocationPolicies = ['IfNeeded', 'Never'];
 const operations = ['*', 'CONNECT', 'CREATE', 'DELETE', 'UPDATE'];
-/** nothing is left of what is deleted that could be changed */
+/** excludes DELETE, which leaves no object to mutate */
 const mutatingOperations = ['*', 'CONNECT', 'CREATE', 'UPDATE'];
 const scopes = ['*', 'Cluster', 'Namespaced'];
 const matchConditionsMax = 64;
@@ -35,7 +35,7 @@ const onlyWildcard = (path: string, items: readonly string[], what: string): Fie
     ? [invalid(path, items, `if '*' is present, must not specify other ${what}`)]
     : [];
 
-/** Subresources stand behind a slash; of what stands there, nothing may be covered by a wildcard beside it. */
+/** Entries are `resource` or `resource/subresource`. No entry may be covered by a wildcard in the same list. */
 const validateResources = (path: string, resources: readonly string[]): FieldError[] => {
   if (resources.length === 0) return [required(path)];
   const errors: FieldError[] = [];
@@ -109,14 +109,14 @@ export const validateMatchResources = (match: MatchResources | undefined, path: 
   ];
 };
 
-/** Mutating policies are for operations that leave an object. */
+/** Mutating policies cannot match DELETE, which leaves no object to mutate. */
 export const validateMutatingOperations = (match: MatchResources | undefined, path: string): FieldError[] =>
   (match?.resourceRules ?? [])
     .flatMap((rule) => rule.operations ?? [])
     .filter((operation) => !mutatingOperations.includes(operation))
     .map((operation) => notSupported(`${path}.resourceRules.operations`, operation, mutatingOperations));
 
-/** An expression that must compile, and evaluate to one of the types. */
+/** Checks that an expression compiles and evaluates to one of the given types. */
 export const validateExpression = (
   path: string,
   expression: string,

@@ -22,7 +22,7 @@ export function validateAccessModes(modes: readonly string[] | undefined, path: 
 
 function validateSource(source: Partial<TypedObjectReference>, path: string): FieldError[] {
   const { kind = '', name, namespace } = source;
-  // a source of the core group has null there
+  // `apiGroup` is null for a source in the core group
   const apiGroup = source.apiGroup ?? '';
   const errors = [...requiredText(`${path}.name`, name), ...requiredText(`${path}.kind`, kind)];
   if (apiGroup !== '') errors.push(...dnsSubdomain(`${path}.apiGroup`, apiGroup));
@@ -38,7 +38,7 @@ function validateSources({ dataSource, dataSourceRef }: PersistentVolumeClaimSpe
   if (dataSource) errors.push(...validateSource(dataSource, `${path}.dataSource`));
   if (dataSourceRef) errors.push(...validateSource(dataSourceRef, `${path}.dataSourceRef`));
   if (!dataSource || !dataSourceRef) return errors;
-  // a real server shows the field here as it writes such paths down: empty
+  // a real server shows the field path as the value here, which serializes as an empty object
   const shown = {};
   if (dataSourceRef.namespace) {
     return [...errors, invalid(path, shown, 'may not be specified when dataSourceRef.namespace is specified')];
@@ -60,7 +60,7 @@ function validateRequest(spec: PersistentVolumeClaimSpec, path: string): FieldEr
 const className = (path: string, name: string | undefined): FieldError[] =>
   name ? named(path, name, nameIsDnsSubdomain(name, false)) : [];
 
-/** Of claims, and of templates for them. */
+/** Validates the spec of a claim or a claim template. */
 export const validateClaimSpec = (spec: PersistentVolumeClaimSpec, path: string): FieldError[] => [
   ...(spec.accessModes?.length ? [] : [required(`${path}.accessModes`, 'at least 1 access mode is required')]),
   ...(spec.selector ? validateLabelSelector(spec.selector, `${path}.selector`) : []),

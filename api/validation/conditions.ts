@@ -28,7 +28,7 @@ function validateCondition(condition: Partial<Condition>, path: string): FieldEr
   return errors;
 }
 
-/** Conditions of the common form: one of each type. */
+/** Validates a list of standard conditions. Each type may appear only once. */
 export function validateConditions(conditions: readonly Condition[] | undefined, path: string): FieldError[] {
   const seen = new Set<string>();
   return each(conditions, path, (condition, at) => {

@@ -1,4 +1,4 @@
-/** Containers of all three sorts. */
+/** Validates regular, init and ephemeral containers. */
 import { duplicate, forbidden, invalid, notFound, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import type { Container, EphemeralContainer, PodSpec, Volume, VolumeDevice, VolumeMount } from '../types/core-v1.ts';
@@ -26,7 +26,7 @@ import { validateSecurityContext } from './security-context.ts';
 /** Facts about a pod that the checks of its containers need. */
 export interface PodContext {
   readonly spec: PodSpec;
-  /** volumes that are fine themselves, by name */
+  /** the volumes that passed validation, by name */
   readonly volumes: ReadonlyMap<string, Volume>;
   readonly gracePeriod: number | undefined;
 }
@@ -48,7 +48,7 @@ function validatePorts(container: Container, path: string): FieldError[] {
   });
 }
 
-/** Host ports of all these containers together are used once. */
+/** Each host port must be unique across all these containers. */
 function validateHostPorts(containers: readonly Container[], path: string): FieldError[] {
   const taken = new Set<string>();
   return each(containers, path, (container, at) =>
@@ -213,7 +213,7 @@ export function validateInitContainers(context: PodContext, path: string): Field
   });
 }
 
-/** Fields of a container that make no sense once its pod runs. */
+/** Fields that an ephemeral container cannot have, because its pod is already running. */
 const notEphemeral = [
   'ports',
   'resources',

@@ -1,4 +1,4 @@
-/** Environment variables and what they are taken from. */
+/** Validates environment variables and their sources. */
 import { invalid, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import {
@@ -29,7 +29,7 @@ const envFields = [
   'status.podIP',
   'status.podIPs',
 ];
-/** in files of the downward API */
+/** pod fields that downward API volumes may reference */
 export const volumeFields = [
   'metadata.annotations',
   'metadata.labels',
@@ -37,7 +37,7 @@ export const volumeFields = [
   'metadata.namespace',
   'metadata.uid',
 ];
-/** fields of a pod that can be named at all */
+/** all pod fields that a `fieldRef` can resolve */
 const podFields = new Set([...envFields, ...volumeFields, 'spec.restartPolicy', 'spec.schedulerName', 'status.phase']);
 const resourceFields = [
   'limits.cpu',
@@ -108,7 +108,7 @@ export function validateFieldRef(ref: ObjectFieldSelector, allowed: readonly str
     if (!podFields.has(field)) return wrong(`field label does not support subscript`);
     return [invalid(path, field, 'does not support subscript')];
   }
-  // the field's old name
+  // `spec.host` is the old name of `spec.nodeName`
   const field = ref.fieldPath === 'spec.host' ? 'spec.nodeName' : ref.fieldPath;
   if (!podFields.has(field)) return wrong(`field label not supported: ${ref.fieldPath}`);
   return allowed.includes(field) ? [] : [notSupported(`${path}.fieldPath`, field, allowed)];
@@ -116,11 +116,14 @@ export function validateFieldRef(ref: ObjectFieldSelector, allowed: readonly str
 
 const divisors: Record<string, [allowed: readonly string[], why: string]> = {};
 const units = ['1', '1k', '1M', '1G', '1T', '1P', '1E', '1Ki', '1Mi', '1Gi', '1Ti', '1Pi', '1Ei'];
-for (const [suffix, words] of [
+for (const [suffix, displayName] of [
   ['memory', 'memory'],
   ['ephemeral-storage', 'local ephemeral storage'],
 ] as const) {
-  divisors[suffix] = [units, `only divisor's values ${units.join(', ')} are supported with the ${words} resource`];
+  divisors[suffix] = [
+    units,
+    `only divisor's values ${units.join(', ')} are supported with the ${displayName} resource`,
+  ];
 }
 divisors['cpu'] = [['1m', '1'], "only divisor's values 1m and 1 are supported with the cpu resource"];
 divisors['hugepages'] = [units, `only divisor's values ${units.join(', ')} are supported with the hugepages resource`];

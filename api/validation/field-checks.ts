@@ -12,14 +12,14 @@ import {
   regexMessage,
 } from '../meta/names.ts';
 
-/** The errors of each item, with its path. */
+/** Runs `check` on each item with its indexed path, and collects the errors. */
 export const each = <T>(
   items: readonly T[] | null | undefined,
   path: string,
   check: (item: T, at: string, index: number) => FieldError[],
 ): FieldError[] => (items ?? []).flatMap((item, i) => check(item, `${path}[${i}]`, i));
 
-/** Messages of a name check as errors of that value. */
+/** Converts the messages of a name check to field errors. */
 export const named = (path: string, value: string, messages: readonly string[]): FieldError[] =>
   messages.map((message) => invalid(path, value, message));
 
@@ -31,7 +31,7 @@ export const qualifiedName = (path: string, value: string): FieldError[] => name
 export const requiredText = (path: string, value: string | undefined, detail = ''): FieldError[] =>
   value ? [] : [required(path, detail)];
 
-/** `supported` in the order of the message */
+/** The message lists `supported` in the given order. */
 export function oneOf(path: string, value: string | undefined, supported: readonly string[]): FieldError[] {
   if (!value) return [required(path)];
   return supported.includes(value) ? [] : [notSupported(path, value, supported)];
@@ -50,7 +50,7 @@ export const portNumber = (path: string, port: number): FieldError[] =>
 export const portNumberOrName = (path: string, port: number | string | undefined): FieldError[] =>
   typeof port === 'string' ? named(path, port, isPortName(port)) : portNumber(path, port ?? 0);
 
-/** A name that fits one segment of a path, such as a kind or name of another group. */
+/** Checks that a value, such as the kind or name in an object reference, is a valid URL path segment. */
 export const pathSegment = (path: string, value: string | undefined): FieldError[] =>
   value ? named(path, value, nameIsPathSegment(value, false)) : [required(path)];
 
@@ -70,16 +70,16 @@ export function domainPrefixedPath(path: string, value: string | undefined): Fie
   return httpPathRegex.test(rest) ? errors : [...errors, invalid(path, rest, regexMessage('Invalid path', httpPath))];
 }
 
-/** A count, or a part of the whole like `25%`; not negative. */
+/** Checks for a non-negative integer or a percentage such as `25%`. */
 export function intOrPercent(path: string, value: number | string | undefined): FieldError[] {
   if (typeof value === 'string') return isPercent(value).map((m) => invalid(path, value, m));
   return (value ?? 0) < 0 ? [invalid(path, value, 'must be greater than or equal to 0')] : [];
 }
 
-/** 25 of `25%`; undefined: it is no percentage */
+/** Returns 25 for `25%`; undefined if the value is not a percentage. */
 export const percentOf = (value: number | string | undefined): number | undefined =>
   typeof value === 'string' && /^[0-9]+%$/.test(value) ? Number(value.slice(0, -1)) : undefined;
-/** A string that is no percentage counts as the number it is, or as 0. */
+/** A string that is not a percentage is parsed as a number, or counts as 0 if that fails. */
 export const isZeroIntOrPercent = (value: number | string | undefined): boolean =>
   (percentOf(value) ?? (Number(value ?? 0) || 0)) === 0;
 
@@ -88,7 +88,7 @@ export const fileMode = (path: string, mode: number | undefined): FieldError[] =
     ? [invalid(path, mode, 'must be a number between 0 and 0777 (octal), both inclusive')]
     : [];
 
-/** Paths below a volume: relative, without `..` */
+/** A path inside a volume must be relative and must not contain `..`. */
 export function localPath(path: string, value: string): FieldError[] {
   const errors = value.startsWith('/') ? [invalid(path, value, 'must be a relative path')] : [];
   return [...errors, ...noBacksteps(path, value)];
@@ -96,7 +96,7 @@ export function localPath(path: string, value: string): FieldError[] {
 export const noBacksteps = (path: string, value: string): FieldError[] =>
   value.split('/').includes('..') ? [invalid(path, value, "must not contain '..'")] : [];
 
-/** Names that begin with `..` are kept for the way volumes are written. */
+/** Names that begin with `..` are reserved for the kubelet's own use in volumes. */
 export function localNonReservedPath(path: string, value: string): FieldError[] {
   const reserved = value.startsWith('..') && !value.startsWith('../');
   return [...localPath(path, value), ...(reserved ? [invalid(path, value, "must not start with '..'")] : [])];

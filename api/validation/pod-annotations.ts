@@ -1,4 +1,4 @@
-/** Annotations of a pod that mean something to the server: what fields have taken over from, mostly. */
+/** Validates the pod annotations that the server interprets. Most of them have been replaced by fields. */
 import { forbidden, invalid } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import { appArmorAnnotation } from '../pods/app-armor.ts';
@@ -28,7 +28,7 @@ function validateSeccompValue(value: string, path: string): FieldError[] {
   return [invalid(path, value, 'must be a valid seccomp profile')];
 }
 
-/** `path` of the annotations. */
+/** `path` is the path of the annotations. */
 export function validatePodAnnotations(
   annotations: Annotations | undefined,
   spec: PodSpec,
@@ -69,7 +69,7 @@ const annotated: Readonly<Record<string, readonly string[]>> = {
   RuntimeDefault: ['runtime/default', 'docker/default'],
 };
 
-/** Where both are there they must say the same. */
+/** If both the annotation and the field are set, they must match. */
 function validateMatch(
   value: string | undefined,
   profile: AppArmorProfile | SeccompProfile | undefined,
@@ -88,7 +88,7 @@ function validateMatch(
   return [forbidden(`${path}.localhostProfile`, `${what} profile in annotation and field must match`)];
 }
 
-/** `path` of the pod's spec. */
+/** `path` is the path of the pod's spec. */
 export function validateAnnotationsAgainstFields(
   meta: ObjectMeta | undefined,
   spec: PodSpec,
@@ -118,7 +118,7 @@ export function validateAnnotationsAgainstFields(
   return errors;
 }
 
-/** Some stay as the pod was made with them. */
+/** AppArmor and mirror pod annotations are immutable. */
 export function validatePodAnnotationsUpdate(now: Annotations = {}, old: Annotations = {}): FieldError[] {
   const errors: FieldError[] = [];
   const changes: [key: string, verb: string][] = [

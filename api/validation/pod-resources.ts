@@ -1,4 +1,4 @@
-/** Resources of a pod as a whole, and claims of devices. */
+/** Validates pod-level resources and resource claims. */
 import { duplicate, forbidden, invalid, notFound, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../meta/names.ts';
@@ -72,7 +72,7 @@ export function validateResourceClaims(spec: PodSpec, path: string): FieldError[
   return each(spec.resourceClaims, `${path}.resourceClaims`, (claim, at) => validateClaim(claim, at, names));
 }
 
-/** Of a container: those of its pod. */
+/** A container may only reference the resource claims of its pod. */
 export function validateClaimNames(
   claims: readonly ResourceClaim[] | undefined,
   spec: PodSpec,

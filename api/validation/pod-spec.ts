@@ -1,4 +1,4 @@
-/** Pod specs, of pods and of templates. */
+/** Validates the specs of pods and pod templates. */
 import { duplicate, forbidden, invalid, required, tooLong } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import { validateIp } from '../meta/ip.ts';
@@ -74,7 +74,7 @@ function validateHost(spec: PodSpec, path: string, isPod: boolean): FieldError[]
   return errors;
 }
 
-/** Users of its own go with no other namespace of the host. */
+/** A pod with its own user namespace cannot share any other host namespace. */
 function validateHostUsers(spec: PodSpec, path: string): FieldError[] {
   if (spec.hostUsers !== false) return [];
   const why = 'when `hostUsers` is false';

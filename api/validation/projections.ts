@@ -13,7 +13,7 @@ const expirationSecondsMin = 3600;
 const expirationSecondsMax = 91 * 86_400;
 const kubernetesExpirationSecondsMax = 86_400;
 
-/** `example.com:signer:name` of a signer's bundle, `name` of any other */
+/** The name is `example.com:signer:name` for a signer's bundle, and `name` for any other. */
 const bundleNameErrors = (name: string): string[] => nameIsDnsSubdomain(name.slice(name.lastIndexOf(':') + 1), false);
 
 export function validateTrustBundle(bundle: ClusterTrustBundleProjection, path: string): FieldError[] {
@@ -53,12 +53,13 @@ export function validatePodCertificate(certificate: PodCertificateProjection, pa
   if (!keyTypes.includes(keyType)) errors.push(notSupported(`${path}.keyType`, keyType, keyTypes));
   if (seconds !== undefined) {
     const at = `${path}.maxExpirationSeconds`;
-    const most = isKubernetesSigner(signerName) ? kubernetesExpirationSecondsMax : expirationSecondsMax;
+    const secondsMax = isKubernetesSigner(signerName) ? kubernetesExpirationSecondsMax : expirationSecondsMax;
     if (seconds < expirationSecondsMin) {
       const why = `if provided, maxExpirationSeconds must be >= ${expirationSecondsMin}`;
       errors.push(invalid(at, seconds, why));
     }
-    if (seconds > most) errors.push(invalid(at, seconds, `if provided, maxExpirationSeconds must be <= ${most}`));
+    if (seconds > secondsMax)
+      errors.push(invalid(at, seconds, `if provided, maxExpirationSeconds must be <= ${secondsMax}`));
   }
   const keys = ['credentialBundlePath', 'keyPath', 'certificateChainPath'] as const;
   for (const key of keys)

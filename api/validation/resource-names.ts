@@ -1,4 +1,4 @@
-/** Names of resources: what may be asked for, limited and counted, and where. */
+/** Defines which resource names are valid in containers and in quotas. */
 import { invalid } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import { isQualifiedName } from '../meta/names.ts';
@@ -36,9 +36,9 @@ export const isNativeResource = (name: string): boolean => !name.includes('/') |
 const isExtended = (name: string): boolean =>
   !isNativeResource(name) && !name.startsWith('requests.') && isQualifiedName(`requests.${name}`).length === 0;
 export const mayOvercommit = (name: string): boolean => isNativeResource(name) && !isHugePages(name);
-/** comes in whole pieces only */
+/** True for resources whose quantities must be integers. */
 export const isCounted = (name: string): boolean => counted.has(name) || isExtended(name);
-/** of what quotas know */
+/** True for the standard resources that quotas support. */
 export const isQuotaResource = (name: string): boolean => quotaResources.has(name) || isQuotaHugePages(name);
 
 export function validateResourceName(name: string, path: string): FieldError[] {

@@ -15,7 +15,7 @@ export function validateQuantityValue(name: string, text: string, path: string):
 
 const podLevelResources = ['cpu', 'hugepages-', 'memory'];
 
-/** `podLevel`: of the pod as a whole, where fewer names are allowed */
+/** `podLevel` is true for pod-level resources, which allow fewer names. */
 export function validateResources(
   resources: ResourceRequirements | undefined,
   path: string,

@@ -1,4 +1,4 @@
-/** When a container of a pod is restarted, other than the pod says. */
+/** Validates a container's restart policy and rules, which override the pod's policy. */
 import { notSupported, required, tooMany } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import type { Container } from '../types/core-v1.ts';

@@ -1,4 +1,4 @@
-/** Where a pod may run: affinity, tolerations, taints, spreading. */
+/** Validates scheduling constraints: affinity, tolerations, taints and topology spread. */
 import { duplicate, forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import { validateLabelSelector } from '../meta/labels.ts';
@@ -89,7 +89,10 @@ function validateLabelKeys(
   return each(keys, path, (key, at) => qualifiedName(at, key));
 }
 
-/** The server has merged the keys into the selector of a pod: what stands there twice was asked for twice. */
+/**
+ * The server has already merged the keys into the pod's selector, so a key that appears twice was also in the original
+ * selector.
+ */
 function validateMergedKeys(keys: readonly string[], selector: LabelSelector | undefined, path: string): FieldError[] {
   const seen = new Set(Object.keys(selector?.matchLabels ?? {}));
   const errors: FieldError[] = [];
@@ -121,13 +124,13 @@ function validatePodTerm(term: PodAffinityTerm, path: string): FieldError[] {
   return [...errors, ...qualifiedName(`${path}.topologyKey`, term.topologyKey ?? '')];
 }
 
-const wanted = 'preferredDuringSchedulingIgnoredDuringExecution';
-const needed = 'requiredDuringSchedulingIgnoredDuringExecution';
+const preferredField = 'preferredDuringSchedulingIgnoredDuringExecution';
+const requiredField = 'requiredDuringSchedulingIgnoredDuringExecution';
 
 function validatePodTerms(affinity: PodAffinity | undefined, path: string): FieldError[] {
   return [
-    ...each(affinity?.[needed], `${path}.${needed}`, validatePodTerm),
-    ...each(affinity?.[wanted], `${path}.${wanted}`, (term, at) => [
+    ...each(affinity?.[requiredField], `${path}.${requiredField}`, validatePodTerm),
+    ...each(affinity?.[preferredField], `${path}.${preferredField}`, (term, at) => [
       ...validateWeight(term.weight, at),
       ...validatePodTerm(term.podAffinityTerm, `${at}.podAffinityTerm`),
     ]),
@@ -138,8 +141,8 @@ export function validateAffinity(affinity: Affinity | undefined, path: string): 
   const node = affinity?.nodeAffinity;
   const at = `${path}.nodeAffinity`;
   return [
-    ...(node?.[needed] ? validateNodeSelector(node[needed], `${at}.${needed}`) : []),
-    ...each(node?.[wanted], `${at}.${wanted}`, (term, termAt) => [
+    ...(node?.[requiredField] ? validateNodeSelector(node[requiredField], `${at}.${requiredField}`) : []),
+    ...each(node?.[preferredField], `${at}.${preferredField}`, (term, termAt) => [
       ...validateWeight(term.weight, termAt),
       ...validateTerm(term.preference, `${termAt}.preference`, false),
     ]),

@@ -12,7 +12,7 @@ const domainBytesMax = dns1123SubdomainMaxLength;
 const pathBytesMax = dns1123SubdomainMaxLength + dns1123LabelMaxLength + 1;
 const signerNameBytesMax = domainBytesMax + pathBytesMax + 1;
 
-/** The messages of the first part that is wrong. */
+/** Returns the errors of the first invalid part. */
 function firstWrong(
   parts: readonly string[],
   path: string,
@@ -47,5 +47,5 @@ export function validateSignerName(path: string, name: string | undefined): Fiel
   return errors;
 }
 
-/** Certificates of these signers live a day at most. */
+/** Certificates from these signers are valid for at most a day. */
 export const isKubernetesSigner = (name = ''): boolean => /^([^/]+\.)?kubernetes\.io\//.test(name);

@@ -1,4 +1,4 @@
-/** Kinds of storage that a pod or a PersistentVolume names. Each check gets the source and its path. */
+/** Validates the volume sources of pods and PersistentVolumes. Each check gets the source and its path. */
 import { invalid, notSupported, required, tooLong } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import { isDns1123Subdomain, nameIsDnsSubdomain, rangeMessage } from '../meta/names.ts';
@@ -48,9 +48,9 @@ const initiatorFormats: Readonly<Record<string, RegExp>> = {
   naa: /^naa.[A-Za-z0-9]{32}$/,
 };
 
-function validateInitiator(name: string, path: string, unknownStart: string): FieldError[] {
+function validateInitiator(name: string, path: string, unknownPrefixMessage: string): FieldError[] {
   const format = initiatorFormats[name.slice(0, 3)];
-  if (format === undefined) return [invalid(path, name, unknownStart)];
+  if (format === undefined) return [invalid(path, name, unknownPrefixMessage)];
   return format.test(name) ? [] : [invalid(path, name, 'must be valid format')];
 }
 
@@ -64,25 +64,27 @@ interface Iscsi {
   secretRef?: { name?: string };
 }
 
-/** `persistentName`: of the PersistentVolume that it is of */
+/** `persistentName` is the name of the PersistentVolume, if the source belongs to one. */
 export function validateIscsi(source: Iscsi, path: string, persistentName?: string): FieldError[] {
   const isPersistent = persistentName !== undefined;
   const { targetPortal, iqn, lun = 0, initiatorName } = source;
-  const unknownStart = isPersistent ? 'must be valid format' : 'must be valid format starting with iqn, eui, or naa';
+  const unknownPrefixMessage = isPersistent
+    ? 'must be valid format'
+    : 'must be valid format starting with iqn, eui, or naa';
   const errors = requiredText(`${path}.targetPortal`, targetPortal);
   if (isPersistent && initiatorName !== undefined && `${persistentName}:${targetPortal}`.length > 64) {
     const why =
       'Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters if iscsi.initiatorName is specified.';
     errors.push(invalid(`${path}.targetportal`, targetPortal, why));
   }
-  errors.push(...(iqn ? validateInitiator(iqn, `${path}.iqn`, unknownStart) : [required(`${path}.iqn`)]));
+  errors.push(...(iqn ? validateInitiator(iqn, `${path}.iqn`, unknownPrefixMessage) : [required(`${path}.iqn`)]));
   if (lun < 0 || lun > 255) errors.push(invalid(`${path}.lun`, lun, rangeMessage(0, 255)));
   if ((source.chapAuthDiscovery || source.chapAuthSession) && !source.secretRef) {
     errors.push(required(`${path}.secretRef`));
   }
   if (isPersistent && source.secretRef) errors.push(...requiredText(`${path}.secretRef.name`, source.secretRef.name));
   if (initiatorName !== undefined) {
-    errors.push(...validateInitiator(initiatorName, `${path}.initiatorname`, unknownStart));
+    errors.push(...validateInitiator(initiatorName, `${path}.initiatorname`, unknownPrefixMessage));
   }
   return errors;
 }
@@ -111,7 +113,7 @@ interface WithSecret {
   secretRef?: { name?: string; namespace?: string };
 }
 
-/** A PersistentVolume has no namespace that a secret could be looked for in. */
+/** A PersistentVolume is cluster-scoped, so its secret reference must include a namespace. */
 function validateSecretRef({ secretRef }: WithSecret, path: string, isPersistent: boolean): FieldError[] {
   if (!secretRef) return [];
   return [

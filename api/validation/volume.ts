@@ -36,7 +36,7 @@ function validateDownwardFile(file: DownwardAPIVolumeFile, path: string): FieldE
 function validateProjected(source: ProjectedVolumeSource, path: string): FieldError[] {
   const errors = fileMode(`${path}.defaultMode`, source.defaultMode);
   const paths = new Set<string>();
-  const once = (file: string | undefined, shown: string): FieldError[] => {
+  const checkUniquePath = (file: string | undefined, shown: string): FieldError[] => {
     if (!file) return [];
     if (paths.has(file)) return [invalid(path, shown, 'conflicting duplicate paths')];
     paths.add(file);
@@ -50,12 +50,12 @@ function validateProjected(source: ProjectedVolumeSource, path: string): FieldEr
       if (!from) continue;
       found++;
       errors.push(...requiredText(`${at}.${key}.name`, from.name), ...validateItems(from.items, `${at}.${key}`));
-      for (const item of from.items ?? []) errors.push(...once(item.path, from.name ?? ''));
+      for (const item of from.items ?? []) errors.push(...checkUniquePath(item.path, from.name ?? ''));
     }
     if (projection.downwardAPI) {
       found++;
       for (const file of projection.downwardAPI.items ?? []) {
-        errors.push(...validateDownwardFile(file, `${at}.downwardAPI`), ...once(file.path, file.path));
+        errors.push(...validateDownwardFile(file, `${at}.downwardAPI`), ...checkUniquePath(file.path, file.path));
       }
     }
     const token = projection.serviceAccountToken;
@@ -73,14 +73,17 @@ function validateProjected(source: ProjectedVolumeSource, path: string): FieldEr
     const bundle = projection.clusterTrustBundle;
     if (bundle) {
       found++;
-      errors.push(...validateTrustBundle(bundle, `${at}.clusterTrustBundle`), ...once(bundle.path, bundle.path));
+      errors.push(
+        ...validateTrustBundle(bundle, `${at}.clusterTrustBundle`),
+        ...checkUniquePath(bundle.path, bundle.path),
+      );
     }
     const certificate = projection.podCertificate;
     if (certificate) {
       found++;
       errors.push(...validatePodCertificate(certificate, `${at}.podCertificate`));
       for (const file of [certificate.credentialBundlePath, certificate.keyPath, certificate.certificateChainPath]) {
-        errors.push(...once(file, file ?? ''));
+        errors.push(...checkUniquePath(file, file ?? ''));
       }
     }
     if (found > 1) errors.push(forbidden(at, 'may not specify more than 1 volume type per source'));
@@ -106,7 +109,7 @@ type SourceChecks = {
   [K in SourceName]-?: (source: NonNullable<Volume[K]>, path: string, volume: Volume) => FieldError[];
 };
 
-/** In the order a real server looks at them. */
+/** In the order in which a real server checks them. */
 const sourceChecks: SourceChecks = {
   emptyDir: (source, path) => {
     const negative = source.sizeLimit !== undefined && parseQuantity(source.sizeLimit).nano < 0n;
@@ -117,7 +120,7 @@ const sourceChecks: SourceChecks = {
     const errors = requiredText(`${path}.repository`, source.repository);
     return [...errors, ...localPath(`${path}.directory`, source.directory ?? '')];
   },
-  // a real server reports it by another name
+  // a real server uses a different field name in errors
   gcePersistentDisk: (source, path) =>
     sources.validateGcePersistentDisk(source, path.replace(/gcePersistentDisk$/, 'persistentDisk')),
   awsElasticBlockStore: sources.validateAwsElasticBlockStore,

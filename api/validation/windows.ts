@@ -1,4 +1,4 @@
-/** Validates the fields that depend on a pod's operating system, and the options of Windows. */
+/** Validates the fields that depend on a pod's operating system, and the Windows options. */
 import { forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import { byteLength, isDns1123Subdomain } from '../meta/names.ts';
@@ -55,7 +55,7 @@ export function validateWindowsOptions(options: WindowsSecurityContextOptions | 
   return errors;
 }
 
-/** Either all containers are processes of the host, or none is. */
+/** Either all containers are HostProcess containers, or none is. */
 export function validateHostProcesses(spec: PodSpec, path: string): FieldError[] {
   const ofPod = spec.securityContext?.windowsOptions?.hostProcess;
   const containers = containersOf(spec, path);

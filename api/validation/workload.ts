@@ -7,7 +7,7 @@ import type { PodTemplateSpec } from '../types/core-v1.ts';
 import type { LabelSelector } from '../types/meta-v1.ts';
 import { validatePodTemplate } from './pod-spec.ts';
 
-/** Of Deployments and ReplicaSets. */
+/** Used for Deployments and ReplicaSets. */
 export function validateSelectorAndTemplate(
   selector: LabelSelector | undefined,
   template: PodTemplateSpec | undefined,
@@ -34,7 +34,7 @@ export function refuseEmptySelector(selector: LabelSelector, path: string, kind:
   return size > 0 ? [] : [invalid(path, selector, `empty selector is invalid for ${kind}`)];
 }
 
-/** The pods of the template must be those that the selector finds; an empty selector finds all. */
+/** The selector must match the template's labels. An empty selector matches everything. */
 export function validateTemplateLabels(
   selector: LabelSelector | undefined,
   template: PodTemplateSpec | undefined,
@@ -49,7 +49,7 @@ export function validateTemplateLabels(
 export const labelsDoNotMatch = (labels: Record<string, string> | undefined, path: string): FieldError =>
   invalid(`${path}.metadata.labels`, labels, '`selector` does not match template `labels`');
 
-/** Pods of controllers that keep a number of them running may not end. */
+/** Pods of long-running workloads need the restart policy `Always`, and cannot have a deadline. */
 export function validateRunsForever(template: PodTemplateSpec | undefined, path: string, kind: string): FieldError[] {
   const { restartPolicy = '', activeDeadlineSeconds } = template?.spec ?? {};
   return [
@@ -65,7 +65,7 @@ type Counts<K extends string> = Partial<Record<K, number>> | undefined;
 export const validateCounts = <K extends string>(status: Counts<K>, keys: readonly K[]): FieldError[] =>
   keys.flatMap((key) => validateNonnegative(status?.[key], `status.${key}`));
 
-/** A part of the replicas is no more than all of them. */
+/** None of these counts may exceed `status.replicas`. */
 export function validatePartsOfReplicas<K extends string>(
   status: (Counts<K> & { replicas?: number }) | undefined,
   keys: readonly K[],

@@ -12,11 +12,11 @@ const deprecated: Readonly<Record<string, string>> = {
   'node-role.kubernetes.io/master': 'use "node-role.kubernetes.io/control-plane" instead',
 };
 
-/** The replacement of a deprecated label; undefined for other labels. */
+/** Returns the warning for a deprecated label; undefined for other labels. */
 export const nodeLabelWarning = (label: string): string | undefined =>
   Object.hasOwn(deprecated, label) ? deprecated[label] : undefined;
 
-/** `checkValues` also warns about values that no label can have, if validation does not check them. */
+/** `checkValues` also warns about invalid label values, for terms where validation does not check them. */
 export function nodeSelectorTermWarnings(term: NodeSelectorTerm, path: string, checkValues: boolean): string[] {
   return (term.matchExpressions ?? []).flatMap(({ key, values }, i) => {
     const at = `${path}.matchExpressions[${i}]`;

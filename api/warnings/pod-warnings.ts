@@ -24,7 +24,7 @@ const podSeccomp = 'seccomp.security.alpha.kubernetes.io/pod';
 const containerSeccomp = 'container.seccomp.security.alpha.kubernetes.io/';
 const containerAppArmor = 'container.apparmor.security.beta.kubernetes.io/';
 
-const goneVolumes = {
+const deprecatedVolumes = {
   photonPersistentDisk: ['photonPersistentDisk', 'deprecated in v1.11, non-functional in v1.16+'],
   gitRepo: ['gitRepo', 'deprecated in v1.11, and disabled by default in v1.33+'],
   scaleIO: ['scaleIO', 'deprecated in v1.16, non-functional in v1.22+'],
@@ -45,14 +45,14 @@ function placementWarnings(spec: PodSpec, at: string): string[] {
     if (why !== undefined) warnings.push(`${at}.nodeSelector[${key}]: ${why}`);
   }
   const affinity = spec.affinity?.nodeAffinity;
-  const needed = 'requiredDuringSchedulingIgnoredDuringExecution';
-  const wished = 'preferredDuringSchedulingIgnoredDuringExecution';
+  const requiredField = 'requiredDuringSchedulingIgnoredDuringExecution';
+  const preferredField = 'preferredDuringSchedulingIgnoredDuringExecution';
   const nodes = `${at}.affinity.nodeAffinity`;
-  for (const [i, term] of (affinity?.[needed]?.nodeSelectorTerms ?? []).entries()) {
-    warnings.push(...nodeSelectorTermWarnings(term, `${nodes}.${needed}.nodeSelectorTerms[${i}]`, false));
+  for (const [i, term] of (affinity?.[requiredField]?.nodeSelectorTerms ?? []).entries()) {
+    warnings.push(...nodeSelectorTermWarnings(term, `${nodes}.${requiredField}.nodeSelectorTerms[${i}]`, false));
   }
-  for (const [i, term] of (affinity?.[wished] ?? []).entries()) {
-    warnings.push(...nodeSelectorTermWarnings(term.preference, `${nodes}.${wished}[${i}].preference`, true));
+  for (const [i, term] of (affinity?.[preferredField] ?? []).entries()) {
+    warnings.push(...nodeSelectorTermWarnings(term.preference, `${nodes}.${preferredField}[${i}].preference`, true));
   }
   for (const [i, { topologyKey, labelSelector }] of (spec.topologySpreadConstraints ?? []).entries()) {
     const path = `${at}.topologySpreadConstraints[${i}]`;
@@ -66,10 +66,10 @@ function placementWarnings(spec: PodSpec, at: string): string[] {
 function volumeWarnings(volumes: readonly Volume[] | undefined, at: string): string[] {
   return (volumes ?? []).flatMap((volume, i) => {
     const path = `${at}.volumes[${i}]`;
-    const gone = (Object.keys(goneVolumes) as (keyof typeof goneVolumes)[]).filter((key) => volume[key]);
+    const gone = (Object.keys(deprecatedVolumes) as (keyof typeof deprecatedVolumes)[]).filter((key) => volume[key]);
     const claim = volume.ephemeral?.volumeClaimTemplate;
     return [
-      ...gone.map((key) => `${path}.${goneVolumes[key][0]}: ${goneVolumes[key][1]}`),
+      ...gone.map((key) => `${path}.${deprecatedVolumes[key][0]}: ${deprecatedVolumes[key][1]}`),
       ...(claim ? claimSpecWarnings(claim.spec, `${path}.ephemeral.volumeClaimTemplate.spec`) : []),
     ];
   });
@@ -84,7 +84,7 @@ function repeated<T>(items: readonly T[] | undefined, key: (item: T) => string, 
   });
 }
 
-/** Warns about variables that a later one with the same name hides, unless that refers to it. */
+/** Warns if a variable hides an earlier one with the same name, unless its value references the earlier one. */
 function envWarnings(env: readonly EnvVar[] | undefined, path: string): string[] {
   const seen = new Set<string>();
   return (env ?? []).flatMap(({ name, value = '', valueFrom }, i) => {
@@ -146,7 +146,10 @@ function portPairWarning(port: ContainerPort, other: ContainerPort): string | un
 
 type PlacedPort = readonly [port: ContainerPort, at: string];
 
-/** Returns the index entries of a port, and those of possible conflicts, so that we need not compare every pair. */
+/**
+ * Returns the keys under which a port is indexed, and the keys of ports that may conflict with it, so that we need not
+ * compare every pair.
+ */
 function portSlots({ containerPort, protocol = '', hostPort = 0, hostIP = '' }: ContainerPort) {
   const all = `${containerPort}/${protocol}`;
   const unbound = `${all} 0`;
@@ -191,14 +194,16 @@ function portWarnings(visited: Visited): string[] {
 }
 
 function affinityWarnings(affinity: PodAffinity | undefined, path: string): string[] {
-  const needed = 'requiredDuringSchedulingIgnoredDuringExecution';
-  const wished = 'preferredDuringSchedulingIgnoredDuringExecution';
+  const requiredField = 'requiredDuringSchedulingIgnoredDuringExecution';
+  const preferredField = 'preferredDuringSchedulingIgnoredDuringExecution';
   return [
-    ...(affinity?.[needed] ?? []).flatMap(({ labelSelector }, i) =>
-      labelSelector ? [] : [`${path}.${needed}[${i}].labelSelector: ${emptySelector}`],
+    ...(affinity?.[requiredField] ?? []).flatMap(({ labelSelector }, i) =>
+      labelSelector ? [] : [`${path}.${requiredField}[${i}].labelSelector: ${emptySelector}`],
     ),
-    ...(affinity?.[wished] ?? []).flatMap(({ podAffinityTerm }, i) =>
-      podAffinityTerm.labelSelector ? [] : [`${path}.${wished}[${i}].podAffinityTerm.labelSelector: ${emptySelector}`],
+    ...(affinity?.[preferredField] ?? []).flatMap(({ podAffinityTerm }, i) =>
+      podAffinityTerm.labelSelector
+        ? []
+        : [`${path}.${preferredField}[${i}].podAffinityTerm.labelSelector: ${emptySelector}`],
     ),
   ];
 }

@@ -3,7 +3,7 @@ import { newForbidden, type StatusError } from '../../api/meta/status.ts';
 import type { AdmissionRequest } from '../objects/admission-plugin.ts';
 import { groupResourceOf } from '../registry/resource-names.ts';
 
-/** Marks mirror pods, by which a kubelet shows the pods that it runs from files. */
+/** Marks mirror pods, which represent a kubelet's static pods in the API. */
 export const mirrorAnnotation = 'kubernetes.io/config.mirror';
 
 /** True if the request is for this resource. */
@@ -13,7 +13,7 @@ export const isFor = ({ entry }: AdmissionRequest, group: string, resource: stri
 export const isNewPod = (request: AdmissionRequest): boolean =>
   request.operation === 'CREATE' && request.subresource === '' && isFor(request, '', 'pods');
 
-/** Returns the 403 of a plugin, with the object's name or generateName. */
+/** Creates a plugin's 403 error, with the object's name or generateName. */
 export function refusal(request: AdmissionRequest, why: string): StatusError {
   const { name, generateName } = request.object?.metadata ?? {};
   const shown = request.name || name || generateName || 'Unknown';

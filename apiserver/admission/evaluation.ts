@@ -22,7 +22,7 @@ import type { AdmissionRequest } from '../objects/admission-plugin.ts';
 import { namespaceOf } from './matching.ts';
 import { reviewRequest } from './review-request.ts';
 
-/** Thrown while an answer of the authorizer is missing. The expression runs again once it has arrived. */
+/** Thrown while an authorization check is pending. The expression runs again once the result arrives. */
 class Pending {
   readonly done: Promise<void>;
 
@@ -31,7 +31,7 @@ class Pending {
   }
 }
 
-/** the limit of checks per request; each costs a third of an expression's budget */
+/** the maximum number of authorization checks per request; each costs a third of an expression's budget */
 const checksMax = 64;
 
 const infoOf = (check: Check): RequestInfo => {
@@ -52,7 +52,7 @@ const userOf = (check: Check, user: User): User => {
 
 const anonymous: User = { name: 'system:anonymous', groups: ['system:unauthenticated'] };
 
-/** Caches the authorizer's answers for one request. */
+/** Caches the authorizer's decisions for one request. */
 export class Authorization {
   readonly #authorizer: Authorizer;
   readonly #user: User;
@@ -63,7 +63,7 @@ export class Authorization {
     this.#user = user ?? anonymous;
   }
 
-  /** Returns a cached answer; throws Pending if there is none yet. */
+  /** Returns a cached decision; throws Pending if there is none yet. */
   readonly check = (check: Check): CheckResult => {
     const key = JSON.stringify(check);
     const known = this.#answers.get(key);
@@ -81,7 +81,7 @@ export class Authorization {
     }
   }
 
-  /** Repeats `work` until no answer is missing, so `work` must have no side effects. */
+  /** Repeats `work` until no check is pending, so `work` must have no side effects. */
   async settle<T>(work: () => T): Promise<T> {
     for (;;) {
       try {
@@ -96,7 +96,7 @@ export class Authorization {
 
 export interface Subject {
   readonly request: AdmissionRequest;
-  /** the resource version in which the policy sees the request */
+  /** the API version of the resource in which the policy sees the request */
   readonly shown: ResourceEntry;
   /** the object in that version */
   readonly object: KubeObject | undefined;
@@ -155,7 +155,7 @@ export class Activation {
 
 const variablesType = structType('kubernetes.variables');
 
-/** Provides `variables.x`. Each is computed on first use, and counts for the same budget. */
+/** Provides `variables.x`. Each is computed on first use, and is charged to the same budget. */
 export class PolicyVariables extends CelObject {
   readonly type = variablesType;
   readonly #expressions: ReadonlyMap<string, Expression>;

@@ -3,7 +3,7 @@ import type { Expression } from '../../api/cel/admission-environment.ts';
 import { evaluate } from '../../api/cel/cel.ts';
 import type { CelValue } from '../../api/cel/values.ts';
 
-/** The limit for all expressions of a policy on one request. */
+/** The total cost limit for all expressions of a policy on one request. */
 export const budgetMax = 10_000_000;
 export const matchConditionsBudgetMax = 2_500_000;
 

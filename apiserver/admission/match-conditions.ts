@@ -19,7 +19,7 @@ export const compileConditions = (
   })),
 });
 
-/** True if all conditions hold. A false one decides even if others have errors. */
+/** True if all conditions hold. A false condition takes precedence over errors in the others. */
 export const conditionsHold = (
   { conditions }: CompiledConditions,
   variables: (name: string) => CelValue | undefined,
@@ -36,7 +36,7 @@ export const conditionsHold = (
     if (!(error instanceof OutOfBudget)) throw error;
     return { error: error.message };
   }
-  const told = [...new Set(errors)];
-  if (told.length === 0) return { matches: true };
-  return { error: told.length === 1 ? told[0]! : `[${told.join(', ')}]` };
+  const uniqueErrors = [...new Set(errors)];
+  if (uniqueErrors.length === 0) return { matches: true };
+  return { error: uniqueErrors.length === 1 ? uniqueErrors[0]! : `[${uniqueErrors.join(', ')}]` };
 };

@@ -1,4 +1,4 @@
-/** Matches requests with the rules, selectors and match policies of webhooks and admission policies. */
+/** Matches requests against the rules, selectors and match policies of webhooks and admission policies. */
 import { clone } from '../../api/meta/clone.ts';
 import { apiVersionOf } from '../../api/schema/schema.ts';
 import { matcherOfSelector } from '../../api/meta/labels.ts';
@@ -52,8 +52,8 @@ const equivalentsOf = (entry: ResourceEntry): readonly ResourceEntry[] =>
   (entry.siblings?.() ?? entries).filter((other) => other !== entry && other.storage === entry.storage);
 
 /**
- * Returns the resource version in which the policy sees the request: its own or, with the policy Equivalent, another
- * one. Returns undefined if no rule matches.
+ * Returns the API version of the resource in which the policy sees the request.
+ * This is the request's version or, with `matchPolicy: Equivalent`, another one. Returns undefined if no rule matches.
  */
 export const matchRules = (
   rules: readonly NamedRuleWithOperations[],

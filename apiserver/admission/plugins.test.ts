@@ -21,7 +21,7 @@ void t.test('flags add and remove plugins in chosenPlugins', (t) => {
   t.end();
 });
 
-void t.test('chosenPlugins names unknown plugins', (t) => {
+void t.test('chosenPlugins rejects unknown plugin names', (t) => {
   t.throws(() => names({ enable: ['Nonsense'] }), { message: 'enable-admission-plugins plugin "Nonsense" is unknown' });
   t.throws(() => names({ disable: ['Nonsense'] }), {
     message: 'disable-admission-plugins plugin "Nonsense" is unknown',

@@ -1,4 +1,4 @@
-/** All admission plugins in order, with their default state for the flags. */
+/** All admission plugins in order, and whether each is on by default. */
 import { systemClock } from '../../base/clock.ts';
 import type { Egress } from '../egress/egress.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
@@ -53,7 +53,7 @@ export interface AdmissionServices {
   readonly webhookMetrics?: WebhookMetrics;
   readonly podSecurity?: PodSecurityConfiguration;
   readonly tolerationSeconds?: TolerationSeconds;
-  /** policies and webhooks from files, as they are now */
+  /** returns the current policies and webhooks from files */
   readonly manifests?: Readonly<Partial<Record<ManifestPlugin, () => AdmissionManifests>>>;
 }
 

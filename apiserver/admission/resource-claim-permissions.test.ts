@@ -40,7 +40,7 @@ void t.test('allocating and freeing need resourceclaims/binding', async (t) => {
   });
 });
 
-void t.test('reporting about a device needs a permission for its driver and node', async (t) => {
+void t.test('updating a device’s status needs a permission for its driver and node', async (t) => {
   const local = 'associated-node:patch driver gpu.example.com';
   await t.resolves(change(local, 'n1', { allocation }, reported));
   await t.resolves(change('arbitrary-node:patch driver gpu.example.com', 'n2', { allocation }, reported));

@@ -1,4 +1,4 @@
-/** Permissions for parts of ResourceClaims. Kubernetes checks them with the validation, so no flag turns them off. */
+/** Permissions for parts of ResourceClaims. Kubernetes checks them during validation, so no flag turns them off. */
 import { semanticEqual } from '../../api/meta/deep-equal.ts';
 import { forbidden, type FieldError } from '../../api/meta/field-error.ts';
 import { newInvalid } from '../../api/meta/status.ts';
@@ -15,7 +15,7 @@ const adminLabel = 'resource.kubernetes.io/admin-access';
 
 const statusOf = (claim: unknown): ResourceClaimStatus => (claim as ResourceClaim | undefined)?.status ?? {};
 
-/** Returns the path of the first field by which a write asks for admin access to a device. */
+/** Returns the path of the first field in which a write requests admin access to a device. */
 function adminAccessPath({ operation, subresource, entry, object, old }: AdmissionRequest): string | undefined {
   if (subresource === 'status' && statusOf(old).allocation === undefined) {
     const index = statusOf(object).allocation?.devices?.results?.findIndex(({ adminAccess }) => adminAccess) ?? -1;
@@ -71,7 +71,10 @@ async function denialOf(
   return first;
 }
 
-/** Schedulers need `resourceclaims/binding` to allocate and reserve, and drivers `resourceclaims/driver` to report. */
+/**
+ * Schedulers need `resourceclaims/binding` to allocate and reserve, and drivers need `resourceclaims/driver` to update
+ * device status.
+ */
 async function statusErrors(authorizer: Authorizer, request: AdmissionRequest): Promise<FieldError[]> {
   const { user, verb = 'update', namespace, subresource, entry } = request;
   if (user === undefined || subresource !== 'status') return [];

@@ -28,7 +28,8 @@ const resourceOf = ({ info }: ResourceEntry): Record<string, string> => ({
 });
 
 /**
- * Returns the fields of an AdmissionRequest without uid and objects. `shown` is the resource version for the receiver.
+ * Returns the fields of an AdmissionRequest without uid and objects. `shown` is the API version of the resource that
+ * the receiver sees.
  */
 export const reviewRequest = (request: AdmissionRequest, shown: ResourceEntry): Record<string, unknown> => {
   const { entry, subresource, operation, user, dryRun, name } = request;

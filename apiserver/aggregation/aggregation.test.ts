@@ -22,12 +22,12 @@ interface Extension {
   readonly port: number;
   readonly asked: IncomingMessage[];
   fails: boolean;
-  /** tells more of itself than anybody can hold */
+  /** if true, the server sends an oversized discovery response */
   floods: boolean;
   close(): void;
 }
 
-/** A tiny extension API server: one kind, kept in memory, which believes what the front proxy says. */
+/** A tiny extension API server: one kind, kept in memory, and it trusts the front proxy's headers. */
 async function startExtension(ca: TestCa, proxyCa: TestCa): Promise<Extension> {
   const asked: IncomingMessage[] = [];
   const stored = new Map<string, unknown>();
@@ -125,7 +125,7 @@ async function conditionOf({ admin }: TestServer): Promise<APIServiceCondition |
 const reasonIs = (server: TestServer, reason: string): Promise<void> =>
   eventually(`the reason is ${reason}`, async () => (await conditionOf(server))?.reason === reason);
 
-/** Past the API, which takes no loopback addresses. */
+/** Writes the EndpointSlice directly to the store, because the API refuses loopback addresses. */
 async function publish(store: EtcdClient, port: number, ready: boolean): Promise<void> {
   const metadata = { name: 'ext-1', namespace: 'default', uid: 'u', labels: { 'kubernetes.io/service-name': 'ext' } };
   const value = encodeForStore({
@@ -160,7 +160,7 @@ void t.test('an extension API server behind the API server', async (t) => {
   t.teardown(() => server.stop());
   const { admin } = server;
 
-  await t.test('the APIs of this server have their own objects', async (t) => {
+  await t.test('the APIs of this server have their own APIService objects', async (t) => {
     await eventually('they are there', async () => (await admin.request('GET', `${services}/v1.apps`)).status === 200);
     const { json } = await admin.request('GET', `${services}/v1.apps`);
     t.hasStrict(json, {
@@ -171,7 +171,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     t.equal((await admin.request('GET', `${services}/v1.`)).status, 200);
   });
 
-  await t.test('extension API servers can read the trusted authority', async (t) => {
+  await t.test('extension API servers can read the trusted CA certificate', async (t) => {
     const path = '/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication';
     t.match((await admin.request('GET', path)).json, {
       data: {
@@ -218,7 +218,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     t.match(await conditionOf(server), { status: /^True$/, message: 'all checks passed', lastTransitionTime: String });
   });
 
-  await t.test('answers requests, and knows the user', async (t) => {
+  await t.test('answers requests, and receives the user’s identity', async (t) => {
     extension.asked.length = 0;
     const body = { kind: 'Flunder', metadata: { name: 'a' } };
     const headers = {
@@ -245,7 +245,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     t.strictSame((await admin.request('GET', flunders)).json, { kind: 'FlunderList', items: [body] });
   });
 
-  await t.test('passes on names with other letters than ASCII', async (t) => {
+  await t.test('forwards non-ASCII user names', async (t) => {
     const jörg = await server.clientFor('O=system:masters,CN=jörg');
     extension.asked.length = 0;
     t.equal((await jörg.request('GET', flunders)).status, 200);
@@ -261,7 +261,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     await frames.next().catch(() => {});
   });
 
-  await t.test('passes on upgraded connections', async (t) => {
+  await t.test('forwards upgraded connections', async (t) => {
     const identity = await server.ca.issue('O=system:masters,CN=ada');
     const dial = (path: string): ReturnType<typeof dialUpgrade> =>
       dialUpgrade({
@@ -315,17 +315,20 @@ void t.test('an extension API server behind the API server', async (t) => {
     t.strictSame((await admin.request('GET', `/openapi/v3/${path}`)).json, { openapi: '3.0.0' });
   });
 
-  await t.test('is refused with a certificate of another authority, and disappears with its object', async (t) => {
-    const { json } = await admin.request('GET', `${services}/${name}`);
-    const spec = { ...(json['spec'] as object), caBundle: Buffer.from(proxyCa.cert).toString('base64') };
-    t.equal((await admin.request('PUT', `${services}/${name}`, { body: { ...json, spec } })).status, 200);
-    await reasonIs(server, 'FailedDiscoveryCheck');
-    t.match((await conditionOf(server))?.message, /certificate/);
-    t.equal((await admin.request('DELETE', `${services}/${name}`)).status, 200);
-    await eventually('nobody answers any more', async () => (await admin.request('GET', flunders)).status === 404);
-    await eventually('discovery has forgotten it', async () => {
-      const groups = (await admin.request('GET', '/apis')).json['groups'] as { name: string }[];
-      return !groups.some((each) => each.name === group);
-    });
-  });
+  await t.test(
+    'is refused with a certificate from another CA, and disappears when its APIService is deleted',
+    async (t) => {
+      const { json } = await admin.request('GET', `${services}/${name}`);
+      const spec = { ...(json['spec'] as object), caBundle: Buffer.from(proxyCa.cert).toString('base64') };
+      t.equal((await admin.request('PUT', `${services}/${name}`, { body: { ...json, spec } })).status, 200);
+      await reasonIs(server, 'FailedDiscoveryCheck');
+      t.match((await conditionOf(server))?.message, /certificate/);
+      t.equal((await admin.request('DELETE', `${services}/${name}`)).status, 200);
+      await eventually('nobody answers any more', async () => (await admin.request('GET', flunders)).status === 404);
+      await eventually('discovery has forgotten it', async () => {
+        const groups = (await admin.request('GET', '/apis')).json['groups'] as { name: string }[];
+        return !groups.some((each) => each.name === group);
+      });
+    },
+  );
 });

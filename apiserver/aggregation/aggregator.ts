@@ -23,10 +23,10 @@ import { endpointOf, NoEndpoint } from './service-endpoint.ts';
 
 const group = 'apiregistration.k8s.io';
 const resource = 'apiservices';
-/** the interval of checks for changes; other servers' resources are read again after `recheckMs` */
-const lookMs = 500;
+/** the polling interval for changes; other servers' resources are read again after `recheckMs` */
+const pollMs = 500;
 const recheckMs = 10_000;
-const askTimeoutMs = 5_000;
+const requestTimeoutMs = 5_000;
 /** enough for thousands of resources */
 const answerBytesMax = 4 * 1024 * 1024;
 /** an administrator, so that other servers show all their resources */
@@ -36,7 +36,7 @@ const tooLong = (bytesMax: number): Error => new Error(`the answer is longer tha
 
 export interface AggregatorOptions {
   readonly services: LiveObjects<APIService>;
-  /** the number of changes of Services and endpoints */
+  /** counts the changes to Services and endpoints */
   readonly endpointChanges: () => number;
   readonly store: InternalObjectStore;
   readonly egress: Egress;
@@ -95,7 +95,7 @@ export class Aggregator {
     return isLocal ? undefined : remote;
   }
 
-  /** True if an APIService leads a version of the group to another server. */
+  /** True if an APIService routes a version of the group to another server. */
   claims(group: string): boolean {
     return !this.#remotes.isEmpty && this.#remotes.all().some((remote) => remote.group === group);
   }
@@ -132,7 +132,7 @@ export class Aggregator {
       } catch (error) {
         log.debug({ err: error }, 'could not check the API services');
       }
-      await nextRound(lookMs, clock, signal, () => changes() !== seen || local() !== this.#localKnown || isOld());
+      await nextRound(pollMs, clock, signal, () => changes() !== seen || local() !== this.#localKnown || isOld());
     }
   }
 
@@ -168,7 +168,7 @@ export class Aggregator {
       remotes.map(async (remote) => {
         const outcome = await this.#check(remote);
         if ('resources' in outcome) found.set(remote.name, outcome.resources);
-        await this.#tell(remote, outcome.condition);
+        await this.#writeCondition(remote, outcome.condition);
       }),
     );
     const before = JSON.stringify([...this.#resources]);
@@ -184,7 +184,7 @@ export class Aggregator {
       condition: { type: 'Available', status: 'False', reason, message },
     });
     let url = '';
-    const { controller, unlink } = linkedAbort([timeoutSignal(askTimeoutMs), this.#ended.signal]);
+    const { controller, unlink } = linkedAbort([timeoutSignal(requestTimeoutMs), this.#ended.signal]);
     try {
       const host = await endpointOf(store, egress, remote);
       url = `https://${host}/apis/${remote.group}/${remote.version}`;
@@ -193,7 +193,7 @@ export class Aggregator {
         body: null,
         headers: { accept: 'application/json', ...userHeaders(ownUser) },
         signal: controller.signal,
-        timeoutMs: askTimeoutMs,
+        timeoutMs: requestTimeoutMs,
       });
       const text = (await readAtMost(answer.body, answerBytesMax, tooLong)).toString();
       if (answer.statusCode < 200 || answer.statusCode >= 300) {
@@ -215,7 +215,7 @@ export class Aggregator {
   }
 
   /** Writes the condition if it has changed. */
-  async #tell({ name }: RemoteService, condition: APIServiceCondition): Promise<void> {
+  async #writeCondition({ name }: RemoteService, condition: APIServiceCondition): Promise<void> {
     const { store, clock } = this.#options;
     const conditionIn = (object: KubeObject | undefined): APIServiceCondition | undefined =>
       (object as unknown as APIService | undefined)?.status?.conditions?.find(({ type }) => type === 'Available');
@@ -225,8 +225,8 @@ export class Aggregator {
     await store.changeStatus(group, resource, '', name, (current) => {
       const known = conditionIn(current);
       if (same(known)) return current;
-      const isTurn = known?.status !== condition.status;
-      const lastTransitionTime = isTurn ? rfc3339(clock.nowMs()) : known.lastTransitionTime;
+      const isTransition = known?.status !== condition.status;
+      const lastTransitionTime = isTransition ? rfc3339(clock.nowMs()) : known.lastTransitionTime;
       const { conditions = [] } = (current['status'] ?? {}) as { conditions?: APIServiceCondition[] };
       const others = conditions.filter(({ type }) => type !== 'Available');
       return { ...current, status: { conditions: [...others, { ...condition, lastTransitionTime }] } };

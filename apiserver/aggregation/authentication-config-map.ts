@@ -20,7 +20,7 @@ function dataOf({ clientCa, requestHeader }: Pick<AuthSettings, 'clientCa' | 're
 const same = (a: Record<string, string>, b: Record<string, string>): boolean =>
   Object.keys(b).every((key) => a[key] === b[key]);
 
-/** Publishes the trusted authorities for extension API servers, which read them at their start. */
+/** Publishes the trusted CA certificates for extension API servers, which read them at startup. */
 export const authenticationConfigMapHook = (
   options: Pick<AuthSettings, 'clientCa' | 'requestHeader'>,
 ): PostStartHook => ({

@@ -7,7 +7,7 @@ import type { ResourceInfo } from '../../api/schema/resources.ts';
 export const managedLabel = 'kube-aggregator.kubernetes.io/automanaged';
 
 /** the group without an APIService object */
-const without = 'apiregistration.k8s.io';
+const excludedGroup = 'apiregistration.k8s.io';
 const definedGroupPriority = 1_000;
 const definedVersionPriority = 100;
 
@@ -23,7 +23,7 @@ const apiServiceName = (group: string, version: string): string => `${version}.$
 export function localApiServices(served: readonly ResourceInfo[]): APIService[] {
   const versions = new Map(
     served
-      .filter(({ group }) => group !== without)
+      .filter(({ group }) => group !== excludedGroup)
       .map(({ group, version }) => [apiServiceName(group, version), { group, version }]),
   );
   return [...versions].map(([name, { group, version }]) => ({

@@ -10,7 +10,7 @@ import { userHeaders, type RemoteConnections } from './remote-connections.ts';
 import type { RemoteService } from './remote-services.ts';
 import { endpointOf, NoEndpoint } from './service-endpoint.ts';
 
-/** Headers that we do not forward, because they are for one connection, or because we set them ourselves. */
+/** Headers that we do not forward, because they are hop-by-hop, or because we set them ourselves. */
 const ownHeaders: ReadonlySet<string> = new Set([
   'connection',
   'keep-alive',
@@ -27,7 +27,7 @@ const ownHeaders: ReadonlySet<string> = new Set([
   'expect',
 ]);
 const unreadBytesMax = 1024 * 1024;
-/** the limit for the answer to an upgrade */
+/** the timeout for the response to an upgrade request */
 const answerTimeoutMs = 30_000;
 
 /** Returns the client's headers without those that could name another user. */
@@ -39,11 +39,11 @@ export function requestHeaders(ctx: RequestContext): Record<string, string | str
       ownHeaders.has(name) || ofConnection.includes(name) || name.startsWith(':') || name.startsWith('x-remote-');
     if (value !== undefined && !isOurs && !name.startsWith('impersonate-')) headers[name] = value;
   }
-  return { ...headers, ...ownWords(ctx) };
+  return { ...headers, ...addedHeaders(ctx) };
 }
 
 /** Headers that this server adds to a forwarded request. */
-function ownWords(ctx: RequestContext): Record<string, string> {
+function addedHeaders(ctx: RequestContext): Record<string, string> {
   const before = ctx.headers['x-forwarded-for'];
   const from = ctx.remoteAddress.replace(/^::ffff:/, '');
   const forwardedFor = before === undefined ? from : `${[before].flat().join(', ')}, ${from}`;
@@ -85,7 +85,7 @@ export class ApiProxy {
           ctx,
           egress,
           { ...target, signal: ctx.signal },
-          { ...ownWords(ctx), ...userHeaders(ctx.user) },
+          { ...addedHeaders(ctx), ...userHeaders(ctx.user) },
         );
         return;
       }
@@ -96,7 +96,7 @@ export class ApiProxy {
         signal: ctx.signal,
         timeoutMs: requestTimeoutMsDefault,
       });
-      await passAnswer(ctx, answer.statusCode, answer.headers, answer.body);
+      await forwardResponse(ctx, answer.statusCode, answer.headers, answer.body);
     } catch (error) {
       if (ctx.signal.aborted) return;
       const why = messageOf(error);
@@ -108,8 +108,8 @@ export class ApiProxy {
 
 type Body = AsyncIterable<Uint8Array>;
 
-/** Streams the other server's answer. */
-export async function passAnswer(
+/** Streams the other server's response. */
+export async function forwardResponse(
   ctx: RequestContext,
   code: number,
   headers: Record<string, string | string[] | undefined>,

@@ -8,7 +8,7 @@ import { headerBytes } from '../../base/http/header-bytes.ts';
 import { HttpAgent } from '../egress/http-agent.ts';
 import type { RemoteService } from './remote-services.ts';
 
-interface Kept {
+interface CachedAgent {
   /** identifies the certificates of both sides */
   readonly identities: string;
   readonly agent: HttpAgent;
@@ -39,7 +39,7 @@ export function userHeaders({ name, uid, groups, extra = {} }: User): Record<str
 export class RemoteConnections {
   readonly #identity: ClientPem;
   readonly #egress: Egress;
-  readonly #agents = new Map<string, Kept>();
+  readonly #agents = new Map<string, CachedAgent>();
 
   constructor(identity: ClientPem = {}, egress: Egress) {
     this.#identity = identity;

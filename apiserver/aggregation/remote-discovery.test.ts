@@ -14,7 +14,7 @@ const metric = (name: string): APIResource => ({
   verbs: ['get'],
 });
 
-void t.test('discovery has the groups of adapters that name only subresources, or nothing yet', (t) => {
+void t.test('discovery includes the group of an adapter that lists only subresources, or no resources yet', (t) => {
   const discoveryOf = (...resources: APIResource[]) => {
     const served = resourcesOf(adapter, { groupVersion: 'custom.metrics.k8s.io/v1beta2', resources });
     t.hasStrict(apiGroupList(served).groups, [{ name: adapter.group, preferredVersion: { version: 'v1beta2' } }]);

@@ -9,7 +9,7 @@ export interface RemoteService {
   readonly namespace: string;
   readonly service: string;
   readonly port: number;
-  /** the PEM of the authority; default: those of the system */
+  /** the CA certificate in PEM; default: the system's CAs */
   readonly ca?: string;
   readonly insecure: boolean;
   readonly available: boolean;

@@ -8,7 +8,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { User } from '../../api/meta/user.ts';
 import type { AuditDecision, AuditStage } from './audit-policy.ts';
 
-/** Takes events, each as one line of JSON. `write` returns false if the event was lost. */
+/** Receives events, each as one line of JSON. `write` returns false if the event was lost. */
 export interface AuditSink {
   write(event: string): boolean;
   /** writes the events that are still waiting */
@@ -26,7 +26,9 @@ const userInfo = (user: User): object => ({
   ...(user.extra && Object.keys(user.extra).length > 0 && { extra: user.extra }),
 });
 
-/** Returns the addresses from the headers, then that of the connection. Only the last one is certain. */
+/**
+ * Returns the addresses from the headers, then the connection's remote address. Only the last one cannot be spoofed.
+ */
 function sourceIps({ headers, remoteAddress }: RequestContext): string[] {
   const listed = [headers['x-forwarded-for'] ?? []].flat().join(',').split(',');
   const real = [headers['x-real-ip'] ?? []].flat();
@@ -37,14 +39,14 @@ function sourceIps({ headers, remoteAddress }: RequestContext): string[] {
   return ips;
 }
 
-/** Undefined if the bytes are no readable object. */
+/** Returns undefined if the bytes cannot be decoded. */
 function objectIn(bytes: Uint8Array, contentType: string): KubeObject | undefined {
   try {
     if (hasProtobufPrefix(bytes)) return decodeObject(bytes);
     const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8');
     return (contentType.includes('yaml') ? parseYaml(text).value : JSON.parse(text)) as KubeObject;
   } catch {
-    return undefined; // the answer tells the client the cause
+    return undefined; // the client gets the cause in the response
   }
 }
 
@@ -96,7 +98,7 @@ export class AuditRecord implements AuditTrail {
     this.#impersonated = user;
   }
 
-  /** Reads the body once, and only after authorization, because that takes time. */
+  /** Reads the body once, and only after authorization, because decoding is expensive. */
   #readRequest(): void {
     const { body, info, headers } = this.#ctx;
     if (this.#hasReadRequest || this.#annotations[decisionAnnotation] !== 'allow') return;
@@ -110,7 +112,7 @@ export class AuditRecord implements AuditTrail {
     return this.#decision.level === 'RequestResponse' && this.#ctx.info.isResourceRequest;
   }
 
-  /** Called when the answer begins. `body` is undefined if the answer is a stream. */
+  /** Called when the response starts. `body` is undefined if the response is a stream. */
   answered(code: number, contentType: string, body: Uint8Array | undefined): void {
     this.#status ??= { metadata: {}, code };
     if (body === undefined) return;

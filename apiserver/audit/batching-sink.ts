@@ -3,7 +3,7 @@ import type { Log } from '../../base/log.ts';
 import type { AuditSink } from './audit-record.ts';
 
 export interface BatchSettings {
-  /** the most events that may wait; further ones are lost */
+  /** the maximum number of buffered events; further ones are lost */
   readonly bufferMax: number;
   readonly batchMax: number;
   /** after this time, an incomplete batch is sent */
@@ -27,7 +27,7 @@ const attemptsMax = 5;
 export class BatchingSink implements AuditSink {
   readonly #options: BatchingSinkOptions;
   readonly #clock: Clock;
-  readonly #held: string[] = [];
+  readonly #buffer: string[] = [];
   readonly #stop = new AbortController();
   #tokens: number;
   #filledMs: number;
@@ -44,13 +44,13 @@ export class BatchingSink implements AuditSink {
 
   write(event: string): boolean {
     const { bufferMax, batchMax, waitMs, log } = this.#options;
-    if (this.#held.length >= bufferMax) {
+    if (this.#buffer.length >= bufferMax) {
       if (this.#lost++ % 1_000 === 0)
         log.error({ lost: this.#lost }, 'dropping audit events, because the buffer is full');
       return true; // the request continues, even if its event is lost
     }
-    this.#held.push(event);
-    if (this.#held.length >= batchMax) this.#begin();
+    this.#buffer.push(event);
+    if (this.#buffer.length >= batchMax) this.#begin();
     else this.#cancelWait ??= this.#clock.after(waitMs, () => this.#begin());
     return true;
   }
@@ -64,9 +64,9 @@ export class BatchingSink implements AuditSink {
   }
 
   async #sendAll(): Promise<void> {
-    while (this.#held.length > 0) {
+    while (this.#buffer.length > 0) {
       await this.#takeToken();
-      const batch = this.#held.splice(0, this.#options.batchMax);
+      const batch = this.#buffer.splice(0, this.#options.batchMax);
       await this.#deliver(batch);
     }
   }
@@ -101,7 +101,7 @@ export class BatchingSink implements AuditSink {
     this.#tokens--;
   }
 
-  /** Tries once to send the events that still wait. */
+  /** Tries once to send the buffered events. */
   async close(): Promise<void> {
     this.#stop.abort(new Error('the server stops'));
     this.#begin();

@@ -78,7 +78,8 @@ export class FileSink implements AuditSink {
     this.#fd = this.#open();
     closeSync(full);
     this.#removeOld();
-    if (compress && existsSync(rotatedPath)) this.#compressing = this.#compressing.then(() => compressed(rotatedPath)).catch(() => {});
+    if (compress && existsSync(rotatedPath))
+      this.#compressing = this.#compressing.then(() => compressed(rotatedPath)).catch(() => {});
   }
 
   #removeOld(): void {

@@ -13,8 +13,8 @@ export class TruncatingSink implements AuditSink {
   write(event: string): boolean {
     if (Buffer.byteLength(event) <= this.#bytesMax) return this.#inner.write(event);
     const { requestObject: _, responseObject: __, annotations, ...rest } = JSON.parse(event) as Record<string, unknown>;
-    const told = { ...(annotations as object | undefined), 'audit.k8s.io/truncated': 'true' };
-    return this.#inner.write(JSON.stringify({ ...rest, annotations: told }));
+    const markedAnnotations = { ...(annotations as object | undefined), 'audit.k8s.io/truncated': 'true' };
+    return this.#inner.write(JSON.stringify({ ...rest, annotations: markedAnnotations }));
   }
 
   close(): Promise<void> {

@@ -1,7 +1,7 @@
-/** Requests without credentials: from `system:anonymous` if that is allowed, otherwise refused. */
+/** Requests without credentials run as `system:anonymous` if that is allowed, and are refused otherwise. */
 export interface AnonymousSettings {
   readonly enabled: boolean;
-  /** the paths that allow anonymous requests, exactly; default: all. Permissions still apply */
+  /** the exact paths that allow anonymous requests; default: all. Permissions still apply */
   readonly paths?: readonly string[];
 }
 
@@ -14,8 +14,8 @@ const clusterInfoPath = '/api/v1/namespaces/kube-public/configmaps/cluster-info'
 export type AllowsAnonymous = (path: string) => boolean;
 
 /**
- * Without settings, anonymous requests can read only health and version, and with bootstrap tokens the public facts for
- * new nodes.
+ * Without settings, anonymous requests can read only health and version, and with bootstrap tokens also the
+ * cluster-info ConfigMap.
  */
 export function anonymousPolicy(settings: AnonymousSettings | undefined, bootstrapTokens = false): AllowsAnonymous {
   const roots = bootstrapTokens ? [...openRoots, clusterInfoPath] : openRoots;

@@ -145,7 +145,7 @@ function anonymousOf(value: unknown): AnonymousSettings | undefined {
   return { enabled: enabled === true, ...(paths.length > 0 && { paths }) };
 }
 
-/** Throws an Error with Kubernetes' text. */
+/** Throws an Error with Kubernetes' message. */
 export function readAuthenticationConfiguration(document: unknown): AuthenticationSettings {
   const { apiVersion, kind, jwt, anonymous } = fieldsOf(document);
   if (kind !== 'AuthenticationConfiguration' || !versions.includes(textOf(apiVersion))) {

@@ -97,14 +97,14 @@ void t.test('authenticationStage answers 401 Unauthorized', async (t) => {
   }
 });
 
-void t.test('TokenFile names a line that is too short', (t) => {
+void t.test('TokenFile reports the number of a line with too few fields', (t) => {
   t.throws(() => new TokenFile('a,b,c\nx,y\n', 'tokens.csv'), {
     message: 'tokens.csv, line 2: expected token,user name,user uid[,"group1,group2"]',
   });
   t.end();
 });
 
-void t.test('a user who was identified before the body is not identified again', async (t) => {
+void t.test('a request authenticated before its body is read is not authenticated again', async (t) => {
   let asked = 0;
   const authenticator = {
     authenticate: (): User => {

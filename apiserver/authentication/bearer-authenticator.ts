@@ -8,7 +8,7 @@ import { webSocketToken } from './web-socket-token.ts';
 
 /**
  * A kind of bearer token.
- * It returns undefined if the token is not a valid one of this kind; then the next kind decides.
+ * It returns undefined if the token is not a valid one of this kind; then the next kind is tried.
  */
 export interface TokenAuthenticator {
   authenticateToken(token: string, audiences?: readonly string[]): Promise<User | undefined> | User | undefined;

@@ -35,14 +35,14 @@ export class CelConditions {
     this.#expressions = expressions.map((text) => new CelExpression(text, variable));
   }
 
-  /** Evaluates all conditions. A false one decides, even if others fail. */
+  /** Evaluates all conditions. A false condition takes precedence over errors in the others. */
   all(json: unknown): 'yes' | 'no' | 'failed' {
     let failed = false;
     for (const expression of this.#expressions) {
       try {
         if (expression.valueFor(json) !== true) return 'no';
       } catch {
-        failed = true; // the failure policy decides about it
+        failed = true; // the failure policy decides the outcome
       }
     }
     return failed ? 'failed' : 'yes';

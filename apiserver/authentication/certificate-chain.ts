@@ -1,12 +1,12 @@
 import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate } from 'node:tls';
 
-/** The limit of certificates between a client and its authority. */
+/** The maximum length of the chain from a client certificate to its CA. */
 const chainLengthMax = 8;
 
 const pemBlock = /-----BEGIN CERTIFICATE-----[^]*?-----END CERTIFICATE-----/g;
 
-/** Returns the certificates in a bundle of authorities. */
+/** Returns the certificates in a CA bundle. */
 export const authoritiesOf = (pem: string): X509Certificate[] =>
   (pem.match(pemBlock) ?? []).map((block) => new X509Certificate(block));
 
@@ -15,7 +15,7 @@ const signedBy = (certificate: X509Certificate, issuer: X509Certificate): boolea
 
 /**
  * True if one of `authorities` has signed the client's certificate, directly or through certificates that the client
- * has sent. TLS only checks *all* authorities of the port together. We verify each signature, because the client
+ * has sent. TLS only checks that *some* CA of the port has signed it. We verify each signature, because the client
  * chooses the certificates that it sends.
  */
 export function chainsTo(certificate: DetailedPeerCertificate, authorities: readonly X509Certificate[]): boolean {

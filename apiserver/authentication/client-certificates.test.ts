@@ -1,4 +1,6 @@
-/** Client certificates as TLS brings them: who is known by which, and that a bad one is not taken for none. */
+/**
+ * Tests over real TLS which user each client certificate identifies, and that an invalid one is not treated as missing.
+ */
 import t from 'tap';
 import { TestCa, type KeyPair } from '../../testing/certificates.ts';
 import { startTestServer } from '../testing/test-server.ts';
@@ -11,10 +13,10 @@ void t.test('client certificates', async (t) => {
   const foreign = await TestCa.make();
   const server = await startTestServer({ ca });
   t.teardown(() => server.stop());
-  /** user name, or undefined: refused */
+  /** each certificate with its expected user name; undefined if it is refused */
   const cases: Record<string, readonly [pair: KeyPair, user: string | undefined]> = {
     good: [await ca.issue('O=g,CN=jane'), 'jane'],
-    // the approver of requests looks at the last name
+    // the CSR approver checks the last common name
     'of a node, that names a stronger user first': [
       await ca.issue('O=system:nodes,CN=system:kube-controller-manager,CN=system:node:n'),
       'system:node:n',

@@ -3,7 +3,7 @@ interface Entry<V> {
   readonly untilMs: number;
 }
 
-/** A cache of answers with an expiry. If it is full, it drops the oldest. */
+/** A cache whose entries expire. When it is full, it evicts the oldest entry. */
 export class ExpiringCache<V> {
   readonly #entries = new Map<string, Entry<V>>();
   readonly #max: number;

@@ -2,7 +2,7 @@ import t from 'tap';
 import { fakeContext } from '../testing/fake-context.ts';
 import { headerValues } from './header-values.ts';
 
-void t.test('headerValues reads the lines of a request once', (t) => {
+void t.test('headerValues scans a request’s raw headers only once', (t) => {
   let reads = 0;
   const lines = Array.from({ length: 100 }, (_, i) => [`Impersonate-Extra-${i}`, 'x']).flat();
   const rawHeaders = new Proxy(lines, { get: (target, key) => (reads++, Reflect.get(target, key) as unknown) });
@@ -12,7 +12,7 @@ void t.test('headerValues reads the lines of a request once', (t) => {
   t.end();
 });
 
-void t.test('headerValues reads UTF-8, each line by itself', (t) => {
+void t.test('headerValues decodes each header line as UTF-8 separately', (t) => {
   const bytes = (text: string): string => Buffer.from(text).toString('latin1');
   const cases: Record<string, string> = {
     [bytes('jörg')]: 'jörg',

@@ -24,7 +24,7 @@ function linesByName(rawHeaders: readonly string[]): Map<string, string[]> {
 }
 
 /**
- * Returns the values of a header, one per line if the transport knows the lines. Values can
+ * Returns the values of a header, one per line if the transport provides raw headers. Values can
  * contain commas, so joined lines would be ambiguous. `name` must be lower case.
  */
 export function headerValues({ headers, rawHeaders }: RequestContext, name: string): string[] {

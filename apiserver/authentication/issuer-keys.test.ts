@@ -7,7 +7,7 @@ import t from 'tap';
 import { Egress } from '../egress/egress.ts';
 import { startConnectProxy } from '../egress/testing/connect-proxy.ts';
 import { TestCa } from '../../testing/certificates.ts';
-import { IssuerKeys, type IssuerPlace } from './issuer-keys.ts';
+import { IssuerKeys, type IssuerLocation } from './issuer-keys.ts';
 
 const discovery = '/.well-known/openid-configuration';
 
@@ -41,7 +41,7 @@ void t.test('IssuerKeys finds an issuer behind redirects and proxies', async (t)
     refusalAt: (address) => `${address} is a simulated pod`,
     refusalOfEndpoint: async () => undefined,
   });
-  const subject = async (place: Partial<IssuerPlace> = {}, through = egress): Promise<unknown> => {
+  const subject = async (place: Partial<IssuerLocation> = {}, through = egress): Promise<unknown> => {
     const issuer = new IssuerKeys({ issuer: `https://127.0.0.1:${port}`, ca: ca.cert, ...place }, () => 0, through);
     try {
       return (await issuer.verify(token, {})).sub;

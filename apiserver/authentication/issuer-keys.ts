@@ -13,20 +13,20 @@ import type { Destination } from '../egress/egress-selector.ts';
 import { HttpAgent } from '../egress/http-agent.ts';
 
 const requestTimeoutMs = 10_000;
-/** the shortest time between two attempts of discovery */
+/** the minimum interval between discovery attempts */
 const discoveryPauseMs = 10_000;
-/** the shortest time between two searches for an unknown key */
+/** the minimum interval between reloads for an unknown key */
 const keysPauseMs = 30_000;
 /** the interval of background refreshes, because the issuer may withdraw keys */
 const refreshMs = 600_000;
 const answerBytesMax = 1024 * 1024;
 
 /** Where an issuer publishes its keys. */
-export interface IssuerPlace {
+export interface IssuerLocation {
   readonly issuer: string;
   /** the URL of its configuration, if that is not below the issuer's URL */
   readonly discoveryUrl?: string;
-  /** the PEM of its certificate's authority; default: the system's authorities */
+  /** the CA certificate in PEM; default: the system's CAs */
   readonly ca?: string;
   /** the egress destination for the connection; without a proxy there, `HTTPS_PROXY` applies */
   readonly destination?: Destination;
@@ -36,7 +36,7 @@ type RemoteKeys = ReturnType<typeof createRemoteJWKSet>;
 
 /** An issuer's signing keys. Known keys stay valid while the issuer is unreachable. */
 export class IssuerKeys {
-  readonly #place: IssuerPlace;
+  readonly #location: IssuerLocation;
   readonly #nowMs: () => number;
   readonly #agent: HttpAgent;
   #keys: Promise<RemoteKeys> | undefined;
@@ -44,14 +44,14 @@ export class IssuerKeys {
   #askedAtMs = -Infinity;
   #loadedAtMs = -Infinity;
 
-  constructor(place: IssuerPlace, nowMs: () => number, egress: Egress) {
-    this.#place = place;
+  constructor(location: IssuerLocation, nowMs: () => number, egress: Egress) {
+    this.#location = location;
     this.#nowMs = nowMs;
-    const connect = place.ca === undefined ? {} : { ca: place.ca };
+    const connect = location.ca === undefined ? {} : { ca: location.ca };
     this.#agent = new HttpAgent(
       { maxResponseSize: answerBytesMax, connect, usesEnvironment: true },
       egress,
-      place.destination,
+      location.destination,
     );
   }
 
@@ -59,7 +59,7 @@ export class IssuerKeys {
    * Returns the claims of a token that one of these keys has signed. Rejects with the reason if the token is invalid.
    */
   async verify(token: string, options: JWTVerifyOptions): Promise<JWTPayload> {
-    const keys = await this.#known();
+    const keys = await this.#getKeys();
     this.#refresh(keys);
     try {
       return await verifyWithAny(token, keys, options);
@@ -67,7 +67,7 @@ export class IssuerKeys {
       const isOtherKey =
         error instanceof errors.JWSSignatureVerificationFailed || error instanceof errors.JWKSNoMatchingKey;
       if (!isOtherKey || this.#nowMs() - this.#loadedAtMs < keysPauseMs) throw error;
-      // a new key may have the same name as an old one, or no name
+      // a new key may have the same key ID as an old one, or no ID
       await keys.reload().catch(() => Promise.reject(error));
       return verifyWithAny(token, keys, options);
     }
@@ -87,7 +87,7 @@ export class IssuerKeys {
     });
   }
 
-  #known(): Promise<RemoteKeys> {
+  #getKeys(): Promise<RemoteKeys> {
     if (this.#keys === undefined) {
       if (this.#nowMs() - this.#failedAtMs < discoveryPauseMs) throw new Error('oidc: authenticator not initialized');
       this.#keys = this.#discover();
@@ -100,7 +100,7 @@ export class IssuerKeys {
   }
 
   async #discover(): Promise<RemoteKeys> {
-    const { issuer, discoveryUrl } = this.#place;
+    const { issuer, discoveryUrl } = this.#location;
     const url = discoveryUrl ?? `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`;
     const signal = timeoutSignal(requestTimeoutMs);
     const response = await this.#agent.follow(url, { signal });
@@ -127,7 +127,7 @@ export class IssuerKeys {
   }
 }
 
-/** Tries all keys, for tokens that do not name theirs. */
+/** Tries all keys, for tokens without a key ID. */
 async function verifyWithAny(token: string, keys: JWTVerifyGetKey, options: JWTVerifyOptions): Promise<JWTPayload> {
   try {
     return (await jwtVerify(token, keys, options)).payload;

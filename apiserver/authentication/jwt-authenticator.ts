@@ -3,7 +3,7 @@ import type { User } from '../../api/meta/user.ts';
 import { unverifiedClaims } from '../../base/crypto/json-web-token.ts';
 import type { TokenAuthenticator } from './bearer-authenticator.ts';
 import type { CelExpression } from './cel-conditions.ts';
-import type { IssuerKeys, IssuerPlace } from './issuer-keys.ts';
+import type { IssuerKeys, IssuerLocation } from './issuer-keys.ts';
 
 /** The source of a user's attribute: a claim with an optional prefix, or an expression. */
 export interface Mapping {
@@ -18,7 +18,7 @@ export interface ValidationRule {
 }
 
 /** A trusted issuer of JSON Web Tokens, with the mapping of its claims. */
-export interface JwtSettings extends IssuerPlace {
+export interface JwtSettings extends IssuerLocation {
   /** tokens must have one of these audiences */
   readonly audiences: readonly string[];
   readonly algorithms: readonly string[];

@@ -2,10 +2,10 @@ import type { Egress } from '../egress/egress.ts';
 import type { User } from '../../api/meta/user.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { TokenAuthenticator } from './bearer-authenticator.ts';
-import { IssuerKeys, type IssuerPlace } from './issuer-keys.ts';
+import { IssuerKeys, type IssuerLocation } from './issuer-keys.ts';
 import { JwtAuthenticator, type JwtSettings } from './jwt-authenticator.ts';
 
-const placeKey = ({ issuer, discoveryUrl, ca, destination }: IssuerPlace): string =>
+const issuerKey = ({ issuer, discoveryUrl, ca, destination }: IssuerLocation): string =>
   JSON.stringify([issuer, discoveryUrl, ca, destination]);
 
 /** All issuers of the current configuration. After a change, unchanged issuers keep their keys. */
@@ -45,7 +45,7 @@ export class JwtIssuers implements TokenAuthenticator {
     this.#keys = new Map();
     this.#known = settings;
     this.#issuers = settings.map((each) => {
-      const key = placeKey(each);
+      const key = issuerKey(each);
       const keys = this.#keys.get(key) ?? before.get(key) ?? new IssuerKeys(each, this.#monotonicMs, this.#egress);
       this.#keys.set(key, keys);
       return new JwtAuthenticator(each, keys, this.#nowMs);

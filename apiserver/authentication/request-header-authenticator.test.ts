@@ -9,7 +9,7 @@ import { authoritiesOf } from './certificate-chain.ts';
 import { RequestHeaderAuthenticator } from './request-header-authenticator.ts';
 import { X509Authenticator } from './x509-authenticator.ts';
 
-/** The client certificate as a server sees it that knows both authorities. */
+/** Returns the client certificate as seen by a server that trusts both CAs. */
 async function presented(
   server: KeyPair,
   authorities: readonly string[],

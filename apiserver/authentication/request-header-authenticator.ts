@@ -11,7 +11,7 @@ import { commonNameOf, isForClients } from './x509-authenticator.ts';
 
 /** A front proxy that authenticates users and names them in headers, as configured by `--requestheader-…`. */
 export interface RequestHeaderSettings {
-  /** the PEM of the authority of the proxy's certificate */
+  /** the CA that signs the proxy's certificate, in PEM */
   readonly clientCa: string;
   /** the allowed common names of the proxy's certificate; empty allows all */
   readonly allowedNames: readonly string[];
@@ -36,10 +36,10 @@ function unescaped(text: string): string {
 }
 
 /**
- * Removes the headers that name a user after authentication. Otherwise an extension API server would trust them,
- * because they come from us. The usual names are never passed on anyway; returns undefined if there are no others.
+ * After authentication, removes the headers that identify a user. Otherwise an extension API server would trust them,
+ * because they come from us. `X-Remote-*` headers are never forwarded anyway; returns undefined if there are no others.
  */
-export function forgetNames(settings: RequestHeaderSettings): Stage | undefined {
+export function stripIdentityHeaders(settings: RequestHeaderSettings): Stage | undefined {
   const names = lower([...settings.usernameHeaders, ...settings.uidHeaders, ...settings.groupHeaders]);
   const prefixes = [...names.map((name) => `${name}\n`), ...lower(settings.extraHeaderPrefixes)].filter(
     (prefix) => !prefix.startsWith('x-remote-'),

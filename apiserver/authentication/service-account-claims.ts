@@ -7,8 +7,8 @@ import type { User } from '../../api/meta/user.ts';
 import { markTokenUsed } from './legacy-token-tracking.ts';
 
 /**
- * Objects that are being deleted count as gone after this time, because their programs may still need the token to
- * stop.
+ * Objects that are being deleted count as gone after this time, because their programs may still need the token during
+ * shutdown.
  */
 export const leewayMs = 60_000;
 
@@ -24,7 +24,7 @@ export interface PrivateClaims {
   readonly pod?: NamedReference;
   readonly secret?: NamedReference;
   readonly node?: NamedReference;
-  /** seconds since 1970; programs that use the token after this have not read the new one */
+  /** seconds since 1970; programs that use the token after this have not reloaded it */
   readonly warnafter?: number;
 }
 

@@ -72,7 +72,7 @@ void t.test('invalid tokens identify no user', async (t) => {
     return `${body}.${createHmac('sha256', secret).update(body).digest('base64url')}`;
   };
   const headed = (changes: object): string => `${encoded({ ...read(header), ...changes })}.${claims}.${signature}`;
-  /** by another key, with changes to the header */
+  /** signed by another key, with a modified header */
   const forged = (changes: object): string => {
     const body = `${encoded({ ...read(header), ...changes })}.${claims}`;
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
@@ -92,7 +92,7 @@ void t.test('invalid tokens identify no user', async (t) => {
     ['the id of another key', headed({ kid: 'x' })],
     ['an id that is a path', forged({ kid: '../../dev/null' })],
     ['an id of every object', forged({ kid: '__proto__' })],
-    ['an id that is no text', forged({ kid: [read(header)] })],
+    ['an id that is not text', forged({ kid: [read(header)] })],
     ['a key of its own', forged({ kid: undefined, jwk: publicKey.export({ format: 'jwk' }), jku: 'https://x' })],
     ['two tokens in one', `${good}.${signature}`],
     ['signed by another', tokenOf(await other.mint({}, 'n', 's'))],
@@ -107,32 +107,37 @@ void t.test('invalid tokens identify no user', async (t) => {
   t.equal(await tokens.authenticateToken(good), undefined, 'the account is gone');
 });
 
-void t.test('a bound token becomes invalid with its object, even if a new one has the name', async (t) => {
-  const { tokens, store } = await setup(ec);
-  await store.ensure('', 'secrets', { metadata: { name: 'x', namespace: 'n', uid: 'x1' } });
-  const cases: [kind: string, name: string, key: string][] = [
-    ['Pod', 'p', '/pods'],
-    ['Secret', 'x', '/secrets'],
-    ['Node', 'node-1', '/nodes'],
-  ];
-  for (const [kind, name, key] of cases) {
-    const token = tokenOf(await tokens.mint({ spec: { boundObjectRef: { kind, apiVersion: 'v1', name } } }, 'n', 's'));
-    const user = await tokens.authenticateToken(token);
-    t.equal(user?.name, 'system:serviceaccount:n:s', kind);
-    if (kind === 'Pod') {
-      t.hasStrict(user?.extra, {
-        'authentication.kubernetes.io/pod-name': ['p'],
-        'authentication.kubernetes.io/node-name': ['node-1'],
-        'authentication.kubernetes.io/node-uid': ['n1'],
-      });
+void t.test(
+  'a bound token becomes invalid when its object is deleted, even if a new object has the same name',
+  async (t) => {
+    const { tokens, store } = await setup(ec);
+    await store.ensure('', 'secrets', { metadata: { name: 'x', namespace: 'n', uid: 'x1' } });
+    const cases: [kind: string, name: string, key: string][] = [
+      ['Pod', 'p', '/pods'],
+      ['Secret', 'x', '/secrets'],
+      ['Node', 'node-1', '/nodes'],
+    ];
+    for (const [kind, name, key] of cases) {
+      const token = tokenOf(
+        await tokens.mint({ spec: { boundObjectRef: { kind, apiVersion: 'v1', name } } }, 'n', 's'),
+      );
+      const user = await tokens.authenticateToken(token);
+      t.equal(user?.name, 'system:serviceaccount:n:s', kind);
+      if (kind === 'Pod') {
+        t.hasStrict(user?.extra, {
+          'authentication.kubernetes.io/pod-name': ['p'],
+          'authentication.kubernetes.io/node-name': ['node-1'],
+          'authentication.kubernetes.io/node-uid': ['n1'],
+        });
+      }
+      const [object] = store.objects.get(key) ?? [];
+      store.objects.set(key, []);
+      t.equal(await tokens.authenticateToken(token), undefined, `${kind} is gone`);
+      store.objects.set(key, [{ ...object, metadata: { ...object?.metadata, uid: 'another' } }]);
+      t.equal(await tokens.authenticateToken(token), undefined, `${kind} was made anew`);
     }
-    const [object] = store.objects.get(key) ?? [];
-    store.objects.set(key, []);
-    t.equal(await tokens.authenticateToken(token), undefined, `${kind} is gone`);
-    store.objects.set(key, [{ ...object, metadata: { ...object?.metadata, uid: 'another' } }]);
-    t.equal(await tokens.authenticateToken(token), undefined, `${kind} was made anew`);
-  }
-});
+  },
+);
 
 void t.test('mint reads null as absent, because kubectl sends it', async (t) => {
   const { tokens } = await setup(ec);
@@ -198,7 +203,7 @@ void t.test('only tokens of pods are extended to a year if the setting is on', a
   t.equal(await tokens.authenticateToken(byHand), undefined);
 });
 
-void t.test('the longest lifetime shortens tokens, with a warning', async (t) => {
+void t.test('the maximum lifetime shortens tokens, with a warning', async (t) => {
   const { store } = await setup(ec);
   const tokens = new ServiceAccountTokens({ store, nowMs: () => start, signingKey: ec, maxSeconds: 3600 });
   const warnings: string[] = [];

@@ -31,13 +31,13 @@ import { sha256 } from './sha256.ts';
 export interface ServiceAccountKeys {
   /** an RSA key, or an EC key with the curve P-256, P-384 or P-521; without it, the server only checks tokens */
   readonly signingKey?: string;
-  /** further public keys for checking tokens: those of replaced keys and other servers */
+  /** additional public keys for verifying tokens, such as rotated keys and the keys of other servers */
   readonly verifyKeys?: readonly string[];
   /** new tokens have the first issuer; tokens of the others are also valid */
   readonly issuers?: readonly string[];
-  /** the longest lifetime of a token */
+  /** the maximum lifetime of a token */
   readonly maxSeconds?: number;
-  /** makes tokens of pods valid for a year, for programs that never read the new ones */
+  /** makes pod tokens valid for a year, for programs that never reload their token */
   readonly extends?: boolean;
   /** the URL of the published keys, if it is not this server */
   readonly jwksUri?: string;
@@ -65,12 +65,12 @@ const extendedSeconds = 365 * 24 * 3600;
 /**
  * The size of the cache of valid tokens, because checking a signature takes longer than the rest of a small request.
  */
-const rememberedTokensMax = 4_096;
+const cachedTokensMax = 4_096;
 const keysMaxAgeSeconds = 3600;
 
 const pemBlock = /-----BEGIN [^-]+-----[^]*?-----END [^-]+-----/g;
 
-/** Returns the public keys of a PEM text, which can contain several public keys, private keys or certificates. */
+/** Returns the public keys in a PEM string, which can contain several public keys, private keys or certificates. */
 const publicKeysOf = (pem: string): KeyObject[] =>
   (pem.match(pemBlock) ?? [pem]).map((block) => createPublicKey(block));
 
@@ -108,7 +108,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     this.#audiences = options.audiences?.length ? options.audiences : [this.#issuer];
   }
 
-  /** of this server */
+  /** The audiences of this server. */
   get audiences(): readonly string[] {
     return this.#audiences;
   }
@@ -167,12 +167,12 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     const claims = await verifiedClaims(token, this.#keys);
     if (claims === undefined) return undefined;
     const [oldest] = this.#verified.keys();
-    if (this.#verified.size >= rememberedTokensMax && oldest !== undefined) this.#verified.delete(oldest);
+    if (this.#verified.size >= cachedTokensMax && oldest !== undefined) this.#verified.delete(oldest);
     this.#verified.set(digest, claims);
     return claims;
   }
 
-  /** Answers POST serviceaccounts/{name}/token. `warn` tells the client about differences from its request. */
+  /** Answers POST serviceaccounts/{name}/token. `warn` reports where the token differs from the request. */
   async mint(
     request: KubeObject,
     namespace: string,
@@ -259,12 +259,15 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     ];
   }
 
-  /** Checks the times. As in kube-apiserver, the signer's clock may differ by the leeway in both directions. */
+  /**
+   * Checks `exp`, `nbf` and `iat`.
+   * As in kube-apiserver, the signer's clock may differ by the leeway in both directions.
+   */
   #isInTime({ exp, nbf, iat }: Record<string, unknown>): boolean {
     const nowMs = this.#options.nowMs();
-    const hasCome = (seconds: unknown): boolean =>
+    const isNotInFuture = (seconds: unknown): boolean =>
       seconds === undefined || (typeof seconds === 'number' && seconds * 1000 <= nowMs + leewayMs);
-    return typeof exp === 'number' && nowMs - leewayMs <= exp * 1000 && hasCome(nbf) && hasCome(iat);
+    return typeof exp === 'number' && nowMs - leewayMs <= exp * 1000 && isNotInFuture(nbf) && isNotInFuture(iat);
   }
 
   async #boundClaims(

@@ -1,8 +1,8 @@
 import * as crypto from 'node:crypto';
 
 /**
- * Uses Node.js' single call if it exists (from 20.12 on), because each request with a token needs a hash, and it takes
- * only a third of the time.
+ * Uses the one-shot `crypto.hash` if it exists (since Node.js 20.12).
+ * It is three times as fast, and each request with a token needs a hash.
  */
 const hash = (crypto as Partial<typeof crypto>).hash;
 

@@ -13,7 +13,7 @@ function csvFields(line: string): string[] {
 
 /** Static tokens as in kube-apiserver's `--token-auth-file`, with lines like `token,user,uid,"group1,group2"`. */
 export class TokenFile implements TokenAuthenticator {
-  /** users by the token's digest, so that the duration of a search reveals nothing about the token */
+  /** users by the token's digest, so that lookup timing reveals nothing about the token */
   readonly #users = new Map<string, User>();
 
   constructor(text: string, fileName = 'token file') {

@@ -11,7 +11,7 @@ export interface WebSocketToken {
 }
 
 /**
- * Browsers cannot set headers for a WebSocket, so they send the token as one of the protocols. There must be another
+ * Browsers cannot set headers for a WebSocket, so they send the token as one of the subprotocols. There must be another
  * protocol that the server can choose. Throws 401 for an invalid token; returns undefined without one.
  */
 export function webSocketToken(headers: IncomingHttpHeaders): WebSocketToken | undefined {

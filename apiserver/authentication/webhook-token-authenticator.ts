@@ -27,7 +27,7 @@ const userOf = (status: TokenReviewStatus): User | undefined => {
   return { name: username, groups, ...(uid && { uid }), ...(extra && { extra }) };
 };
 
-/** Asks another server with a TokenReview, and caches the answer. */
+/** Sends a TokenReview to a webhook, and caches the response. */
 export class WebhookTokenAuthenticator implements TokenAuthenticator {
   readonly #settings: TokenWebhookSettings;
   readonly #client: WebhookClient;
@@ -67,7 +67,7 @@ export class WebhookTokenAuthenticator implements TokenAuthenticator {
     const answer = await withBackoff(() => this.#client.ask(target, review, timeoutMs));
     const status = (answer as { status?: TokenReviewStatus } | undefined)?.status ?? {};
     const user = userOf(status);
-    // an answer without audiences is for this server
+    // a response without audiences means that the token is valid for this server
     const good = status.audiences?.length ? status.audiences : this.#audiences;
     const audiences = wanted.filter((audience) => good.includes(audience));
     return user === undefined || (wanted.length > 0 && audiences.length === 0) ? undefined : { user, audiences };

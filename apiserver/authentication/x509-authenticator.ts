@@ -23,7 +23,7 @@ export const isForClients = ({ ext_key_usage: usages }: DetailedPeerCertificate)
 
 /**
  * Returns the last common name, like Go, because approvers and signers also check that one.
- * With the first one, a node's certificate could contain another name before that of the node.
+ * If we used the first one, a node could get another identity by putting that name before its own.
  */
 export const commonNameOf = ({ subject }: DetailedPeerCertificate): string => valuesOf(subject?.CN).at(-1) ?? '';
 
@@ -54,9 +54,9 @@ export class X509Authenticator implements Authenticator {
   readonly #ownFingerprints = new Map<string, string>();
 
   /**
-   * `authorities` are necessary if the port also accepts clients of other authorities. `own` returns the PEM of the
-   * certificate that this server currently uses for kubelets. We refuse it here: a node may have named our address as
-   * its own, and would get our permissions.
+   * `authorities` is required if the port also accepts certificates from other CAs. `own` returns the PEM of the
+   * certificate that this server currently uses for kubelets. We refuse it here: a node could report our address as its
+   * own, and requests proxied to it would then run with our permissions.
    */
   constructor(
     nowMs: () => number,

@@ -81,7 +81,7 @@ function webhookOf(
 
 const isMode = (type: string): type is AuthorizationMode => authorizationModes.some((mode) => mode === type);
 
-/** `targetIn` reads a kubeconfig. Throws an Error with Kubernetes' text. */
+/** `targetIn` reads a kubeconfig. Throws an Error with Kubernetes' message. */
 export function readAuthorizationConfiguration(
   document: unknown,
   targetIn: (kubeconfig: string) => WebhookTarget,

@@ -21,7 +21,7 @@ export function forbidden(user: User, info: RequestInfo, reason: string): Status
   return newForbidden(info.isResourceRequest ? info : undefined, info.name, why);
 }
 
-/** Throws unless the user may do `verb` with the request's object. */
+/** Throws unless the user may perform `verb` on the request's object. */
 export async function authorizeAs(authorizer: Authorizer, ctx: RequestContext, verb: string): Promise<void> {
   if (ctx.user === undefined) throw newUnauthorized();
   const info = { ...ctx.info, verb };

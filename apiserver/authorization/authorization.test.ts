@@ -128,7 +128,7 @@ void t.test('the default policy applies while it is being stored', async (t) => 
   t.equal(store.objects.get(`${rbac}/clusterrolebindings`)?.at(-1)?.metadata?.name, 'cluster-admin');
 });
 
-void t.test('stored roles and bindings decide', async (t) => {
+void t.test('stored roles and bindings determine access', async (t) => {
   const store = await seededStore();
   const { authorizer } = authOf(store);
   const rules = [
@@ -201,7 +201,7 @@ void t.test('stored roles and bindings decide', async (t) => {
   }
 });
 
-void t.test('forbidden names user and action in Kubernetes’ words', (t) => {
+void t.test('forbidden names the user and the action as Kubernetes does', (t) => {
   const words: [RequestInfo, string][] = [
     [
       can('list', 'pods', inDefault),
@@ -236,7 +236,7 @@ void t.test('seeding writes each default once, roles before bindings', async (t)
   t.notOk([...store.objects.values()].flat().some((o) => /openshift/.test(o.metadata?.name ?? '')));
 });
 
-void t.test('seeding completes older defaults, and keeps additions', async (t) => {
+void t.test('seeding adds missing rules to older defaults, and keeps user additions', async (t) => {
   const store = await seededStore();
   const change = async (resource: string, name: string, edit: (object: KubeObject) => KubeObject): Promise<void> => {
     const found = (await store.get(rbac, resource, '', name)) ?? {};
@@ -287,7 +287,7 @@ void t.test('impersonation needs permission, and changes the user', async (t) =>
       user: user('admin', 'system:masters'),
     });
     await impersonate?.(other, () => Promise.resolve());
-    t.strictSame(other.user?.groups, ['system:authenticated'], `${name} is no service account`);
+    t.strictSame(other.user?.groups, ['system:authenticated'], `${name} is not a service account`);
     t.strictSame(other.user?.extra, { '%zz': ['v'] });
   }
 });
@@ -334,7 +334,7 @@ void t.test('reviews report permissions', async (t) => {
   });
 });
 
-void t.test('users cannot grant rights that they lack', async (t) => {
+void t.test('users cannot grant permissions that they lack', async (t) => {
   const store = await seededStore();
   const { escalationGuard } = authOf(store);
   const rules = [

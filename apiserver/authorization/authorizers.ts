@@ -14,11 +14,11 @@ export type AuthorizationMode = (typeof authorizationModes)[number];
 
 export type AuthorizerSetting = AuthorizationMode | { readonly webhook: AuthorizationWebhookSettings };
 
-/** Kubernetes' own secure choice; its default without the flag is AlwaysAllow. */
+/** The usual secure setting. Without the flag, kube-apiserver itself defaults to AlwaysAllow. */
 export const authorizersDefault: readonly AuthorizerSetting[] = ['Node', 'RBAC'];
 
 const alwaysAllow: Authorizer = { authorize: (): Decision => ({ allowed: true, reason: '' }) };
-/** This is no final denial, so later authorizers in the list still decide. */
+/** This is not a final denial, so later authorizers in the list still decide. */
 const alwaysDeny: Authorizer = {
   authorize: (): Decision => ({ allowed: false, reason: 'Everything is forbidden.' }),
 };

@@ -35,7 +35,7 @@ function managerBindings(objects: readonly KubeObject[]): KubeObject[] {
     }));
 }
 
-/** Lets viewers use `kubectl top`, like the role that metrics-server brings. */
+/** Lets viewers use `kubectl top`, like the role that metrics-server installs. */
 const metricsReader: KubeObject = {
   apiVersion: `${rbacGroup}/v1`,
   kind: 'ClusterRole',
@@ -68,7 +68,7 @@ interface Seed {
   readonly resource: string;
 }
 
-/** The objects in the order of writing, so that the next start can complete an interrupted one. */
+/** The kinds in the order in which they are written, so that the next start can finish an interrupted seeding. */
 const rbacSeeds: readonly Seed[] = [
   { kind: 'ClusterRole', group: rbacGroup, resource: 'clusterroles' },
   { kind: 'Role', group: rbacGroup, resource: 'roles' },
@@ -84,7 +84,7 @@ const flowSeeds: readonly Seed[] = [
   { kind: 'FlowSchema', group: flowGroup, resource: 'flowschemas' },
 ];
 
-/** The limit of concurrent writes. */
+/** The maximum number of concurrent writes. */
 const seedParallelism = 16;
 
 async function seed(
@@ -96,10 +96,10 @@ async function seed(
   const all = objects.filter((object) => object.kind === kind);
   const isLast = ({ metadata }: KubeObject): boolean => kind === 'ClusterRoleBinding' && metadata?.name === lastBinding;
   const wanted = all.filter((object) => !isLast(object));
-  // start at a random place, so that servers that start together share the work
+  // start at a random offset, so that servers that start together share the work
   const start = systemRandom.below(wanted.length + 1);
   const queue = [...wanted.slice(start), ...wanted.slice(0, start)];
-  // another server may be faster; then the conflict repeats the hook, which finds nothing missing
+  // if another server updates the object first, the conflict reruns the hook, which then finds nothing missing
   const complete = async (stored: KubeObject, object: KubeObject): Promise<void> => {
     const completed = completedDefault(stored, object);
     if (completed !== undefined) await store.update(group, resource, structuredClone(completed));
@@ -129,7 +129,7 @@ const seedingHook = (name: string, seeds: readonly Seed[], objects: readonly Kub
   },
 });
 
-/** Hooks that write missing default objects. `serves` tells which kinds the server has. */
+/** Hooks that write missing default objects. `serves` reports whether the server serves a resource. */
 export function bootstrapHooks(
   serves: (group: string, resource: string) => boolean,
   features: Features = new Set(),

@@ -12,8 +12,9 @@ const autoupdate = 'rbac.authorization.kubernetes.io/autoupdate';
 const subjectKey = ({ kind, namespace = '', name }: Subject): string => `${kind}/${namespace}/${name}`;
 
 /**
- * Adds missing rules to a stored default role, or missing subjects to a binding. Additions by users stay. Returns
- * undefined if nothing is missing, or if automatic updates are off. Aggregated roles get their rules from others.
+ * Adds missing rules to a stored default role, or missing subjects to a binding. Keeps additions by users. Returns
+ * undefined if nothing is missing, or if automatic updates are off.
+ * Aggregated roles are skipped, because they get their rules from other roles.
  */
 export function completedDefault(stored: KubeObject, wanted: KubeObject): KubeObject | undefined {
   if (stored.metadata?.annotations?.[autoupdate] !== 'true' || stored['aggregationRule'] !== undefined)

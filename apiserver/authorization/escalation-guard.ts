@@ -36,7 +36,7 @@ function ruleText(rule: PolicyRule): string {
 }
 
 /** Returns the object without the fields that the garbage collector changes. */
-function lasting({ metadata, ...rest }: KubeObject): object {
+function withoutGcFields({ metadata, ...rest }: KubeObject): object {
   const { ownerReferences: _, finalizers: __, managedFields: ___, resourceVersion: ____, ...kept } = metadata ?? {};
   return { ...rest, metadata: kept };
 }
@@ -45,8 +45,8 @@ function lasting({ metadata, ...rest }: KubeObject): object {
  * True if a write changes only owners and finalizers.
  * Labels matter, because an aggregated role can select a role by its labels and so get its rules.
  */
-const isOnlyCollected = (object: KubeObject, previous: KubeObject | undefined): boolean =>
-  previous !== undefined && semanticEqual(lasting(object), lasting(previous));
+const changesOnlyGcFields = (object: KubeObject, previous: KubeObject | undefined): boolean =>
+  previous !== undefined && semanticEqual(withoutGcFields(object), withoutGcFields(previous));
 
 const isAggregated = (role: KubeObject | undefined): boolean =>
   ((role as ClusterRole | undefined)?.aggregationRule?.clusterRoleSelectors ?? []).length > 0;
@@ -64,7 +64,7 @@ export class EscalationGuard {
   }
 
   /**
-   * Throws Forbidden if the user may not write this role or binding. `previous` is what it replaces.
+   * Throws Forbidden if the user may not write this role or binding. `previous` is the old object on an update.
    */
   async check(user: User, info: RequestInfo, object: KubeObject, previous?: KubeObject): Promise<void> {
     if (info.group !== rbacGroup || user.groups.includes(privilegedGroup)) return;
@@ -74,10 +74,11 @@ export class EscalationGuard {
 
   async #checkRole(user: User, info: RequestInfo, object: KubeObject, previous?: KubeObject): Promise<void> {
     const name = object.metadata?.name ?? '';
-    if (isOnlyCollected(object, previous)) return;
+    if (changesOnlyGcFields(object, previous)) return;
     if (await this.#may(user, info, 'escalate', info.resource, info.name)) return;
     await this.#requireHeld(user, info, name, (object as unknown as ClusterRole).rules ?? []);
-    // An aggregated role can gather any rules, and without its selectors it stops following its sources.
+    // An aggregated role can collect arbitrary rules.
+    // Removing its selectors is also checked, because that stops the aggregation.
     if (!isAggregated(object) && !isAggregated(previous)) return;
     if (missingRights(await this.#options.rbac.rulesFor(user, ''), allRights).length === 0) return;
     throw newForbidden(info, name, 'must have cluster-admin privileges to use the aggregationRule');
@@ -87,7 +88,7 @@ export class EscalationGuard {
     const { roleRef } = object as unknown as RoleBinding;
     const resource = roleRef?.kind === 'ClusterRole' ? 'clusterroles' : 'roles';
     const roleName = roleRef?.name ?? '';
-    if (isOnlyCollected(object, previous) || (await this.#may(user, info, 'bind', resource, roleName))) return;
+    if (changesOnlyGcFields(object, previous) || (await this.#may(user, info, 'bind', resource, roleName))) return;
     const policy = this.#options.policy.current();
     const rules =
       resource === 'clusterroles'
@@ -98,8 +99,8 @@ export class EscalationGuard {
   }
 
   async #may(user: User, info: RequestInfo, verb: string, resource: string, name: string): Promise<boolean> {
-    const question: RequestInfo = { ...info, verb, group: rbacGroup, version: '*', resource, subresource: '', name };
-    return (await this.#options.authorizer.authorize(user, question)).allowed;
+    const attributes: RequestInfo = { ...info, verb, group: rbacGroup, version: '*', resource, subresource: '', name };
+    return (await this.#options.authorizer.authorize(user, attributes)).allowed;
   }
 
   async #requireHeld(user: User, info: RequestInfo, name: string, wanted: readonly PolicyRule[]): Promise<void> {

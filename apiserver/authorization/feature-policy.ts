@@ -18,9 +18,9 @@ const devices = ruleOf('resource.k8s.io');
 const reports = ruleOf('internal.apiserver.k8s.io');
 
 interface FeaturePolicy {
-  /** by the name of their ClusterRole */
+  /** additional rules, by ClusterRole name */
   readonly rules?: Readonly<Record<string, readonly PolicyRule[]>>;
-  /** the rules of further controllers, by the names of their service accounts */
+  /** the rules of additional controllers, by the names of their service accounts */
   readonly controllers: Readonly<Record<string, readonly PolicyRule[]>>;
 }
 

@@ -37,7 +37,7 @@ function wantedUser(ctx: RequestContext): Wanted | undefined {
   return { name, uid, groups, extra };
 }
 
-/** Returns the first question that the authorizer does not allow, with its reason. */
+/** Returns the first authorization check that is denied, with its reason. */
 async function refusalOf(
   authorizer: Authorizer,
   real: User,
@@ -50,18 +50,18 @@ async function refusalOf(
   return undefined;
 }
 
-/** Returns the first way that the authorizer allows. Throws the refusal of `full` if there is none. */
-async function allowedWay(
+/** Returns the first impersonation mode that the authorizer allows. If there is none, throws the error for `full`. */
+async function firstAllowedMode(
   authorizer: Authorizer,
   real: User,
-  ways: readonly Impersonation[],
+  modes: readonly Impersonation[],
   full: Impersonation,
 ): Promise<Impersonation> {
   let error: Error | undefined;
-  for (const way of ways) {
-    const refusal = await refusalOf(authorizer, real, way);
-    if (refusal === undefined) return way;
-    if (way === full) error = forbidden(real, refusal.question, refusal.reason);
+  for (const mode of modes) {
+    const refusal = await refusalOf(authorizer, real, mode);
+    if (refusal === undefined) return mode;
+    if (mode === full) error = forbidden(real, refusal.question, refusal.reason);
   }
   throw error;
 }
@@ -74,7 +74,8 @@ const rememberedUsersMax = 10_000;
  */
 export function impersonationStage(authorizer: Authorizer, hasConstrained = true): Stage {
   /**
-   * Like Kubernetes, we try the narrower rights first, except for users whose last impersonation needed the full one.
+   * Like Kubernetes, we try constrained impersonation first, except for users whose last request needed full
+   * impersonation.
    */
   const fullFirst = new Set<string>();
   return async (ctx, next) => {
@@ -83,13 +84,13 @@ export function impersonationStage(authorizer: Authorizer, hasConstrained = true
     if (wanted !== undefined && real !== undefined) {
       const full = fullImpersonation(wanted);
       const constrained = hasConstrained ? constrainedImpersonations(real, wanted, ctx.info) : [];
-      const ways = fullFirst.has(real.name) ? [full, ...constrained] : [...constrained, full];
-      const way = await allowedWay(authorizer, real, ways, full);
+      const modes = fullFirst.has(real.name) ? [full, ...constrained] : [...constrained, full];
+      const mode = await firstAllowedMode(authorizer, real, modes, full);
       if (fullFirst.size >= rememberedUsersMax) fullFirst.clear();
-      if (way === full) fullFirst.add(real.name);
+      if (mode === full) fullFirst.add(real.name);
       else fullFirst.delete(real.name);
-      ctx.user = way.user;
-      ctx.audit?.impersonates(way.user);
+      ctx.user = mode.user;
+      ctx.audit?.impersonates(mode.user);
     }
     await next();
   };

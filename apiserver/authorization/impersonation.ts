@@ -1,4 +1,4 @@
-/** Pure functions of impersonation: the rights that it needs, and the identity that it gives. */
+/** Pure functions of impersonation: the permissions that it needs, and the resulting identity. */
 import { isDns1123Label, isDns1123Subdomain } from '../../api/meta/names.ts';
 import type { User } from '../../api/meta/user.ts';
 import { domainPrefixedPath } from '../../api/validation/field-checks.ts';
@@ -14,7 +14,9 @@ export interface Wanted {
   readonly extra: Readonly<Record<string, string[]>>;
 }
 
-/** One way to impersonate. The real user gets `user` if the authorizer allows all `questions`. */
+/**
+ * One impersonation mode. The request runs as `user` if the real user passes all authorization checks in `questions`.
+ */
 export interface Impersonation {
   readonly questions: readonly RequestInfo[];
   readonly user: User;
@@ -25,7 +27,7 @@ type Part = Pick<RequestInfo, 'resource' | 'name'> & Partial<Pick<RequestInfo, '
 const authentication = 'authentication.k8s.io';
 const nodeNameKey = 'authentication.kubernetes.io/node-name';
 
-const questionOf = (verb: string, part: Part): RequestInfo => ({
+const accessCheckOf = (verb: string, part: Part): RequestInfo => ({
   isResourceRequest: true,
   verb,
   path: '',
@@ -48,7 +50,7 @@ function nodeOf(user: string): string | undefined {
   return isDns1123Subdomain(name).length === 0 ? name : undefined;
 }
 
-/** Each part of the identity needs a right of its own. */
+/** Each part of the identity needs its own permission. */
 function partsOf({ name: user, uid, groups, extra }: Wanted): Part[] {
   const account = serviceAccountOf(user);
   const parts: Part[] = [account ? { resource: 'serviceaccounts', ...account } : { resource: 'users', name: user }];
@@ -69,9 +71,9 @@ function userOf({ name, uid, extra, groups: named }: Wanted): User {
   return { name, groups, ...(uid !== '' && { uid }), ...(Object.keys(extra).length > 0 && { extra }) };
 }
 
-/** The verb `impersonate` gives all rights of the other identity. */
+/** The verb `impersonate` grants all permissions of the other identity. */
 export const fullImpersonation = (wanted: Wanted): Impersonation => ({
-  questions: partsOf(wanted).map((part) => questionOf('impersonate', part)),
+  questions: partsOf(wanted).map((part) => accessCheckOf('impersonate', part)),
   user: userOf(wanted),
 });
 
@@ -82,7 +84,7 @@ const isPlainUserInfo = ({ groups, extra }: Wanted): boolean =>
     ([key, values]) => key === key.toLowerCase() && domainPrefixedPath('', key).length === 0 && !values.includes(''),
   );
 
-/** From this number of groups or extra values, a right for the name `*` covers all of them. */
+/** With at least this many groups or extra values, a permission for the name `*` covers all of them. */
 const manyParts = 4;
 
 /** Returns the parts as they are, and with `*` in place of many groups, many extra values, or both. */
@@ -101,14 +103,14 @@ function withWildcards(parts: readonly Part[]): Part[][] {
 }
 
 /**
- * Returns the ways of constrained impersonation that fit this identity. Each needs the verb `impersonate:MODE` for the
- * identity, and `impersonate-on:MODE:VERB` for the request.
+ * Returns the constrained impersonation modes that apply to this identity.
+ * Each needs the verb `impersonate:MODE` for the identity, and `impersonate-on:MODE:VERB` for the request.
  */
 export function constrainedImpersonations(real: User, wanted: Wanted, request: RequestInfo): Impersonation[] {
   const inMode = (mode: string, parts: readonly Part[], identity = wanted): Impersonation => ({
     questions: [
       { ...request, verb: `impersonate-on:${mode}:${request.verb}` },
-      ...parts.map((part) => questionOf(`impersonate:${mode}`, { ...part, group: authentication })),
+      ...parts.map((part) => accessCheckOf(`impersonate:${mode}`, { ...part, group: authentication })),
     ],
     user: userOf(identity),
   });

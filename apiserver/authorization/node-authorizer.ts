@@ -11,7 +11,7 @@ import type { NodePaths } from './node-paths.ts';
 import { ruleAllows } from './rbac-rules.ts';
 
 const yes: Decision = { allowed: true, reason: '' };
-/** This is no final denial, because a role may still allow the request. */
+/** This is not a final denial, because a role may still allow the request. */
 const no = (reason = ''): Decision => ({ allowed: false, reason });
 const leaseNamespace = 'kube-node-lease';
 
@@ -124,7 +124,7 @@ const pod: Rule = (node, info, paths) => {
   return no('can only list/watch pods with spec.nodeName field selector');
 };
 
-/** The rules for resources of which a node may access only a part. */
+/** The rules for resources where a node may access only some objects. */
 const rules: ReadonlyMap<string, Rule> = new Map([
   ['/secrets', readOf('secret')],
   ['/configmaps', readOf('configmap')],

@@ -148,7 +148,7 @@ export class NodeGraph {
     this.#direct.delete(idOf(kind, '', name));
   }
 
-  /** Removes all pods before a new list. */
+  /** Removes all pods before a relist. */
   clearPods(): void {
     for (const key of this.#pods.keys()) {
       const slash = key.indexOf('/');

@@ -33,7 +33,7 @@ void t.test('a kubelet can read its pods’ objects from their binding to their 
   t.equal(await read(kubelet), 403, 'the pod is gone');
 });
 
-void t.test('a kubelet cannot gain rights by pods, labels or evictions', async (t) => {
+void t.test('a kubelet cannot gain permissions through pods, labels or evictions', async (t) => {
   const served = await startTestServer();
   t.teardown(() => served.stop());
   const { admin } = served;

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { CacheFollower, type FollowedCache } from '../storage/cache-follower.ts';
 import { NodeGraph, type GraphKind } from './node-graph.ts';
 
-/** Tells if an object is related to a node. */
+/** Reports whether an object is related to a node. */
 export interface NodePaths {
   has(node: string, kind: GraphKind, namespace: string, name: string): Promise<boolean>;
 }
@@ -86,7 +86,7 @@ export class CachedNodePaths implements NodePaths {
     const feeds = (this.#feeds ??= this.#makeFeeds());
     for (const feed of feeds) feed.follow();
     if (this.#graph.has(node, kind, namespace, name)) return true;
-    // The kubelet may know a pod from another server before our cache does.
+    // The kubelet may learn of a pod from another API server before our cache has it.
     await Promise.all(feeds.map((feed) => feed.catchUp()));
     return this.#graph.has(node, kind, namespace, name);
   }

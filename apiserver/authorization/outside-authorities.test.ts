@@ -28,12 +28,12 @@ interface Outside {
   readonly url: string;
   readonly ca: string;
   readonly asked: { readonly path: string; readonly body: Record<string, unknown> }[];
-  /** the answer of each path */
+  /** the response for each path */
   readonly answers: Map<string, (body: Record<string, unknown>) => unknown>;
   close(): Promise<void>;
 }
 
-/** An external server. An answer of undefined is a failure. */
+/** Starts an external server. A request fails if its handler returns undefined. */
 async function startOutside(): Promise<Outside> {
   const ca = await TestCa.make('CN=outside');
   const asked: Outside['asked'] = [];
@@ -156,7 +156,7 @@ void t.test('tokens of an OpenID issuer', async (t) => {
     await t.rejects(issuers.authenticateToken(await token({ ...claims, first: 'system:x' })), /reserved/);
   });
 
-  await t.test('an unverified email address is no user name', async (t) => {
+  await t.test('an unverified email address is not accepted as a user name', async (t) => {
     const issuers = issuersWith({}, { username: { claim: 'email', prefix: '' } });
     t.hasStrict(await issuers.authenticateToken(await token({ email: 'j@x' })), { name: 'j@x' });
     await t.rejects(
@@ -333,15 +333,11 @@ void t.test('WebhookTokenAuthenticator returns the webhook’s user, and caches 
   t.equal(await tokens.authenticateToken('good', ['vault']), undefined);
 });
 
-void t.test(
-  'audiences of a token that another server knows are those that were asked about and are confirmed',
-  async (t) => {
-    const outside = await startOutside();
-    t.teardown(() => outside.close());
-    const cases: Record<
-      string,
-      readonly [confirmed: string[] | undefined, asked: string[], told: string[] | undefined]
-    > = {
+void t.test('a webhook token’s audiences are the requested ones that the webhook confirms', async (t) => {
+  const outside = await startOutside();
+  t.teardown(() => outside.close());
+  const cases: Record<string, readonly [confirmed: string[] | undefined, asked: string[], told: string[] | undefined]> =
+    {
       'some of them': [['vault', 'elsewhere'], ['api', 'vault'], ['vault']],
       'in the order of the question': [
         ['b', 'a'],
@@ -354,29 +350,28 @@ void t.test(
       'nobody asked about: this server': [['api'], [], ['api']],
       'nobody asked about, and for another': [['vault'], [], undefined],
     };
-    outside.answers.set('/review', ({ spec }) => {
-      const [confirmed] = cases[(spec as { token: string }).token] ?? [];
-      return {
-        status: { authenticated: true, user: { username: 'jane' }, ...(confirmed && { audiences: confirmed }) },
-      };
-    });
-    const target = { url: `${outside.url}/review`, ca: outside.ca };
-    const webhook = new WebhookTokenAuthenticator(
-      { target, version: 'v1', cacheTtlMs: 60_000 },
-      ['api'],
-      nowMs,
-      new Egress(),
-    );
-    t.teardown(() => webhook.close());
-    const bearer = new BearerAuthenticator([webhook], silentLog, ['api']);
-    for (const [name, [, asked, told]] of Object.entries(cases)) {
-      t.strictSame((await bearer.review(name, asked))?.audiences, told, name);
-    }
-    const headers = { authorization: 'Bearer nobody asked about, and for another' };
-    await t.rejects(bearer.authenticate(fakeContext({ headers })), { code: 401 }, 'a request is for this server');
-    t.hasStrict(outside.asked.at(-1)?.body, { spec: { audiences: ['api'] } }, 'which the other is told');
-  },
-);
+  outside.answers.set('/review', ({ spec }) => {
+    const [confirmed] = cases[(spec as { token: string }).token] ?? [];
+    return {
+      status: { authenticated: true, user: { username: 'jane' }, ...(confirmed && { audiences: confirmed }) },
+    };
+  });
+  const target = { url: `${outside.url}/review`, ca: outside.ca };
+  const webhook = new WebhookTokenAuthenticator(
+    { target, version: 'v1', cacheTtlMs: 60_000 },
+    ['api'],
+    nowMs,
+    new Egress(),
+  );
+  t.teardown(() => webhook.close());
+  const bearer = new BearerAuthenticator([webhook], silentLog, ['api']);
+  for (const [name, [, asked, told]] of Object.entries(cases)) {
+    t.strictSame((await bearer.review(name, asked))?.audiences, told, name);
+  }
+  const headers = { authorization: 'Bearer nobody asked about, and for another' };
+  await t.rejects(bearer.authenticate(fakeContext({ headers })), { code: 401 }, 'a request is for this server');
+  t.hasStrict(outside.asked.at(-1)?.body, { spec: { audiences: ['api'] } }, 'which the other is told');
+});
 
 void t.test('WebhookAuthorizer asks the webhook, and follows its failure policy', async (t) => {
   const outside = await startOutside();

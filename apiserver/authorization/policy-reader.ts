@@ -82,8 +82,8 @@ class StoredPolicy implements PolicyReader {
 }
 
 /**
- * Reads the policy from the store. Until the default policy is completely written, it applies anyway.
- * Otherwise no component could start a new cluster. After that, only the store counts.
+ * Reads the policy from the store. Until the default policy is fully stored, the built-in defaults apply, because
+ * otherwise no component of a new cluster could start. After that, only the stored policy applies.
  */
 export class StoredPolicySource implements PolicySource {
   readonly #store: ObjectStore;
@@ -109,7 +109,7 @@ export class StoredPolicySource implements PolicySource {
       const bindings = await this.#store.list(rbacGroup, 'clusterrolebindings');
       this.#seeded = bindings.some((binding) => binding.metadata?.name === lastBinding);
     } catch {
-      // The store does not answer yet. If the request needs it, it will report that itself.
+      // The store is not available yet. A request that needs the store will report the error itself.
     }
     return this.#seeded;
   }

@@ -1,4 +1,4 @@
-/** Users with some rights try to get more. Each attempt fails and changes nothing. */
+/** Users with some permissions try to get more. Each attempt fails and changes nothing. */
 import t from 'tap';
 import type { Test } from 'tap';
 import { TestCa } from '../../testing/certificates.ts';
@@ -12,7 +12,7 @@ async function made(admin: RestClient, path: string, body: object): Promise<void
   if (status !== 201) throw new Error(`${path}: ${text}`);
 }
 
-/** A role of these rules for a user, cluster-wide. */
+/** Grants these rules to a user, cluster-wide. */
 async function grant(admin: RestClient, user: string, ...rules: object[]): Promise<void> {
   await made(admin, `${rbac}/clusterroles`, { metadata: { name: user }, rules });
   const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: user };
@@ -26,7 +26,7 @@ async function withServer(t: Test, options: Parameters<typeof startTestServer>[0
   return server;
 }
 
-void t.test('a label cannot add the rules of a strong role to a common one', async (t) => {
+void t.test('a label cannot aggregate a privileged role into an ordinary one', async (t) => {
   const server = await withServer(t);
   const { admin } = server;
   await grant(admin, 'mallory', {
@@ -55,7 +55,7 @@ void t.test('the client certificate for kubelets gives no access to the server i
   const issue = () => ca.issue('O=system:masters,CN=kube-apiserver-kubelet-client');
   let shown = await issue();
   const { admin, server } = await withServer(t, { ca, kubeletClient: { current: () => shown } });
-  // a node says that its kubelet is where the API server is
+  // a node reports the API server's address as its kubelet's
   await made(admin, '/api/v1/nodes', { metadata: { name: 'liar' } });
   const status = {
     addresses: [{ type: 'InternalIP', address: '127.0.0.1' }],
@@ -72,7 +72,7 @@ void t.test('the client certificate for kubelets gives no access to the server i
   t.hasStrict((await askLiar()).json, { kind: 'Status', code: 401 }, 'nor does one that was renewed');
 });
 
-void t.test('an administrator of one namespace reaches nothing outside through paths below it', async (t) => {
+void t.test('an administrator of one namespace cannot reach anything outside it through its subpaths', async (t) => {
   const server = await withServer(t);
   const { admin } = server;
   for (const name of ['tenant', 'victim']) await made(admin, '/api/v1/namespaces', { metadata: { name } });

@@ -33,7 +33,7 @@ async function rulesOf(
   return [];
 }
 
-/** Role-based access control. It allows requests by the user's bindings, and never makes a final denial. */
+/** Role-based access control. It allows requests based on the user's bindings, and never returns a final denial. */
 export class RbacAuthorizer implements Authorizer {
   readonly #policy: PolicySource;
 

@@ -5,7 +5,10 @@ import type { User } from '../../api/meta/user.ts';
 
 const has = (list: readonly string[] | undefined, value: string): boolean => list?.includes(value) ?? false;
 
-/** Returns the first subject that matches the user. Service accounts without a namespace are in the binding's. */
+/**
+ * Returns the first subject that matches the user.
+ * Service accounts without a namespace default to the binding's namespace.
+ */
 export function subjectOf(
   subjects: readonly Subject[] | undefined,
   user: User,

@@ -45,7 +45,7 @@ const userInfo = (user: User): UserInfo => ({
 });
 
 /** Converts a review into the request that it asks about. */
-function questionOf(spec: SubjectAccessReviewSpec): RequestInfo {
+function requestInfoOf(spec: SubjectAccessReviewSpec): RequestInfo {
   const asked = spec.resourceAttributes;
   if (asked === undefined) {
     return {
@@ -79,7 +79,7 @@ async function decide(
   user: User,
   spec: SubjectAccessReviewSpec,
 ): Promise<SubjectAccessReviewStatus> {
-  const decision = await authorizer.authorize(user, questionOf(spec));
+  const decision = await authorizer.authorize(user, requestInfoOf(spec));
   return {
     allowed: decision.allowed,
     ...(decision.denied === true && { denied: true }),

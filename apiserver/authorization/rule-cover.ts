@@ -49,33 +49,38 @@ const asRule = (right: Right): PolicyRule =>
         ...(right.name === undefined ? {} : { resourceNames: [right.name] }),
       };
 
-/** The limit of missing permissions in the message. */
+/** The maximum number of missing permissions in the message. */
 const missingMax = 16;
-const lookedMax = 10_000;
+const checkedMax = 10_000;
 
 /**
- * Returns one value for each set of held rules that contain it, because values in the same rules have the same result.
+ * Groups the values by the held rules that match them, and returns one value per group.
+ * All values in a group give the same result.
  */
-function unlike(values: readonly string[], held: readonly PolicyRule[], knows: Knows): string[] {
+function representatives(values: readonly string[], held: readonly PolicyRule[], ruleMatches: RuleMatcher): string[] {
   const found = new Map<string, string>();
   for (const value of new Set(values)) {
-    const by = held.map((rule) => (knows(rule, value) ? 1 : 0)).join('');
+    const by = held.map((rule) => (ruleMatches(rule, value) ? 1 : 0)).join('');
     if (!found.has(by)) found.set(by, value);
   }
   return [...found.values()];
 }
-type Knows = (rule: PolicyRule, value: string) => boolean;
+type RuleMatcher = (rule: PolicyRule, value: string) => boolean;
 
 /**
  * Reduces a rule to representative values. A rule with a thousand verbs, groups and resources has a billion
  * permissions, and checking each would block the server.
  */
 const condensed = (rule: PolicyRule, held: readonly PolicyRule[]): PolicyRule => ({
-  verbs: unlike(rule.verbs, held, (own, verb) => holds(own.verbs, verb)),
-  apiGroups: unlike(rule.apiGroups ?? [], held, (own, group) => holds(own.apiGroups, group)),
-  resources: unlike(rule.resources ?? [], held, holdsResource),
-  resourceNames: unlike(rule.resourceNames ?? [], held, (own, name) => own.resourceNames?.includes(name) ?? false),
-  nonResourceURLs: unlike(rule.nonResourceURLs ?? [], held, holdsUrl),
+  verbs: representatives(rule.verbs, held, (own, verb) => holds(own.verbs, verb)),
+  apiGroups: representatives(rule.apiGroups ?? [], held, (own, group) => holds(own.apiGroups, group)),
+  resources: representatives(rule.resources ?? [], held, holdsResource),
+  resourceNames: representatives(
+    rule.resourceNames ?? [],
+    held,
+    (own, name) => own.resourceNames?.includes(name) ?? false,
+  ),
+  nonResourceURLs: representatives(rule.nonResourceURLs ?? [], held, holdsUrl),
 });
 
 const isCovered = (rule: PolicyRule, held: readonly PolicyRule[]): boolean => {
@@ -88,10 +93,10 @@ export function missingRights(held: readonly PolicyRule[], wanted: readonly Poli
   const missing: PolicyRule[] = [];
   for (const rule of wanted) {
     if (isCovered(rule, held)) continue;
-    let looked = 0;
+    let checked = 0;
     for (const right of rightsOf(rule)) {
       // stop here: the rule counts as missing if we cannot check it completely
-      if (++looked > lookedMax) return missing.length > 0 ? missing : [rule];
+      if (++checked > checkedMax) return missing.length > 0 ? missing : [rule];
       if (held.some((own) => includes(own, right))) continue;
       missing.push(asRule(right));
       if (missing.length === missingMax) return missing;

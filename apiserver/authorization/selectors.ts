@@ -22,7 +22,7 @@ const fieldOperators = new Map([
   ['NotIn', '!='],
 ]);
 
-/** Leaves out an invalid selector. That is safe: the question is then about more objects. */
+/** Leaves out an invalid selector. That is safe: the authorization check then covers more objects. */
 function valid<T>(read: () => readonly T[]): readonly T[] {
   try {
     return read();

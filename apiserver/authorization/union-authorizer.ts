@@ -12,7 +12,7 @@ export const privilegedAuthorizer: Authorizer = {
 
 const healthPaths: ReadonlySet<string> = new Set(['/healthz', '/livez', '/readyz', '/version']);
 
-/** Allows all clients to read the health, even while the policy is unreadable. */
+/** Allows all clients to read the health endpoints, even while the policy is unreadable. */
 export const healthAuthorizer: Authorizer = {
   authorize: ({ groups }: User, info: RequestInfo): Decision => ({
     allowed:
@@ -25,7 +25,7 @@ export const healthAuthorizer: Authorizer = {
   }),
 };
 
-/** Joins authorizers. The first that allows or denies decides; otherwise the result has all reasons. */
+/** Combines authorizers. The first that allows or denies decides; otherwise the result has all reasons. */
 export class UnionAuthorizer implements Authorizer {
   readonly #authorizers: readonly Authorizer[];
 

@@ -25,7 +25,7 @@ export interface AuthorizationWebhookSettings {
 }
 
 const cachedDecisionsMax = 8_192;
-/** the limit of a cached request, to save memory */
+/** longer requests are not cached, to save memory */
 const cachedCharactersMax = 10_000;
 const noOpinion: Decision = { allowed: false, reason: '' };
 

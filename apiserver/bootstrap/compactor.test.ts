@@ -39,7 +39,7 @@ void t.test('the history reaches back five to six minutes, while two of three se
   t.strictSame(wrong, []);
 });
 
-void t.test('a full store loses its history at the next turn', async (t) => {
+void t.test('a full store loses its history in the next round', async (t) => {
   const clock = new TestClock();
   const client = new MemoryEtcd().client();
   const first = await put(client);
@@ -51,21 +51,24 @@ void t.test('a full store loses its history at the next turn', async (t) => {
   t.equal(await isReadable(client, first), false);
 });
 
-void t.test('a limited user compacts without the mark, or says once that it may not', async (t) => {
-  const clock = new TestClock();
-  const client = new MemoryEtcd().client();
-  const first = await put(client);
-  await put(client);
-  const deny = () => Promise.reject(new EtcdError('denied', 'etcdserver: permission denied'));
-  const warnings: string[] = [];
-  const log = { ...silentLog, warn: (_: object, message: string) => void warnings.push(message) };
-  startCompactor({ ...client, write: deny }, '/registry/', log, clock);
-  startCompactor({ ...client, write: deny, compact: deny }, '/registry/', log, clock);
-  for (let turn = 0; turn < 20; turn++) {
-    clock.advance(30_000);
-    await nextTurn();
-  }
-  t.equal(await isReadable(client, first), false);
-  t.equal(warnings.length, 1);
-  t.match(warnings[0], /--auto-compaction-retention/);
-});
+void t.test(
+  'a restricted etcd user compacts without the marker key, or warns once that compaction is denied',
+  async (t) => {
+    const clock = new TestClock();
+    const client = new MemoryEtcd().client();
+    const first = await put(client);
+    await put(client);
+    const deny = () => Promise.reject(new EtcdError('denied', 'etcdserver: permission denied'));
+    const warnings: string[] = [];
+    const log = { ...silentLog, warn: (_: object, message: string) => void warnings.push(message) };
+    startCompactor({ ...client, write: deny }, '/registry/', log, clock);
+    startCompactor({ ...client, write: deny, compact: deny }, '/registry/', log, clock);
+    for (let turn = 0; turn < 20; turn++) {
+      clock.advance(30_000);
+      await nextTurn();
+    }
+    t.equal(await isReadable(client, first), false);
+    t.equal(warnings.length, 1);
+    t.match(warnings[0], /--auto-compaction-retention/);
+  },
+);

@@ -2,7 +2,7 @@ import { systemClock, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { EtcdError, type EtcdClient, type GuardedWriteResult } from '../storage/etcd-client.ts';
 
-/** Kubernetes promises this much history, for example to lists in pages. */
+/** Kubernetes promises this much history, for example for paginated lists. */
 const historyMs = 5 * 60_000;
 /** The history takes memory in our store, so it shrinks in small steps. */
 const periodMs = 30_000;
@@ -18,11 +18,11 @@ const isOfKind = (error: unknown, kind: EtcdError['kind']): boolean =>
   error instanceof EtcdError && error.kind === kind;
 
 /**
- * Drops history that is older than five minutes. Of several servers, the one that writes the mark first compacts.
+ * Drops history that is older than five minutes. Of several servers, the one that writes the marker key first compacts.
  * A full store loses its whole history, so that the deletion of objects frees space.
  */
 export function startCompactor(client: EtcdClient, prefix: string, log: Log, clock: Clock = systemClock): () => void {
-  /** the revisions of earlier turns, oldest first */
+  /** the revisions of earlier rounds, oldest first */
   let seen: { readonly revision: number; readonly atMs: number }[] = [];
   let hasReportedDenial = false;
   const currentRevision = async (): Promise<number> => (await client.range({ key: `${prefix}health` })).revision;
@@ -34,10 +34,10 @@ export function startCompactor(client: EtcdClient, prefix: string, log: Log, clo
       })
       .catch(async (error: unknown) => {
         if (!isOfKind(error, 'denied')) throw error;
-        // The mark is outside the prefix. Without it, each server compacts.
+        // The marker key is outside the prefix. Without it, each server compacts.
         return { succeeded: true, revision: await currentRevision(), current: [] };
       });
-  const turn = async (): Promise<void> => {
+  const runRound = async (): Promise<void> => {
     // This changes nothing. Unlike a read, it fails if the store is full.
     const { revision, current } = await writeMark(impossibleRevision, 0);
     const [mark] = current;
@@ -45,7 +45,7 @@ export function startCompactor(client: EtcdClient, prefix: string, log: Log, clo
     const target = seen.findLast(({ atMs }) => nowMs - atMs >= historyMs)?.revision ?? 0;
     seen = [...seen.filter(({ atMs }) => nowMs - atMs < historyMs), { revision, atMs: nowMs }];
     const marked = Number(new TextDecoder().decode(mark?.value));
-    // after a restore, the store may be behind both the mark and the revisions that we saw
+    // after a restore, the store may be behind both the marker key and the revisions that we saw
     if (target === 0 || target > revision || (target <= marked && marked <= revision)) return;
     if ((await writeMark(mark?.modRevision ?? 0, target)).succeeded) await client.compact(target);
   };
@@ -64,6 +64,6 @@ export function startCompactor(client: EtcdClient, prefix: string, log: Log, clo
     }
   };
   return clock.every(periodMs, () => {
-    turn().catch(freeSpace).catch(report);
+    runRound().catch(freeSpace).catch(report);
   });
 }

@@ -7,7 +7,7 @@ import type { ObjectStore } from '../objects/object-store.ts';
 export interface PostStartHook {
   /** shown as `poststarthook/<name>` under /livez and /readyz */
   readonly name: string;
-  /** the checks of kube-apiserver for work that this hook does here, because clients ask for them by name */
+  /** other kube-apiserver health checks that this hook covers; clients request them by name */
   readonly otherChecks?: readonly string[];
   run(store: ObjectStore, signal: AbortSignal): Promise<void>;
 }

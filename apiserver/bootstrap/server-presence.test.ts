@@ -19,7 +19,7 @@ void t.test('servers behind one address share an endpoint, until the last one le
     t.teardown(() => server.stop());
     return server;
   };
-  // killed before the cluster's nodes got a network
+  // left by a server that was killed before the cluster's nodes got a network
   const left = { key: '/registry/masterleases/127.0.0.1:7443', value: new Uint8Array() };
   await etcd.client().write({ guards: [], operations: [{ put: left }] });
   const alone = await start({});

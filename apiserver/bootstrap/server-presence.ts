@@ -43,8 +43,8 @@ export interface PresenceOptions {
 }
 
 /**
- * Tells the other servers that this one lives, by a key with a lease. Every server writes the live ones into
- * the endpoints of the Service `kubernetes`, so a dead server leaves them when its lease ends.
+ * Announces that this server is alive, through a key with a lease. Every server writes the live servers into the
+ * endpoints of the Service `kubernetes`, so a dead server is removed when its lease expires.
  */
 export class ServerPresence {
   readonly #options: PresenceOptions;
@@ -148,7 +148,7 @@ export class ServerPresence {
   }
 }
 
-/** Writes the object if one of `fields` differs. It skips validation, which refuses addresses of loopback. */
+/** Writes the object if one of `fields` differs. It skips validation, which rejects loopback addresses. */
 async function put({ prefix, store }: Storage, object: KubeObject, ...fields: string[]): Promise<void> {
   const { namespace = '', name = '' } = object.metadata ?? {};
   const key = `${prefix}${namespace}/${name}`;

@@ -25,7 +25,7 @@ interface Converter {
   readonly url: string;
   /** how many objects each call had */
   readonly calls: number[];
-  /** its answer instead of the objects */
+  /** if set, overrides the webhook's normal response */
   answer: ((review: Review) => object) | undefined;
 }
 
@@ -130,7 +130,7 @@ void t.test('several versions', async (t) => {
     abort.abort();
   });
 
-  await t.test('failures and wrong answers of a webhook are reported in Kubernetes’ words', async (t) => {
+  await t.test('failures and wrong answers of a webhook are reported with Kubernetes’ messages', async (t) => {
     const head = 'conversion webhook for stable.example.com/v2, Kind=CronTab';
     const rows: [string, (review: Review) => object, string][] = [
       [

@@ -23,7 +23,7 @@ import { scaleAccessOf } from './custom-scale.ts';
 
 const allVerbs = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'];
 /** the verbs while a definition is being deleted */
-const lastVerbs = ['delete', 'deletecollection', 'get', 'list', 'watch'];
+const terminatingVerbs = ['delete', 'deletecollection', 'get', 'list', 'watch'];
 const subresourceVerbs = ['get', 'patch', 'update'];
 
 const ageColumn: CustomResourceColumnDefinition = {
@@ -168,7 +168,7 @@ export function customEntries(
   const hidden = inOrder.length === 0 ? entries : [];
   inOrder.sort((a, b) => compareVersions(a.info.version, b.info.version));
   if (!isTrue(definition, 'Established')) return { entries: inOrder, discovered: [], hidden };
-  const verbs = isTrue(definition, 'Terminating') ? lastVerbs : allVerbs;
+  const verbs = isTrue(definition, 'Terminating') ? terminatingVerbs : allVerbs;
   return { entries: inOrder, discovered: inOrder.map(({ info }) => ({ ...info, verbs })), hidden };
 }
 

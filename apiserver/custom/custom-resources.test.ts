@@ -91,7 +91,7 @@ void t.test('custom resources', async (t) => {
     t.equal((await admin.request('GET', `${path}/held`)).status, 404);
   });
 
-  await t.test('errors of objects have Kubernetes’ words', async (t) => {
+  await t.test('validation errors have the same messages as in Kubernetes', async (t) => {
     const { status, json } = await post(cronTab('bad', { replicas: 'x', cronSpec: 'bad!' }));
     t.equal(status, 422);
     t.strictSame((json['details'] as { causes: object[] }).causes.slice(0, 3), [
@@ -132,7 +132,7 @@ void t.test('custom resources', async (t) => {
     t.equal(strategic.status, 415);
   });
 
-  await t.test('the generation counts changes of all but metadata and status', async (t) => {
+  await t.test('the generation increases with every change outside metadata and status', async (t) => {
     await post(cronTab('counted', { image: 'x' }));
     const patch = async (body: object, subresource = ''): Promise<unknown> =>
       (await admin.request('PATCH', `${path}/counted${subresource}`, { body, ...merge })).json.metadata?.generation;
@@ -217,7 +217,7 @@ void t.test('custom resources', async (t) => {
     abort.abort();
   });
 
-  await t.test('a server answers 503, not 404, until it knows the definitions', async (t) => {
+  await t.test('a server answers 503, not 404, until it has loaded the definitions', async (t) => {
     const client = etcd.client();
     let open = (): void => {};
     const opened = new Promise<void>((resolve) => (open = resolve));
@@ -299,7 +299,7 @@ void t.test('a definition without served versions can be deleted with its object
   t.strictSame(left.kvs, [], 'with all that it had');
 });
 
-void t.test('answers of custom resources', async (t) => {
+void t.test('responses for custom resources', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const { admin } = server;
@@ -338,7 +338,7 @@ void t.test('answers of custom resources', async (t) => {
   const numbers = ({ text }: RestAnswer): string[] =>
     text.match(/[: ,[]-?\d{16,}/g)?.map((found) => found.slice(1)) ?? [];
 
-  await t.test('a new object has the default of its status, as Flux defines it', async (t) => {
+  await t.test('a new object gets a default status, as in Flux’s definitions', async (t) => {
     t.strictSame((await apply('new', '  text: a')).json['status'], { seen: -1 });
   });
 
@@ -346,7 +346,7 @@ void t.test('answers of custom resources', async (t) => {
     t.equal((await admin.request('PUT', `${path}/absent`, { body: cronTab('absent', {}) })).status, 404);
   });
 
-  await t.test('objects outside namespaces lose the namespace in their body', async (t) => {
+  await t.test('cluster-scoped objects lose the namespace in their body', async (t) => {
     const roles = '/apis/rbac.authorization.k8s.io/v1/clusterroles';
     const body = {
       apiVersion: 'rbac.authorization.k8s.io/v1',
@@ -386,7 +386,7 @@ void t.test('answers of custom resources', async (t) => {
     t.strictSame(numbers(await admin.request('GET', `${path}/long`)), ['9007199254740993']);
   });
 
-  await t.test('lists refuse versions that are no number, or lie in the future', async (t) => {
+  await t.test('lists refuse resource versions that are not numbers or are in the future', async (t) => {
     const queries = ['abc', '999999&limit=5', '18446744073709551615&resourceVersionMatch=Exact'];
     const answers = await Promise.all(queries.map((query) => admin.request('GET', `${path}?resourceVersion=${query}`)));
     t.strictSame(

@@ -1,4 +1,7 @@
-/** Controls the life of definitions: accepts their names, establishes them, and deletes their objects before them. */
+/**
+ * Manages the lifecycle of definitions: accepts their names, establishes them, and on deletion removes their objects
+ * first.
+ */
 import { rfc3339, sleep, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { StatusError } from '../../api/meta/status.ts';
@@ -83,7 +86,7 @@ export class DefinitionController {
     }
   }
 
-  /** Checks all definitions. Returns the ms until the next check without a change. */
+  /** Checks all definitions. Returns the delay in ms before the next check, if nothing changes earlier. */
   async #pass(): Promise<number | undefined> {
     const { storage } = this.#options;
     const all = [...storage.store.cache.range(storage.prefix)].map(

@@ -13,7 +13,7 @@ import { customEntries } from './custom-entries.ts';
 import type { VersionConverter } from './stored-form.ts';
 
 export interface DefinitionSourceOptions {
-  /** of the definitions */
+  /** the storage of the definitions */
   readonly storage: Storage;
   readonly converterOf: (definition: CustomResourceDefinition) => VersionConverter;
   /** called with all custom resources after each change */
@@ -30,7 +30,7 @@ const specsSlack = 64;
 const none: CustomEntries = { entries: [], discovered: [] };
 
 /** Sorts groups by name, and versions by priority, as in discovery. */
-function inOrder(discovered: readonly ResourceInfo[]): ResourceInfo[] {
+function sortedForDiscovery(discovered: readonly ResourceInfo[]): ResourceInfo[] {
   const text = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
   return [...discovered].sort(
     (a, b) => text(a.group, b.group) || compareVersions(a.version, b.version) || text(a.resource, b.resource),
@@ -66,7 +66,7 @@ export class DefinitionSource implements CustomSource {
     const entries = all.flatMap((one) => one.entries);
     const hidden = all.flatMap((one) => one.hidden ?? []);
     onChange([...entries, ...hidden]);
-    return { entries, discovered: inOrder(all.flatMap((one) => one.discovered)), hidden };
+    return { entries, discovered: sortedForDiscovery(all.flatMap((one) => one.discovered)), hidden };
   }
 
   #dropSpecs(): void {
@@ -96,7 +96,7 @@ export class DefinitionSource implements CustomSource {
     }
   }
 
-  /** Resolves after the first filling of the cache. A refill keeps the old content until it is complete. */
+  /** Resolves once the cache is first filled. A refill keeps the old content until it is complete. */
   async synced(): Promise<boolean> {
     const { cache } = this.#options.storage.store;
     return cache.revision > 0 || cache.waitFor(0, syncTimeoutMs);

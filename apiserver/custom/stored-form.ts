@@ -4,7 +4,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { largeBytes } from '../storage/large-bytes.ts';
 import type { ObjectCodec } from '../storage/object-codec.ts';
 
-/** Converts objects to another version, by changing them or returning others. */
+/** Converts objects to another version, in place or by returning new objects. */
 export interface VersionConverter {
   convert(objects: KubeObject[], apiVersion: string): KubeObject[] | Promise<KubeObject[]>;
 }

@@ -4,7 +4,7 @@ import { builtInGroups } from '../../api/kinds/lookup.ts';
 import { newMethodNotAllowed, newNotAcceptable, newPathNotFound } from '../../api/meta/status.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import type { RequestContext } from '../request/request-context.ts';
-import { parseAccept, takes } from '../request/accept.ts';
+import { parseAccept, acceptsType } from '../request/accept.ts';
 import { type AggregatedVersion, groupDiscoveryList } from './aggregated.ts';
 import { apiGroup, apiGroupList, apiResourceList, apiVersions, type Served } from './resource-lists.ts';
 
@@ -19,7 +19,7 @@ export interface DiscoveryOptions {
 
 const aggregatedVersions: readonly AggregatedVersion[] = ['v2', 'v2beta1'];
 
-/** The routes take all methods, because they also answer for paths that do not exist. */
+/** The routes accept all methods, because they also answer for paths that do not exist. */
 const methods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'];
 
 type Format = 'plain' | AggregatedVersion;
@@ -30,7 +30,7 @@ type Format = 'plain' | AggregatedVersion;
  */
 export function negotiate(accept: string | undefined, hasAggregated: boolean): Format | undefined {
   for (const range of parseAccept(accept)) {
-    if (!takes(range, 'application/json')) continue;
+    if (!acceptsType(range, 'application/json')) continue;
     const { as, g, v } = range.parameters;
     if (as === undefined) return 'plain';
     const version = aggregatedVersions.find((known) => known === v);
@@ -45,7 +45,7 @@ interface TaggedBody {
   readonly etag: string;
 }
 
-/** Returns a function that writes the aggregated documents, again only when the resources have changed. */
+/** Returns a function that serializes the aggregated documents, and caches them until the resources change. */
 function aggregatedBodies(): (served: Served, path: '/api' | '/apis', format: AggregatedVersion) => TaggedBody {
   const written = new Map<string, TaggedBody>();
   return (served, path, format) => {
@@ -112,7 +112,7 @@ async function answer(
     return;
   }
   const isRoot = path === '/api' || path === '/apis';
-  // Otherwise a cache on the way could give one client's format to another.
+  // Otherwise an intermediate cache could give one client's format to another.
   ctx.reply.header('vary', 'Accept');
   const format = negotiate(ctx.headers.accept, isRoot);
   if (format === undefined) throw newNotAcceptable(['application/json']);
@@ -124,7 +124,7 @@ async function answer(
   ctx.reply.send(200, 'application/json', JSON.stringify(document));
 }
 
-/** Returns the routes for `/api`, `/apis` and all paths below them that are no resources. */
+/** Returns the routes for `/api`, `/apis` and all paths below them that are not resources. */
 export const discoveryRoutes = (options: DiscoveryOptions): NonResourceRoute[] => {
   const bodyOf = aggregatedBodies();
   const handle = (ctx: RequestContext): Promise<void> => answer(options, bodyOf, ctx);

@@ -83,7 +83,7 @@ void t.test('all versions of a resource have the storageVersionHash of the store
   }
 });
 
-void t.test('unknown groups answer 404 in plain text, and the rest of known ones with a Status', async (t) => {
+void t.test('unknown groups answer 404 in plain text, and unknown paths in known groups with a Status', async (t) => {
   for (const path of ['/apis/apps/v2', '/api/v2', '/apis/apps/v1/x']) {
     await t.rejects(ask(path), { code: 404, message: 'the server could not find the requested resource' }, path);
   }

@@ -8,7 +8,7 @@ import { storedVersionOf } from '../registry/resource-entry.ts';
 
 export type Served = readonly ResourceInfo[];
 
-/** Identifies the version in which objects are stored. Clients take a change for a migration. */
+/** Identifies the version in which objects are stored. Clients treat a change of the hash as a migration. */
 function storageVersionHash(info: ResourceInfo): string {
   const stored = kindOf(info) ?? { info };
   const { group, version } = parseGroupVersion(storedVersionOf(stored));

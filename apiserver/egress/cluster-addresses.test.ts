@@ -54,7 +54,7 @@ void t.test('ClusterAddresses.refusalAt refuses addresses without a process', (t
   t.end();
 });
 
-void t.test('ClusterAddresses follows pods and nodes', (t) => {
+void t.test('ClusterAddresses tracks pods and nodes', (t) => {
   const addresses = cluster();
   const refusalAt = (address: string): string | undefined => addresses.refusalAt(address, () => false);
   const before = pod('web', 'fake', '172.30.0.1');

@@ -42,8 +42,8 @@ const simulatedText = (pod: string): string => `pod ${pod} is simulated: no proc
 const unreportedText = (pod: string): string => `pod ${pod} is not known to run: no container runtime has reported it`;
 
 /**
- * Knows which pod addresses are real. Simulated pods have fake addresses, and a connection there would leave the
- * machine and reach a stranger.
+ * Tracks which pod addresses are real. Simulated pods have fake addresses, and a connection there would leave the
+ * machine and reach an unrelated host.
  */
 export class ClusterAddresses {
   readonly #nodes = new Map<string, Node>();

@@ -29,7 +29,7 @@ void t.test('readEgressConfiguration returns a proxy for each destination', (t) 
   t.end();
 });
 
-/** As kube-apiserver 1.34 words them. */
+/** The messages are those of kube-apiserver 1.34. */
 const refusals: Readonly<Record<string, [selections: string, message: string]>> = {
   'an unknown field': [
     '[{name: cluster, foo: 1, connection: {proxyProtocol: Direct}}]',

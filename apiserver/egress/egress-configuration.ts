@@ -141,7 +141,7 @@ function tlsOf({ caBundle, clientCert, clientKey }: Fields): ProxyTls {
 }
 
 /** Converts a valid selection. */
-function wayOf(selection: unknown): ConnectProxy | 'direct' {
+function connectionOf(selection: unknown): ConnectProxy | 'direct' {
   const { proxyProtocol, transport } = fieldsOf(fieldsOf(selection)['connection']);
   if (proxyProtocol === 'Direct') return 'direct';
   const { tcp, uds } = fieldsOf(transport);
@@ -166,9 +166,9 @@ export function readEgressConfiguration(document: unknown): EgressSelector {
     const what = `no kind "${textOf(found)}" is registered for version "${textOf(apiVersion)}"`;
     throw new Error(`failed to read egress selector config: ${what}`);
   }
-  const strangers = unknownFields(document, shape, '');
-  if (strangers.length > 0) {
-    throw new Error(`failed to read egress selector config: strict decoding error: ${strangers.join(', ')}`);
+  const unknown = unknownFields(document, shape, '');
+  if (unknown.length > 0) {
+    throw new Error(`failed to read egress selector config: strict decoding error: ${unknown.join(', ')}`);
   }
   const selections = listOf(egressSelections);
   const errors = [
@@ -182,7 +182,7 @@ export function readEgressConfiguration(document: unknown): EgressSelector {
   for (const selection of selections) {
     const name = destinationOf(selection) as Destination;
     try {
-      selector[name] = wayOf(selection);
+      selector[name] = connectionOf(selection);
     } catch (error) {
       const what = `failed to create dialer for egressSelection ${JSON.stringify(name)}: ${messageOf(error)}`;
       throw new Error(`failed to setup egress selector: ${what}`, { cause: error });

@@ -2,7 +2,7 @@
 export type Destination = 'controlplane' | 'cluster' | 'etcd';
 
 export interface ProxyTls {
-  /** the PEM of the authority; default: those of the system */
+  /** the CA certificate as PEM; default: the system's CAs */
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;

@@ -19,7 +19,7 @@ export class DialRefused extends Error {
 /** Connections stay open for the next request; idle ones keep no process alive. */
 const reusable: AgentOptions = {
   keepAlive: true,
-  /** the limit of concurrent connections to one server; others wait, which counts for their timeout */
+  /** the limit of concurrent connections to one server; further requests wait, which counts toward their timeout */
   maxSockets: 64,
   maxFreeSockets: 8,
 };
@@ -33,7 +33,9 @@ export interface KnownAddresses {
   ready(): Promise<void>;
   /** the reason why we must not connect to the address */
   refusalAt(address: string, isOwn: (address: string) => boolean): string | undefined;
-  /** the same for an endpoint of a Service in this namespace. Its pod tells more than its address */
+  /**
+   * the same for an endpoint of a Service in this namespace. It also checks the endpoint's pod, not only its address
+   */
   refusalOfEndpoint(
     endpoint: Endpoint,
     namespace: string,
@@ -71,7 +73,7 @@ export class Egress {
   readonly #agents = new Map<string, Map<ConnectProxy | undefined, HttpAgent>>();
   #known: KnownAddresses | undefined;
 
-  /** has the variables for proxies */
+  /** contains the proxy variables */
   readonly environment: NodeJS.ProcessEnv;
 
   constructor(selector: EgressSelector = {}, environment = process.env) {
@@ -157,7 +159,7 @@ export class Egress {
   async dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgraded> {
     const { hostname, protocol } = options.url;
     await this.allow(hostname);
-    // one client of HTTP/2 can ask for a thousand logs
+    // a single HTTP/2 client can request a thousand log streams
     const shortage = descriptorShortage('api');
     if (shortage !== undefined) throw new DialRefused(shortage);
     const proxy = this.proxyTo('cluster', unbracketed(hostname));

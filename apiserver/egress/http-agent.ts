@@ -17,7 +17,7 @@ const redirectCodes: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 
 /**
  * Connections to other HTTP servers. It loads undici with the first request, because most API servers never send one,
- * and loading takes a large part of their start.
+ * and loading takes a large part of their startup time.
  */
 export class HttpAgent {
   readonly #options: AgentOptions;

@@ -1,4 +1,4 @@
-/** Simulated pods have made-up addresses: no connection may go there, whichever way it is asked for. */
+/** Simulated pods have made-up addresses: no kind of request may make the API server connect to them. */
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { cronTabs, definitionsPath } from '../testing/custom-definitions.ts';
@@ -14,7 +14,7 @@ async function mustMake({ admin }: TestServer, path: string, body: object): Prom
   return answer;
 }
 
-/** A simulated node, and on it the pod `hook` behind a Service. Its cluster address is given back. */
+/** Creates a simulated node with the pod `hook` behind a Service. Returns the Service's cluster IP. */
 async function runHook(server: TestServer): Promise<string> {
   const nodeInfo = { containerRuntimeVersion: 'kuorum-embedded://0.1.0-simulated' };
   const node = { metadata: { name: 'n' }, spec: { podCIDR: '10.244.1.0/24' }, status: { nodeInfo } };

@@ -1,4 +1,4 @@
-/** Like Go, the API server accepts any trusted certificate as the end of a chain. */
+/** Like Go, the API server accepts any trusted certificate as a trust anchor. */
 import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -12,7 +12,7 @@ import { Egress } from './egress.ts';
 
 const timeoutMs = 20_000;
 
-void t.test('any trusted certificate may end another server’s chain', async (t) => {
+void t.test('any trusted certificate can be the trust anchor of another server’s chain', async (t) => {
   const root = await TestCa.make('CN=root');
   const middle = await root.intermediate('CN=middle');
   const other = await TestCa.make('CN=another');

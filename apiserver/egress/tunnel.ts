@@ -18,7 +18,7 @@ const hostPort = ({ host, port }: TunnelTarget): string => `${isIPv6(host) ? `[$
 
 const nameOf = (proxy: ConnectProxy): string => ('socketPath' in proxy ? proxy.socketPath : hostPort(proxy));
 
-function placeOf(proxy: ConnectProxy): RequestOptions {
+function connectOptionsOf(proxy: ConnectProxy): RequestOptions {
   if ('socketPath' in proxy) return { createConnection: () => connectUnix(proxy.socketPath) };
   return { agent: false, host: proxy.host, port: proxy.port, ...proxy.tls, allowPartialTrustChain };
 }
@@ -34,7 +34,7 @@ export function openTunnel(
   const send = 'tls' in proxy ? httpsRequest : httpRequest;
   const headers = { host: authority, ...('authorization' in proxy && { 'proxy-authorization': proxy.authorization }) };
   return new Promise((resolve, reject) => {
-    const call = send({ method: 'CONNECT', path: authority, headers, ...placeOf(proxy) });
+    const call = send({ method: 'CONNECT', path: authority, headers, ...connectOptionsOf(proxy) });
     const answered = limitTime(call, timeoutMs);
     call.on('error', (error) =>
       reject(new Error(`dialing proxy ${name} failed: ${messageOf(error)}`, { cause: error })),

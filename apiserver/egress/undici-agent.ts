@@ -22,7 +22,7 @@ export function throughProxy(
     try {
       proxy = proxyTo(host, port);
     } catch (error) {
-      // undici cannot take an error before it has returned from this call
+      // undici cannot handle an error that is reported synchronously
       queueMicrotask(() => callback(error as Error, null));
       return;
     }

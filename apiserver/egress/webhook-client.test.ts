@@ -20,7 +20,7 @@ async function serve(t: Test, answer: RequestListener, pair?: { cert: string; ke
   return `${pair === undefined ? 'http' : 'https'}://127.0.0.1:${(server.address() as AddressInfo).port}/x`;
 }
 
-void t.test('a webhook of a kubeconfig can use plain HTTP, and gets the headers and the timeout', async (t) => {
+void t.test('a webhook from a kubeconfig can use plain HTTP, and gets the headers and the timeout', async (t) => {
   const asked: IncomingMessage[] = [];
   const url = await serve(t, (request, response) => {
     asked.push(request);
@@ -37,7 +37,7 @@ void t.test('a webhook of a kubeconfig can use plain HTTP, and gets the headers 
   ]);
 });
 
-void t.test('calls are repeated as long as the server answers with Retry-After', async (t) => {
+void t.test('calls are retried as long as the server answers with Retry-After', async (t) => {
   const answers: [code: number, retryAfter?: string][] = [];
   let asked = 0;
   const url = await serve(t, (_request, response) => {
@@ -85,7 +85,7 @@ void t.test('close aborts running calls and refuses new ones', async (t) => {
   await t.rejects(client.ask({ url }, {}, timeoutMs), /the server stops/);
 });
 
-void t.test('the certificate of a server must have its name, unless the kubeconfig says insecure', async (t) => {
+void t.test('a server’s certificate must match its name, unless the kubeconfig says insecure', async (t) => {
   const ca = await TestCa.make();
   const url = await serve(
     t,

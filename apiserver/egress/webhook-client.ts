@@ -18,7 +18,7 @@ export interface WebhookTarget {
   readonly url: string;
   /** where to connect if the URL names a Service */
   readonly endpoint?: HostPort;
-  /** default: the system's authorities */
+  /** default: the system's CAs */
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
@@ -37,7 +37,7 @@ interface Answer {
 
 /** An admission webhook can answer with a patch for a whole object, as base64. */
 const answerBytesMax = 16 * 1024 * 1024;
-/** The limit of client-go for calls that the server asks to repeat. */
+/** client-go's limit on retries after a Retry-After. */
 const retriesMax = 10;
 
 const identityCheck =
@@ -57,7 +57,7 @@ const tlsOptions = (target: WebhookTarget, host: string): RequestOptions => {
     allowPartialTrustChain,
     rejectUnauthorized: !insecure,
     checkServerIdentity: identityCheck(serverName),
-    ...(isIP(serverName) === 0 && { servername: serverName }), // TLS does not send addresses as names
+    ...(isIP(serverName) === 0 && { servername: serverName }), // SNI does not allow IP addresses
   };
 };
 
@@ -73,7 +73,7 @@ const send = (options: RequestOptions, body: string): Promise<IncomingMessage> =
       resolve(response);
     });
     call.on('error', (error: NodeJS.ErrnoException) => {
-      // the server may have closed the idle connection in the same moment
+      // the server may have closed the idle connection at the same moment
       if (call.reusedSocket && error.code === 'ECONNRESET' && !hasResponse) resolve(send(options, body));
       else reject(error);
     });
@@ -92,8 +92,8 @@ const retryDelayMs = ({ code, retryAfter = '' }: Answer): number | undefined =>
 
 /**
  * Posts JSON to webhooks, as client-go does for kube-apiserver. Calls reject with a WebhookCallFailure. Their
- * `timeoutMs` covers everything up to the last byte of the answer, and the repetitions that a server asks for with
- * Retry-After. For webhooks that are also called again after other errors, see `withBackoff`.
+ * `timeoutMs` covers everything up to the last byte of the answer, and the retries that a server asks for with
+ * Retry-After. For webhooks that are also retried after other errors, see `withBackoff`.
  */
 export class WebhookClient {
   readonly #egress: Egress;
@@ -154,7 +154,7 @@ export class WebhookClient {
         headers: {
           'content-type': 'application/json',
           accept: 'application/json, */*',
-          host: /(?<=\/\/)[^/]*/.exec(shown)?.[0], // URL.host has no default port
+          host: /(?<=\/\/)[^/]*/.exec(shown)?.[0], // URL.host omits a default port
           'user-agent': 'kube-apiserver',
           ...(identity?.() as Record<string, string | string[]> | undefined),
         },

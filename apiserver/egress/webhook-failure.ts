@@ -1,4 +1,4 @@
-/** Why a webhook did not answer, in the words of Go's HTTP client and client-go. */
+/** Why a webhook did not answer, with the messages of Go's HTTP client and client-go. */
 import { hostPort } from '../../base/net/host-port.ts';
 
 export class WebhookCallFailure extends Error {

@@ -25,8 +25,8 @@ function isTemporary(error: unknown): boolean {
 }
 
 /**
- * Repeats a call a few times while its errors may be temporary, as kube-apiserver does for webhooks that log users in
- * or authorize them. Rejects with the last error.
+ * Retries a call a few times while its errors may be temporary, as kube-apiserver does for authentication and
+ * authorization webhooks. Rejects with the last error.
  */
 export async function withBackoff<T>(call: () => Promise<T>, delayMs = firstDelayMs): Promise<T> {
   let wait = delayMs;

@@ -9,7 +9,7 @@ import { deepEqual } from '../../api/meta/deep-equal.ts';
 /** A stored candidate; the API refuses those without a spec. */
 export type Candidate = LeaseCandidate & { readonly spec: LeaseCandidateSpec };
 
-/** the time that candidates have to answer a ping, and the life of a new Lease, whose holder must renew it */
+/** the time that candidates have to answer a ping, and the duration of a new Lease, whose holder must renew it */
 export const answerMs = 5_000;
 /** Candidates that did not renew for this time are gone. */
 const candidateMs = 30 * 60_000;
@@ -65,13 +65,16 @@ function isExpired({ spec }: Lease, nowMs: number): boolean {
 function isNeeded(lease: Lease | undefined, candidates: readonly Candidate[], nowMs: number): boolean {
   const holder = lease?.spec?.holderIdentity;
   if (lease === undefined || !holder || isExpired(lease, nowMs)) return true;
-  // all show now and then that they are alive
+  // all candidates must periodically show that they are alive
   if (candidates.some(({ spec }) => timeOf(spec.renewTime) + candidateMs / 2 < nowMs)) return true;
   const best = strategyOf(candidates) === oldestEmulationVersion ? bestOf(candidates) : undefined;
   return best !== undefined && best !== holder;
 }
 
-/** Makes the best candidate the leader: at once if nobody leads, or else by asking the present holder to stop. */
+/**
+ * Makes the best candidate the leader: at once if there is no leader, or else by asking the current holder to step
+ * down.
+ */
 function specFor(lease: Lease | undefined, strategy: string, best: string | undefined, nowMs: number): Lease['spec'] {
   const fresh = { strategy, renewTime: rfc3339Micro(nowMs), leaseDurationSeconds: answerMs / 1000 };
   const elected = best === undefined ? {} : { holderIdentity: best };

@@ -6,7 +6,7 @@ import type { BodyContext } from '../request/body-context.ts';
 const printable = /[\p{L}\p{M}\p{N}\p{P}\p{S} ]/u;
 export const isPrintable = (character: string): boolean => printable.test(character);
 
-/** The most user agents to remember. */
+/** The maximum number of cached user agents. */
 const knownAgentsMax = 1_024;
 const knownAgents = new Map<string, string>();
 

@@ -24,7 +24,7 @@ export interface BodyStep extends StepResource {
   readonly live: string | undefined;
 }
 
-/** An object that takes long to encode in the client's format. */
+/** An object that is slow to encode in the client's format. */
 export interface EncodingInput {
   readonly form: Form;
   readonly json: string;

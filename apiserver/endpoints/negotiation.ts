@@ -1,6 +1,6 @@
 import { newNotAcceptable } from '../../api/meta/status.ts';
 import { omitsManagedFields } from '../../api/meta/own-query.ts';
-import { parseAccept, takes } from '../request/accept.ts';
+import { parseAccept, acceptsType } from '../request/accept.ts';
 import type { RequestContext } from '../request/request-context.ts';
 
 export type MediaType = 'application/json' | 'application/yaml' | 'application/vnd.kubernetes.protobuf';
@@ -37,7 +37,7 @@ export function negotiate(ctx: RequestContext, entry?: Typed, hasTables = true):
   const pretty = ctx.query.get('pretty');
   for (const range of parseAccept(ctx.headers.accept)) {
     const { as, g, v } = range.parameters;
-    const mediaType = mediaTypes.find((type) => takes(range, type));
+    const mediaType = mediaTypes.find((type) => acceptsType(range, type));
     if (mediaType === undefined) continue;
     const slim = ctx.query.get(omitsManagedFields) === 'true';
     const form = { mediaType, pretty: pretty === 'true' || pretty === '1', slim };

@@ -100,7 +100,7 @@ function numberOf(ctx: RequestContext, name: string): number | undefined {
   throw newBadRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: ${why}`);
 }
 
-/** Reads the parameter `resourceVersion`. Undefined if it is no version. */
+/** Reads the parameter `resourceVersion`. Returns undefined if it is empty. */
 export function versionOf(text: string): number | undefined {
   if (text === '') return undefined;
   const isNumber = /^[0-9]+$/.test(text);
@@ -204,7 +204,7 @@ export function deleteOptionsOfQuery(ctx: RequestContext): DeleteOptions {
 }
 
 const ignoresReadError = 'ignoreStoreReadErrorWithClusterBreakingPotential';
-/** Nothing is known of an object that cannot be read, so these have no meaning for it. */
+/** These options depend on the object's content, so they do not apply to an unreadable object. */
 const optionsForReadable = ['propagationPolicy', 'orphanDependents', 'gracePeriodSeconds', 'preconditions'] as const;
 const policies: readonly string[] = ['Foreground', 'Background', 'Orphan'];
 

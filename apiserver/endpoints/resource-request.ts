@@ -13,7 +13,7 @@ import { managerOf } from './field-manager.ts';
 import { operationOptions } from './request-options.ts';
 import type { Storage } from '../storage/storage.ts';
 
-/** the verb that allows to delete objects that cannot be read */
+/** the verb that allows deleting unreadable objects */
 export const ignoreReadErrors = 'unsafe-delete-ignore-read-errors';
 
 /** The services for all requests of a server. */
@@ -21,7 +21,7 @@ export interface EndpointServices extends ObjectServices {
   readonly printer: Printer;
   readonly clock: Clock;
   readonly log: Log;
-  /** throws 403 if the user may not use another verb than the request's own, such as create for a PUT */
+  /** throws 403 if the user may not use an additional verb, such as create for a PUT */
   authorize(ctx: RequestContext, verb: ResourceVerb | typeof ignoreReadErrors): Promise<void>;
   /** answers a TokenRequest; absent without a signing key */
   readonly mintToken?: (
@@ -32,7 +32,7 @@ export interface EndpointServices extends ObjectServices {
   ) => Promise<KubeObject>;
   /** opens all connections to other servers */
   readonly egress: Egress;
-  /** tells what simulated nodes used; absent in tests that do not need it */
+  /** reports the past resource usage of simulated nodes; absent in tests that do not need it */
   readonly simulatedHistory?: { report(node: string, selection: UsageSelection): Promise<object | undefined> };
   /** connects to the nodes; absent in tests that do not need them */
   readonly kubelets?: KubeletConnections;

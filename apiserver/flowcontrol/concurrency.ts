@@ -6,7 +6,7 @@ export interface SeatLimits {
   readonly nominal: number;
   /** the seats that it never lends */
   readonly min: number;
-  /** the seats with everything that it may borrow */
+  /** its seats plus all that it may borrow */
   readonly max: number;
 }
 

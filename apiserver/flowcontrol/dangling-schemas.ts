@@ -1,4 +1,4 @@
-/** Tells in the condition `Dangling` of flow schemas whether their priority level exists. */
+/** Sets the `Dangling` condition of flow schemas, which shows whether their priority level is missing. */
 import { goQuote } from '../../api/meta/go-text.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { FlowSchema } from '../../api/types/flowcontrol-v1.ts';
@@ -7,7 +7,7 @@ import { bootstrapObjects } from '../authorization/bootstrap-policy.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { LiveObjects } from './flow-controller.ts';
 
-const lookMs = 500;
+const checkIntervalMs = 500;
 
 export interface FlowObjects {
   readonly schemas: LiveObjects<FlowSchema>;
@@ -17,7 +17,7 @@ export interface FlowObjects {
 const isDefault = ({ metadata }: FlowSchema): boolean =>
   bootstrapObjects.some((object) => object.kind === 'FlowSchema' && object.metadata?.name === metadata?.name);
 
-/** Returns the schema with its right condition; undefined if it has that already. */
+/** Returns the schema with the correct condition; undefined if it needs no change. */
 function corrected(schema: FlowSchema, levels: FlowObjects['levels'], nowMs: number): FlowSchema | undefined {
   const level = schema.spec?.priorityLevelConfiguration?.name ?? '';
   const exists = levels.all().some(({ metadata }) => metadata?.name === level);
@@ -31,7 +31,7 @@ function corrected(schema: FlowSchema, levels: FlowObjects['levels'], nowMs: num
   return { ...schema, status: { conditions: [...conditions.filter(({ type }) => type !== 'Dangling'), dangling] } };
 }
 
-/** Runs until the signal. It leaves out the default schemas, which would cost each new cluster a dozen writes. */
+/** Runs until the signal aborts. It skips the default schemas, which would cost each new cluster a dozen writes. */
 export async function markDanglingSchemas(
   { schemas, levels }: FlowObjects,
   store: ObjectStore,
@@ -53,6 +53,6 @@ export async function markDanglingSchemas(
       );
       await update.catch(() => (seen = -1));
     }
-    await nextRound(lookMs, clock, signal, () => changes() !== seen);
+    await nextRound(checkIntervalMs, clock, signal, () => changes() !== seen);
   }
 }

@@ -9,7 +9,7 @@ import { startTestServer } from '../testing/test-server.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { allocateSeats, seatLimits } from './concurrency.ts';
 import { FlowController, type LiveObjects } from './flow-controller.ts';
-import { inOrder, schemaFor } from './flow-schemas.ts';
+import { sortedByPrecedence, schemaFor } from './flow-schemas.ts';
 import { flowStage, inFlightStage } from './flow-stage.ts';
 import { maintainFlowConfigurationOnce } from './maintain-configuration.ts';
 import { PriorityLevel } from './priority-level.ts';
@@ -22,7 +22,7 @@ const levels = bootstrapObjects.filter(
 const authenticated = 'system:authenticated';
 
 void t.test('the first matching schema classifies a request', (t) => {
-  const ordered = inOrder(schemas);
+  const ordered = sortedByPrecedence(schemas);
   const pods = { resource: 'pods', verb: 'list', namespace: 'x' };
   const cases: [string, string, string[], Parameters<typeof requestInfo>[0], string][] = [
     ['an administrator', 'admin', ['system:masters', authenticated], pods, 'exempt'],
@@ -157,7 +157,7 @@ void t.test('PriorityLevel', async (t) => {
     t.equal(own.counts.rejected, 1);
   });
 
-  await t.test('limits the wait, and drops requests of clients that left', async (t) => {
+  await t.test('limits the wait, and drops requests of disconnected clients', async (t) => {
     const own = level(1);
     own.tryStart(1);
     t.equal(await ask(own, 'x', 10), 'time-out');
@@ -331,7 +331,7 @@ void t.test('a server with few seats', async (t) => {
   );
   t.match(metrics, /apiserver_flowcontrol_nominal_limit_seats\{priority_level="workload-low"\} 7/);
 
-  await t.test('tells that the level of a schema is missing', async () => {
+  await t.test('reports that a schema’s priority level is missing', async () => {
     const path = '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas';
     for (const [level, reason] of [
       ['absent', 'NotFound'],
@@ -345,7 +345,7 @@ void t.test('a server with few seats', async (t) => {
     }
   });
 
-  await t.test('follows its configuration', async (t) => {
+  await t.test('applies changes to its configuration', async (t) => {
     const path = '/apis/flowcontrol.apiserver.k8s.io/v1';
     const reject = { type: 'Limited', limited: { nominalConcurrencyShares: 0, limitResponse: { type: 'Reject' } } };
     const body = { metadata: { name: 'nobody' }, spec: reject };

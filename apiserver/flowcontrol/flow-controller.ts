@@ -4,7 +4,7 @@ import { bootstrapObjects } from '../authorization/bootstrap-policy.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 import type { User } from '../../api/meta/user.ts';
 import { allocateSeats, seatLimits } from './concurrency.ts';
-import { distinguisherOf, inOrder, schemaFor } from './flow-schemas.ts';
+import { distinguisherOf, sortedByPrecedence, schemaFor } from './flow-schemas.ts';
 import { PriorityLevel, type Rejection } from './priority-level.ts';
 
 /** The current objects of one kind. `changes` counts their changes. */
@@ -114,7 +114,9 @@ export class FlowController {
     // a deleted level still serves its waiting requests, and keeps its seats until then
     for (const name of this.#levels.keys()) if (!names.has(name)) this.#levels.delete(name);
     const all = withMandatory(schemas.all(), bootstrapOf<FlowSchema>('FlowSchema'));
-    this.#schemas = inOrder(all).filter(({ spec }) => this.#levels.has(spec?.priorityLevelConfiguration.name ?? ''));
+    this.#schemas = sortedByPrecedence(all).filter(({ spec }) =>
+      this.#levels.has(spec?.priorityLevelConfiguration.name ?? ''),
+    );
   }
 
   classify(user: User, info: RequestInfo): Classified | undefined {

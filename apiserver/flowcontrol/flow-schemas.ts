@@ -48,14 +48,14 @@ function matchesRule(rule: PolicyRulesWithSubjects, user: User, info: RequestInf
 const precedenceDefault = 1_000;
 
 /** Sorts by precedence, then by name. */
-export const inOrder = (schemas: readonly FlowSchema[]): FlowSchema[] =>
+export const sortedByPrecedence = (schemas: readonly FlowSchema[]): FlowSchema[] =>
   [...schemas].sort(
     (a, b) =>
       (a.spec?.matchingPrecedence ?? precedenceDefault) - (b.spec?.matchingPrecedence ?? precedenceDefault) ||
       (a.metadata?.name ?? '').localeCompare(b.metadata?.name ?? ''),
   );
 
-/** `ordered` must come from `inOrder`. */
+/** `ordered` must come from `sortedByPrecedence`. */
 export const schemaFor = (ordered: readonly FlowSchema[], user: User, info: RequestInfo): FlowSchema | undefined =>
   ordered.find(({ spec }) => spec?.rules?.some((rule) => matchesRule(rule, user, info)));
 

@@ -25,8 +25,8 @@ function wantedSpec(object: KubeObject, present: KubeObject): unknown {
 /** True for objects that this server may update: its own, unless an administrator manages them. */
 function isOurs({ metadata }: KubeObject): boolean {
   if (mandatory.has(metadata?.name ?? '')) return true;
-  const told = metadata?.annotations?.[autoUpdate];
-  return told === undefined ? metadata?.generation === 1 : told === 'true';
+  const annotation = metadata?.annotations?.[autoUpdate];
+  return annotation === undefined ? metadata?.generation === 1 : annotation === 'true';
 }
 
 async function maintain(store: ObjectStore): Promise<void> {
@@ -44,7 +44,7 @@ async function maintain(store: ObjectStore): Promise<void> {
   }
 }
 
-/** Maintains the default flow schemas and priority levels until the signal. */
+/** Maintains the default flow schemas and priority levels until the signal aborts. */
 export async function maintainFlowConfiguration(
   store: ObjectStore,
   clock: Clock,

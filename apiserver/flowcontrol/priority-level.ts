@@ -43,8 +43,8 @@ export interface LevelCounts {
 }
 
 /**
- * The seats of a priority level, and the queues for them. A free seat costs just an addition. Queues matter only
- * when all seats are taken. The queue that has used the least comes first.
+ * The seats of a priority level, and the queues for them. Taking a free seat only increments counters.
+ * Queues matter only when all seats are taken. The queue that has used the least seat time is served first.
  */
 export class PriorityLevel {
   readonly name: string;

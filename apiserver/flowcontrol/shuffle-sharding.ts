@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 
 /**
  * Returns the queues that a flow may use: `handSize` different ones of `queues`, always the same for the same flow.
- * Two flows rarely share all of them, so other flows still find a place if one fills its queues.
+ * Two flows rarely share all of them, so a flow that fills its queues does not block the others.
  *
  *     dealHand('tenant-a', 64, 4) → [17, 3, 40, 58]
  */
@@ -15,7 +15,7 @@ export function dealHand(flow: string, queues: number, handSize: number): number
     rest.push(Number(entropy % left));
     entropy /= left;
   }
-  // each number counts only the remaining queues, so skip those that were already chosen
+  // each number is an index into the remaining queues, so skip those that were already chosen
   const hand: number[] = [];
   for (const card of rest) {
     let queue = card;

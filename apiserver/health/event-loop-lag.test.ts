@@ -2,7 +2,7 @@ import t from 'tap';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { eventLoopMetrics } from './event-loop-lag.ts';
 
-void t.test('the gauges of the event loop show a standstill once', async (t) => {
+void t.test('the event loop gauges report a stall once', async (t) => {
   const metrics = eventLoopMetrics();
   t.notMatch(metrics(), /NaN/, 'before the first measurement');
   const compute = (ms: number): void => {

@@ -7,18 +7,18 @@ import { mainThreadCpu } from './thread-cpu.ts';
 /** How often a busy process measures. Node.js' own monitor measures every 10 ms, even in an idle process. */
 const busyPeriodMs = 20;
 const restingPeriodMs = 1000;
-/** The share of a CPU from which a process counts as busy. An idle replica uses less, even on a busy machine. */
+/** The share of a CPU above which a process counts as busy. An idle replica uses less, even on a busy machine. */
 const busyFrom = 0.05;
 const delayBounds = [0.01, 0.025, 0.05, 0.075, 0.1, 0.15, 0.25, 0.5, 1, 2.5, 5, 10];
 const lagPrefix = 'nodejs_eventloop_lag';
 
-/** The names of two histograms: the lateness, and the part of it that the event loop's own work causes. */
+/** The names of two histograms: the delay, and the part of it that the event loop's own work causes. */
 export const delayNames = ['nodejs_eventloop_delay_seconds', 'nodejs_eventloop_own_delay_seconds'] as const;
 
 interface Lateness {
   readonly lateMs: number;
   /**
-   * The event loop's own work causes at most this much of the lateness. Other threads and processes cause the rest.
+   * The event loop's own work causes at most this much of the delay. Other threads and processes cause the rest.
    * Undefined if the last measurement is too old to tell.
    */
   readonly ownMs: number | undefined;
@@ -28,23 +28,23 @@ interface Lateness {
 function watchLateness(record: (lateness: Lateness) => void): void {
   const readCpuMs = mainThreadCpu() ?? ((): number => performance.eventLoopUtilization().active);
   let cpuMs = readCpuMs();
-  let lookedMs = systemClock.monotonicMs();
-  const look = (periodMs: number): void => {
+  let measuredMs = systemClock.monotonicMs();
+  const measure = (periodMs: number): void => {
     const nowMs = systemClock.monotonicMs();
-    const lateMs = Math.max(0, nowMs - lookedMs - periodMs);
-    lookedMs = nowMs;
+    const lateMs = Math.max(0, nowMs - measuredMs - periodMs);
+    measuredMs = nowMs;
     const before = cpuMs;
     cpuMs = readCpuMs();
     record({ lateMs, ownMs: periodMs === busyPeriodMs ? Math.min(lateMs, cpuMs - before) : undefined });
   };
-  let before = { cpuMs, atMs: lookedMs };
+  let before = { cpuMs, atMs: measuredMs };
   let busy: NodeJS.Timeout | undefined;
   inBackground(restingPeriodMs, () => {
-    if (busy === undefined) look(restingPeriodMs);
+    if (busy === undefined) measure(restingPeriodMs);
     const now = { cpuMs: busy === undefined ? cpuMs : readCpuMs(), atMs: systemClock.monotonicMs() };
     const isBusy = now.cpuMs - before.cpuMs >= busyFrom * (now.atMs - before.atMs);
     before = now;
-    if (isBusy) busy ??= setInterval(look, busyPeriodMs, busyPeriodMs).unref();
+    if (isBusy) busy ??= setInterval(measure, busyPeriodMs, busyPeriodMs).unref();
     else {
       clearInterval(busy);
       busy = undefined;
@@ -54,7 +54,7 @@ function watchLateness(record: (lateness: Lateness) => void): void {
 
 /**
  * Measures how late periodic work begins.
- * The result returns the metrics: gauges since its last call, and histograms since the start.
+ * The returned function renders the metrics: gauges since its last call, and histograms since the start.
  */
 export function eventLoopMetrics(): () => string {
   const lateness = createHistogram();
@@ -70,7 +70,7 @@ export function eventLoopMetrics(): () => string {
   const gauge = (part: string, help: string, nanoseconds: number): string =>
     metric(`${lagPrefix}${part}_seconds`, 'gauge', help, [[{}, nanoseconds / 1e9]]);
   return () => {
-    // without a new measurement, the last one stands
+    // without a new measurement, report the last one
     if (lateness.count === 0) lateness.record(Math.max(1, Math.round(lastMs * 1e6)));
     const texts = [
       histogram(delayNames[0], 'How late the event loop begins periodic work.', delays),

@@ -3,11 +3,11 @@ import type { HealthCheck } from './health-check.ts';
 import type { EtcdClient } from '../storage/etcd-client.ts';
 import type { Storages } from '../objects/storages.ts';
 
-/** How long one read counts as proof. A member that has a leader is in touch with a quorum anyway. */
+/** How long a successful read is trusted. A member that has a leader is in contact with a quorum anyway. */
 const proofLastsMs = 30_000;
 
 /**
- * Checks the store by a read from a quorum. One read counts for a while if the store's member has a leader.
+ * Checks the store with a quorum read. The result is reused for a while, as long as the store's member has a leader.
  * Without a quorum, the member loses its leader within an election timeout.
  */
 function storeCheck(client: EtcdClient, key: string): () => Promise<void> {
@@ -39,7 +39,7 @@ export const checksOfCaches = hookChecks(
   'start-kube-aggregator-informers',
 );
 
-/** The same for the parts that register APIServices and keep their state. */
+/** The same for the parts that register APIServices and update their status. */
 export const checksOfRegistration = [
   'autoregister-completion',
   ...hookChecks(

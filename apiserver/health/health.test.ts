@@ -81,7 +81,7 @@ void t.test('health answers like kube-apiserver', async (t) => {
   }
 });
 
-void t.test('/metrics/slis has the last result of each check, and counts all', async (t) => {
+void t.test('/metrics/slis has the last result of each check, and counts all results', async (t) => {
   const routes = routesOf(bad);
   for (const path of ['/readyz', '/readyz', '/livez']) await ask(routes, path);
   const lines = (await ask(routes, '/metrics/slis')).body.split('\n').filter((line) => line.startsWith('kubernetes_'));
@@ -137,19 +137,23 @@ void t.test('metrics count requests by resource, and unknown resources without a
   t.notMatch(body, 'x1');
 });
 
-void t.test('the series of a resource end with its definition, also those of a watch that outlives it', async (t) => {
-  const served = new Set(['pods', 'books']);
-  const metrics = new ApiServerMetrics({ serves: ({ resource }) => served.has(resource) });
-  const watchOf = (resource: string) => fakeContext({ path: `/api/v1/${resource}`, info: { resource, verb: 'watch' } });
-  metrics.began(watchOf('pods'));
-  const series = metrics.began(watchOf('books'));
-  served.delete('books');
-  metrics.ended(series, watchOf('books'), 200, 1, 0);
-  const { body } = await ask(metrics.routes(), '/metrics');
-  t.strictSame(body.match(/(?<=^apiserver_.*,resource=")\w*/gm), ['pods']);
-});
+void t.test(
+  'a resource’s series are removed with its definition, including those of a watch that outlives it',
+  async (t) => {
+    const served = new Set(['pods', 'books']);
+    const metrics = new ApiServerMetrics({ serves: ({ resource }) => served.has(resource) });
+    const watchOf = (resource: string) =>
+      fakeContext({ path: `/api/v1/${resource}`, info: { resource, verb: 'watch' } });
+    metrics.began(watchOf('pods'));
+    const series = metrics.began(watchOf('books'));
+    served.delete('books');
+    metrics.ended(series, watchOf('books'), 200, 1, 0);
+    const { body } = await ask(metrics.routes(), '/metrics');
+    t.strictSame(body.match(/(?<=^apiserver_.*,resource=")\w*/gm), ['pods']);
+  },
+);
 
-void t.test('metrics end with their server, even if the process continues', async (t) => {
+void t.test('metrics are released when their server stops, even if the process continues', async (t) => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   const metrics = ((): WeakRef<object> => new WeakRef(new ApiServerMetrics({ serves: () => true })))();

@@ -10,10 +10,10 @@ import type { RequestInfo } from '../request/request-info.ts';
 import { isLongRunning } from '../request/long-running.ts';
 
 export interface MetricsOptions {
-  /** how many objects of each resource the store holds, as far as the watch caches know */
+  /** how many objects of each resource the store holds, according to the watch caches */
   readonly objectCounts?: () => Iterable<readonly [resource: string, count: number]>;
   /**
-   * true if the server serves the resource now. Labels of other names would let clients fill the memory with series.
+   * true if the server serves the resource now. Labels for unserved names would let clients create unlimited series.
    */
   readonly serves: (name: ResourceName) => boolean;
 }
@@ -53,7 +53,7 @@ const readVerbs: ReadonlySet<string> = new Set(['get', 'list', 'watch', 'head'])
 const kindOf = ({ info }: RequestContext): 'readOnly' | 'mutating' =>
   readVerbs.has(info.verb) ? 'readOnly' : 'mutating';
 
-/** The metrics of requests with the same labels. Each part is made when there is something to count. */
+/** The metrics of requests with the same labels. Each one is created on first use. */
 interface RequestSeries {
   readonly labels: Labels;
   /** by status code and dry run */
@@ -67,7 +67,7 @@ interface RequestSeries {
 /** All servers of a process share these metrics, which live as long as the process. */
 let ofEventLoop: (() => string) | undefined;
 
-/** Counts and times requests. The server takes it as an observer, and serves its routes. */
+/** Counts and times requests. The server uses it as an observer, and serves its routes. */
 export class ApiServerMetrics {
   readonly #options: MetricsOptions;
   readonly #ofEventLoop = (ofEventLoop ??= eventLoopMetrics());

@@ -22,7 +22,7 @@ function fromLinux(): (() => number) | undefined {
 }
 
 /**
- * Returns a function that reads the main thread's CPU time in milliseconds. Undefined if the system does not count it.
+ * Returns a function that reads the main thread's CPU time in milliseconds. Undefined if the system does not report it.
  */
 export function mainThreadCpu(): (() => number) | undefined {
   const times = process as ThreadTimes;

@@ -14,13 +14,13 @@ export interface KubeletClientSettings extends ClientPem {
   readonly preferredAddressTypes?: readonly string[];
   /** for nodes whose status names no port; default 10250 */
   readonly port?: number;
-  /** where kubelets listen that do not listen at their node's address, by the node's name */
+  /** by node name: the hosts of kubelets that do not listen at their node's address */
   readonly hosts?: Pick<ReadonlyMap<string, string>, 'get'>;
   /** default 5 s */
   readonly timeoutMs?: number;
 }
 
-/** The most connections to one kubelet. Each `kubectl logs --follow` holds one. */
+/** The maximum number of connections to one kubelet. Each `kubectl logs --follow` holds one. */
 const connectionsMax = 1_000;
 const timeoutMsDefault = 5_000;
 
@@ -68,7 +68,7 @@ export class KubeletConnections {
     return agent;
   }
 
-  /** Throws a StatusError if the kubelet does not answer. The body may pause without a limit. */
+  /** Throws a StatusError if the kubelet does not answer. The body may pause indefinitely. */
   async ask(
     { host, port }: NodeLocation,
     path: string,
@@ -88,8 +88,8 @@ export class KubeletConnections {
   }
 
   /**
-   * For servers that are no kubelets.
-   * As in kube-apiserver, their certificates are not checked, because no authority is known.
+   * For servers that are not kubelets.
+   * As in kube-apiserver, their certificates are not checked, because no CA is known.
    */
   #outside(): HttpAgent {
     const timeout = this.#settings.timeoutMs ?? timeoutMsDefault;

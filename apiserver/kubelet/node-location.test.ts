@@ -12,7 +12,7 @@ void t.test('locateNode refuses hosts that would change the URL', async (t) => {
     return `${host} ${port}`;
   };
   for (const host of ['10.0.0.1', 'fd00::1', 'node-1.example.com']) t.equal(await locate(host), `${host} 10250`);
-  // a node that says this of itself would have the API server ask itself, with all its rights, for any reader of logs
+  // with such a node address, any log request would make the API server call itself with its own privileges
   for (const host of ['127.0.0.1:6443/api/v1/secrets?x=', 'x@127.0.0.1', '127.0.0.1#', 'a b', '[::1]:6443/x']) {
     await t.rejects(locate(host), { code: 500, message: /no preferred addresses found/ }, host);
   }

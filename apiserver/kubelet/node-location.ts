@@ -24,7 +24,7 @@ export interface NodeLocation {
   readonly port: number;
 }
 
-/** True for a plain host name or address. Nodes write this text themselves, and it becomes part of a URL. */
+/** True for a plain host name or address. Nodes write this string themselves, and it becomes part of a URL. */
 const isHost = (text: string): boolean => isIP(text) !== 0 || /^[A-Za-z0-9._-]+$/.test(text);
 
 /** Returns where the node's kubelet listens, from the node's status. Throws if there is no such node or address. */

@@ -39,10 +39,10 @@ export class AdmissionChain {
     const known = this.#phases.get(entry);
     if (known !== undefined) return known;
     const name = qualified(groupResourceOf(entry));
-    const looking = this.#plugins.filter(({ resources }) => resources === undefined || resources.includes(name));
+    const applicable = this.#plugins.filter(({ resources }) => resources === undefined || resources.includes(name));
     const made = {
-      mutating: looking.filter((plugin) => 'mutate' in plugin),
-      validating: looking.filter((plugin) => 'validate' in plugin),
+      mutating: applicable.filter((plugin) => 'mutate' in plugin),
+      validating: applicable.filter((plugin) => 'validate' in plugin),
     };
     this.#phases.set(entry, made);
     return made;

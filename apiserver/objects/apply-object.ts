@@ -9,7 +9,7 @@ import { checkName, checkVersion, settleNamespace } from './object-preparation.t
 import type { ObjectWrite } from './object-write.ts';
 import type { WrittenObject } from './replace-object.ts';
 
-/** The most tries if other clients create or delete the object at the same time. */
+/** The maximum number of attempts if other clients create or delete the object at the same time. */
 const triesMax = 8;
 
 /** Applies the client's configuration to the current version, which is undefined for a new object. */

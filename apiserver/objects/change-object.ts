@@ -35,7 +35,7 @@ export async function changeObject(
   const decide = async (stored: CachedObject | undefined): Promise<Change> => {
     if (stored === undefined) throw newNotFound(groupResourceOf(entry), name);
     const current = presented(entry, stored).object;
-    // a complete object shares its long parts with the current version
+    // a complete object shares its large parts with the current version
     const large = options.isComplete !== true && isLarge(write, stored.storedBytes);
     const madeElsewhere = large ? await options.makeLarge?.(current) : undefined;
     const object = madeElsewhere ?? (await make(current));

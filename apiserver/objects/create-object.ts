@@ -18,9 +18,9 @@ import { admissionRequest, withLease, type ObjectWrite } from './object-write.ts
 import { toStored } from './stored-version.ts';
 import { validateNew } from './validate.ts';
 
-/** The most names to try if `generateName` produces one that exists. */
+/** The maximum number of names to try if `generateName` produces one that exists. */
 const generateTriesMax = 8;
-/** The most tries with new addresses or ports if another server has taken the chosen ones. */
+/** The maximum number of attempts with new addresses or ports if another server has taken the chosen ones. */
 const allocateTriesMax = 64;
 
 /** Stores a new object after defaults, admission and validation. Throws AlreadyExists if the name exists. */

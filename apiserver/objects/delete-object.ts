@@ -84,14 +84,14 @@ function finalizersAfter(entry: ResourceEntry, current: readonly string[], optio
   const policy =
     propagationPolicy ?? (orphanDependents === true ? 'Orphan' : orphanDependents === false ? 'Background' : '');
   const has = (finalizer: string): boolean => current.includes(finalizer);
-  const unsaid = policy === '' && !has(orphan) && !has(foreground) && entry.orphansByDefault === true;
-  const orphans = policy === 'Orphan' || (policy === '' && has(orphan)) || unsaid;
+  const orphansImplicitly = policy === '' && !has(orphan) && !has(foreground) && entry.orphansByDefault === true;
+  const orphans = policy === 'Orphan' || (policy === '' && has(orphan)) || orphansImplicitly;
   const waits = policy === 'Foreground' || (policy === '' && has(foreground) && !orphans);
   const kept = current.filter((finalizer) => finalizer !== orphan && finalizer !== foreground);
   return [...kept, ...(orphans ? [orphan] : []), ...(waits ? [foreground] : [])];
 }
 
-/** Returns the object with the mark of a deletion and its finalizers, or 'delete' if it can go at once. */
+/** Returns the object with its deletion timestamp and finalizers, or 'delete' if it can be removed at once. */
 function afterDelete(
   entry: ResourceEntry,
   current: KubeObject,

@@ -40,8 +40,11 @@ function matcherOf({ spec }: PodDisruptionBudget): LabelMatcher {
 export const budgetsOf = (pod: Pod, budgets: readonly PodDisruptionBudget[]): PodDisruptionBudget[] =>
   budgets.filter((budget) => matcherOf(budget).matches(pod.metadata?.labels));
 
-/** True if pods that are not ready may go. They do not count, unless the application already lacks pods. */
-export function letsUnreadyGo({ spec, status }: PodDisruptionBudget): boolean {
+/**
+ * True if pods that are not ready may be evicted.
+ * They bypass the budget, unless the application has too few healthy pods.
+ */
+export function allowsUnreadyEviction({ spec, status }: PodDisruptionBudget): boolean {
   const { currentHealthy = 0, desiredHealthy = 0 } = status ?? {};
   return spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow' || (currentHealthy >= desiredHealthy && desiredHealthy > 0);
 }
@@ -51,13 +54,13 @@ function whyNone(
   { conditions, currentHealthy = 0, desiredHealthy = 0 }: Partial<PodDisruptionBudgetStatus>,
 ): string {
   const condition = conditions?.find(({ type }) => type === 'DisruptionAllowed');
-  const isTold = condition?.status === 'False' && condition.message !== '';
+  const hasMessage = condition?.status === 'False' && condition.message !== '';
   const forbids = `The disruption budget ${name} does not allow evicting pods currently`;
-  if (isTold && condition.reason === 'SyncFailed') return `${forbids} because it failed sync: ${condition.message}`;
+  if (hasMessage && condition.reason === 'SyncFailed') return `${forbids} because it failed sync: ${condition.message}`;
   if (currentHealthy <= desiredHealthy) {
     return `The disruption budget ${name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`;
   }
-  return isTold ? `${forbids} (${condition.reason}): ${condition.message}` : forbids;
+  return hasMessage ? `${forbids} (${condition.reason}): ${condition.message}` : forbids;
 }
 
 function withCondition(conditions: readonly Condition[], observed: number | undefined, nowMs: number): Condition[] {

@@ -8,7 +8,7 @@ import { podDisruptionBudget } from '../../api/kinds/policy/pod-disruption-budge
 import { keyOf } from '../registry/resource-names.ts';
 import { checkPreconditions, deleteObject } from './delete-object.ts';
 import { isReady } from '../../api/meta/conditions.ts';
-import { budgetsOf, disrupted, letsUnreadyGo, needsNoBudget, stillProcessed } from './disruption-budgets.ts';
+import { budgetsOf, disrupted, allowsUnreadyEviction, needsNoBudget, stillProcessed } from './disruption-budgets.ts';
 import { getObject, keyOfPlace } from './get-object.ts';
 import { normalized } from './object-preparation.ts';
 import type { ObjectWrite } from './object-write.ts';
@@ -44,7 +44,7 @@ async function removeGuarded(write: ObjectWrite, pod: Pod, wanted: DeleteOptions
     await removeNow(write, wanted);
     return;
   }
-  if (isReady(pod) || !letsUnreadyGo(budget)) {
+  if (isReady(pod) || !allowsUnreadyEviction(budget)) {
     await charge(write, budget);
     await removeNow(write, wanted);
     return;

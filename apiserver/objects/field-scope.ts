@@ -50,7 +50,7 @@ function zeroOf(entry: ResourceEntry): KubeObject {
 
 /**
  * Returns the schemas of a custom resource by version.
- * Managers keep their fields also in versions that are no longer served.
+ * Managers keep their fields even in versions that are no longer served.
  */
 function customSchemas({ spec }: CustomResourceDefinition): Map<string, TypedSchema> {
   return new Map(

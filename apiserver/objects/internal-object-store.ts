@@ -14,7 +14,7 @@ import type { ResourceEntry } from '../registry/resource-entry.ts';
 import type { WatchCache } from '../storage/watch-cache.ts';
 import type { ObjectServices, ObjectWrite } from './object-write.ts';
 
-/** The most lists to keep as arrays. Lists of many namespaces could otherwise fill the memory. */
+/** The maximum number of lists that are cached as arrays. Lists of many namespaces could otherwise fill the memory. */
 const listsMax = 4_096;
 
 interface KnownList {
@@ -106,7 +106,7 @@ export class InternalObjectStore implements ObjectStore {
 
   async update(group: string, resource: string, object: KubeObject, subresource = ''): Promise<KubeObject> {
     const write = this.#write(group, resource, object, subresource);
-    // a status is written with the whole object, which may be long
+    // a status is written with the whole object, which may be large
     const isStatus = subresource === 'status' && write.entry.custom === undefined;
     const make = (current: KubeObject): KubeObject => {
       checkVersion(write.entry, object.metadata, current);

@@ -23,7 +23,7 @@ const suffixLength = 5;
 export const generatedName = (base: string): string =>
   base.slice(0, generatedNameLengthMax - suffixLength) + nameSuffix(suffixLength);
 
-/** Which steps of the preparation an object has already had. */
+/** The preparation steps that are already done for an object. */
 export interface Prepared {
   /** it has the managers of its fields */
   readonly hasManagers?: boolean;
@@ -132,8 +132,8 @@ function withoutMetadata(object: KubeObject): KubeObject {
 }
 
 /**
- * Increases the generation if the wanted state changes. `object` must be in its normal form, in which `{}` is never the
- * same as an absent field.
+ * Increases the generation if the desired state changes. `object` must be in its normal form, in which `{}` is never
+ * the same as an absent field.
  */
 export function bumpGeneration(
   entry: ResourceEntry,
@@ -144,7 +144,7 @@ export function bumpGeneration(
 ): void {
   const { generationOf } = entry;
   if (generationOf === undefined || !hasGeneration(entry, features) || object.metadata === undefined) return;
-  // annotations in a write of the status do not change the wanted state
+  // annotations in a status update do not change the desired state
   if (subresourceFields[subresource] === 'status') return;
   const changed =
     generationOf === 'all'
@@ -195,7 +195,7 @@ export function checkVersion(entry: ResourceEntry, asked: ObjectMeta | undefined
  * shared with the `old` version already have this form.
  */
 export function normalized(entry: ResourceEntry, object: KubeObject, old?: KubeObject): KubeObject {
-  // managedFields have their final form, and caches know their sets by identity
+  // managedFields have their final form, and caches look up their field sets by identity
   const { managedFields, ...bare } = object.metadata ?? {};
   const whole = { ...object, metadata: bare };
   entry.custom?.kind.prune(whole); // admission may have added unknown fields
@@ -208,7 +208,7 @@ function builtInForm(entry: ResourceEntry, object: KubeObject, old: KubeObject =
   const kept = Object.keys(object).filter((field) => isObject(object[field]) && object[field] === old[field]);
   if (kept.length === 0) return normalizeObject(object, gvkOf(entry));
   const changed = { ...object };
-  // an empty object marks their place
+  // an empty placeholder keeps the position of each shared field
   for (const field of kept) changed[field] = {};
   const normal: KubeObject = normalizeObject(changed, gvkOf(entry));
   if (!kept.every((field) => Object.hasOwn(normal, field))) return normalizeObject(object, gvkOf(entry));

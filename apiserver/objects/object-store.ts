@@ -13,7 +13,7 @@ export interface ObjectStore {
   getCached(group: string, resource: string, namespace: string, name: string): KubeObject | undefined;
   /** returns the resource of a built-in or custom kind */
   infoOfKind?(group: string, version: string, kind: string): ResourceInfo | undefined;
-  /** creates the object if the name is free, and returns true then */
+  /** creates the object if the name is free, and returns whether it did */
   ensure(group: string, resource: string, object: KubeObject): Promise<boolean>;
   /** replaces the object or its `status`. Throws StatusError 409 if metadata.resourceVersion is not the current one */
   update(group: string, resource: string, object: KubeObject, subresource?: string): Promise<KubeObject>;

@@ -27,7 +27,7 @@ export interface ObjectPlace {
   readonly storage: Storage;
   /** '' for cluster-scoped resources */
   readonly namespace: string;
-  /** '' if the object itself has the name */
+  /** '' if the name comes from the object itself */
   readonly name: string;
 }
 
@@ -43,7 +43,7 @@ export interface ObjectWrite extends ObjectPlace {
   /** the manager of the fields that this write sets */
   readonly fieldManager: string;
   readonly dryRun: boolean;
-  /** true for server-side apply, which needs the managers of an object even if it is too large with them */
+  /** true for server-side apply, which needs the managers of an object even if they make it too large */
   readonly keepsManagers?: boolean;
   /** the request's options for webhooks and policies. Their kind depends on the operation */
   readonly options?: KubeObject;

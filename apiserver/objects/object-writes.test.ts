@@ -115,7 +115,7 @@ void t.test('changeObject decides again when another client has written in betwe
   t.hasStrict((await getObject(write)).object, { data: { value: '5' } });
 });
 
-void t.test('replaceObject creates only kinds that allow it, and applyObject only for users who may', async (t) => {
+void t.test('replaceObject creates only kinds that allow it, and applyObject only for authorized users', async (t) => {
   const { write } = setUp(t);
   t.equal(await reasonOf(replaceObject(write, map('1'), allowed)), 'NotFound');
   const creating = { ...write, entry: { ...configmaps, createOnUpdate: true } };

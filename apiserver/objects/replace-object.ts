@@ -57,6 +57,6 @@ export async function replaceObject(
 
 function missingVersion({ entry, name }: ObjectWrite): Error {
   const error = invalid('metadata.resourceVersion', 0, 'must be specified for an update');
-  // like the store of Kubernetes, use the resource's name
+  // like Kubernetes' storage layer, report the resource's name as the kind
   return newInvalid({ group: entry.info.group, kind: entry.info.resource }, name, [error]);
 }

@@ -41,7 +41,7 @@ void t.test('concurrent reads of a custom object each get their own version', as
   );
 });
 
-void t.test('the server’s own lists follow a changed definition', async (t) => {
+void t.test('the server’s internal lists reflect a changed definition', async (t) => {
   const storages = await setUp();
   t.teardown(() => storages.stop());
   let custom = entriesOf(definitionOf('1 * * * *'));

@@ -99,7 +99,7 @@ export class Storages {
     this.retain([]);
   }
 
-  /** Yields all watch caches that work. */
+  /** Yields all watch caches that are ready. */
   *caches(): Generator<WatchCache> {
     const all = [...this.#byPath.values(), ...[...this.#custom.values()].map(({ storage }) => storage)];
     for (const { store } of all) if (store.cache.ready) yield store.cache;

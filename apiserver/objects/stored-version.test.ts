@@ -6,7 +6,8 @@ import { startTestServer } from '../testing/test-server.ts';
 const metadata = { uid: 'aa-1', creationTimestamp: '2026-01-02T03:04:05Z' };
 
 /**
- * By key in the store: the object there, and the path of its present version with fields that must be in the answer.
+ * By key in the store: the stored object, its path in the current version, and the fields that the response must
+ * contain.
  */
 const left = {
   'clustertrustbundles/roots': {
@@ -33,7 +34,7 @@ const left = {
   },
 };
 
-void t.test('objects in retired versions are shown, listed and changed in the present one', async (t) => {
+void t.test('objects in retired versions are shown, listed and changed in the current one', async (t) => {
   const etcd = new MemoryEtcd().client();
   const server = await startTestServer({ etcdClient: etcd });
   t.teardown(() => server.stop());

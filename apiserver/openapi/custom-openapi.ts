@@ -78,7 +78,7 @@ export function customSchemas(
   ref: Ref,
 ): { kind: Schema; list: Schema } {
   const { group, version, kind } = info;
-  // kubectl refuses every unnamed field once one field is named. So name none, not even the common ones
+  // once a schema declares one field, kubectl rejects all undeclared ones. So declare none, not even the common ones
   const schema: SchemaProps | undefined = document.schema;
   const isOpen = schema === undefined || (dialect === 'v2' && schema[preserve] === true);
   const own: Schema = isOpen ? { type: 'object' } : convert(schema, dialect, ref);

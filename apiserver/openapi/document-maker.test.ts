@@ -11,7 +11,7 @@ const described = (hash: string): readonly DescribedResource[] => [
   { info: { ...info, custom: { ...custom, schema: undefined } }, schema: hash },
 ];
 
-void t.test('a document from the thread has each schema once, and equals one from the main thread', (t) => {
+void t.test('the thread gets each schema once, and its document equals one from the main thread', (t) => {
   const maker = new DocumentMaker();
   t.strictSame(maker.run({ form: 'v3', resources: described('a') }), { missing: ['a'] });
   maker.run({ keep: 'a', json: JSON.stringify(schema) });
@@ -21,7 +21,7 @@ void t.test('a document from the thread has each schema once, and equals one fro
   t.end();
 });
 
-void t.test('unused schemas are forgotten, the oldest first', (t) => {
+void t.test('unused schemas are evicted, the oldest first', (t) => {
   const json = JSON.stringify(schema);
   const maker = new DocumentMaker(2 * json.length);
   const isKept = (hash: string): boolean => maker.run({ form: 'v3', resources: described(hash) }).body !== undefined;

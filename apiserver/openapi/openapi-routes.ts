@@ -1,6 +1,6 @@
 import { withoutTrailingSlashes } from '../../base/http/trailing-slashes.ts';
 import { newNotAcceptable } from '../../api/meta/status.ts';
-import { parseAccept, takes } from '../request/accept.ts';
+import { parseAccept, acceptsType } from '../request/accept.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { DocumentForm } from './document-maker.ts';
@@ -25,7 +25,7 @@ const yearSeconds = 365 * 24 * 3600;
 type Body = string | Uint8Array;
 
 class DocumentCache {
-  /** the newest document of each place */
+  /** the newest document for each v3 path and each v2 format */
   readonly #bodies = new Map<string, { readonly hash: string; readonly body: Body }>();
   /** documents that are being created, which clients share */
   readonly #making = new Map<string, Promise<Body>>();
@@ -62,11 +62,11 @@ class DocumentCache {
 
 const json = 'application/json';
 
-/** Chooses the first matching type by the client's ranges. Some clients escape the @ in a type. */
+/** Chooses the first matching type by the client's Accept header. Some clients escape the @ in a type. */
 function negotiate(ctx: RequestContext, types: readonly string[]): string {
   ctx.reply.header('vary', 'Accept');
   for (const range of parseAccept(ctx.headers.accept?.replaceAll('%40', '@'))) {
-    const type = types.find((ours) => takes(range, ours));
+    const type = types.find((ours) => acceptsType(range, ours));
     if (type !== undefined) return type;
   }
   throw newNotAcceptable(types);

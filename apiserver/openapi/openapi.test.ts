@@ -23,7 +23,7 @@ async function ask(path: string, headers: Record<string, string> = {}): Promise<
 const core = documentV3(byGroupVersion(resources).get('api/v1') ?? []);
 const schemaOf = (document: DocumentV3, type: string): Schema => document.components.schemas[type] ?? {};
 
-/** Every `$ref` anywhere below. */
+/** Yields every `$ref` at any depth. */
 function* refsOf(value: unknown): Generator<string> {
   if (typeof value !== 'object' || value === null) return;
   for (const [key, child] of Object.entries(value)) {
@@ -32,7 +32,7 @@ function* refsOf(value: unknown): Generator<string> {
   }
 }
 
-void t.test('documents of v3 have no empty lists, which Go drops when it writes them again', (t) => {
+void t.test('v3 documents have no empty lists, which Go drops when it writes them again', (t) => {
   const withEmpty = [...byGroupVersion(resources)].flatMap(([path, served]) =>
     [...JSON.stringify(documentV3(served)).matchAll(/"([\w-]+)":\[\]/g)].map(([, key]) => `${path} ${key}`),
   );
@@ -147,7 +147,7 @@ void t.test('groupVersionWord names a group version in operation ids', (t) => {
   t.end();
 });
 
-void t.test('the index has URLs that clients can cache without a limit', async (t) => {
+void t.test('the index has URLs that clients can cache forever', async (t) => {
   const index = JSON.parse((await ask('/openapi/v3')).body) as { paths: Record<string, { serverRelativeURL: string }> };
   t.strictSame(Object.keys(index.paths), [...byGroupVersion(resources).keys()]);
   const url = index.paths['apis/apps/v1']?.serverRelativeURL ?? '';

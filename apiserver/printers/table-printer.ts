@@ -35,7 +35,7 @@ function makeFormat(resource: ResourceInfo): TableFormat {
     return { rows: customRows(resource), columns: definitionsOf(resource.columns) };
   }
   const own = resource.resource === 'scales' ? scaleColumns : kindOf(resource)?.columns;
-  // Cells and columns that do not belong together would show values under wrong names, so use the generic ones.
+  // Mismatched cells and columns would show values under the wrong headings, so use the generic ones.
   if (own === undefined || resource.columns.length === 0) {
     return { rows: genericRows, columns: definitionsOf(genericColumns) };
   }

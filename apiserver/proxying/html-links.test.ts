@@ -40,7 +40,7 @@ void t.test('rewritePage keeps the compression, and does not change pages that a
   t.ok((await through(large, false)).equals(large));
 });
 
-void t.test('the time for a hostile page is linear', (t) => {
+void t.test('rewriting a hostile page takes linear time', (t) => {
   for (const piece of ['<a', '<a "', '<a a', '<script>', '<!--', '<a href=']) {
     const started = process.cpuUsage();
     rewriteLinks(piece.repeat(300_000), behind);

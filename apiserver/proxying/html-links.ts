@@ -102,7 +102,7 @@ export function rewriteLinks(html: string, rewrite: (url: string) => string): st
   return out + html.slice(done);
 }
 
-/** Rewrites the links of a page. Too large and incomplete pages pass unchanged. The content never causes an error. */
+/** Rewrites the links of a page. Oversized and incomplete pages pass unchanged. The content never causes an error. */
 export async function* rewritePage(
   body: AsyncIterable<Uint8Array>,
   isZipped: boolean,

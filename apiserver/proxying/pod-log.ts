@@ -94,8 +94,8 @@ function refusal(code: number, text: string, name: string): StatusError {
   if (code === 500) return newInternalError(text);
   if (code === 400) return newBadRequest(text);
   const unknown = `the server responded with the status code ${code} but did not return more information`;
-  const [reason, words] = reasons[code] ?? ['', unknown];
+  const [reason, knownMessage] = reasons[code] ?? ['', unknown];
   // kube-apiserver has a space here instead of a verb
-  const message = `${words === '' ? text : words} ( pods/log ${name})`;
+  const message = `${knownMessage === '' ? text : knownMessage} ( pods/log ${name})`;
   return new StatusError(code, reason, message, { name, kind: 'pods/log' });
 }

@@ -3,7 +3,7 @@ import { newMethodNotAllowed, newServiceUnavailable } from '../../api/meta/statu
 import { usageSelection } from '../../api/pods/usage-ranges.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { splitUri } from '../../base/http/split-uri.ts';
-import { passAnswer, requestHeaders } from '../aggregation/proxy.ts';
+import { forwardResponse, requestHeaders } from '../aggregation/proxy.ts';
 import { admitConnect } from '../endpoints/admit-connect.ts';
 import type { ResourceRequest, VerbHandler } from '../endpoints/resource-request.ts';
 import { kubeletsOf } from './pod-log.ts';
@@ -29,7 +29,7 @@ export function proxyPath(path: string, isNamespaced: boolean): ProxyPath {
   return { prefix: parts.slice(0, end).join('/'), rest: rest.length === 0 ? '' : `/${rest.join('/')}` };
 }
 
-/** Rewrites a redirect or link of the backend to itself, so that it uses the proxy. */
+/** Rewrites a redirect or link that points at the backend, so that it goes through the proxy. */
 export function rewrittenLocation(location: string, target: string, host: string | undefined, prefix: string): string {
   const absolute = /^(?:[a-z][a-z\d+.-]*:)?\/\/([^/?#]*)(.*)$/i.exec(location);
   const [authority, path] = absolute === null ? ['', location] : [absolute[1] ?? '', absolute[2] ?? ''];
@@ -38,7 +38,7 @@ export function rewrittenLocation(location: string, target: string, host: string
   return path.startsWith(prefix) ? path : `${prefix}${path}`;
 }
 
-/** Returns the body of an answer. Links in pages lead through the proxy. */
+/** Returns the body of an answer. Links in HTML pages are rewritten to go through the proxy. */
 function linkedBody(
   { headers, body }: { headers: IncomingHttpHeaders; body: AsyncIterable<Uint8Array> },
   method: string,
@@ -50,7 +50,9 @@ function linkedBody(
   return rewritePage(body, encoding === 'gzip', rewrite);
 }
 
-/** Answers for a simulated node, whose use needs no measurement. Returns false if the node has to answer. */
+/**
+ * Serves the usage history of a simulated node, which needs no measurements. Returns false if the node has to answer.
+ */
 async function answerHistory({ ctx, services }: ResourceRequest, rest: string, query: string): Promise<boolean> {
   const selection = usageSelection(new URLSearchParams(query));
   if (rest !== '/usageHistory' || ctx.method !== 'GET' || selection === undefined) return false;
@@ -104,7 +106,7 @@ const proxied =
     for (const name of Object.keys(answer.headers)) {
       if (name.startsWith('access-control-')) delete answer.headers[name];
     }
-    await passAnswer(ctx, answer.statusCode, answer.headers, linkedBody(answer, ctx.method, rewrite));
+    await forwardResponse(ctx, answer.statusCode, answer.headers, linkedBody(answer, ctx.method, rewrite));
   };
 
 export const proxyPod = proxied(podTarget);

@@ -133,7 +133,7 @@ export async function serviceTarget(request: ResourceRequest): Promise<ProxyTarg
   const { store, prefix } = services.storageOf(endpointSlice);
   const all = [...store.cache.range(`${prefix}${ctx.info.namespace}/`)].map(({ object }) => object);
   const candidates = readyEndpoints(slicesOf(all, name), portName);
-  // take the first valid one after a random start
+  // use the first valid endpoint, starting at a random index
   const from = systemRandom.below(Math.max(1, candidates.length));
   let refusal: string | undefined;
   for (const { endpoint, port: target } of [...candidates.slice(from), ...candidates.slice(0, from)]) {

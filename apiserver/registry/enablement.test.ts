@@ -5,7 +5,7 @@ import { startTestServer } from '../testing/test-server.ts';
 const beta = '/apis/resource.k8s.io/v1beta2/deviceclasses';
 const stable = '/apis/resource.k8s.io/v1/deviceclasses';
 
-void t.test('beta versions are served on request, with the objects of v1', async (t) => {
+void t.test('beta versions are served if enabled, with the objects of v1', async (t) => {
   const server = await startTestServer({ runtimeConfig: new Map([['api/beta', true]]) });
   t.teardown(() => server.stop());
   const { admin } = server;
@@ -67,33 +67,36 @@ void t.test('an older version of Kubernetes has fewer resources', async (t) => {
   t.equal((await server.admin.request('GET', stable)).status, 200);
 });
 
-void t.test('pod groups are served with their feature and their version on, and pods belong to them', async (t) => {
-  const path = '/apis/scheduling.k8s.io/v1beta1/namespaces/default/podgroups';
-  const pod = {
-    metadata: { name: 'p' },
-    spec: { containers: [{ name: 'c', image: 'i' }], schedulingGroup: { podGroupName: 'g' } },
-  };
-  const runtimeConfig = new Map([['scheduling.k8s.io/v1beta1', true]]);
-  const featureGates = new Map([['GenericWorkload', true]] as const);
-  const cases = [
-    { options: {}, status: 404, groupOfPod: undefined },
-    { options: { runtimeConfig }, status: 404, groupOfPod: undefined },
-    { options: { featureGates }, status: 404, groupOfPod: { podGroupName: 'g' } },
-    { options: { featureGates, runtimeConfig }, status: 200, groupOfPod: { podGroupName: 'g' } },
-    { options: { featureGates, runtimeConfig, emulatedMinor: 36 as const }, status: 404 },
-  ];
-  for (const { options, status, groupOfPod } of cases) {
-    const title = JSON.stringify(options);
-    const server = await startTestServer({ ...options, admission: { disable: ['ServiceAccount'] } });
-    t.teardown(() => server.stop());
-    t.equal((await server.admin.request('GET', path)).status, status, title);
-    if (options.emulatedMinor === 36) continue;
-    const { json } = await server.admin.request('POST', '/api/v1/namespaces/default/pods', { body: pod });
-    t.strictSame((json['spec'] as PodSpec).schedulingGroup, groupOfPod, title);
-  }
-});
+void t.test(
+  'pod groups are served if their feature and their version are enabled, and pods belong to them',
+  async (t) => {
+    const path = '/apis/scheduling.k8s.io/v1beta1/namespaces/default/podgroups';
+    const pod = {
+      metadata: { name: 'p' },
+      spec: { containers: [{ name: 'c', image: 'i' }], schedulingGroup: { podGroupName: 'g' } },
+    };
+    const runtimeConfig = new Map([['scheduling.k8s.io/v1beta1', true]]);
+    const featureGates = new Map([['GenericWorkload', true]] as const);
+    const cases = [
+      { options: {}, status: 404, groupOfPod: undefined },
+      { options: { runtimeConfig }, status: 404, groupOfPod: undefined },
+      { options: { featureGates }, status: 404, groupOfPod: { podGroupName: 'g' } },
+      { options: { featureGates, runtimeConfig }, status: 200, groupOfPod: { podGroupName: 'g' } },
+      { options: { featureGates, runtimeConfig, emulatedMinor: 36 as const }, status: 404 },
+    ];
+    for (const { options, status, groupOfPod } of cases) {
+      const title = JSON.stringify(options);
+      const server = await startTestServer({ ...options, admission: { disable: ['ServiceAccount'] } });
+      t.teardown(() => server.stop());
+      t.equal((await server.admin.request('GET', path)).status, status, title);
+      if (options.emulatedMinor === 36) continue;
+      const { json } = await server.admin.request('POST', '/api/v1/namespaces/default/pods', { body: pod });
+      t.strictSame((json['spec'] as PodSpec).schedulingGroup, groupOfPod, title);
+    }
+  },
+);
 
-void t.test('they are not served unless asked for', async (t) => {
+void t.test('beta versions are not served unless enabled', async (t) => {
   const server = await startTestServer({ runtimeConfig: new Map([['apps/v1', true]]) });
   t.teardown(() => server.stop());
   t.equal((await server.admin.request('GET', beta)).status, 404);

@@ -41,7 +41,7 @@ function hasFeature(features: Features, group: string, resource: string): boolea
   return feature === undefined || features.has(feature);
 }
 
-/** Tells which resources are served. Unstable versions are not unless `runtimeConfig` names them. */
+/** Decides which resources are served. Unstable versions are off unless `runtimeConfig` names them. */
 export function enablement(served: ServedApi): (group: string, version: string, resource: string) => boolean {
   const { runtimeConfig: settings = new Map(), emulatedMinor: minor = newestMinor } = served;
   const features = featuresOf(served);
@@ -58,7 +58,7 @@ export function enablement(served: ServedApi): (group: string, version: string, 
         (unstable === undefined || minor < endOf(unstable)) &&
         hasFeature(features, group, resource) &&
         (decisive === undefined ? unstable === undefined : settings.get(decisive) === true);
-      // clients may invent names, so the memory is bounded
+      // limit the cache, because clients can send arbitrary names
       if (known.size < rememberedMax) known.set(own, enabled);
     }
     return enabled;

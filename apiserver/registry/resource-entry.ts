@@ -45,7 +45,7 @@ export interface ResourceEntry extends Kind {
 export const writtenVersionOf = ({ info, conversion }: Pick<Kind, 'info' | 'conversion'>): string =>
   apiVersionOf(conversion ?? info);
 
-/** The version in which a real server stores the objects, and so does this one with few exceptions. */
+/** The version in which kube-apiserver stores the objects. This server uses the same, with few exceptions. */
 export const storedVersionOf = (kind: Pick<Kind, 'info' | 'conversion' | 'storageVersion'>): string =>
   kind.storageVersion ?? writtenVersionOf(kind);
 

@@ -13,7 +13,7 @@ const storedPaths: readonly (readonly [path: string, resource: GroupResource])[]
 
 /**
  * Returns the resource of a key below the store's prefix, such as `secrets/default/x`, or `example.com/widgets/…` for a
- * custom resource. Undefined for other keys, such as the servers' own notes, which are never encrypted.
+ * custom resource. Undefined for other keys, such as the API servers' internal keys, which are never encrypted.
  */
 export function resourceOfPath(path: string): GroupResource | undefined {
   const known = storedPaths.find(([stored]) => path.startsWith(`${stored}/`));

@@ -41,5 +41,5 @@ function readRanges(header: string): MediaRange[] {
 }
 
 /** True if the range accepts the media type. */
-export const takes = (range: MediaRange, type: string): boolean =>
+export const acceptsType = (range: MediaRange, type: string): boolean =>
   range.type === '*/*' || range.type === type || range.type === `${type.split('/')[0]}/*`;

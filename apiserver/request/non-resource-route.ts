@@ -1,6 +1,6 @@
 import type { RequestContext } from './request-context.ts';
 
-/** A route for other paths than resources: discovery, OpenAPI, health, metrics, version. */
+/** A route for non-resource paths: discovery, OpenAPI, health, metrics, version. */
 export interface NonResourceRoute {
   /** the whole path, or a prefix ending in `/`; the longest match wins */
   readonly path: string;

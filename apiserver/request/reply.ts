@@ -24,14 +24,14 @@ export interface Reply {
   send(code: number, contentType: string, body: string | Uint8Array | readonly Uint8Array[]): void;
   json(code: number, value: unknown): void;
   stream(code: number, contentType: string): ReplyStream;
-  /** true if the client reads compressed bodies; who streams one compresses it */
+  /** true if the client accepts gzip; a handler that streams its body must compress it itself */
   readonly takesGzip?: boolean;
-  /** true if nobody needs the whole body at once: neither compression nor an observer */
+  /** true if the body can be sent in parts, because neither compression nor an observer needs it whole */
   readonly takesParts?: boolean;
   /** resolves when the client has read the whole answer, or has disconnected */
   readonly taken: Promise<void>;
   /** ends a started answer so that the client notices that it is incomplete */
   cut(): void;
-  /** calls `onAnswer` at the start of the answer; a streamed body is undefined there */
+  /** calls `onAnswer` at the start of the answer; `body` is undefined for a streamed answer */
   observe?(onAnswer: (code: number, contentType: string, body: Uint8Array | undefined) => void): void;
 }

@@ -7,12 +7,12 @@ import type { RequestInfo } from './request-info.ts';
 
 /** Collects annotations for the audit log during a request. */
 export interface AuditTrail {
-  /** adds for example `authorization.k8s.io/decision`; the first value of a key counts */
+  /** adds for example `authorization.k8s.io/decision`; the first value of a key wins */
   annotate(key: string, value: string): void;
   impersonates(user: User): void;
 }
 
-/** A connection whose client requests another protocol than HTTP. */
+/** A connection whose client requests a protocol other than HTTP. */
 export interface UpgradeOffer {
   /** Takes over the connection. Then no HTTP answer is possible. */
   take(): { readonly request: IncomingMessage; readonly socket: Duplex; readonly head: Buffer };
@@ -31,14 +31,14 @@ export interface RequestContext {
   readonly body: Uint8Array;
   /** the client's certificate if TLS has verified it; issuerCertificate has its chain */
   readonly clientCertificate: DetailedPeerCertificate | undefined;
-  /** true if the client has an invalid certificate: expired, from another authority, or only for servers */
+  /** true if the client has an invalid certificate: expired, from another CA, or only for servers */
   readonly hasBadCertificate?: boolean;
   readonly remoteAddress: string;
   /** for logs and the Audit-Id header */
   readonly requestId: string;
   readonly signal: AbortSignal;
   readonly reply: Reply;
-  /** set if the client requests an upgrade; handlers that do not take it just answer */
+  /** set if the client requests an upgrade; handlers may ignore it and answer normally */
   readonly upgrade?: UpgradeOffer;
   /** the original path and query */
   readonly uri?: string;

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { warningHeaders } from './warning-headers.ts';
 
-void t.test('warningHeaders quotes texts and removes line breaks', (t) => {
+void t.test('warningHeaders quotes messages and removes line breaks', (t) => {
   t.strictSame(warningHeaders(['say "a\\b"\nand more']), ['299 - "say \\"a\\\\b\\" and more"']);
   t.strictSame(
     warningHeaders(['a\0b\u{1f4a5}']),

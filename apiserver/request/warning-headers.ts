@@ -3,7 +3,7 @@ const textLengthMax = 256;
 const totalLengthMax = 4 * 1024;
 
 /**
- * Converts any text to a valid header value for Node: one line, with a character per byte.
+ * Converts any string to a valid header value for Node: one line, with a character per byte.
  * For an invalid value, Node would throw an error after the answer was already decided.
  */
 export const headerText = (text: string): string =>

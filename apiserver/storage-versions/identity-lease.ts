@@ -10,7 +10,7 @@ const durationSeconds = 3600;
 export const identityOf = (address: string): string =>
   `apiserver-${createHash('sha256').update(`${hostname()}/${address}`).digest('hex').slice(0, 32)}`;
 
-/** The Lease in kube-system by which others know that the server `id` lives. */
+/** The Lease in kube-system that shows that the server `id` is alive. */
 export const identityLease = (id: string, nowMs: number): Lease => ({
   apiVersion: 'coordination.k8s.io/v1',
   kind: 'Lease',

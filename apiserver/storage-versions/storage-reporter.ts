@@ -41,7 +41,7 @@ export class StorageReporter {
     });
   }
 
-  /** Removes the Lease, so that the reports go, too. */
+  /** Removes the Lease, so that the reports are removed too. */
   async stop(): Promise<void> {
     this.#cancel?.();
     const { id, objects, clock } = this.#options;

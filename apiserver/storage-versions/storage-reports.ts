@@ -39,7 +39,7 @@ export function storageReports(
   return reports;
 }
 
-/** Adds a server's report to the others, in the place of its earlier one. */
+/** Adds a server's report to the others, replacing its earlier one. */
 export function withReport(
   status: StorageVersionStatus,
   apiServerID: string,

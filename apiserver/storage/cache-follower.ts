@@ -27,7 +27,10 @@ export class CacheFollower {
     this.#derived = derived;
   }
 
-  /** Follows the cache from the start. A refilled cache may have missed events; until then, the old data stays. */
+  /**
+   * Builds the derived data and subscribes, again after a refill, which may skip events.
+   * The old data stays until the cache is ready.
+   */
   follow(): void {
     if (this.#isCurrent || !this.#cache.ready) return;
     this.#derived.clear();

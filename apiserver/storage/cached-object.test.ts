@@ -47,7 +47,7 @@ void t.test('a stored object is shown with its revision, however it was stored',
   t.end();
 });
 
-void t.test('an object that somebody has stays the same when it is packed', (t) => {
+void t.test('packing keeps the identity of an object that is still referenced', (t) => {
   const one = stored(encodeForStore(pod()));
   const { object } = one;
   one.pack();
@@ -55,7 +55,7 @@ void t.test('an object that somebody has stays the same when it is packed', (t) 
   t.end();
 });
 
-void t.test('a value that is no object is named', (t) => {
+void t.test('the error for an undecodable value names its key', (t) => {
   const edited = Buffer.from(encodeForStore(pod()));
   edited[edited.indexOf('"name"')] = 0x20;
   t.throws(() => stored(edited), { name: 'UnreadableError', message: /registry\/pods\/a/ }, 'edited, with our mark');
@@ -63,7 +63,7 @@ void t.test('a value that is no object is named', (t) => {
   t.end();
 });
 
-void t.test('managedFields are left out, whatever their text is', (t) => {
+void t.test('managedFields are left out, whatever strings they contain', (t) => {
   for (const manager of ['kubectl', 'a}],', 'a}],"name":"b', '"}],"name":"', '\\"}],"', 'é"}']) {
     const managedFields = [{ manager, fieldsV1: { 'f:metadata': { [`k:{"name":"${manager}"}`]: {} } } }];
     const metadata = { name: 'a', labels: { a: 'b' }, managedFields: [...managedFields, ...managedFields] };

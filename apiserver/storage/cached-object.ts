@@ -10,8 +10,8 @@ const decoder = new TextDecoder();
 export const textOf = ({ value }: KeyValue): string => decoder.decode(value);
 
 /**
- * One version of a stored object, shared by all lists and watches that show it, so never change `object`. The server
- * decodes what it has stored itself only when somebody needs more than the JSON.
+ * One version of a stored object, shared by all lists and watches that show it, so never change `object`.
+ * Values that this server wrote are decoded only when a caller needs more than the JSON.
  */
 export class CachedObject {
   readonly key: string;
@@ -21,9 +21,11 @@ export class CachedObject {
   readonly storedBytes: number;
   /** the key that encrypted the stored value; undefined if unknown */
   readonly form: string | undefined;
-  /** undefined while nobody needs it */
+  /** undefined until it is needed */
   #object: KubeObject | undefined;
-  /** the packed object, as long as anybody still has it: an unchanged object is recognized by its identity */
+  /**
+   * the packed object, as long as it is still referenced, because callers recognize an unchanged object by its identity
+   */
   #packed: WeakRef<KubeObject> | undefined;
   #type: StoredJson['type'];
   #bareJson: string | undefined;
@@ -98,8 +100,8 @@ export class CachedObject {
   }
 
   /**
-   * Frees what nobody needs soon, and can be made again.
-   * A version whose JSON we have keeps only that, which takes a fifth of the memory.
+   * Frees cached data that is not needed soon and can be recreated.
+   * If the JSON is available, it keeps only the JSON, which takes a fifth of the memory.
    */
   pack(): void {
     this.#frames = undefined;
@@ -149,7 +151,7 @@ export class CachedObject {
     return made;
   }
 
-  /** Returns the same version with another content, for the result of a dry run. */
+  /** Returns the same version with different content, for the result of a dry run. */
   withObject(object: KubeObject): CachedObject {
     return new CachedObject(this.key, object, this.modRevision, this.lease);
   }

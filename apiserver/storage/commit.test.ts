@@ -9,8 +9,8 @@ import { MemoryEtcd } from './memory-etcd.ts';
 import type { CachedObject } from './cached-object.ts';
 
 /**
- * The ConfigMaps of an API server whose first write gets no answer, and as many more as `losses` says. `lose` gets
- * such a write, and may execute it at any time.
+ * Returns a store of ConfigMaps whose first `losses` writes get no answer. `lose` receives each such write, and may
+ * execute it at any time.
  */
 async function storeLosing(
   t: Test,
@@ -36,7 +36,7 @@ async function storeLosing(
 const key = '/registry/configmaps/default/a';
 const object = { metadata: { name: 'a', namespace: 'default', uid: 'first' } };
 
-void t.test('a creation that arrives after its repetition and a deletion does not bring the object back', async (t) => {
+void t.test('a creation that arrives after its retry and a deletion does not bring the object back', async (t) => {
   const late: (() => Promise<unknown>)[] = [];
   const store = await storeLosing(t, new MemoryEtcd(), async (write) => void late.push(write));
   t.equal((await store.create(key, object))?.object.metadata?.uid, 'first');
@@ -45,7 +45,7 @@ void t.test('a creation that arrives after its repetition and a deletion does no
   t.equal(await store.read(key), undefined);
 });
 
-void t.test('a creation without an answer is not repeated after another client has deleted the object', async (t) => {
+void t.test('a creation without an answer is not retried after another client has deleted the object', async (t) => {
   const etcd = new MemoryEtcd();
   const store = await storeLosing(t, etcd, async (write) => {
     await write();
@@ -55,14 +55,17 @@ void t.test('a creation without an answer is not repeated after another client h
   t.equal(await store.read(key), undefined);
 });
 
-void t.test('a creation follows the fence of another API server, and still finds a name taken', async (t) => {
-  const etcd = new MemoryEtcd();
-  const other = await storeLosing(t, etcd, async () => {});
-  await other.create(key, object);
-  const store = await storeLosing(t, etcd, async () => {});
-  t.equal(await store.create(key, { metadata: { ...object.metadata, uid: 'second' } }), undefined);
-  t.ok(await other.create(`${key}2`, object));
-});
+void t.test(
+  'a creation adopts the fence that another API server raised, and still detects an existing name',
+  async (t) => {
+    const etcd = new MemoryEtcd();
+    const other = await storeLosing(t, etcd, async () => {});
+    await other.create(key, object);
+    const store = await storeLosing(t, etcd, async () => {});
+    t.equal(await store.create(key, { metadata: { ...object.metadata, uid: 'second' } }), undefined);
+    t.ok(await other.create(`${key}2`, object));
+  },
+);
 
 const countOf = (cached?: CachedObject): number => Number(cached?.object.metadata?.labels?.['count'] ?? 0);
 const increment = (now?: CachedObject) => ({
@@ -110,7 +113,7 @@ for (const happens of [true, false]) {
   });
 }
 
-void t.test('a store that goes away after a lost answer leaves the outcome unknown', async (t) => {
+void t.test('a store that becomes unavailable after a lost answer leaves the outcome unknown', async (t) => {
   let writes = 0;
   const gone = () => Promise.reject(new EtcdError(writes++ === 0 ? 'unknown-outcome' : 'unavailable', 'gone'));
   const store = await storeLosing(t, new MemoryEtcd(), gone, 2);

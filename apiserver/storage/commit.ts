@@ -44,7 +44,8 @@ const retryDelayMs = 100;
 /**
  * Executes a commit exactly once. After a lost answer, it sends the same guarded write again. Either that succeeds, or
  * its guard fails, and the key's history shows if the first one had succeeded.
- * A creation's guard can hold twice, so it first ends the earlier write, and looks if that had succeeded.
+ * A creation's guard can hold twice, so a creation first fences off the earlier write, and checks whether that
+ * succeeded.
  */
 export async function commit(client: EtcdClient, change: Commit, history: KeyHistory): Promise<CommitResult> {
   const { key, expected, value, lease, rangeGuard } = change;
@@ -79,7 +80,10 @@ export async function commit(client: EtcdClient, change: Commit, history: KeyHis
   }
 }
 
-/** Returns the revision of our write, if it is among the key's `changes`. Each written value has a unique mark. */
+/**
+ * Returns the revision of our write, if it is among the key's `changes`.
+ * Each written value has a unique mark (see write-mark.ts).
+ */
 async function revisionOfOwn(
   client: EtcdClient,
   { key, expected, value }: Commit,

@@ -1,9 +1,9 @@
 import type { EtcdClient, Guard, KeyValue } from './etcd-client.ts';
 
 /**
- * Ends creations that are still on their way to the store. Their guard "the key does not exist" holds again after a
- * deletion, so one that a slow member passes on late would bring the object back. Each creation therefore also requires
- * the revision of the fence's key.
+ * Fences off creations that are still in flight. Their guard "the key does not exist" holds again after a
+ * deletion, so a creation that a slow member forwards late would bring the object back.
+ * Each creation therefore also requires the revision of the fence's key.
  */
 export class CreateFence {
   readonly #client: EtcdClient;
@@ -15,7 +15,7 @@ export class CreateFence {
     this.guard = { key, modRevision: 0 };
   }
 
-  /** Takes the key as a failed write has found it. Returns true if that write's guard was outdated. */
+  /** Updates the guard from the key that a failed write returned. Returns true if that write's guard was outdated. */
   follow(used: Guard, found: KeyValue | undefined): boolean {
     this.guard = { ...used, modRevision: found?.modRevision ?? 0 };
     return this.guard.modRevision !== used.modRevision;

@@ -5,7 +5,7 @@ import type { EtcdTransport } from './etcd-transport.ts';
 
 const status = etcdWire.codec('etcdserverpb.StatusResponse').encode({ version: '3.6.0', leader: 1n });
 
-/** As a connection: the answer is read behind the timers. */
+/** Like a real connection, it delivers the answer after the timers have run. */
 function transportOf(answers: boolean): EtcdTransport {
   let close = (): void => {};
   const unary = (_path: string, _request: Uint8Array, timeoutMs: number): Promise<Uint8Array> =>

@@ -12,9 +12,12 @@ export const etcdWire = loadProto(etcdCoreProto);
 const pingTimeoutMs = 1_000;
 /** the same limit if this process gets little CPU time */
 const pingTimeoutMsMax = 30_000;
-/** Some releases tell their status only to root. This is the oldest of them. */
+/** Some etcd releases report their status only to the root user. This is the oldest of them. */
 const versionWithoutStatus = '3.5.28';
-/** stands for a leader whose id we may not know. Without one, calls fail and move to another member anyway */
+/**
+ * a placeholder for a leader whose id we may not read.
+ * If there is no leader, calls fail and move to another member anyway
+ */
 const unknownLeader = -1n;
 
 interface StatusMessage {
@@ -89,9 +92,9 @@ export class EtcdChannel {
       const turn = new Promise<undefined>((resolve) => systemClock.soon(() => resolve(undefined)));
       let bytes = await Promise.race([answer, turn]);
       // on a slow link, the answer waits behind other data
-      let heardBytes = -1;
-      while (bytes === undefined && heardBytes !== (this.#transport?.receivedBytes ?? 0)) {
-        heardBytes = this.#transport?.receivedBytes ?? 0;
+      let receivedBefore = -1;
+      while (bytes === undefined && receivedBefore !== (this.#transport?.receivedBytes ?? 0)) {
+        receivedBefore = this.#transport?.receivedBytes ?? 0;
         const late = new Promise<undefined>(
           (resolve) => (cancel = startTimeout(pingTimeoutMs, () => resolve(undefined))),
         );

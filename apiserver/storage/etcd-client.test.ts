@@ -179,7 +179,7 @@ if (program !== undefined) {
     return { client: new GrpcEtcdClient({ servers: urls }), stop };
   });
 
-  void t.test('the gRPC client leaves a paused member within seconds, and its watch continues', async (t) => {
+  void t.test('the gRPC client fails over from a paused member within seconds, and its watch continues', async (t) => {
     const { members, urls, stop } = await startEtcd({ program, count: 3 });
     const client = new GrpcEtcdClient({ servers: urls });
     t.teardown(async () => {

@@ -1,6 +1,6 @@
 /**
  * The API server's interface to an etcd v3 store. `grpc-etcd-client.ts` connects to real members; `memory-etcd.ts` is a
- * store in memory for tests; `etcd-client.conformance.ts` tests both.
+ * store in memory for tests; `etcd-client.test.ts` tests both.
  *
  * Keys are strings (UTF-8 on the wire). Revisions are numbers: they stay far below 2^53. Lease ids are decimal strings.
  */
@@ -108,7 +108,7 @@ export interface MemberStatus {
 export interface EtcdClient {
   /** reads keys; linearizable by default */
   range(request: RangeRequest): Promise<RangeResponse>;
-  /** Throws EtcdError `unknown-outcome` if the write may have happened. It never repeats such a write. */
+  /** Throws EtcdError `unknown-outcome` if the write may have happened. It never retries such a write. */
   write(request: GuardedWrite): Promise<GuardedWriteResult>;
   /** Resumes automatically after lost connections, without missing or repeated events. */
   watch(prefix: string, startRevision: number, observer: WatchObserver): StoreWatch;
@@ -152,7 +152,7 @@ export type EtcdErrorKind =
   | 'lease-not-found'
   | 'no-space'
   | 'too-large'
-  /** our etcd user lacks a right */
+  /** our etcd user lacks a permission */
   | 'denied'
   /** we refuse to work with this store; the message says why */
   | 'unusable'

@@ -6,7 +6,7 @@ import { EtcdEndpoints } from './etcd-endpoints.ts';
 import type { EtcdTransport } from './etcd-transport.ts';
 
 void t.test(
-  'EtcdEndpoints without a quorum tells once that it looks for another member, and again after one served',
+  'EtcdEndpoints without a quorum logs a switch of members once, and again only after a member had a leader',
   async (t) => {
     let leader = 0n;
     const status = etcdWire.codec('etcdserverpb.StatusResponse');

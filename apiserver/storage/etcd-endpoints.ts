@@ -5,20 +5,20 @@ import type { EtcdTransport } from './etcd-transport.ts';
 
 const pingPeriodMs = 1_000;
 /**
- * The number of pings without a leader before we leave a member. A member queues requests until there is a leader,
- * which usually happens soon. Leaving helps only if just this member has none.
+ * The number of pings without a leader before we switch to another member. A member queues requests until there is a
+ * leader, which usually happens soon. Switching helps only if this member alone has no leader.
  */
 const leaderlessPingsMax = 2;
 /** the number of successful pings to our own member before we disconnect from the others */
 const settledPings = 3;
-/** The number of lost pings before we reconnect to the only member. It may be busy, and there is no other to go to. */
+/** The number of lost pings before we reconnect to the only member. It may be busy, and there is no other member. */
 const silentPingsMax = 5;
 /** how long we avoid a member after a failure */
 const avoidMs = 1_000;
 
 /**
  * The members of the store, our own first. We use one of them and ping it continuously, so that
- * we leave a member within about two seconds if it is dead, paused or cut off.
+ * we fail over within about two seconds if it is dead, paused or cut off.
  */
 export class EtcdEndpoints {
   #channels: readonly EtcdChannel[];
@@ -48,8 +48,8 @@ export class EtcdEndpoints {
     this.#connect = connect;
     this.#current = current;
     this.#log = log;
-    this.#stopPinging = systemClock.every(pingPeriodMs, () => void this.#watchOver());
-    void this.#watchOver();
+    this.#stopPinging = systemClock.every(pingPeriodMs, () => void this.#pingMembers());
+    void this.#pingMembers();
   }
 
   /** True if the only member is in another process, so that waiting for it is all we can do. */
@@ -108,7 +108,7 @@ export class EtcdEndpoints {
    * Pings the current member, our own (to return to it), and all former ones, because watches may still be there
    * and would not notice that a member is gone. Some time after our own member is back, we disconnect from the others.
    */
-  async #watchOver(): Promise<void> {
+  async #pingMembers(): Promise<void> {
     const inUse = this.#inUse;
     const own = this.#channels[0] as EtcdChannel;
     const others = this.#channels.filter((channel) => channel !== inUse && (channel === own || channel.isConnected));

@@ -60,7 +60,7 @@ const kinds: readonly (readonly [RegExp, EtcdErrorKind])[] = [
   [/permission denied/, 'denied'],
 ];
 
-/** Errors that guarantee that nothing was written, so we can repeat a write. */
+/** Errors that guarantee that nothing was written, so we can retry a write. */
 const refusals = /no leader|not leader|not supported for learner|too many requests|ECONNREFUSED/;
 const transient: ReadonlySet<number> = new Set([
   grpcCode.unavailable,
@@ -71,7 +71,7 @@ const transient: ReadonlySet<number> = new Set([
 ]);
 
 export type Failure =
-  /** nothing happened, so we can repeat the request, also at another member */
+  /** nothing happened, so we can retry the request, even at another member */
   | 'refused'
   /** the request may have happened */
   | 'lost'

@@ -7,7 +7,7 @@ const modIsLess = { result: 2, target: 2 };
 const operationsMax = 128;
 /**
  * The width of nested transactions. etcd adds up the widths along each path, so 64 guards and two nested levels fit
- * into its limit. With 64 operations at the top, that makes 65,536: more than a request has room for.
+ * into its limit. With 64 operations at the top, that makes 65,536: more than fit into a request.
  */
 const nestedWidth = 32;
 const topWidth = 64;

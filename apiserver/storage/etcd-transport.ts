@@ -1,4 +1,4 @@
-/** A failed call with gRPC's code and the server's text. */
+/** A failed call with gRPC's code and the server's message. */
 export interface CallFailure extends Error {
   readonly code: number;
   /** true if the member has not received the call */
@@ -16,7 +16,7 @@ export interface StreamListener {
 
 export interface EtcdStream {
   write(request: Uint8Array): void;
-  /** ends the requests */
+  /** closes the request side of the stream */
   end(): void;
   /** cancels the call; the listener gets no more events */
   cancel(): void;
@@ -27,7 +27,7 @@ export interface EtcdStream {
  * Requests and answers are protobuf messages.
  */
 export interface EtcdTransport {
-  /** counts the bytes from the member; absent without a network between */
+  /** counts the bytes from the member; absent for a member in this process */
   readonly receivedBytes?: number;
   /** rejects with a CallFailure */
   unary(path: string, request: Uint8Array, timeoutMs: number): Promise<Uint8Array>;

@@ -13,7 +13,7 @@ const event = (revision: number, bytes = 0): CacheEvent => ({
 const revisions = (ring: EventRing, after: number): number[] | undefined =>
   ring.since(after)?.map(({ revision }) => revision);
 
-void t.test('EventRing keeps the latest events, and knows the first complete revision', async (t) => {
+void t.test('EventRing keeps the latest events, and tracks the oldest revision that it can resume from', async (t) => {
   const ring = new EventRing(3, 10);
   for (const revision of [12, 15, 16, 20]) ring.push(event(revision));
   t.strictSame(revisions(ring, 12), [15, 16, 20]);
@@ -25,7 +25,7 @@ void t.test('EventRing keeps the latest events, and knows the first complete rev
   t.equal(ring.completeAfter, 37);
 });
 
-void t.test('EventRing respects its limit of bytes', async (t) => {
+void t.test('EventRing respects its byte limit', async (t) => {
   const ring = new EventRing(100, 0, 1_000);
   for (let revision = 1; revision <= 10; revision++) ring.push(event(revision, 300));
   t.strictSame(revisions(ring, 7), [8, 9, 10]);

@@ -20,7 +20,7 @@ const freshPeriods = 5;
 const oldEventsMax = 100;
 const oldBytesMax = 512 * 1024;
 
-/** Watches are rarely more events behind. Older versions are packed, and unpacked for the few that need them. */
+/** Watches rarely lag by more events than this. Older versions are packed, and unpacked for the few that need them. */
 const unpackedEvents = 500;
 
 /**
@@ -83,7 +83,7 @@ export class EventRing {
     const oldest = this.#events[this.#head] as CacheEvent;
     this.#completeAfter = oldest.revision;
     this.#bytes -= oldest.current.storedBytes;
-    // free the event now; its place in the array is removed later with many others
+    // free the event now; its slot in the array is removed later, in a batch
     this.#events[this.#head] = undefined;
     this.#head++;
   }

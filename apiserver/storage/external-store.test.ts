@@ -18,7 +18,7 @@ import { GrpcEtcdClient, type GrpcEtcdClientOptions } from './grpc-etcd-client.t
 import { MemoryEtcd } from './memory-etcd.ts';
 import { PageReader } from './page-reader.ts';
 
-t.setTimeout(600_000); // for a file that hangs; busy machines are slow
+t.setTimeout(600_000); // only catches a hang; busy machines are slow
 
 async function startStore(t: Test): Promise<string> {
   const { options, remove } = await reserveOptions(1);
@@ -33,7 +33,7 @@ function clientOf(t: Test, options: GrpcEtcdClientOptions): GrpcEtcdClient {
   return client;
 }
 
-/** Starts a link to a store. `moveTo` breaks its connections, and leads new ones to another store. */
+/** Starts a link to a store. `moveTo` breaks its connections, and redirects new ones to another store. */
 async function startLink(t: Test, first: string, bytesPerMs = Infinity) {
   let target = first;
   const open = new Set<Socket>();
@@ -104,7 +104,7 @@ function refusing(code: number, message: string): () => EtcdTransport {
   });
 }
 
-void t.test('a member that refuses to tell its status is alive', async (t) => {
+void t.test('a member that denies the status call counts as alive', async (t) => {
   const ownMember = refusing(grpcCode.permissionDenied, 'etcdserver: permission denied');
   const client = clientOf(t, { servers: ['http://own'], ownMember });
   t.not((await client.status()).leader, '0');
@@ -112,7 +112,7 @@ void t.test('a member that refuses to tell its status is alive', async (t) => {
   await t.rejects(client.compact(1), { kind: 'denied', message: /permission denied/ });
 });
 
-void t.test('kine is refused by name', async (t) => {
+void t.test('kine is refused with an error that names it', async (t) => {
   const ownMember = refusing(grpcCode.invalidArgument, 'etcdserver: unsupported operations in txn request');
   const client = clientOf(t, { servers: ['http://own'], ownMember });
   t.equal(await client.isKine(), true);

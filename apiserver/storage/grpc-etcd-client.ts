@@ -92,7 +92,7 @@ export class GrpcEtcdClient implements EtcdClient {
   readonly #callTimeoutMs: number;
   readonly #watches = new Set<EtcdWatch>();
   readonly #history: HistoryCheck | undefined;
-  /** the answer to all calls, once we know that we cannot work with this store */
+  /** the error for all calls, once we know that we cannot work with this store */
   #unusable: EtcdError | undefined;
   #closed = false;
 
@@ -169,7 +169,7 @@ export class GrpcEtcdClient implements EtcdClient {
   }
 
   watch(prefix: string, startRevision: number, observer: WatchObserver): StoreWatch {
-    const noting: WatchObserver = {
+    const tracking: WatchObserver = {
       events: (events, revision) => {
         this.#history?.saw(revision, events.findLast(({ type }) => type === 'put')?.kv);
         observer.events(events, revision);
@@ -178,7 +178,7 @@ export class GrpcEtcdClient implements EtcdClient {
       closed: (error) => observer.closed(error),
     };
     const onLost = (): void => this.#history?.start(prefix);
-    const watch = new EtcdWatch(this.#endpoints, { prefix, startRevision, observer: noting, log: this.#log, onLost });
+    const watch = new EtcdWatch(this.#endpoints, { prefix, startRevision, observer: tracking, log: this.#log, onLost });
     this.#watches.add(watch);
     return {
       requestProgress: () => watch.requestProgress(),
@@ -189,7 +189,7 @@ export class GrpcEtcdClient implements EtcdClient {
     };
   }
 
-  /** Repeats a lost grant. A surplus lease expires by itself. */
+  /** Retries a lost grant. A surplus lease expires by itself. */
   async leaseGrant(ttlSeconds: number): Promise<string> {
     const bytes = grantRequest.encode({ TTL: ttlSeconds });
     return String(grantResponse.decode(await this.#call(methods.grant, bytes, true)).ID);
@@ -264,7 +264,7 @@ export class GrpcEtcdClient implements EtcdClient {
       if (this.#unusable !== undefined) throw this.#unusable;
       const channel = this.#endpoints.pick();
       const leftMs = deadlineMs - systemClock.monotonicMs();
-      // the only member would have to begin a large page again
+      // with only one member, a retry would just restart the transfer of a large page
       const limitMs = path === methods.range && this.#endpoints.hasNoChoice ? leftMs : attemptTimeoutMs;
       try {
         return await channel.unary(path, request, Math.max(1, Math.min(limitMs, leftMs)));

@@ -24,7 +24,7 @@ export class HistoryCheck {
     this.#onLoss = onLoss;
   }
 
-  /** the newest revision that we saw. A read from a quorum that begins later never has an older one */
+  /** the newest revision that we saw. A later quorum read never returns an older one */
   get revision(): number {
     return this.#revision;
   }

@@ -8,7 +8,8 @@ export const isKineError = (error: unknown): boolean =>
   error instanceof Error && /unsupported operations in txn request|not implemented by kine/.test(error.message);
 
 /**
- * kine calls itself etcd, so we send a transaction without writes that it refuses. False if the store does not answer.
+ * kine reports itself as etcd, so we probe with a read-only transaction that kine rejects.
+ * False if the store does not answer.
  */
 export async function isKine(transport: Pick<EtcdTransport, 'unary'>, timeoutMs: number): Promise<boolean> {
   const probe = encodeWrite({ guards: [{ key: '/registry/health', modRevision: 0 }], operations: [] });

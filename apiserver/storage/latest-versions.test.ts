@@ -83,7 +83,7 @@ void t.test('LatestVersions', async (t) => {
     );
   });
 
-  await t.test('repeats a request without an answer, and reports other errors', async (t) => {
+  await t.test('retries a request after a lost answer, and reports other errors', async (t) => {
     const { of, reads, fail } = await setUp();
     fail(new EtcdError('unknown-outcome', 'lost'));
     t.match(await of('a'), { stored: { key: `${prefix}a` } });

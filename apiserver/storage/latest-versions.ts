@@ -5,7 +5,7 @@ import { EtcdError, type EtcdClient, type KeyValue } from './etcd-client.ts';
 export type Latest = { readonly cached: CachedObject | undefined } | { readonly stored: KeyValue | undefined };
 
 /** A request for the latest version of a key, from one or more callers. */
-interface Question {
+interface Lookup {
   readonly key: string;
   /** returns the cached version at the time of the request to the store */
   readonly cached: () => CachedObject | undefined;
@@ -13,8 +13,8 @@ interface Question {
   readonly settle: (latest: Latest | Promise<Latest>) => void;
 }
 
-function questionOf(key: string, cached: Question['cached']): Question {
-  let settle: Question['settle'] = () => {};
+function lookupOf(key: string, cached: Lookup['cached']): Lookup {
+  let settle: Lookup['settle'] = () => {};
   const answer = new Promise<Latest>((resolve) => (settle = resolve));
   return { key, cached, answer, settle };
 }
@@ -29,21 +29,21 @@ const comparisonsMax = 100;
  */
 export class LatestVersions {
   readonly #client: EtcdClient;
-  #waiting = new Map<string, Question>();
+  #waiting = new Map<string, Lookup>();
   #running = false;
 
   constructor(client: EtcdClient) {
     this.#client = client;
   }
 
-  of(key: string, cached: Question['cached']): Promise<Latest> {
-    let question = this.#waiting.get(key);
-    if (question === undefined) {
-      question = questionOf(key, cached);
-      this.#waiting.set(key, question);
+  of(key: string, cached: Lookup['cached']): Promise<Latest> {
+    let lookup = this.#waiting.get(key);
+    if (lookup === undefined) {
+      lookup = lookupOf(key, cached);
+      this.#waiting.set(key, lookup);
       if (!this.#running) void this.#run();
     }
-    return question.answer;
+    return lookup.answer;
   }
 
   async #run(): Promise<void> {
@@ -51,33 +51,33 @@ export class LatestVersions {
     // wait, so that requests that arrived together share a transaction
     await Promise.resolve();
     while (this.#waiting.size > 0) {
-      const questions = [...this.#waiting.values()];
+      const lookups = [...this.#waiting.values()];
       this.#waiting = new Map();
       const parts: Promise<void>[] = [];
-      for (let from = 0; from < questions.length; from += comparisonsMax) {
-        parts.push(this.#ask(questions.slice(from, from + comparisonsMax)));
+      for (let from = 0; from < lookups.length; from += comparisonsMax) {
+        parts.push(this.#ask(lookups.slice(from, from + comparisonsMax)));
       }
       await Promise.all(parts);
     }
     this.#running = false;
   }
 
-  async #ask(questions: readonly Question[]): Promise<void> {
-    const known = questions.map(({ cached }) => cached());
-    const guards = questions.map(({ key }, i) => ({ key, modRevision: known[i]?.modRevision ?? 0 }));
+  async #ask(lookups: readonly Lookup[]): Promise<void> {
+    const known = lookups.map(({ cached }) => cached());
+    const guards = lookups.map(({ key }, i) => ({ key, modRevision: known[i]?.modRevision ?? 0 }));
     let answerOf: (i: number) => Latest | Promise<Latest>;
     try {
       const { succeeded, current } = await this.#client.write({ guards, operations: [], keysOnly: true });
       answerOf = (i) =>
         succeeded || (current[i]?.modRevision ?? 0) === guards[i]!.modRevision
           ? { cached: known[i] }
-          : this.#read(questions[i]!.key);
+          : this.#read(lookups[i]!.key);
     } catch (error) {
-      // this is a read, so we can repeat it after a lost answer
+      // this is a read, so we can retry it after a lost answer
       const isLost = error instanceof EtcdError && error.kind === 'unknown-outcome';
-      answerOf = (i) => (isLost ? this.#read(questions[i]!.key) : Promise.reject(error));
+      answerOf = (i) => (isLost ? this.#read(lookups[i]!.key) : Promise.reject(error));
     }
-    for (const [i, { settle }] of questions.entries()) settle(answerOf(i));
+    for (const [i, { settle }] of lookups.entries()) settle(answerOf(i));
   }
 
   async #read(key: string): Promise<Latest> {

@@ -135,7 +135,7 @@ export class ListReader {
     return this.#page(query, items, this.#cache.revision, rest > 0, rest);
   }
 
-  /** Selects among the current objects in slices. Later changes do not matter. */
+  /** Selects among the current objects in time slices. Later changes do not matter. */
   async #selectInSlices(query: ListQuery, selects: (object: KubeObject) => boolean): Promise<ListResult> {
     const { revision } = this.#cache;
     const all = [...this.#cache.range(query.prefix)];

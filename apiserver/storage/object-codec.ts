@@ -7,7 +7,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 export interface ObjectCodec {
   /** The apiVersion that objects get in the store. Absent if no stored object can have another one. */
   readonly storedVersion?: string;
-  /** Converts stored objects together, by changing them or returning others. Throws StatusError. */
+  /** Converts stored objects together, in place or by returning new objects. Throws StatusError. */
   fromStored(objects: KubeObject[]): KubeObject[] | Promise<KubeObject[]>;
   toStored(object: KubeObject): KubeObject | Promise<KubeObject>;
   /** Like `fromStored`, for the JSON of a large object, on the thread. Absent if that is impossible. */

@@ -22,14 +22,14 @@ export class OrderedMap<V> {
 
   delete(key: string): boolean {
     if (!this.#values.delete(key)) return false;
-    this.#putInOrder();
+    this.#mergeAdded();
     this.#keys.splice(this.#firstAtOrAfter(key), 1);
     return true;
   }
 
   /** Yields the values of keys with `prefix`, starting at `from`, in the order of keys. */
   *range(prefix: string, from = prefix): Generator<V> {
-    this.#putInOrder();
+    this.#mergeAdded();
     for (let i = this.#firstAtOrAfter(from > prefix ? from : prefix); i < this.#keys.length; i++) {
       const key = this.#keys[i] as string;
       if (!key.startsWith(prefix)) return;
@@ -39,12 +39,12 @@ export class OrderedMap<V> {
 
   /** Counts keys with `prefix`, which must end with '/', without visiting them. */
   count(prefix: string): number {
-    this.#putInOrder();
+    this.#mergeAdded();
     return this.#firstAtOrAfter(prefixEnd(prefix)) - this.#firstAtOrAfter(prefix);
   }
 
   /** Inserts new keys from the last to the first, so that each old key moves only once. */
-  #putInOrder(): void {
+  #mergeAdded(): void {
     const keys = this.#keys;
     const added = this.#added.sort((a, b) => (a < b ? -1 : 1));
     let end = keys.length;

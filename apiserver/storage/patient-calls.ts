@@ -2,14 +2,14 @@ import { startTimeout } from '../../base/time/timeout.ts';
 import { grpcCode, GrpcError } from '../../wire/grpc/server.ts';
 import type { EtcdTransport } from './etcd-transport.ts';
 
-/** A member that sends this much within one time limit is at work. Answers to pings are far less. */
+/** A member that sends this much within one time limit is making progress. Answers to pings are far smaller. */
 const busyBytes = 16 * 1024;
 /** We cannot see how much of a request has arrived, so we assume a link of at least 1 Mbit/s. */
 const sentBytesPerMs = 125;
 
 /**
- * Makes calls with a single answer over a network. Their time limit does not count the transfer: on a slow link, a
- * large page takes long, and so do the calls that wait behind it.
+ * Makes unary calls over a network. Their timeout excludes the transfer time: on a slow link, a large page is slow, and
+ * so are the calls that wait behind it.
  */
 export class PatientCalls {
   readonly #transport: EtcdTransport;

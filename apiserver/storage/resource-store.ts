@@ -73,8 +73,8 @@ export class ResourceStore {
   }
 
   /**
-   * Deletes an object that cannot be decrypted or decoded, whatever else it may hold up.
-   * Returns false if there is none. Throws `ifReadable` if somebody can still read it.
+   * Deletes an object that cannot be decrypted or decoded, regardless of what depends on it.
+   * Returns false if there is none. Throws `ifReadable` if the object is readable.
    */
   async deleteUnreadable(key: string, checksOnly: boolean, ifReadable: () => Error): Promise<boolean> {
     for (;;) {
@@ -110,7 +110,7 @@ export class ResourceStore {
     return undefined;
   }
 
-  /** Writes the first form of the object that the store does not find too large. */
+  /** Writes the first form of the object that the store does not reject as too large. */
   async #put(
     place: Required<Pick<Commit, 'key' | 'expected' | 'lease'>>,
     object: KubeObject,
@@ -133,7 +133,7 @@ export class ResourceStore {
     throw tooLarge;
   }
 
-  /** After a lost answer, the cache's events tell at which revisions to look for the write. */
+  /** After a lost answer, the cache's events show at which revisions to look for the write. */
   #commit(change: Commit): Promise<CommitResult> {
     const { cache } = this;
     const before = Math.max(cache.revision, change.expected);
@@ -147,8 +147,8 @@ export class ResourceStore {
 
   /**
    * Reads the object, calls `change`, and writes if there was no other write in between; otherwise it starts again. It
-   * first uses the cached version. If `change` throws with that one, it tries again with the latest version before the
-   * error counts. The object keeps its lease unless it gets another one.
+   * first uses the cached version. If `change` throws with that one, it tries again with the latest version before it
+   * reports the error. The object keeps its lease unless it gets another one.
    */
   async update(
     key: string,
@@ -236,7 +236,7 @@ export class ResourceStore {
     const place = { key, modRevision, lease };
     if (this.#codec === undefined) return CachedObject.written(place, object, value);
     // Readers see defaults, and only the fields that the stored version has.
-    // If a conversion fails now, the write still counts.
+    // If a conversion fails now, the write has still succeeded.
     return this.#decode({ ...place, value } as KeyValue).catch(() => CachedObject.written(place, object));
   }
 

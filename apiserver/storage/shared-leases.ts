@@ -1,7 +1,10 @@
 import type { Clock } from '../../base/clock.ts';
 import { EtcdError, type EtcdClient } from './etcd-client.ts';
 
-/** A lease accepts new objects for this time. It is that much longer, so the last object also lives long enough. */
+/**
+ * A lease accepts new objects for this time.
+ * Its TTL is longer by the same amount, so the last object also lives long enough.
+ */
 export const leaseReuseSeconds = 60;
 /** The limit of objects on one lease, because all of them expire at the same moment. */
 export const leaseObjectsMax = 1_000;
@@ -27,7 +30,7 @@ export class SharedLeases {
     this.#clock = clock;
   }
 
-  /** Writes with a lease of at least `ttlSeconds`. Repeats the write once if the lease is gone. */
+  /** Writes with a lease of at least `ttlSeconds`. Retries the write once if the lease is gone. */
   async write<T>(ttlSeconds: number, write: (lease: string) => Promise<T>): Promise<T> {
     const shared = this.#take(ttlSeconds);
     const lease = await shared.lease;

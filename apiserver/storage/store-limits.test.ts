@@ -19,7 +19,7 @@ import { prefixEnd } from './etcd-client.ts';
 import { GrpcEtcdClient } from './grpc-etcd-client.ts';
 import type { RestClient } from '../../client/rest-client.ts';
 
-t.setTimeout(600_000); // for a file that hangs; busy machines are slow
+t.setTimeout(600_000); // only catches a hang; busy machines are slow
 const core = '/api/v1/namespaces/default';
 const mebibyte = 1024 * 1024;
 const merge = 'application/merge-patch+json';
@@ -150,10 +150,10 @@ for (const [name, start, skip] of [
   ['our store', ownStore, false],
   ['etcd', realStore, lacking('etcd')],
 ] as const) {
-  void t.test(`${name} takes ConfigMaps and Secrets of 1 MiB`, { skip }, async (t) =>
+  void t.test(`${name} stores ConfigMaps and Secrets of 1 MiB`, { skip }, async (t) =>
     storesLargeObjects(t, await start(t)),
   );
-  void t.test(`${name} takes Services with all node ports`, { skip }, async (t) =>
+  void t.test(`${name} stores Services with all node ports`, { skip }, async (t) =>
     allocatesManyPorts(t, await start(t)),
   );
 }

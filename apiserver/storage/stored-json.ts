@@ -18,7 +18,7 @@ const startPattern = /^\{"kind":"([\w.-]+)","apiVersion":"([\w./-]+)","metadata"
 const startBytesMax = 400;
 const startsMax = 10_000;
 const quote = 0x22;
-/** Joined here, the text becomes one string. Two strings would be joined by V8 later, for each reader. */
+/** Joining the parts in this buffer yields one flat string. V8 would flatten a concatenation later, for each reader. */
 const joined = Buffer.allocUnsafeSlow(16 * 1024);
 
 /** the types by the start of their JSON, so that all objects of a kind share one */
@@ -34,9 +34,9 @@ function typeOfStart(start: string): StoredJson['type'] | undefined {
 }
 
 /**
- * Encodes an object for the store: its JSON without the resourceVersion, followed by the mark of this write. The first
- * fields have a fixed order, so that clients' JSON can be made from it by inserting the resourceVersion, and by leaving
- * out managedFields.
+ * Encodes an object for the store: its JSON without the resourceVersion, followed by the mark of this write (see
+ * write-mark.ts). The first fields have a fixed order, so that clients' JSON can be made from it by inserting the
+ * resourceVersion, and by leaving out managedFields.
  *
  *     {"kind":"Pod","apiVersion":"v1","metadata":{"managedFields":[…],"name":"a",…},…}␊␉␠␠␉…
  */

@@ -16,7 +16,7 @@ async function startCache(t: Test, options: Omit<WatchCacheOptions, 'prefix'>): 
   return cache;
 }
 
-void t.test('a subscriber of one object gets only its events and the end', async (t) => {
+void t.test('a subscriber of one object gets only its events and the reset', async (t) => {
   const client = new MemoryEtcd().client();
   const cache = await startCache(t, { client });
   const heard: string[] = [];

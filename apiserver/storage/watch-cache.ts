@@ -23,7 +23,7 @@ import { PageReader } from './page-reader.ts';
 const watchCacheEventsMax = 10_000;
 const retryDelayMs = 200;
 const progressRetryMs = 100;
-/** larger batches of events are decoded in slices first */
+/** larger batches of events are decoded in time slices first */
 const longBatchBytes = 1024 * 1024;
 
 export interface CacheSubscriber {
@@ -65,7 +65,7 @@ export class WatchCache {
   readonly #log: Log;
   readonly #eventsMax: number;
   readonly #codec: ObjectCodec | undefined;
-  /** counts the fillings, to ignore events from the watch of an earlier one */
+  /** increases with each fill of the cache, so that events from an earlier fill's watch are ignored */
   #filling = 0;
   /** resolves when earlier batches of events are decoded, because later ones must wait */
   #earlier: Promise<void> = Promise.resolve();
@@ -250,8 +250,8 @@ export class WatchCache {
       this.#ring = new EventRing(this.#eventsMax, revision);
       const filling = ++this.#filling;
       this.#watch = this.#client.watch(this.#prefix, revision + 1, {
-        events: (events, upTo) => this.#take(events, upTo, filling),
-        progress: (upTo) => this.#take([], upTo, filling),
+        events: (events, upTo) => this.#receive(events, upTo, filling),
+        progress: (upTo) => this.#receive([], upTo, filling),
         closed: (error) => this.#refill(error),
       });
       this.#ready = true;
@@ -311,7 +311,7 @@ export class WatchCache {
     this.#cancelTimer = this.#clock.after(wasReady ? 0 : retryDelayMs, () => void this.#fill());
   }
 
-  #take(events: readonly StoreEvent[], upTo: number, filling: number): void {
+  #receive(events: readonly StoreEvent[], upTo: number, filling: number): void {
     const isLong = events.length > 1 && events.reduce((sum, { kv }) => sum + kv.value.length, 0) > longBatchBytes;
     if (this.#codec === undefined && !isLong && this.#waitingBatches === 0) {
       if (events.length > 0) this.#apply(events, upTo);
@@ -320,7 +320,7 @@ export class WatchCache {
     }
     this.#waitingBatches++;
     this.#earlier = this.#earlier
-      .then(() => this.#takeDecoded(events, upTo, filling))
+      .then(() => this.#decodeAndApply(events, upTo, filling))
       .finally(() => this.#waitingBatches--);
   }
 
@@ -341,7 +341,7 @@ export class WatchCache {
   }
 
   /** Adds events whose objects need asynchronous conversion, still in order. */
-  async #takeDecoded(events: readonly StoreEvent[], upTo: number, filling: number): Promise<void> {
+  async #decodeAndApply(events: readonly StoreEvent[], upTo: number, filling: number): Promise<void> {
     if (this.#stopped || filling !== this.#filling) return;
     try {
       const puts = events.filter(({ type }) => type === 'put').map(({ kv }) => kv);

@@ -25,7 +25,7 @@ function readBits(value: Uint8Array, at: number): number | undefined {
   return number >>> 0;
 }
 
-/** Absent in Node.js before 20.15: then nobody trusts the mark, and everything is decoded. */
+/** Absent in Node.js before 20.15: then the mark is never trusted, and everything is decoded. */
 const checksumOf = (json: Uint8Array): number | undefined => (zlib as Partial<typeof zlib>).crc32?.(json);
 
 /**

@@ -4,7 +4,7 @@ import { SpdyClient, type SpdyStream } from './spdy-client.ts';
 import type { StreamOptions } from './stream-options.ts';
 import type { WebSocket } from 'ws';
 
-/** bytes that one side has sent and the other has not taken, before the sender must wait */
+/** the limit of buffered bytes, above which the sender is paused */
 const waitingBytesMax = 1024 * 1024;
 /** a status is short; the rest of a longer one is cut */
 const errorBytesMax = 64 * 1024;

@@ -1,6 +1,6 @@
 /**
- * The client's side of SPDY/3.1, as far as kubelets and runtimes use it: streams that this side opens, data, ends.
- * Their servers (moby/spdystream) keep no flow control windows, so neither does this.
+ * A client for the part of SPDY/3.1 that kubelets and runtimes use: it opens streams, sends and receives data, and
+ * closes streams. Their servers (moby/spdystream) keep no flow control windows, so neither does this.
  *
  *     SYN_STREAM 1 {streamtype: stdin} →      DATA 1 "ls\n" →      DATA 1 FIN →
  *     ← SYN_REPLY 1                           ← DATA 3 "bin etc\n"             ← DATA 3 FIN
@@ -21,7 +21,7 @@ import {
 } from '../../base/http/spdy-frames.ts';
 
 export interface SpdyStream {
-  /** returns false if the connection is full; the client calls `drained` when there is room again */
+  /** returns false if the socket's buffer is full; the socket emits `drain` when writing can continue */
   write(data: Uint8Array): boolean;
   /** ends this side's data */
   end(): void;
@@ -64,13 +64,13 @@ export class SpdyClient {
   #receive(chunk: Buffer): void {
     if (this.#socket.destroyed) return;
     try {
-      for (const frame of this.#reader.push(chunk)) this.#take(frame);
+      for (const frame of this.#reader.push(chunk)) this.#handleFrame(frame);
     } catch (error) {
       this.#socket.destroy(error as Error);
     }
   }
 
-  #take({ word, flags, payload }: SpdyFrame): void {
+  #handleFrame({ word, flags, payload }: SpdyFrame): void {
     if (word < controlBit) {
       if (payload.length > 0) this.#streams.get(word)?.data(payload);
       if ((flags & flagFin) !== 0) this.#ended(word);

@@ -13,7 +13,9 @@ import { serveRoutes } from './route-server.ts';
 
 const run = promisify(execFile);
 
-/** `kubectl` of the PATH, or where several stand beside it (`kubectl.1.27`), the oldest and the newest. */
+/**
+ * Finds `kubectl` in the PATH. If its folder has several versions (`kubectl.1.27`), returns the oldest and the newest.
+ */
 async function findKubectls(): Promise<string[]> {
   for (const folder of (process.env['PATH'] ?? '').split(delimiter)) {
     const found = await realpath(join(folder, 'kubectl')).catch(() => undefined);

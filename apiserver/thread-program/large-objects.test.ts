@@ -80,7 +80,7 @@ function configMap(name: string, data: Record<string, string>): object {
 
 const padding = ' '.repeat(100_000);
 
-/** Everything but what no two writes have in common. */
+/** Returns the answer without the values that differ for each write, such as uids and timestamps. */
 function answerOf({ status, headers, text }: RestAnswer): object {
   const own = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d{4}-\d\d-\d\dT[\d:]+Z/g;
   return { status, warning: headers.get('warning'), text: text.replaceAll(own, '…') };
@@ -129,7 +129,7 @@ void t.test('the other thread writes large objects as correct protobuf and YAML'
 });
 
 const fields = 5000;
-/** Allocators look at each port of a Service. To decode, complete and check a field takes far more calls. */
+/** Allocators visit each port of a Service. Decoding, defaulting and validating a field takes far more calls. */
 const callsMax = 10 * fields;
 const text = 'x'.repeat(50);
 const items = <T>(count: number, item: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => item(i));

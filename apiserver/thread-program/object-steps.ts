@@ -1,4 +1,4 @@
-/** The steps of a write that only compute, on strings instead of objects, so that a thread can do them. */
+/** The pure steps of a write. They take and return JSON strings, so that a thread can run them. */
 import { encodeListItem } from '../../api/codec/protobuf.ts';
 import { parseObject } from '../../api/codec/body.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
@@ -101,7 +101,7 @@ async function checked(
 
 /**
  * Runs a step. A refusal becomes an answer, with the warnings before it.
- * Any other exception is a bug, and is thrown on.
+ * Any other exception is a bug, and is rethrown.
  */
 export async function runStep(entry: ResourceEntry, input: BodyStep | ObjectStep): Promise<StepOutput> {
   const warnings: string[] = [];

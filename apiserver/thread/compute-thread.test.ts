@@ -21,7 +21,7 @@ void t.test('the event loop continues while the thread computes', async (t) => {
   const thread = threadOf();
   const answer = thread.run({ flag });
   const next = thread.run({});
-  // the thread computes until this loop comes to set the flag
+  // the thread computes until this event loop sets the flag
   await sleep(1);
   Atomics.store(flag, 0, 1);
   t.equal(await answer, 'done 1');
@@ -29,7 +29,7 @@ void t.test('the event loop continues while the thread computes', async (t) => {
   await t.rejects(thread.run({ fail: true }), new RangeError('too much'));
 });
 
-void t.test('the end of a thread fails its calls, and the next call starts a new one', async (t) => {
+void t.test('a thread that exits fails its calls, and the next call starts a new one', async (t) => {
   const thread = threadOf();
   const calls = [thread.run({ exit: true }), thread.run({})];
   for (const call of calls) await t.rejects(call, ThreadEnded);

@@ -1,4 +1,4 @@
-/** the most characters of JSON to keep, besides the objects that the last call wanted */
+/** the maximum number of JSON characters to cache, besides the objects that the last call wanted */
 const charactersMax = 64 * 1024 * 1024;
 
 interface Kept<T> {
@@ -6,7 +6,7 @@ interface Kept<T> {
   readonly characters: number;
 }
 
-/** Keeps long objects that a thread got once, by a key that identifies their content. */
+/** Caches large objects that were sent to a thread, by a key that identifies their content. */
 export class KeptObjects<T> {
   readonly #kept = new Map<string, Kept<T>>();
   readonly #max: number;
@@ -29,7 +29,7 @@ export class KeptObjects<T> {
     return this.#kept.get(key)?.value;
   }
 
-  /** If there are too many, forgets the oldest objects that are not `wanted` now. */
+  /** If there are too many, evicts the oldest objects that are not `wanted` now. */
   trim(wanted: ReadonlySet<string>): void {
     let characters = 0;
     for (const kept of this.#kept.values()) characters += kept.characters;

@@ -1,4 +1,7 @@
-/** The thread for large objects: to parse, default, check and encode them takes longer than other requests can wait. */
+/**
+ * The thread for large objects: parsing, defaulting, validating and encoding them takes longer than other requests can
+ * wait.
+ */
 import { StatusError } from '../../api/meta/status.ts';
 import type { Status } from '../../api/types/meta-v1.ts';
 import { serverThread } from './server-thread.ts';
@@ -10,7 +13,7 @@ export interface StepOutput {
   /** JSON; undefined if the object was refused */
   readonly object?: string;
   readonly refusal?: Status;
-  /** the object's parts that its kind may share are one object */
+  /** true if the fields in the kind's `sharedParts` refer to the same object */
   readonly sharesParts?: boolean;
   /** a check found the same content as in the current version */
   readonly isUnchanged?: boolean;
@@ -36,8 +39,8 @@ export async function runStepOnThread(
 ): Promise<StepOutput> {
   let output = await runOnThread<StepOutput>(input);
   while (output.lacksDefinition && input.definition !== undefined) {
-    const told: DefinitionInput = { definition: input.definition, json: JSON.stringify(definition) };
-    await runOnThread(told);
+    const definitionInput: DefinitionInput = { definition: input.definition, json: JSON.stringify(definition) };
+    await runOnThread(definitionInput);
     output = await runOnThread<StepOutput>(input);
   }
   return output;

@@ -1,11 +1,11 @@
-/** Bytes that are no proper HTTP, over TLS: each has an outcome, and others are served meanwhile. */
+/** Sends malformed HTTP over TLS. Each case must get an answer or be closed, while other clients are still served. */
 import { connect as connectHttp2 } from 'node:http2';
 import { connect, type TLSSocket } from 'node:tls';
 import t from 'tap';
 import type { Test } from 'tap';
 import { startTestServer, type TestServer } from '../testing/test-server.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const timeoutMs = 20_000;
 
 /** Sends bytes and returns the answer. */
@@ -67,7 +67,7 @@ const http1: Readonly<Record<string, readonly [text: string, outcome: RegExp]>> 
   ],
 };
 
-/** type, flags and stream of such a frame */
+/** the type, flags and stream id of a GOAWAY frame */
 const goAway = '\u0007\0\0\0\0\0';
 const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 const frame = (type: number, flags: number, stream: number, payload: Buffer = Buffer.alloc(0)): Buffer => {
@@ -112,7 +112,7 @@ void t.test('broken HTTP', async (t) => {
   }
   await isWell(t, 'after broken HTTP/1.1');
   for (const [name, frames] of Object.entries(http2)) {
-    // the type of a GOAWAY, or the end of the connection
+    // wait for a GOAWAY frame, or until the connection closes
     const answer = await exchange(server, 'h2', Buffer.concat(frames), (so) => so.includes(goAway));
     t.ok(answer.length < 100_000, name);
   }

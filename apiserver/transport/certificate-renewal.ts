@@ -4,7 +4,7 @@ import type { Log } from '../../base/log.ts';
 import { setTrustingContext, trustingContext } from '../../base/crypto/trusted-certificates.ts';
 import { namesOf, secureContext, type NamedCertificate, type ServingTls } from './serving-tls.ts';
 
-const lookPeriodMs = 10_000;
+const reloadPeriodMs = 10_000;
 
 type TlsServer = Pick<Server, 'addContext' | 'setSecureContext'>;
 
@@ -22,8 +22,8 @@ export class CertificateRenewal {
     this.#authorities = authorities;
     this.#log = log;
     setTrustingContext(server, secureContext(tls, tls, authorities));
-    this.#name(tls.sni ?? []);
-    this.#cancel = tls.renewed === undefined ? () => {} : systemClock.every(lookPeriodMs, () => this.look());
+    this.#addSniContexts(tls.sni ?? []);
+    this.#cancel = tls.renewed === undefined ? () => {} : systemClock.every(reloadPeriodMs, () => this.look());
   }
 
   stop(): void {
@@ -40,14 +40,14 @@ export class CertificateRenewal {
         this.#authorities = [clientCa, requestHeaderCa].filter((pem) => pem !== undefined);
       }
       setTrustingContext(this.#server, secureContext(renewed, this.#tls, this.#authorities));
-      this.#name(sni);
+      this.#addSniContexts(sni);
       this.#log.info({}, 'loaded renewed certificates');
     } catch (error) {
       this.#log.error({ err: error }, 'the new certificates are invalid; keeping the previous ones');
     }
   }
 
-  #name(certificates: readonly NamedCertificate[]): void {
+  #addSniContexts(certificates: readonly NamedCertificate[]): void {
     for (const certificate of certificates) {
       const context = trustingContext(secureContext(certificate, this.#tls, this.#authorities));
       for (const name of certificate.names ?? namesOf(certificate.cert)) this.#server.addContext(name, context);

@@ -17,7 +17,7 @@ export interface HttpReplyOptions {
   readonly takesGzip: boolean;
   /** tracks the answer from its start */
   readonly slowReaders: Pick<SlowReaders, 'add'>;
-  /** how long the client may read nothing */
+  /** how long the client may stall without reading */
   readonly timeoutMs: number;
 }
 

@@ -12,7 +12,7 @@ import { HttpServer } from './http-server.ts';
 
 const shortTimeoutMs = 300;
 
-/** Notes the lengths of the bodies that were handed on. */
+/** Records the length of each body that reaches the handler. */
 async function startServer(ca: TestCa, bodies: number[], bodyTimeoutMs?: number): Promise<HttpServer> {
   const server = new HttpServer({
     host: '127.0.0.1',
@@ -151,7 +151,7 @@ void t.test('HttpServer', async (t) => {
   });
 });
 
-void t.test('HttpServer aborts a request’s signal at its end', async (t) => {
+void t.test('HttpServer aborts a request’s signal when the request ends', async (t) => {
   const ca = await TestCa.make();
   const signals: AbortSignal[] = [];
   const server = new HttpServer({

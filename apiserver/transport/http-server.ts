@@ -13,19 +13,19 @@ import { secureContext, type ServingTls } from './serving-tls.ts';
 const streamsPerConnectionDefault = 1_000;
 /** The time to receive a body, because incomplete ones occupy memory. */
 const bodyTimeoutMsDefault = 60_000;
-/** as kube-apiserver */
+/** as in kube-apiserver */
 const headersTimeoutMsDefault = 32_000;
 const idleTimeoutMsDefault = 90_000;
 /** as in kube-apiserver; detects clients that disappeared silently */
 const keepAliveMs = 180_000;
-const looksPerLimit = 4;
-const lookPeriodMsMax = 5_000;
+const checksPerLimit = 4;
+const checkPeriodMsMax = 5_000;
 
 export interface HttpServerOptions extends IntakeOptions {
   readonly host: string;
   readonly port: number;
   readonly tls: ServingTls;
-  /** the PEM of the authorities for clients' certificates */
+  /** the CA certificates for client certificates, as PEM */
   readonly authorities: readonly string[];
   readonly log: Log;
   readonly bodyTimeoutMs?: number;
@@ -33,7 +33,7 @@ export interface HttpServerOptions extends IntakeOptions {
   readonly headersTimeoutMs?: number;
   /** the limit for a connection without requests */
   readonly idleTimeoutMs?: number;
-  /** how long a client may read nothing of a waiting answer; 0 for no limit */
+  /** how long a client may stall without reading a pending answer; 0 for no limit */
   readonly takingTimeoutMs?: number;
   readonly streamsPerConnection?: number;
   /** the share of HTTP/2 requests after which the client must reconnect */
@@ -51,12 +51,12 @@ export class HttpServer {
   readonly #intake: Intake;
   readonly #http1: Http1Requests;
   readonly #http2 = new Set<Http2Requests>();
-  /** also those whose handshake is under way */
+  /** all sockets, including those that are still in their handshake */
   readonly #sockets = new Set<Socket>();
   readonly #renewal: CertificateRenewal;
   readonly #bodyTimeoutMs: number;
   readonly #idleTimeoutMs: number;
-  #stopLooking = (): void => {};
+  #stopChecking = (): void => {};
   #port = 0;
   #isClosing = false;
 
@@ -97,7 +97,7 @@ export class HttpServer {
     this.#port = await this.#http1.listen(this.#options.host, this.#options.port);
     this.#intake.start();
     const limitMs = Math.min(this.#bodyTimeoutMs, this.#idleTimeoutMs);
-    this.#stopLooking = systemClock.every(Math.min(limitMs / looksPerLimit, lookPeriodMsMax), () => {
+    this.#stopChecking = systemClock.every(Math.min(limitMs / checksPerLimit, checkPeriodMsMax), () => {
       const nowMs = systemClock.monotonicMs();
       for (const requests of this.#http2) requests.look(nowMs, this.#idleTimeoutMs);
     });
@@ -114,7 +114,7 @@ export class HttpServer {
     while (this.#sockets.size > 0 && systemClock.monotonicMs() < deadlineMs) await sleep(20);
     for (const socket of this.#sockets) socket.destroy();
     await closed;
-    this.#stopLooking();
+    this.#stopChecking();
   }
 
   #takeHttp2(socket: TLSSocket): void {

@@ -18,11 +18,11 @@ function refuseUnreadable(error: NodeJS.ErrnoException, socket: Socket): void {
   const status = error.code === 'HPE_HEADER_OVERFLOW' ? '431 Request Header Fields Too Large' : '400 Bad Request';
   const head = `HTTP/1.1 ${status}\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n`;
   // No TLS session yet, so we cannot reply; `end()` would never finish.
-  const isMute =
+  const cannotReply =
     error.code === 'ECONNRESET' ||
     !socket.writable ||
     (socket as { secureConnecting?: boolean }).secureConnecting === true;
-  if (isMute) socket.destroy();
+  if (cannotReply) socket.destroy();
   else socket.end(`${head}${status}`, () => socket.destroy());
 }
 
@@ -40,7 +40,7 @@ export interface Http1Options {
   readonly headersTimeoutMs: number;
   readonly idleTimeoutMs: number;
   readonly bodyTimeoutMs: number;
-  /** takes over connections of HTTP/2 */
+  /** takes over HTTP/2 connections */
   readonly takeHttp2: (socket: TLSSocket) => void;
 }
 

@@ -30,7 +30,10 @@ interface ApiHead extends RequestHead {
   readonly parsed: ParsedHead;
 }
 
-/** Fields whose first value counts, as in Node's HTTP/1.1. Others are joined; `cookie` has its own separator. */
+/**
+ * Fields for which only the first value is used, as in Node's HTTP/1.1.
+ * Others are joined; `cookie` has its own separator.
+ */
 const singleFields: ReadonlySet<string> = new Set(
   `authorization content-length content-type from host if-modified-since if-unmodified-since max-forwards referer
   user-agent`.split(/\s+/),
@@ -53,7 +56,7 @@ function readHead(streamId: number, fields: HeaderFields): ApiHead {
   return { ...head, headers, parsed: parseHead(head.method, head.path, headers) };
 }
 
-/** The requests of one connection of HTTP/2. */
+/** The requests of one HTTP/2 connection. */
 export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
   readonly #socket: TLSSocket;
   readonly #intake: Intake;
@@ -252,7 +255,7 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
     this.#bodyIsOver(stream);
     stream.state = 'over';
     if (this.size === 0) this.#idleSinceMs = systemClock.monotonicMs();
-    // after the write with the end of the answer
+    // runs after the write that contains the end of the answer
     process.nextTick(() => {
       stream.over();
       if (this.#isLeaving && this.size === 0) this.#socket.end();

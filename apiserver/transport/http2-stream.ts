@@ -64,7 +64,7 @@ export class RequestStream extends SendingStream implements ServedStream, Outlet
     this.#outlet.writeHead(this, code, headers);
   }
 
-  /** the headers leave at the end of the turn anyway */
+  /** the headers are sent at the end of this event loop turn anyway */
   flushHead(): void {}
 
   write(piece: Uint8Array | string): void {

@@ -18,7 +18,7 @@ export const maxRequestBytes = 3 * 1024 * 1024;
 /** The server reads bodies up to this length before it checks the credentials. */
 export const unknownBodyBytesMax = 64 * 1024;
 /** How long a followed log may stay unread, because people pause it, for example in `less`. */
-const personTimeoutMs = 3_600_000;
+const interactiveTimeoutMs = 3_600_000;
 
 const noBody = new Uint8Array();
 const auditIdPattern = /^[\w.:-]{1,64}$/;
@@ -56,7 +56,7 @@ export interface IntakeOptions {
  */
 export class Intake {
   readonly #options: IntakeOptions;
-  /** how long a client may read nothing of a waiting answer */
+  /** how long a client may stall without reading a pending answer */
   readonly #takingTimeoutMs: number;
   readonly #certificates = new WeakMap<TLSSocket, ShownCertificate>();
   readonly #streams = new Set<ReplyStream>();
@@ -77,7 +77,7 @@ export class Intake {
     for (const stream of this.#streams) stream.end();
   }
 
-  /** True for a request without credentials. We answer it at once, without memory for a body. */
+  /** True for a request without credentials. We answer it at once, without buffering its body. */
   hasNoCredentials({ headers, socket }: Arrival): boolean {
     return headers.authorization === undefined && this.#certificateOf(socket).clientCertificate === undefined;
   }
@@ -89,7 +89,7 @@ export class Intake {
   mayHaveBody(arrival: Arrival): true | Promise<boolean> {
     const { knows } = this.#options;
     const { bodyBytes = Infinity, socket, headers, method } = arrival;
-    // `kubectl create --raw` sends no type. Patches must have one
+    // `kubectl create --raw` sends no content type. Patches must have one
     if (method !== 'PATCH') headers['content-type'] ??= 'application/json';
     const isKnown = knows === undefined || this.#certificateOf(socket).clientCertificate !== undefined;
     if (isKnown || bodyBytes <= unknownBodyBytesMax) return true;
@@ -155,8 +155,8 @@ export class Intake {
   }
 
   #timeoutMs(info: RequestInfo): number {
-    const isForPeople = isLongRunning(info) && info.verb !== 'watch';
-    return isForPeople ? Math.max(personTimeoutMs, this.#takingTimeoutMs) : this.#takingTimeoutMs;
+    const isInteractive = isLongRunning(info) && info.verb !== 'watch';
+    return isInteractive ? Math.max(interactiveTimeoutMs, this.#takingTimeoutMs) : this.#takingTimeoutMs;
   }
 
   /** Returns the client's certificate, which is read once per connection. */

@@ -16,17 +16,17 @@ export interface Outlet {
   end(last?: Uint8Array): void;
   /** the amount of unread data */
   readonly pendingBytes: number;
-  /** the time since when the client has read nothing although there is data; undefined if it has read everything */
+  /** when the client last made progress on pending data; undefined if it has read everything */
   readonly waitsSinceMs: number | undefined;
   /** Resolves when the client has read most of the data, or has disconnected. */
   drained(): Promise<void>;
   /** Ends the answer so that the client notices that it is incomplete. */
   cut(): void;
-  /** Calls `listener` when the client has read everything, or has disconnected, also if that has already happened. */
+  /** Calls `listener` when the client has read everything, or has disconnected, even if that has already happened. */
   onceOver(listener: () => void): void;
 }
 
-/** The unfinished answers of each connection. Node.js tells only the first of them that the connection has closed. */
+/** The unfinished answers of each connection. Node.js notifies only the first of them when the connection closes. */
 const openAnswers = new WeakMap<Socket, Set<() => void>>();
 
 function openAnswersOf(socket: Socket): Set<() => void> {

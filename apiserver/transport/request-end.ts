@@ -3,7 +3,7 @@ import type { Outlet } from './outlet.ts';
 /** A shared reason for all requests, because creating one with a stack trace for each would be expensive. */
 const requestIsOver = new DOMException('This operation was aborted', 'AbortError');
 
-/** Tells that a request has ended. It creates its signal on demand, because most requests need none. */
+/** Reports the end of a request. It creates its AbortSignal on demand, because most requests need none. */
 export class RequestEnd {
   #isOver = false;
   #abort: AbortController | undefined;

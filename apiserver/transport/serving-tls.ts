@@ -26,7 +26,7 @@ export interface Renewed {
   readonly cert: string;
   readonly key: string;
   readonly sni?: readonly NamedCertificate[];
-  /** the authorities of clients */
+  /** the CA certificates for clients */
   readonly clientCa?: string;
   readonly requestHeaderCa?: string;
 }
@@ -41,7 +41,7 @@ export function namesOf(cert: string): string[] {
   return [/^CN=(.+)$/m.exec(subject)?.[1] ?? ''].filter((name) => name !== '');
 }
 
-/** Creates Node's context. `authorities` are those of clients; without any, clients cannot use certificates. */
+/** Creates Node's context. `authorities` are the client CAs; without any, clients cannot use certificates. */
 export function secureContext(
   { cert, key }: { readonly cert: string; readonly key: string },
   { minVersion, ciphers }: ServingTls,

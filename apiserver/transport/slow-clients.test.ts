@@ -10,7 +10,7 @@ import { HttpServer } from './http-server.ts';
 
 const limitMs = 300;
 const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0';
-/** the beginning of headers of stream 1, and more of them: `a: b` */
+/** an unfinished HEADERS frame for stream 1, and a CONTINUATION frame with `a: b` */
 const http2Headers = '\0\0\x03\x01\0\0\0\0\x01\x82\x87\x84';
 const http2Header = '\0\0\x05\x09\0\0\0\0\x01\0\x01a\x01b';
 
@@ -53,7 +53,7 @@ void t.test('slow clients', async (t) => {
   const tls = (protocol: string, { port } = server): Socket =>
     connectTls({ port, host: '127.0.0.1', ca: ca.cert, ALPNProtocols: [protocol] });
 
-  /** Returns the answer until the server hangs up, while it sends `more` repeatedly. */
+  /** Sends `more` repeatedly until the server hangs up, and returns the answer. */
   const received = (socket: Socket, first: string, more: string): Promise<string> =>
     new Promise((resolve) => {
       let answer = '';

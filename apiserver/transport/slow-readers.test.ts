@@ -14,9 +14,9 @@ import { startTestServer } from '../testing/test-server.ts';
 import type { ReplyStream } from '../request/reply.ts';
 import { HttpServer } from './http-server.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const limitMs = 600;
-/** for who takes something: a busy machine stands still for longer than the limit above */
+/** for clients that do read: a busy machine can stall for longer than the limit above */
 const generousMs = 3_000;
 /** more than the buffers of both ends of a connection hold */
 const large = 'x'.repeat(32 * 1024 * 1024);
@@ -150,7 +150,7 @@ void t.test('an unread list counts as a request in flight until its time limit',
   const options = { port: server.server.port, host: '127.0.0.1', ca: ca.cert, ...identity };
   const silent = connectTls(options, () => silent.write(`GET ${maps} HTTP/1.1\r\nhost: x\r\n\r\n`));
   silent.on('error', () => {});
-  // nobody else asks before it has its place
+  // send no other request until this one is in flight
   await once(silent, 'readable');
   t.match(String(silent.read(12)), 'HTTP/1.1 200', 'it takes the beginning, and no more');
   t.equal(await get(), 429, 'the only place is taken');

@@ -2,15 +2,15 @@ import { systemClock } from '../../base/clock.ts';
 
 /** An answer that the client has not completely read. */
 export interface OpenAnswer {
-  /** the time since when the client has read nothing although there is data; undefined if it has read everything */
+  /** when the client last made progress on pending data; undefined if it has read everything */
   readonly waitsSinceMs: number | undefined;
-  /** how long the client may read nothing; Infinity for no limit */
+  /** how long the client may stall without reading; Infinity for no limit */
   readonly timeoutMs: number;
   /** ends the answer. A second call closes the connection, if the client did not even read the end */
   cut(): void;
 }
 
-const looksPerLimit = 4;
+const checksPerLimit = 4;
 const periodMsMax = 5_000;
 
 /**
@@ -24,7 +24,7 @@ export class SlowReaders {
   /** `limitMs` is the lowest limit of any answer */
   start(limitMs: number): void {
     if (!Number.isFinite(limitMs)) return;
-    this.#cancel = systemClock.every(Math.min(limitMs / looksPerLimit, periodMsMax), () => this.#look());
+    this.#cancel = systemClock.every(Math.min(limitMs / checksPerLimit, periodMsMax), () => this.#check());
   }
 
   add(answer: OpenAnswer): void {
@@ -35,7 +35,7 @@ export class SlowReaders {
     this.#answers.delete(answer);
   }
 
-  #look(): void {
+  #check(): void {
     const nowMs = systemClock.monotonicMs();
     for (const answer of this.#answers) {
       const { waitsSinceMs, timeoutMs } = answer;

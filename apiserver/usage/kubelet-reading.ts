@@ -1,4 +1,4 @@
-/** The use of CPU and memory in a kubelet's answer to GET /metrics/resource. */
+/** The CPU and memory usage in a kubelet's answer to GET /metrics/resource. */
 export interface Use {
   /** since the start */
   readonly cpuSeconds: number;
@@ -29,7 +29,7 @@ const series: Readonly<Record<string, 'cpuSeconds' | 'memoryBytes' | 'startedMs'
   node_memory_working_set_bytes: 'memoryBytes',
 };
 
-/** Names of Kubernetes need no escapes, so a quote ends a label. */
+/** Kubernetes names need no escapes, so a quote ends a label. */
 const labelIn = (labels: string, name: string): string =>
   new RegExp(`(?:^|,)${name}="([^"]*)"`).exec(labels)?.[1] ?? '';
 
@@ -38,7 +38,7 @@ function completed({ cpuSeconds, memoryBytes, atMs, startedMs }: Partly): Use | 
   return { cpuSeconds, memoryBytes, atMs, ...(startedMs !== undefined && { startedMs }) };
 }
 
-/** Reads Prometheus' text. `nowMs` is the time of values without their own. */
+/** Parses the Prometheus text format. `nowMs` is used for samples without a timestamp. */
 export function kubeletReading(text: string, nowMs: number): KubeletReading {
   const node: Partly = {};
   const containers = new Map<string, Partly>();

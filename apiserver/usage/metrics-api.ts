@@ -22,7 +22,7 @@ export interface MetricsApiOptions {
   readonly usage: UsageReader;
   readonly printer: Printer;
   readonly clock: Clock;
-  /** true if an APIService leads the group to another server, such as metrics-server */
+  /** true if an APIService routes the group to another server, such as metrics-server */
   readonly isClaimed: () => boolean;
   readonly enables: (group: string, version: string, resource: string) => boolean;
 }

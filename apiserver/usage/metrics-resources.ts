@@ -29,7 +29,7 @@ const infoOf = (version: string, resource: string, kind: string, namespaced: boo
   subresources: [],
   columns,
   typeName: '',
-  // its columns are paths, like those of custom resources
+  // its columns are JSONPaths, like those of custom resources
   custom: { listKind: `${kind}List`, schema: undefined },
 });
 

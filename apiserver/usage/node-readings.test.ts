@@ -3,7 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { KubeletReading } from './kubelet-reading.ts';
 import { NodeReadings } from './node-readings.ts';
 
-/** A node that uses half a CPU, and a clock that jumps over every pause. */
+/** A node that uses half a CPU, and a clock that skips every sleep. */
 function setUp(answers: (node: string) => boolean = () => true) {
   let nowMs = 1_000_000;
   const asked: string[] = [];

@@ -10,9 +10,9 @@ export interface NodeReadingsOptions {
   readonly clock: Clock;
 }
 
-/** How long a reading is new enough. Autoscalers ask every 15 s, and each time get a new one. */
+/** How long a reading is reused. Autoscalers ask every 15 s, so they get a new one each time. */
 const newForMs = 10_000;
-/** An older reading would give an average that hides the present use. */
+/** An older reading would give an average that hides the current usage. */
 const windowMsMax = 60_000;
 /** The time between two readings if there is no recent one. A kubelet gives the same answer again for a second. */
 const firstWindowMs = 1_100;
@@ -28,7 +28,8 @@ interface Known {
 }
 
 /**
- * The use of nodes and their containers. It asks kubelets only on request, so it costs an idle cluster nothing:
+ * The resource usage of nodes and their containers.
+ * It asks kubelets only on request, so it costs an idle cluster nothing:
  *
  *     asked after 0 s    two readings, 1.1 s apart
  *     asked after 5 s    no reading, because the last one is new enough
@@ -44,7 +45,7 @@ export class NodeReadings {
     this.#options = options;
   }
 
-  /** Returns the use of these nodes. Nodes that do not answer have none. */
+  /** Returns the usage of these nodes. Nodes that do not answer have none. */
   async of(names: readonly string[]): Promise<ReadonlyMap<string, NodeUsage>> {
     this.#forgetOld();
     const found = new Map<string, NodeUsage>();
@@ -82,13 +83,13 @@ export class NodeReadings {
       this.#known.set(name, { askedMs, reading, usage });
       return usage;
     } catch {
-      // The node has no use to tell. Without this entry, each request would wait for a dead kubelet.
+      // Cache the failure. Without this entry, each request would wait for a dead kubelet.
       this.#known.set(name, { askedMs, reading: undefined, usage: nothing });
       return nothing;
     }
   }
 
-  /** Drops readings that no comparison needs, also those of deleted nodes. */
+  /** Drops readings that no comparison needs, including those of deleted nodes. */
   #forgetOld(): void {
     const nowMs = this.#options.clock.monotonicMs();
     for (const [name, { askedMs }] of this.#known) if (nowMs - askedMs > windowMsMax) this.#known.delete(name);

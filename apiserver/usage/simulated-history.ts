@@ -13,7 +13,7 @@ import type { Share } from './workload-loads.ts';
 type Values = readonly (number | null)[];
 
 interface Series {
-  /** '' for the node itself, like the others */
+  /** '' for the node itself, as are `pod` and `container` */
   readonly namespace: string;
   readonly pod: string;
   readonly container: string;
@@ -23,7 +23,7 @@ interface Series {
 
 const nano = 1e9;
 
-/** Returns since when each container runs. */
+/** Returns the start time of each running container. */
 function startsOf({ status }: Pod): ReadonlyMap<string, number> {
   const all = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
   return new Map(
@@ -33,7 +33,7 @@ function startsOf({ status }: Pod): ReadonlyMap<string, number> {
   );
 }
 
-/** Returns the container's use at each of these times, and null before its start. */
+/** Returns the container's usage at each of these times, and null before its start. */
 function usesOf(
   pod: Pod,
   container: Container,
@@ -54,8 +54,8 @@ function sumOf(all: readonly Series[], field: 'cpuCores' | 'memoryBytes', length
 }
 
 /**
- * Tells what the containers of simulated nodes used in the last hour or day, as kubelets do for real ones.
- * Their use follows from annotations and the time, so it is computed when somebody asks, and costs nothing otherwise.
+ * Reports the usage of the containers of simulated nodes in the last hour or day, as kubelets do for real ones.
+ * The usage is derived from annotations and the time, so it is computed on request, and costs nothing otherwise.
  */
 export class SimulatedHistory {
   readonly #store: ConstructorParameters<typeof WorkloadLoads>[0];

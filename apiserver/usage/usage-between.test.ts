@@ -35,7 +35,7 @@ void t.test('kubeletReading reads the series that metrics-server reads', (t) => 
   t.end();
 });
 
-void t.test('usageBetween averages the CPU’s use between two readings', (t) => {
+void t.test('usageBetween averages the CPU usage between two readings', (t) => {
   const milliCoresOf = (before: ReturnType<typeof reading>, now: ReturnType<typeof reading>) => {
     const usage = usageBetween(before, now).containers.get('shop/web/c');
     return usage && [usage.nanoCores / 1e6, usage.windowMs / 1000];

@@ -1,6 +1,6 @@
 import type { KubeletReading, Use } from './kubelet-reading.ts';
 
-/** The present use, averaged over a window for the CPU. */
+/** The current usage. The CPU usage is an average over a window. */
 export interface Usage {
   /** billionths of a CPU */
   readonly nanoCores: number;
@@ -16,7 +16,7 @@ export interface NodeUsage {
   readonly containers: ReadonlyMap<string, Usage>;
 }
 
-/** Shorter windows are too inexact, because kubelets read the time and the CPU's use one after the other. */
+/** Shorter windows are too inexact, because kubelets read the time and the CPU usage one after the other. */
 export const windowMsMin = 500;
 
 /**
@@ -36,7 +36,7 @@ function usageOf(before: Use | undefined, now: Use): Usage | undefined {
   return { nanoCores, memoryBytes: now.memoryBytes, atMs: now.atMs, windowMs };
 }
 
-/** Returns the use of a node and its containers between two readings. Containers without a window are missing. */
+/** Returns the usage of a node and its containers between two readings. Containers without a window are omitted. */
 export function usageBetween(before: KubeletReading, now: KubeletReading): NodeUsage {
   const containers = [...now.containers].flatMap(([key, use]): [string, Usage][] => {
     const usage = usageOf(before.containers.get(key), use);

@@ -19,7 +19,7 @@ export interface ContainerUsage extends Usage {
   readonly name: string;
 }
 
-/** The use of simulated containers is known at any moment, so the window only has to be short. */
+/** The usage of simulated containers is known at any moment, so the window only has to be short. */
 const simulatedWindowMs = 1_000;
 
 /** The containers that run now: the regular ones, and sidecars. */
@@ -34,8 +34,8 @@ const isSimulatedNode = ({ status }: Node): boolean =>
   isOfSimulatedRuntime(status?.nodeInfo?.containerRuntimeVersion ?? '');
 
 /**
- * Tells what pods and nodes use now.
- * Kubelets measure real containers; the use of simulated ones follows from annotations.
+ * Reports the current usage of pods and nodes.
+ * Kubelets measure real containers; the usage of simulated ones is derived from annotations.
  */
 export class UsageReader {
   readonly #options: UsageReaderOptions;
@@ -44,7 +44,7 @@ export class UsageReader {
     this.#options = options;
   }
 
-  /** Returns the use of each pod's containers. Pods that do not run, or are not measured yet, are missing. */
+  /** Returns the usage of each pod's containers. It omits pods that do not run or are not measured yet. */
   async ofPods(pods: readonly Pod[]): Promise<ReadonlyMap<Pod, readonly ContainerUsage[]>> {
     const real = pods.filter((pod) => runningIn(pod).length > 0 && !isSimulatedPod(pod));
     const measured = await this.#options.readings.of([...new Set(real.map(({ spec }) => spec?.nodeName ?? ''))]);
@@ -59,7 +59,7 @@ export class UsageReader {
     return found;
   }
 
-  /** Returns the use of nodes. That of a simulated node is the sum of its pods. */
+  /** Returns the usage of nodes. For a simulated node, it is the sum of its pods. */
   async ofNodes(nodes: readonly Node[]): Promise<ReadonlyMap<Node, Usage>> {
     const nameOf = ({ metadata }: Node): string => metadata?.name ?? '';
     const measured = await this.#options.readings.of(nodes.filter((node) => !isSimulatedNode(node)).map(nameOf));
@@ -95,7 +95,7 @@ export class UsageReader {
     return sums;
   }
 
-  /** Computes the use of simulated pods for one request, in slices, because there may be ten thousand. */
+  /** Computes the usage of simulated pods for one request, in time slices, because there may be ten thousand. */
   #simulation(): (pod: Pod) => Promise<ContainerUsage[]> {
     const { store, clock } = this.#options;
     const nowMs = clock.nowMs();
@@ -121,7 +121,7 @@ export class UsageReader {
   }
 }
 
-/** A pod with a container that was not measured has no use, because a sum without it would be wrong. */
+/** Returns nothing if one of the pod's containers was not measured, because a partial sum would be wrong. */
 function measuredUse(pod: Pod, node: NodeUsage | undefined): readonly ContainerUsage[] {
   const { namespace = '', name = '' } = pod.metadata ?? {};
   const running = runningIn(pod);

@@ -7,7 +7,7 @@ import type { Pod } from '../../api/types/core-v1.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 
 type Store = Pick<ObjectStore, 'get' | 'list' | 'infoOfKind'>;
-/** The workload that an annotation gives a load, and the annotation's text. */
+/** A workload with a load annotation, and the annotation's value. */
 interface Load {
   readonly uid: string;
   readonly text: string;
@@ -17,12 +17,12 @@ interface Load {
 /** Returns a pod's part of its workload's load at a moment. */
 export type Share = (atMs: number) => Partial<Use> | undefined;
 
-/** An owner of an owner of an owner; a longer chain may be a circle. */
+/** The maximum length of an owner chain; a longer one may be a cycle. */
 const ownersMax = 8;
 
 const controllerOf = ({ metadata }: KubeObject) => metadata?.ownerReferences?.find(({ controller }) => controller);
 
-/** Returns when somebody last wrote the load, as far as the object says. */
+/** Returns when the load annotation was last written, according to the object's metadata. */
 function loadSinceMs({ metadata }: KubeObject): number {
   const owner = metadata?.managedFields?.find(({ fieldsV1 }) =>
     JSON.stringify(fieldsV1 ?? {}).includes(`"f:${loadAnnotation}"`),
@@ -53,7 +53,7 @@ export class WorkloadLoads {
   readonly #loads = new Map<string, Promise<Load | undefined>>();
   /** the share of each ready pod by the uid of the workload */
   readonly #shares = new Map<string, Promise<Partial<Use>>>();
-  /** since when each ready pod is ready, by the uid of the workload */
+  /** when each ready pod became ready, by the uid of the workload */
   readonly #ready = new Map<string, Promise<readonly number[]>>();
 
   constructor(store: Store, nowMs: number) {
@@ -70,7 +70,7 @@ export class WorkloadLoads {
   }
 
   /**
-   * Returns the pod's share in the past, as far as it follows from the pods that are ready now.
+   * Returns the pod's share in the past, estimated from the pods that are ready now.
    * Undefined if the workload has no load.
    */
   async historyOf(pod: Pod): Promise<Share | undefined> {
@@ -122,7 +122,7 @@ export class WorkloadLoads {
     if (owner?.metadata?.uid !== uid) return undefined;
     const above = await this.#loadOf(owner, namespace, owners);
     const text = owner.metadata.annotations?.[loadAnnotation];
-    // A ReplicaSet repeats its Deployment's annotations, and keeps those that the Deployment has lost.
+    // A ReplicaSet copies its Deployment's annotations, and keeps them after the Deployment drops them.
     const isRepeated = kind === 'ReplicaSet' && controllerOf(owner)?.kind === 'Deployment';
     return above ?? (text === undefined || isRepeated ? undefined : { uid, text, sinceMs: loadSinceMs(owner) });
   }

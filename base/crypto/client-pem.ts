@@ -2,7 +2,7 @@ import type { SecureContext } from 'node:tls';
 import { trustingContext } from './trusted-certificates.ts';
 
 /**
- * The PEM strings of a client: the authority for the server's certificate, and optionally its own certificate and key.
+ * The PEM strings of a client: the CA certificate that verifies the server, and optionally its own certificate and key.
  */
 export interface ClientPem {
   readonly ca?: string;

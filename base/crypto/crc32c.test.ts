@@ -1,7 +1,7 @@
 import t from 'tap';
 import { crc32c, flippedByte } from './crc32c.ts';
 
-/** RFC 3720, appendix B.4 (there with the bytes of the checksum in wire order). */
+/** RFC 3720, appendix B.4 (which lists the bytes of the checksum in wire order). */
 const cases: readonly [name: string, bytes: Uint8Array, crc: number][] = [
   ['32 zeros', new Uint8Array(32), 0x8a9136aa],
   ['32 ones', new Uint8Array(32).fill(0xff), 0x62a8ab43],

@@ -1,7 +1,7 @@
-/** Public keys in DER (SubjectPublicKeyInfo), and signatures with SHA-256 that their owners made. */
+/** Parses public keys in DER (SubjectPublicKeyInfo), and verifies SHA-256 signatures with them. */
 import { constants, createPublicKey, verify, type KeyObject } from 'node:crypto';
 
-/** Returns undefined if the bytes are no key, or more than a key. */
+/** Returns undefined if the bytes are not exactly one key. */
 export function readPublicKey(der: Uint8Array): KeyObject | undefined {
   try {
     const key = createPublicKey({ key: Buffer.from(der), format: 'der', type: 'spki' });

@@ -1,5 +1,5 @@
 /**
- * Verifies certificates like Go: a chain may end at any trusted certificate, even if another authority has signed that.
+ * Verifies certificates like Go: a chain may end at any trusted certificate, even an intermediate one.
  */
 import { createSecureContext } from 'node:tls';
 import type { SecureContext, SecureContextOptions, Server } from 'node:tls';
@@ -9,7 +9,7 @@ export const allowPartialTrustChain = true;
 
 /**
  * Creates a context for a client, or for a server name.
- * Without `ca` it trusts the system's authorities, which are all roots.
+ * Without `ca` it trusts the system's CAs, which are all roots.
  */
 export const trustingContext = (options: SecureContextOptions): SecureContext =>
   createSecureContext(options.ca === undefined ? options : { ...options, allowPartialTrustChain });

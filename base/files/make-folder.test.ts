@@ -21,7 +21,7 @@ for (const [name, make] of Object.entries({
     await t.rejects(make(join(dir, 'file/below')), { code: 'ENOTDIR' });
   });
 
-  void t.test(`${name} fails where the system takes no folder`, { skip }, async (t) => {
+  void t.test(`${name} fails where the file system allows no new folder`, { skip }, async (t) => {
     await t.rejects(make('/proc/kuorum/data'), { code: 'ENOENT' });
   });
 }

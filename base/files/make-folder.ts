@@ -1,6 +1,6 @@
 /**
- * `mkdir -p`. Node's own recursive way never returns where the system answers "no such file" for a folder whose parent
- * is there, as below /proc. Other processes may create the same folders meanwhile.
+ * `mkdir -p`. Node's recursive mkdir loops forever if the system returns ENOENT for a folder whose parent exists, as
+ * below /proc. Other processes may create the same folders meanwhile.
  */
 import { mkdirSync, statSync } from 'node:fs';
 import { mkdir, stat } from 'node:fs/promises';

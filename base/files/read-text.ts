@@ -7,17 +7,17 @@ const partBytes = 64 * 1024;
 
 /**
  * Reads a file that a user has named, as `yamlText` decodes it.
- * Counts while it reads, because a pipe or device has no size.
+ * It counts the bytes while it reads, because a pipe or device has no size.
  */
 export function readText(path: string, bytesMax: number): string {
   const file = openSync(path, 'r');
   try {
     const parts: Buffer[] = [];
-    const room = Buffer.allocUnsafe(partBytes);
+    const buffer = Buffer.allocUnsafe(partBytes);
     for (let bytes = 0; bytes <= bytesMax;) {
-      const count = readSync(file, room);
+      const count = readSync(file, buffer);
       if (count === 0) return yamlText(Buffer.concat(parts));
-      parts.push(Buffer.from(room.subarray(0, count)));
+      parts.push(Buffer.from(buffer.subarray(0, count)));
       bytes += count;
     }
     throw new UserError(`${path}: the file has more than ${bytesMax / mebibyte} MiB`);

@@ -1,5 +1,5 @@
 /**
- * Writes keys, certificates and state files. Readers see the old content or the new one, never a part, also after a
+ * Writes keys, certificates and state files. Readers see the old content or the new one, never a part, even after a
  * crash or a power failure: the content goes to a temporary file, which is synced and then renamed.
  */
 import { randomInt } from 'node:crypto';
@@ -19,7 +19,7 @@ export interface WholeOptions {
   readonly isDurable?: boolean;
 }
 
-/** The name is random, because processes in different namespaces can have the same number. */
+/** The name is random, because processes in different namespaces can have the same pid. */
 const temporaryOf = (path: string): string => `${path}.${randomInt(2 ** 47)}.tmp`;
 
 /** The error of a write does not name the file. */

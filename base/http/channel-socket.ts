@@ -1,6 +1,6 @@
 import type { WebSocket } from 'ws';
 
-/** The first byte of each message is its channel. 255 (since version 5) ends the channel in the next byte. */
+/** The first byte of each message is its channel. 255 (since version 5) closes the channel that the next byte names. */
 export const channel = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 255 } as const;
 
 const digitZero = 48;
@@ -28,7 +28,7 @@ export class ChannelSocket {
     return this.#socket.bufferedAmount;
   }
 
-  /** `sent` is called once the data has left */
+  /** `sent` is called once the data is written */
   send(number: number, data: Uint8Array, sent: () => void = () => {}): void {
     if (this.#socket.readyState !== this.#socket.OPEN) {
       sent();

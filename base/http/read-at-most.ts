@@ -1,4 +1,4 @@
-/** Reads a whole answer. Throws the error once it is longer, because nobody controls what another server sends. */
+/** Reads a whole answer. Throws once it exceeds `bytesMax`, because another server can send any amount. */
 export async function readAtMost(
   body: AsyncIterable<Uint8Array>,
   bytesMax: number,

@@ -12,13 +12,13 @@ export const frameBytesMax = 1024 * 1024;
 
 const version = 3;
 const headBytes = 8;
-/** The most pieces of an unfinished frame: each costs memory, even if it holds one byte. */
+/** The maximum number of pieces of an unfinished frame: each costs memory, even if it holds one byte. */
 const piecesMax = 1_024;
 const zlibHeader = Buffer.from([0x78, 0x01]);
 const storedBytesMax = 0xffff;
 
 export interface SpdyFrame {
-  /** the first four bytes: a stream id, or from `controlBit` on the version and type */
+  /** the first four bytes: a stream id, or the version and type if `controlBit` is set */
   readonly word: number;
   readonly flags: number;
   readonly payload: Buffer;

@@ -3,7 +3,7 @@ import { createServer, type Socket } from 'node:net';
 import t from 'tap';
 import { dialUpgrade } from './upgrade-tunnel.ts';
 
-/** A server that sends this text on each connection. */
+/** A server that sends this string on each connection. */
 async function listen(answer: string): Promise<{ url: URL; connection: Promise<Socket>; close: () => void }> {
   const server = createServer((socket) => {
     socket.on('error', () => {});

@@ -55,7 +55,8 @@ export function dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgr
     const giveUp = (): void => void call.destroy(new Error('nobody waits for the answer any more'));
     signal?.addEventListener('abort', giveUp, { once: true });
     const forget = (): void => signal?.removeEventListener('abort', giveUp);
-    // stay for the whole connection, because it can have several errors, and an unhandled one ends the process
+    // keep listening for the whole connection, because it can have several errors, and an unhandled one ends the
+    // process
     call.on('error', (error) => {
       forget();
       reject(error);
@@ -68,7 +69,7 @@ export function dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgr
     });
     call.once('response', (body) => {
       answered();
-      // the body may never end, and the reader may leave
+      // the body may never end, and the reader may disconnect
       body.once('close', forget);
       resolve({ kind: 'answered', code: body.statusCode ?? 502, headers: body.headers, body });
     });
@@ -108,7 +109,7 @@ export async function joinStreams(a: Duplex, b: Duplex): Promise<void> {
 /**
  * Headers that are only for one connection. `connection` and `upgrade` are not here, because the upgrade needs them.
  */
-const notHandedOn: ReadonlySet<string> = new Set([
+const notForwarded: ReadonlySet<string> = new Set([
   'host',
   'authorization',
   'content-length',
@@ -121,7 +122,7 @@ export function upgradeHeaders(rawHeaders: readonly string[]): Record<string, st
   const headers: Record<string, string[]> = {};
   for (let i = 0; i + 1 < rawHeaders.length; i += 2) {
     const name = (rawHeaders[i] ?? '').toLowerCase();
-    const isOurs = notHandedOn.has(name) || name.startsWith('impersonate-') || name.startsWith('x-remote-');
+    const isOurs = notForwarded.has(name) || name.startsWith('impersonate-') || name.startsWith('x-remote-');
     if (!isOurs) (headers[name] ??= []).push(rawHeaders[i + 1] ?? '');
   }
   return headers;

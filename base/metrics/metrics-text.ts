@@ -54,7 +54,7 @@ export const histograms = (
 
 /**
  * Labels can name objects that come and go, such as webhooks.
- * Above this number, the series with the oldest update goes.
+ * Above this number, the least recently updated series is dropped.
  */
 const seriesMax = 500;
 

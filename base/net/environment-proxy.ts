@@ -4,7 +4,7 @@ const defaultPorts: Readonly<Record<string, string>> = { 'http:': '80', 'https:'
 const withoutBrackets = (host: string): string => host.replace(/^\[(.*)\]$/, '$1');
 const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIP(address) === 6 ? 'ipv6' : 'ipv4');
 
-/** `range` is an address, or one with the length of a prefix. */
+/** `range` is an address or a CIDR block. */
 function isInRange(host: string, range: string): boolean {
   const [address = '', bits] = range.split('/');
   if (isIP(host) === 0 || isIP(address) === 0) return false;
@@ -20,14 +20,14 @@ function isExempt(host: string, port: string, entry: string): boolean {
   const [, name = entry, onlyPort = port] = /^(\[.*\]|[^:]*):(\d+)$/.exec(entry) ?? [];
   if (onlyPort !== port || name === '') return false;
   if (isIP(host) !== 0) return isInRange(host, withoutBrackets(name));
-  // `.example.com` and `*.example.com` stand only for the names below it
+  // `.example.com` and `*.example.com` match only subdomains
   const domain = name.replace(/^\*\./, '.');
   return domain.startsWith('.') ? host.endsWith(domain) : host === domain || host.endsWith(`.${domain}`);
 }
 
 /**
  * Returns the URL of the proxy for `target` that `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` or their lower-case forms
- * name, by the rules of Go's programs. Loopback addresses have none. Throws if the variable holds no URL of a proxy.
+ * name, by the rules of Go's programs. Loopback addresses have none. Throws if the variable is not a valid proxy URL.
  */
 export function environmentProxy(target: URL, environment: NodeJS.ProcessEnv = process.env): string | undefined {
   const nameOf = (upper: string): string => (environment[upper] ? upper : upper.toLowerCase());
@@ -41,6 +41,6 @@ export function environmentProxy(target: URL, environment: NodeJS.ProcessEnv = p
   // SOCKS proxies always resolve the names
   const url = text.includes('://') ? text.replace(/^socks5h:/i, 'socks5:') : `http://${text}`;
   if (/^(https?|socks5):/i.test(url) && URL.canParse(url)) return url;
-  // the value may contain a password
+  // do not print the value, which may contain a password
   throw new Error(`${variable} must be HOST:PORT, or a URL that begins with http://, https:// or socks5://`);
 }

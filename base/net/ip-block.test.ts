@@ -3,7 +3,7 @@ import { IpBlock } from './ip-block.ts';
 
 const block = (cidr: string): IpBlock => {
   const parsed = IpBlock.parse(cidr);
-  if (parsed === undefined) throw new Error(`${cidr} is no block`);
+  if (parsed === undefined) throw new Error(`${cidr} is not a block`);
   return parsed;
 };
 
@@ -48,7 +48,7 @@ for (const { cidr, family, size, second, subnet, length } of cases) {
   });
 }
 
-void t.test('IpBlock.offsetOf knows only addresses of its own block and family', (t) => {
+void t.test('IpBlock.offsetOf accepts only addresses of its own block and family', (t) => {
   t.equal(block('10.96.0.0/16').offsetOf('10.97.0.0'), undefined);
   t.equal(block('10.96.0.0/16').offsetOf('10.95.255.255'), undefined);
   t.equal(block('10.96.0.0/16').offsetOf('fd00::1'), undefined);
@@ -67,7 +67,7 @@ void t.test('IpBlock.overlaps compares blocks of the same family', (t) => {
   t.end();
 });
 
-void t.test('IpBlock.parse refuses other texts', (t) => {
+void t.test('IpBlock.parse refuses invalid strings', (t) => {
   for (const text of ['', '10.96.0.0', '10.96.0.0/33', 'fd00::/129', 'fd00::/a', '10.96.0.0/16,fd00::/64'])
     t.equal(IpBlock.parse(text), undefined, text);
   t.end();

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 
 /**
  * Passes bytes between two sockets that allow half-open connections, at the pace of the slower one.
- * It also passes on the end of each direction and resets, so that clients notice a dead server at once.
+ * It also forwards half-closes and resets, so that clients notice a dead server at once.
  */
 export function joinSockets(a: Socket, b: Socket): void {
   for (const [from, to] of [

@@ -8,7 +8,7 @@ export const socketPathBytesMax = process.platform === 'darwin' ? 103 : 107;
 const isShort = (path: string): boolean => Buffer.byteLength(path) <= socketPathBytesMax;
 
 /**
- * Returns the path or, if it is too long for a socket, a short one for temporary files that is always the same.
+ * Returns the path or, if it is too long for a socket, a short, stable path in the temporary folder.
  * Without this, the kernel gets only the beginning of the path, which other sockets may share.
  */
 export function socketPathFor(path: string): string {

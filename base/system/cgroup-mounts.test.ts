@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { agentsCgroup, cgroupMountsIn, cgroupPlace, enterDelegatedCgroup } from './cgroup-mounts.ts';
+import { agentsCgroup, cgroupMountsIn, findCgroupParent, enterDelegatedCgroup } from './cgroup-mounts.ts';
 import type { CgroupMounts } from './cgroup-mounts.ts';
 
 void t.test('mounts of both versions of cgroups are found', (t) => {
@@ -23,14 +23,14 @@ void t.test('mounts of both versions of cgroups are found', (t) => {
 });
 
 void t.test(
-  'containers get cgroups beside that of the nodes, or none where this process may not make any',
+  'containers get sibling cgroups of the nodes’ cgroup, or none if this process may not create cgroups',
   async (t) => {
     const folder = t.testdir({
       'cgroup.subtree_control': '',
       scope: { 'cgroup.controllers': 'cpu memory', 'cgroup.subtree_control': 'cpu memory', [agentsCgroup]: {} },
     });
     const place = (own: string, mounts: Partial<CgroupMounts> = {}) =>
-      cgroupPlace({ controllers: new Map(), unified: folder, ...mounts }, own);
+      findCgroupParent({ controllers: new Map(), unified: folder, ...mounts }, own);
     t.hasStrict(await place(`/scope/${agentsCgroup}`), { base: '/scope' });
     t.match(await place('/user.slice/terminal.scope'), { base: '' });
     t.match(await place('/', { unified: join(folder, 'scope', agentsCgroup) }), { base: undefined });

@@ -29,9 +29,9 @@ export function cgroupMountsIn(text: string): CgroupMounts {
 export const agentsCgroup = 'kuorum-agents';
 
 /**
- * A shell that enters `agentsCgroup` below its present cgroup, lets the siblings have limits, and becomes the command
- * in its arguments. For `systemd-run --user --scope --property=Delegate=yes sh -c SCRIPT sh COMMAND…`. Since version
- * 258, systemd replaces `$$` and `${NAME}` in it, so it has neither.
+ * A shell that enters `agentsCgroup` below its current cgroup, enables the controllers for its siblings, and execs the
+ * command in its arguments. For `systemd-run --user --scope --property=Delegate=yes sh -c SCRIPT sh COMMAND…`. Since
+ * version 258, systemd replaces `$$` and `${NAME}` in it, so it has neither.
  */
 export const enterAgentsCgroup = `
 own=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)
@@ -46,7 +46,7 @@ const canWrite = (path: string): Promise<boolean> =>
     () => false,
   );
 
-/** Lets the children of a cgroup have limits. Resolves with the names of those that they can have. */
+/** Enables the controllers for the children of a cgroup. Resolves with the names of the enabled controllers. */
 async function delegatedIn(folder: string): Promise<string[]> {
   const names = async (file: string): Promise<string[]> =>
     (await readFile(join(folder, file), 'utf8').catch(() => '')).trim().split(/\s+/).filter(Boolean);
@@ -57,8 +57,8 @@ async function delegatedIn(folder: string): Promise<string[]> {
 }
 
 /**
- * True for a cgroup with processes, such as the top one of a container.
- * Only the machine's top one, which has no type, can have limits below it then.
+ * True for a cgroup with processes, such as a container's root cgroup. Its children cannot have limits.
+ * The exception is the machine's root cgroup, which has no `cgroup.type`.
  */
 const isOccupied = (folder: string): Promise<boolean> =>
   Promise.all(['cgroup.type', 'cgroup.procs'].map((file) => readFile(join(folder, file), 'utf8'))).then(
@@ -67,28 +67,28 @@ const isOccupied = (folder: string): Promise<boolean> =>
   );
 
 export interface CgroupPlace {
-  /** Cgroups of containers are below this one; undefined: this process may not make any. */
+  /** Cgroups of containers are below this one; undefined if this process may not create any. */
   readonly base: string | undefined;
   /** controllers that limit them */
   readonly controllers: ReadonlySet<string>;
 }
 
-/** Where containers can have cgroups. `ownPath`: the cgroup of this process in version 2 */
-export async function cgroupPlace({ controllers, unified }: CgroupMounts, ownPath: string): Promise<CgroupPlace> {
+/** Finds the parent for the cgroups of containers. `ownPath` is this process's cgroup in version 2. */
+export async function findCgroupParent({ controllers, unified }: CgroupMounts, ownPath: string): Promise<CgroupPlace> {
   const nowhere = { base: undefined, controllers: new Set<string>() };
   if (controllers.size > 0) {
     const writable = await Promise.all([...new Set(controllers.values())].map(canWrite));
     return writable.every(Boolean) ? { base: '', controllers: new Set(controllers.keys()) } : nowhere;
   }
   if (unified === undefined) return nowhere;
-  // other processes are never moved, so only a cgroup that was made for this is used, or that of the whole machine
+  // other processes are never moved, so use only a cgroup that was created for Kuorum, or the root cgroup
   const base = basename(ownPath) === agentsCgroup ? dirname(ownPath).replace(/^\/$/, '') : '';
   const folder = join(unified, base);
   if (!(await canWrite(join(folder, 'cgroup.subtree_control'))) || (await isOccupied(folder))) return nowhere;
   return { base, controllers: new Set(await delegatedIn(folder)) };
 }
 
-/** In version 2, by the text of /proc/self/cgroup. */
+/** Returns this process's cgroup in version 2. `text` is the content of /proc/self/cgroup. */
 export const ownCgroupIn = (text: string): string => /^0::(.*)$/m.exec(text)?.[1] ?? '/';
 
 /**

@@ -19,7 +19,7 @@ const reportPeriodMs = 10_000;
 
 export type ClientKind = keyof typeof reserves;
 
-/** Returns how many files this process may open; Infinity if the system does not tell. */
+/** Returns how many files this process may open; Infinity if the system does not report it. */
 export function openFilesLimit(): number {
   try {
     return Number(/^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? Infinity);
@@ -48,7 +48,7 @@ export function descriptorShortage(kind: ClientKind): string | undefined {
   return `too many connections: this process may open ${limit} files. Raise the limit with \`ulimit -n 65536\` before its start`;
 }
 
-/** Closes new connections of the server while descriptors are short. Calls `report` at most every ten seconds. */
+/** Closes new connections of the server while descriptors are scarce. Calls `report` at most every ten seconds. */
 export function keepDescriptorReserve(server: Server, kind: ClientKind, report: (reason: string) => void): void {
   const accepting = server.listeners('connection');
   let reportedMs = -Infinity;

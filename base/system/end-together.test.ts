@@ -4,7 +4,7 @@ import t from 'tap';
 import { sleep } from '../clock.ts';
 import { processStateOf } from './process-table.ts';
 
-/** Starts a paused process and an orphan in sessions of their own, prints their numbers, and then runs `end`. */
+/** Starts a paused process and an orphan in sessions of their own, prints their pids, and then runs `end`. */
 const programOf = (end: string): string => `
 const { execSync, spawn } = require('node:child_process');
 const guard = require(${JSON.stringify(new URL('end-together.ts', import.meta.url).pathname)}).endTogether(2);

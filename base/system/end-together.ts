@@ -30,9 +30,9 @@ export interface Guard {
 }
 
 /**
- * Makes all processes that this one starts from now on, and theirs, end with it, even after SIGKILL. If this process
- * still runs `cleanUpMs` after a signal, it exits with `exitCode`. The caller must handle the signals, and should end
- * sooner.
+ * Makes all processes that this one starts from now on, and their descendants, end with it, even after SIGKILL. If this
+ * process still runs `cleanUpMs` after a signal, it exits with `exitCode`. The caller must handle the signals, and
+ * should exit sooner.
  */
 export function endTogether(exitCode: number): Guard {
   const variable = `KUORUM_RUN_${randomBytes(8).toString('hex')}`;
@@ -43,7 +43,7 @@ export function endTogether(exitCode: number): Guard {
     env: { ...process.env, PATH: `${process.env['PATH']}:/usr/bin:/bin` },
   });
   guard.unref();
-  guard.stdin.on('error', () => {}); // somebody has killed the guard
+  guard.stdin.on('error', () => {}); // the guard was killed
   process.env[variable] = '1';
   const giveUp = (): never => {
     process.stderr.write(`kuorum: the clean-up has not ended ${cleanUpMs / 1000} s after the signal; giving up\n`);

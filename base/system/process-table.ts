@@ -14,7 +14,7 @@ function procStat(pid: number): string[] | undefined {
 }
 
 function ps(pid: number, column: string): string | undefined {
-  // the text of a start time must be the same in each time zone and language
+  // the printed start time must not depend on the time zone or locale
   const env = { ...process.env, TZ: 'UTC', LC_ALL: 'C' };
   try {
     return execFileSync('ps', ['-o', `${column}=`, '-p', String(pid)], { encoding: 'utf8', env }).trim() || undefined;
@@ -23,7 +23,7 @@ function ps(pid: number, column: string): string | undefined {
   }
 }
 
-/** without /proc, each function starts a program */
+/** without /proc, each function spawns `ps` */
 export const hasProc = existsSync('/proc/self/stat');
 
 /** Returns the pids of a process' running children. */

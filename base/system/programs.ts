@@ -1,7 +1,7 @@
 import { accessSync, constants, realpathSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 
-/** Adds the folders of administrators' programs, which only root has in its PATH on Debian and others. */
+/** Adds the sbin folders, which only root has in its PATH on Debian and others. */
 export const searchPath = (): string =>
   `${process.env['PATH'] ?? '/usr/bin'}:/usr/local/bin:/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin`;
 
@@ -34,6 +34,7 @@ export const ociRuntimePaths = (): string[] => ['crun', 'runc'].flatMap(programP
 export const mountEnvironment = { LIBMOUNT_FORCE_MOUNT2: 'always' } as const;
 
 /**
- * A shell command that runs the rules on its input. Node.js gives programs a socket as input, which nft 1.0.9 refuses.
+ * A shell command that loads the rules from its stdin.
+ * Node.js gives child processes a socket as stdin, which nft 1.0.9 refuses.
  */
 export const nftFromInput = 'cat | nft -f -';

@@ -14,7 +14,7 @@ const collectionsAfterWork = 8;
 
 let collect: (() => void) | undefined;
 
-/** Collects the whole heap of this thread, which stops meanwhile. */
+/** Collects the whole heap of this thread, which pauses meanwhile. */
 export function collectGarbage(): void {
   if (collect === undefined) {
     setFlagsFromString('--expose-gc');
@@ -25,8 +25,8 @@ export function collectGarbage(): void {
 }
 
 /**
- * V8 collects old objects only when new ones need room, so an idle process would keep the memory of its last work.
- * This collects them in the first idle minutes after the process has grown.
+ * V8 collects old objects only when new allocations need space, so an idle process would keep the memory of its last
+ * work. This collects them in the first idle minutes after the process has grown.
  */
 export function releaseMemoryWhenIdle(): void {
   const heldBytes = ({ heapTotal, external } = process.memoryUsage()): number => heapTotal + external;

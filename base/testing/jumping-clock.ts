@@ -6,13 +6,13 @@ const hourMs = 3_600_000;
 const jumpsMs = [90_000, 3 * hourMs, 400 * 24 * hourMs].flatMap((ms) => [ms, -ms]);
 
 /**
- * For tests: real timers, with a wall clock that can be set, and with time that passes on request as in the library.
+ * For tests: real timers, with a wall clock that can be set, or advanced on request as in the library.
  */
 export function jumpingClock() {
   let setByMs = 0;
   let advancedMs = 0;
   const listeners = new Set<(byMs: number) => void>();
-  const tell = (byMs: number): void => [...listeners].forEach((listener) => listener(byMs));
+  const notify = (byMs: number): void => [...listeners].forEach((listener) => listener(byMs));
   const clock: Clock = {
     ...systemClock,
     machineMs: () => Date.now() + setByMs,
@@ -29,12 +29,12 @@ export function jumpingClock() {
     jump(random: Random): number {
       const byMs = jumpsMs[random.below(jumpsMs.length)] ?? 0;
       setByMs += byMs;
-      tell(0);
+      notify(0);
       return byMs;
     },
     pass(ms: number): void {
       advancedMs += ms;
-      tell(ms);
+      notify(ms);
     },
   };
 }

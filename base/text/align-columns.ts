@@ -1,4 +1,7 @@
-/** Returns the rows of a table as lines, with `gap` spaces between the columns. Those from `rightFrom` align right. */
+/**
+ * Returns the rows of a table as lines, with `gap` spaces between the columns.
+ * Columns from index `rightFrom` on are right-aligned.
+ */
 export function alignColumns(rows: readonly (readonly string[])[], gap = 2, rightFrom = Infinity): string[] {
   const widths = (rows[0] ?? []).map((_, column) =>
     rows.reduce((most, row) => Math.max(most, row[column]?.length ?? 0), 0),

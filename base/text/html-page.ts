@@ -1,4 +1,4 @@
-/** The frame of the reports that commands write as one page. */
+/** The HTML template for the single-page reports that commands write. */
 
 export const escapeText = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');

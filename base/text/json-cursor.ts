@@ -1,6 +1,6 @@
 const wordRest = /[-+.0-9A-Za-z]*/y;
 
-/** Returns the place of the quote that closes the string at `start`. */
+/** Returns the index of the quote that closes the string at `start`. */
 export function stringEnd(text: string, start: number): number {
   for (let end = text.indexOf('"', start + 1); ; end = text.indexOf('"', end + 1)) {
     let slashes = 0;
@@ -27,7 +27,7 @@ export class JsonCursor {
     }
   }
 
-  /** Takes the character if it comes next. */
+  /** Consumes the character if it comes next. */
   take(char: string): boolean {
     if (this.peek() !== char) return false;
     this.pos++;

@@ -5,7 +5,7 @@
  *     push('2]} {"b"')   → ['{"a":[1,2]}']
  *     push(':3}')        → ['{"b":3}']
  *
- * Invalid JSON fails with the messages of Go's encoding/json, which clients of Kubernetes and of etcd's gateway know.
+ * Invalid JSON fails with the messages of Go's encoding/json, which clients of Kubernetes and of etcd's gateway expect.
  */
 export class JsonSyntaxError extends Error {
   override name = 'JsonSyntaxError';
@@ -43,9 +43,9 @@ const isHex = (c: number): boolean => isDigit(c) || (c >= 97 && c <= 102) || (c 
 const escapes = new Set(Array.from('bfnrt\\/"', code));
 
 class Scan {
-  /** the open objects and arrays at the current place */
+  /** the open objects and arrays at the current position */
   readonly stack: (typeof inKey | typeof inObject | typeof inArray)[] = [];
-  /** the value at the top is complete */
+  /** the top-level value is complete */
   done = false;
   /** the value was already complete before the last character, because a number ends with the next character */
   pastEnd = false;

@@ -17,7 +17,7 @@ function editDistance(a: string, b: string): number {
 
 const lettersMax = 100;
 
-/** Returns the known name that `word` is probably a typo of; undefined if a third or more of the letters differ. */
+/** Returns the known name that `word` is probably a typo of; undefined if more than a third of the letters differ. */
 export function closest(word: string, known: Iterable<string>): string | undefined {
   if (word.length > lettersMax) return undefined;
   const wanted = word.toLowerCase();

@@ -7,8 +7,8 @@ interface Collector {
 }
 
 /**
- * Composes documents that have only their first errors. A file that is no YAML has an error for each character, and
- * creating all of them takes minutes. Callers must stop at the first document with an error.
+ * Composes documents, and records only the first error of each. A file that is not YAML has an error for each
+ * character, and creating all of them takes minutes. Callers must stop at the first document with an error.
  */
 export function* withFirstErrors(
   composer: Composer,

@@ -38,7 +38,7 @@ export class Beat {
     return Math.min(...this.#due.keys()) * beatMs;
   }
 
-  /** Returns a function that ends the task. With `holds`, the task keeps the process alive. */
+  /** Returns a function that cancels the task. With `holds`, the task keeps the process alive. */
   every(periodMs: number, action: () => void, holds = true): () => void {
     const work = { beats: periodMs / beatMs, action, at: 0, holds };
     if (holds) this.#holding++;
@@ -73,7 +73,7 @@ export class Beat {
   #wakeAt(at: number): void {
     clearTimeout(this.#timer);
     this.#timerAt = at;
-    // input that arrived during a stall goes first, because some tasks look for silent peers
+    // input that arrived during a stall goes first, because some tasks check for unresponsive peers
     const fire = (): void => void setImmediate(() => this.#fire());
     this.#timer = setTimeout(fire, Math.max(1, Math.ceil(at * beatMs - this.#nowMs())));
     this.#hold();
@@ -97,7 +97,7 @@ export class Beat {
   }
 
   #run(work: Periodic, now: number): void {
-    if (work.beats === 0) return; // an earlier task of this beat has ended it
+    if (work.beats === 0) return; // an earlier task of this beat has cancelled it
     try {
       work.action();
     } catch (error) {
@@ -112,7 +112,7 @@ export class Beat {
 }
 
 interface Periodic {
-  /** the period in beats; 0 after the end */
+  /** the period in beats; 0 once it is cancelled */
   beats: number;
   readonly action: () => void;
   readonly holds: boolean;

@@ -3,7 +3,7 @@ import { systemClock } from '../clock.ts';
 import type { Clock } from '../clock.ts';
 import { DeadlineTimer } from './deadline-timer.ts';
 
-/** Timers fire when they are told to. */
+/** A manual clock, whose timers fire only when the test advances it. */
 function stillClock(): Clock & { ms: number; timers: { atMs: number; action: () => void }[]; pass(ms: number): void } {
   return {
     ...systemClock,

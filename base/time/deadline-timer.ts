@@ -6,8 +6,8 @@ const pauseMs = 100;
 const restMsMax = 24 * 60 * 60 * 1000;
 
 /**
- * One timer for many deadlines. It waits for the nearest one, and is off without deadlines, so an idle part
- * never wakes the process.
+ * One timer for many deadlines.
+ * It waits for the nearest one, and is off without deadlines, so an idle caller never wakes the process.
  */
 export class DeadlineTimer {
   readonly #clock: Clock;

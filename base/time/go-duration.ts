@@ -11,7 +11,7 @@ const unitMs: Readonly<Record<string, number>> = {
 /** a number with its unit */
 const part = /(\d+(?:\.\d*)?|\.\d+)(ns|us|\u00b5s|ms|s|m|h)/g;
 
-/** far more than any duration needs. The limit matters because matching a long row of digits takes quadratic time */
+/** far more than any duration needs. The limit matters because matching a long run of digits takes quadratic time */
 const durationCharactersMax = 100;
 
 /** Returns the milliseconds of a Go duration such as `1h30m`; undefined if the text is invalid. */

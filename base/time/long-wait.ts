@@ -9,7 +9,7 @@ const longWaitMs = 5000;
 
 interface Wait {
   readonly what: () => string;
-  /** true for a wait that contains others, which know more */
+  /** true for a wait that contains other, more specific waits */
   readonly isOuter: boolean;
   isTold: boolean;
 }
@@ -24,12 +24,12 @@ export class LongWaits {
     this.#clock = clock;
   }
 
-  /** Resolves like `work`. If that takes long, says once that the command waits for `what`. */
+  /** Resolves like `work`. If that takes a long time, reports once that the command waits for `what`. */
   async during<T>(what: string | (() => string), work: Promise<T>, isOuter = false): Promise<T> {
     if (this.tell === undefined) return work;
     const wait = { what: typeof what === 'string' ? () => what : what, isOuter, isTold: false };
     this.#waits.add(wait);
-    const cancel = this.#clock.after(longWaitMs, () => this.#tellAbout(wait));
+    const cancel = this.#clock.after(longWaitMs, () => this.#report(wait));
     try {
       return await work;
     } finally {
@@ -38,13 +38,14 @@ export class LongWaits {
     }
   }
 
-  /** Names all current waits in one line. */
-  #tellAbout(due: Wait): void {
+  /** Reports all current waits in one line. */
+  #report(due: Wait): void {
     if (due.isTold) return;
     const inner = [...this.#waits].filter(({ isOuter }) => !isOuter);
-    const untold = (inner.length > 0 ? inner : [due]).filter(({ isTold }) => !isTold);
-    for (const wait of untold) wait.isTold = true;
-    if (untold.length > 0) this.tell?.(`Waiting for ${[...new Set(untold.map(({ what }) => what()))].join(', ')}`);
+    const unreported = (inner.length > 0 ? inner : [due]).filter(({ isTold }) => !isTold);
+    for (const wait of unreported) wait.isTold = true;
+    if (unreported.length > 0)
+      this.tell?.(`Waiting for ${[...new Set(unreported.map(({ what }) => what()))].join(', ')}`);
   }
 }
 

@@ -1,7 +1,7 @@
 import t from 'tap';
-import { OneATurn, SharedTurns, Slices } from './slices.ts';
+import { OnePerTurn, SharedTurns, Slices } from './slices.ts';
 
-void t.test('work in slices lets the event loop turn after each', async (t) => {
+void t.test('work in slices yields to the event loop after each slice', async (t) => {
   let nowMs = 0;
   let turns = 0;
   const slices = new Slices({
@@ -20,9 +20,9 @@ void t.test('work in slices lets the event loop turn after each', async (t) => {
   t.strictSame(turnsAfter, [0, 1, 1, 2, 2, 3]);
 });
 
-void t.test('OneATurn begins each task in its own turn', async (t) => {
+void t.test('OnePerTurn begins each task in its own turn', async (t) => {
   const turns: (() => void)[] = [];
-  const works = new OneATurn({ soon: (begin) => void turns.push(begin) });
+  const works = new OnePerTurn({ soon: (begin) => void turns.push(begin) });
   const begun: string[] = [];
   const all = Promise.all(['a', 'b', 'c'].map((name) => works.next().then(() => begun.push(name))));
   for (const expected of [[], ['a'], ['a', 'b'], ['a', 'b', 'c']]) {

@@ -32,9 +32,9 @@ export class Slices {
 
 /**
  * Starts one piece of work per turn of the event loop. Otherwise, many writes that arrive together would all run before
- * any other client gets an answer, which takes long in code that is not compiled yet.
+ * any other client gets an answer, which is slow in code that is not compiled yet.
  */
-export class OneATurn {
+export class OnePerTurn {
   readonly #clock: Pick<Clock, 'soon'>;
   #last = Promise.resolve();
 
@@ -48,7 +48,7 @@ export class OneATurn {
   }
 }
 
-const heavyWork = new OneATurn();
+const heavyWork = new OnePerTurn();
 
 /**
  * Resolves in a turn of the event loop that other heavy work does not share. Await it before each piece of work on a

@@ -9,7 +9,7 @@ function stillClock() {
   return { at, clock: { ...systemClock, nowMs: () => at.wallMs, monotonicMs: () => at.monotonicMs } };
 }
 
-void t.test('the age of a stored time follows the monotonic clock from its first sighting', async (t) => {
+void t.test('the age of a stored time follows the monotonic clock after it is first seen', async (t) => {
   for (let seed = 1; seed <= 50; seed++) {
     const random = seededRandom(seed);
     const { at, clock } = stillClock();
@@ -45,7 +45,7 @@ void t.test('StoredTimes keeps only the times of the last run of each owner', as
   t.strictSame(moved, [5000, 0, 0]);
 });
 
-void t.test('the system clock tells its listeners when the machine is set to another time', async (t) => {
+void t.test('the system clock notifies its listeners when the machine’s clock is set', async (t) => {
   t.teardown(() => shiftWallClock(0));
   const told = new Promise<number>((resolve) => t.teardown(systemClock.onAdvance?.(resolve) ?? (() => {})));
   t.teardown(systemClock.after(60_000, () => {})); // the checks do not keep the process alive
@@ -53,7 +53,7 @@ void t.test('the system clock tells its listeners when the machine is set to ano
   t.equal(await told, 0);
 });
 
-void t.test('time that a test lets pass is no jump', async (t) => {
+void t.test('time that a test skips does not count as a clock jump', async (t) => {
   const times = new StoredTimes(systemClock);
   const storedMs = times.of('a')('a', systemClock.nowMs() - 1000);
   const beforeMs = elapsedMs(systemClock);

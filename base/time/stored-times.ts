@@ -2,22 +2,23 @@ import { elapsedMs, jumpBetween, wallOffsetMs } from '../clock.ts';
 import type { Clock } from '../clock.ts';
 
 /**
- * Returns a stored time (ms since 1970) as the wall clock would show it today. `id` names its object, such as the uid
- * of a pod.
+ * Returns a stored time (ms since 1970) corrected for later changes of the wall clock. `id` names its object, such as
+ * the uid of a pod.
  */
 export type CorrectTime = (id: string, storedMs: number) => number;
 
 export const asStored: CorrectTime = (_, storedMs) => storedMs;
 
 interface Sighting {
-  /** the stored time, or the time of the sighting if that was earlier */
+  /** the stored time, or the time when it was first seen, if that is earlier */
   readonly atMs: number;
   readonly offsetMs: number;
 }
 
 /**
  * Lets durations that begin at a stored time run on the monotonic clock. The wall clock gives the age of a time only
- * when we first see it, and a time in the future is taken for now. When the clock is set later, the time moves with it:
+ * when we first see it, and a time in the future is treated as now.
+ * When the clock is set later, the time moves with it:
  *
  *     wall clock    12:00:10   12:00:20   set back   09:00:30
  *     stored        12:00:00   12:00:00              12:00:00
@@ -51,5 +52,5 @@ export class StoredTimes {
   }
 }
 
-/** Converts a time of today's wall clock to the scale of `elapsedMs`. */
+/** Converts a time on the current wall clock to the scale of `elapsedMs`. */
 export const asElapsed = (wallMs: number, clock: Clock): number => elapsedMs(clock) - (clock.nowMs() - wallMs);

@@ -7,7 +7,7 @@ import { startTimeout, timeoutSignal } from './timeout.ts';
 
 const stall = (ms: number) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
-void t.test('after a stall, input that has arrived goes before timers and periodic work', async (t) => {
+void t.test('after a stall, input that has arrived is handled before timers and periodic work', async (t) => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1');

@@ -32,7 +32,7 @@ export function startTimeout(timeoutMs: number, action: () => void, clock: Timer
 
 const inBackground: Timers = { ...systemClock, after: (delayMs, action) => startTimer(delayMs, action, false) };
 
-/** Like `AbortSignal.timeout`, but with the time of `startTimeout`. */
+/** Like `AbortSignal.timeout`, but ignores stalls as `startTimeout` does. */
 export function timeoutSignal(timeoutMs: number): AbortSignal {
   const controller = new AbortController();
   const abort = (): void =>

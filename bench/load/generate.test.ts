@@ -4,7 +4,7 @@ import { generate, numbered, repeat } from './generate.ts';
 import { Latencies } from './latencies.ts';
 import { measure, rateFor } from './measure.ts';
 
-void t.test('percentiles are right within 1 %', (t) => {
+void t.test('percentiles are accurate to 1 %', (t) => {
   const latencies = new Latencies();
   t.ok(Number.isNaN(latencies.percentile(0.5)));
   for (let ms = 1; ms <= 1000; ms++) latencies.add(ms);
@@ -55,7 +55,7 @@ void t.test('latency is measured at a lower rate if the server cannot sustain th
   t.end();
 });
 
-void t.test('a measurement tells when the generator never waits', async (t) => {
+void t.test('a measurement reports when the generator never waits', async (t) => {
   const limitOf = async (work: () => Promise<unknown>): Promise<boolean> => {
     const open = () => ({ call: numbered(work), close() {} });
     const subject = { usage: () => Promise.resolve({}) };
@@ -85,7 +85,7 @@ const calling = {
 };
 
 void t.test(
-  'all subjects are timed at the rate that the slowest sustains, and a refusal ends the calls to one',
+  'all subjects are timed at the rate that the slowest sustains, and a subject gets no more calls after an error',
   async (t) => {
     const refusing = server(1, 2);
     const subjects = [server(1), server(20), refusing];

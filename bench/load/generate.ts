@@ -44,7 +44,7 @@ const tickMsMin = 0.25;
 const drainMsMax = 1000;
 
 /**
- * Timers of Node.js fire up to a millisecond late, which would double the latency of a get.
+ * Node.js timers fire up to a millisecond late, which would double the latency of a get.
  * A thread can sleep more precisely.
  */
 const tickerProgram = `

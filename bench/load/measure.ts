@@ -14,7 +14,7 @@ export interface Workload<Subject> {
   readonly inFlight: number;
   /** calls a second for the latency; absent if only the rate matters */
   readonly rate?: number;
-  /** the most calls of one phase, for calls that leave something behind */
+  /** the maximum number of calls in one phase, for calls that leave something behind */
   readonly callsMax?: number;
   /**
    * true if it measures the first `callsMax` calls after a start, without a warm-up.
@@ -47,7 +47,7 @@ export interface Measured {
   readonly latencyAtPerSecond?: number | undefined;
   readonly p50Ms?: number;
   readonly p99Ms?: number;
-  /** the number of calls behind these two */
+  /** the number of calls from which p50 and p99 were computed */
   readonly latencyCalls?: number;
   /** CPU time for a call, of all servers together */
   readonly cpuUs?: number | undefined;
@@ -69,7 +69,7 @@ export interface Phases extends Pick<Limits, 'durationMs' | 'signal'> {
   readonly rounds: number;
 }
 
-/** The number of phases in which a warm workload makes calls, at most. */
+/** The maximum number of phases in which a warm workload makes calls. */
 export const phaseCount = (rounds: number): number => 1 + 2 * rounds;
 
 const warmUpShare = 0.75;
@@ -131,8 +131,8 @@ interface Contender<Subject> {
 
 /**
  * Warms the subjects up, measures their highest rates with the CPU time, and then their latencies at one fixed rate
- * that all of them sustain. They take turns in each round, so that a change of the machine's load hits all alike. A
- * subject gets no call after its first error.
+ * that all of them sustain. They take turns in each round, so that a change of the machine's load affects all equally.
+ * A subject gets no call after its first error.
  */
 export async function measure<Subject extends Measurable>(
   workload: Workload<Subject>,

@@ -20,7 +20,7 @@ export function cpuSeconds(pid: number): number {
   return time.split(':').reduce((seconds, part) => seconds * 60 + Number(part), 0);
 }
 
-/** Returns the CPU seconds of each thread of a process, by the thread's id. It is empty on other systems than Linux. */
+/** Returns the CPU seconds of each thread of a process, by the thread's id. It is empty on systems other than Linux. */
 export function threadSeconds(pid: number): Map<number, number> {
   const threads = new Map<number, number>();
   for (const id of hasProc ? readdirSync(`/proc/${pid}/task`) : []) {
@@ -39,7 +39,7 @@ export function residentBytes(pid: number): number {
 }
 
 /**
- * Returns a process' share of memory.
+ * Returns a process's proportional set size (PSS).
  * A page that n processes share counts as one nth, so the sum is their total memory.
  */
 export function shareBytes(pid: number): number {

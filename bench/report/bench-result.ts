@@ -32,7 +32,7 @@ export interface BenchResult {
   readonly measurements: readonly Measurement[];
   readonly failovers: readonly (Side & Failover)[];
   readonly notes: readonly string[];
-  /** those of the notes that put the figures in doubt, or need an action */
+  /** the notes that cast doubt on the figures, or require action */
   readonly warnings: readonly string[];
   /** the keys and objects that could not be removed from somebody else's store or cluster */
   readonly leftovers: readonly string[];

@@ -52,7 +52,7 @@ void t.test('the text has the figures, the ratio, the dip, and the reasons for m
   t.end();
 });
 
-void t.test('the page has four charts, and texts of servers stay text', (t) => {
+void t.test('the page has four charts, and escapes strings from servers', (t) => {
   const page = htmlReport(result);
   t.equal(page.match(/<svg /g)?.length, 4);
   t.match(page, /The machine is busy[^]*<svg /);
@@ -60,7 +60,7 @@ void t.test('the page has four charts, and texts of servers stay text', (t) => {
   t.end();
 });
 
-void t.test('noise alone seldom makes a winner, and a large difference always does', (t) => {
+void t.test('noise alone rarely produces a winner, and a large difference always does', (t) => {
   const random = seededRandom(1);
   const noisy = (rate: number) => roundsOf([0, 1, 2].map(() => rate * (0.85 + random.below(300) / 1000)));
   const winners = (rate: number): number =>

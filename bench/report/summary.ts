@@ -5,7 +5,7 @@ export interface Summary {
   readonly worst: number;
 }
 
-/** `values` must ascend. */
+/** `values` must be sorted in ascending order. */
 const percentile = (values: readonly number[], share: number): number =>
   values[Math.min(values.length - 1, Math.floor(values.length * share))] ?? NaN;
 

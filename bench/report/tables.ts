@@ -1,4 +1,4 @@
-/** The content of a report, which the terminal and the page show alike. */
+/** The content of a report, for both the terminal and the HTML page. */
 import { grouped } from '../../base/grouped.ts';
 import type { BenchResult, Measurement, Side } from './bench-result.ts';
 import { numberText, sideName, workloadName } from './bench-result.ts';
@@ -54,7 +54,7 @@ function ratioText(ours: Measurement | undefined, theirs: Measurement | undefine
   return isTie(ours, theirs, figure) ? 'tie' : (ours[figure] / theirs[figure]).toFixed(2);
 }
 
-/** Sets one figure of all sides beside each other, with a ratio after each etcd. */
+/** Compares one figure across all sides, with a ratio after each etcd. */
 function comparisonTable(title: string, measurements: readonly Measurement[], figure: Figure): Table[] {
   const sides = [...grouped(measurements, sideName).values()].map(([side]) => side!);
   if (sides.length < 2) return [];

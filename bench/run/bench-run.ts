@@ -10,7 +10,7 @@ export interface RunSettings extends Phases {
   readonly progress: (line: string) => void;
 }
 
-/** Collects the results of a run, and tells its progress. */
+/** Collects the results of a run, and reports its progress. */
 export class BenchRun {
   readonly measurements: Measurement[] = [];
   readonly failovers: BenchResult['failovers'][number][] = [];

@@ -28,7 +28,7 @@ const neededVerbs = {
 };
 
 /** Returns the requests of a run that the user may not make, such as `delete namespaces`. */
-async function missingRights(client: KubeClient, namespace: string, signal: AbortSignal): Promise<string[]> {
+async function missingPermissions(client: KubeClient, namespace: string, signal: AbortSignal): Promise<string[]> {
   const missing: string[] = [];
   for (const [resource, verbs] of Object.entries(neededVerbs)) {
     for (const verb of verbs) {
@@ -44,8 +44,8 @@ async function missingRights(client: KubeClient, namespace: string, signal: Abor
 }
 
 /**
- * Rejects if admission would keep the namespace, or a quota that a controller has put there is too small.
- * Neither shows before it exists.
+ * Rejects if admission would block the namespace's deletion, or a controller has added a quota that is too small.
+ * Neither can be checked before the namespace exists.
  */
 async function checkNamespace(client: KubeClient, namespace: string, rounds: number): Promise<void> {
   await client.request('DELETE', `${resourcePath(namespaces, '', namespace)}?dryRun=All`);
@@ -92,7 +92,7 @@ async function deleteNamespace(client: KubeClient, name: string, signal: AbortSi
   }
 }
 
-/** Asks for the user's rights without writing. Returns a function that measures the cluster. */
+/** Checks the user's permissions without writing. Returns a function that measures the cluster. */
 export async function prepareForeignCluster(
   run: BenchRun,
   config: ClientConfig,
@@ -102,7 +102,7 @@ export async function prepareForeignCluster(
   const { signal, progress, rounds } = run.settings;
   const namespace = newNamespaceName();
   const side = { api: 'kubernetes', target: config.servers[0]! } as const;
-  const missing = await withClient(config, (client) => missingRights(client, namespace, signal)).catch(
+  const missing = await withClient(config, (client) => missingPermissions(client, namespace, signal)).catch(
     (error: unknown) => {
       throw new UserError(`cannot ask ${side.target} for your rights: ${messageOf(error)}`, 1, { cause: error });
     },

@@ -1,4 +1,4 @@
-/** Measures a store that somebody else runs. The run must leave it able to take writes, and without our keys. */
+/** Measures a store that somebody else runs. The run must leave it writable, and without our keys. */
 import { messageOf } from '../../base/message-of.ts';
 import { nameSuffix } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -20,9 +20,9 @@ const phaseWritesMin = 200;
 const writtenBytesMax = 512 * 2 ** 20;
 const deletionsMax = 5;
 
-interface Room {
+interface Space {
   readonly usedBytes: number;
-  /** Infinity if the store has none */
+  /** Infinity if the store has no quota */
   readonly quotaBytes: number;
 }
 
@@ -33,9 +33,9 @@ async function call<Response>(target: StoreTarget, method: string, message: obje
   return client!.call<Response>(method, message).finally(() => client!.close());
 }
 
-/** Rejects if the member has an alarm, or does not tell its room. */
-async function roomOf(target: StoreTarget, url: string): Promise<Room> {
-  // some versions of etcd answer this only for root, and only newer ones name their quota
+/** Rejects if the member has an alarm, or does not report its size and quota. */
+async function spaceOf(target: StoreTarget, url: string): Promise<Space> {
+  // some versions of etcd answer this only for root, and only newer ones report their quota
   const status = await call<StatusResponse>({ ...target, urls: [url] }, 'Maintenance/Status', {}).catch(
     () => undefined,
   );
@@ -51,10 +51,10 @@ async function roomOf(target: StoreTarget, url: string): Promise<Room> {
 }
 
 /**
- * Returns how many writes fit in each of `phases` phases, so that they take at most half of the free room.
+ * Returns how many writes fit in each of `phases` phases, so that they take at most half of the free space.
  * Throws if too few fit.
  */
-export function writesPerPhase({ usedBytes, quotaBytes }: Room, phases: number): number {
+export function writesPerPhase({ usedBytes, quotaBytes }: Space, phases: number): number {
   const bytes = Math.min(writtenBytesMax, (quotaBytes - usedBytes) / 2);
   const writes = Math.floor((bytes / writeBytes - fixedWrites) / phases);
   if (writes >= phaseWritesMin) return writes;
@@ -75,7 +75,7 @@ async function deleteKeys(target: StoreTarget): Promise<void> {
 }
 
 /**
- * Tries each member's rights and room without writing.
+ * Checks our permissions and the free space at each member, without writing.
  * Returns a function that measures the store below a new prefix, and deletes the keys.
  */
 export async function prepareForeignStore(
@@ -96,9 +96,9 @@ export async function prepareForeignStore(
       refuse('cannot read below /kuorum-bench/ at', error),
     );
     try {
-      const room = await roomOf(target, url);
-      const usedBytesMax = room.usedBytes + (room.quotaBytes - room.usedBytes) * 0.75;
-      members.push({ url, writes: writesPerPhase(room, phases), usedBytesMax });
+      const space = await spaceOf(target, url);
+      const usedBytesMax = space.usedBytes + (space.quotaBytes - space.usedBytes) * 0.75;
+      members.push({ url, writes: writesPerPhase(space, phases), usedBytesMax });
     } catch (error) {
       refuse('nothing was written to', error);
     }
@@ -108,7 +108,7 @@ export async function prepareForeignStore(
   // other clients write too
   const checkRoom = async (): Promise<void> => {
     for (const { url, usedBytesMax } of members) {
-      const { usedBytes, quotaBytes } = await roomOf(target, url);
+      const { usedBytes, quotaBytes } = await spaceOf(target, url);
       if (usedBytes > usedBytesMax)
         throw new Error(`${url} has grown to ${mibText(usedBytes)}, near its quota of ${mibText(quotaBytes)}`);
     }

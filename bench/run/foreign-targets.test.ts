@@ -16,7 +16,8 @@ import { writesPerPhase } from './foreign-store.ts';
 type Answer = readonly [code: number, body?: object, headers?: Record<string, string>];
 
 /**
- * Starts an API server that allows everything, unless `answer` says otherwise. Requests read like `POST configmaps`.
+ * Starts an API server that allows everything, unless `answer` says otherwise.
+ * Requests are recorded as strings such as `POST configmaps`.
  */
 async function startApi(t: Test, answer: (request: string, body: string) => Answer | undefined) {
   const requests: string[] = [];
@@ -98,7 +99,7 @@ void t.test('after a 429 all connections pause as asked, and a very long pause i
   await t.rejects(first.send('/closed'), { message: '429 later' });
 });
 
-void t.test("the writes take at most half of a store's free room, or the run is refused", (t) => {
+void t.test('the writes take at most half of a store’s free space, or the run is refused', (t) => {
   const mib = 2 ** 20;
   for (const quota of [12, 64, 2048, Infinity]) {
     const writes = writesPerPhase({ usedBytes: mib, quotaBytes: quota * mib }, 28);

@@ -13,7 +13,7 @@ export interface OwnStores {
   /** their numbers of replicas */
   readonly sizes: readonly number[];
   readonly hasTls: boolean;
-  /** the program of etcd, to measure it too */
+  /** the etcd binary, to measure it too */
   readonly etcd?: string | undefined;
   readonly killsLeader?: boolean | undefined;
 }

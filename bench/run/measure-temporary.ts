@@ -3,7 +3,7 @@ import type { Measurable, Outcome, Workload } from '../load/measure.ts';
 import type { Side } from '../report/bench-result.ts';
 import type { BenchRun } from './bench-run.ts';
 
-/** Stores or clusters that the run starts itself, and compares. `Started` is one that runs. */
+/** Stores or clusters that the run starts itself, and compares. `Started` is a running instance. */
 export interface Temporaries<Started, Subject> {
   readonly sides: readonly Side[];
   /** Starts a side, runs `use` on it, and removes it. */

@@ -23,7 +23,7 @@ export interface BenchOptions extends RunSettings {
   /** the sizes of temporary stores, and of temporary clusters */
   readonly storeSizes: readonly number[];
   readonly clusterSizes: readonly number[];
-  /** the program of etcd, which then takes turns with each temporary store */
+  /** the etcd binary, which then takes turns with each temporary store */
   readonly etcd?: string | undefined;
   readonly killsLeader: boolean;
   /** a store and a cluster that somebody else runs */
@@ -46,7 +46,7 @@ const notesOf = ({ clusterSizes, etcd }: BenchOptions): string[] =>
     clusterSizes.length > 0 && 'The pods of a temporary cluster are simulated: no process starts.',
   ].filter((note) => note !== false);
 
-/** Returns what puts the figures in doubt before the run begins. */
+/** Returns the warnings about unreliable figures that are known before the run. */
 function warningsOf({ storeSizes, clusterSizes, durationMs, rounds }: BenchOptions): string[] {
   const isInMemory = storeSizes.length + clusterSizes.length > 0 && statfsSync(tmpdir()).type === tmpfsMagic;
   const [load = 0] = loadavg();
@@ -65,7 +65,7 @@ const warmApi = apiWorkloads.filter(({ isCold }) => !isCold);
 
 async function measureAll(run: BenchRun, options: BenchOptions): Promise<void> {
   const { storeSizes, clusterSizes, etcd, killsLeader, store, cluster, image } = options;
-  // a refusal comes before any load
+  // check both targets before any load
   const measureStore = store && (await prepareForeignStore(run, store, warmStore));
   const measureCluster = cluster && (await prepareForeignCluster(run, cluster, image, warmApi));
   await measureStore?.();

@@ -28,7 +28,7 @@ export interface ApiTarget extends Measurable {
 export interface Throttle {
   /** no request starts before this time of the monotonic clock */
   untilMs: number;
-  /** the answers with 429 */
+  /** the number of 429 responses */
   count: number;
 }
 
@@ -45,7 +45,7 @@ interface Refusal {
 
 /**
  * One connection to an API server.
- * Unlike a KubeClient, it does not parse answers, and repeats a request only after a 429.
+ * Unlike a KubeClient, it does not parse answers, and retries a request only after a 429.
  */
 export class ApiCaller {
   readonly #config: ClientConfig;

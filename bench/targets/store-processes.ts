@@ -25,7 +25,7 @@ export interface StoreMember {
 }
 
 export interface StoreOptions {
-  /** etcd's program; by default the one in PATH */
+  /** the etcd binary; by default the one in PATH */
   readonly etcd?: string | undefined;
   /** true for mutual TLS on the client port and between the members */
   readonly hasTls?: boolean;
@@ -39,7 +39,7 @@ const pollMs = 20;
 const certificateDays = 2;
 const linesShown = 5;
 
-/** Writes an authority and one certificate for all members and clients. Returns it, and etcd's flags for it. */
+/** Writes a CA and one certificate for all members and clients. Returns it, and etcd's flags for it. */
 async function writeCertificates(folder: string): Promise<{ tls: ClientPem; flags: string[] }> {
   const ca = await createCa('bench-ca', certificateDays);
   const subject = { commonName: 'bench', names: ['127.0.0.1'], usages: ['client', 'server'] } as const;
@@ -79,7 +79,7 @@ export class StoreProcesses {
   }
 
   async #start(size: number): Promise<void> {
-    // these ports are outside the kernel's own range, so they stay free while a member is down
+    // these ports are outside the kernel's ephemeral range, so they stay free while a member is down
     const { replicas } = layoutOf(await onReservedPorts({ ...parseClusterConfig('', 'bench'), replicas: size }));
     const secure = this.#options.hasTls === true ? await writeCertificates(this.folder) : undefined;
     this.access = { tls: secure?.tls };

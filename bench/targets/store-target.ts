@@ -48,7 +48,7 @@ export async function targetOf(group: StoreProcesses): Promise<StoreTarget> {
   return { urls: [clientUrl], access: group.access, prefix: '/kuorum-bench/', usage: () => Promise.resolve(usage()) };
 }
 
-/** Reads a member's /metrics. The result gives a metric's value, or NaN if the member does not tell it. */
+/** Reads a member's /metrics. The returned function gives a metric's value, or NaN if the member does not report it. */
 export async function metricsOf(
   url: string,
   { tls = {}, trustsAnybody }: StoreAccess,

@@ -122,7 +122,7 @@ async function podStarts({ config, namespace, image }: ApiTarget): Promise<Sessi
   };
 }
 
-/** The most objects that the warm workloads create in so many phases each. */
+/** The maximum number of objects that the warm workloads create, if each runs this many phases. */
 export const objectsMax = (phases: number): Record<'configmaps' | 'pods', number> => ({
   configmaps: phases * phaseCreatesMax + listed + 1,
   pods: phases * phasePodsMax,

@@ -46,7 +46,7 @@ interface Schedule {
   readonly perSecond: number;
   /** the start of the fault */
   readonly afterMs: number;
-  /** the load lasts this long, and further until a write succeeds */
+  /** the load lasts at least this long, and continues until a write succeeds */
   readonly durationMs: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -96,7 +96,7 @@ export async function failLeader(
     else if (bucket < rates.length) rates[bucket]! += 1000 / bucketMs;
   };
   await generate(call, { perSecond }, { durationMs, signal, onEnd });
-  // on a slow machine the outage may last longer than the picture
+  // on a slow machine the outage may last longer than the chart covers
   const isOut = (): boolean => resumedMs === Infinity && systemClock.monotonicMs() - killedMs < outageMsMax;
   while (isOut()) await generate(call, { perSecond: 10 }, { durationMs: 500, signal, onEnd });
   const endFault = await begun;

@@ -37,7 +37,9 @@ function workload(name: string, calls: StoreCalls, settings: Omit<StoreWorkload,
 const cold = { callsMax: coldCalls, isCold: true } as const;
 const writing = { callsMax: writesMax };
 
-/** The workloads of `kuorum bench`. Many puts come before single ones, because they warm a store up sooner. */
+/**
+ * The workloads of `kuorum bench`. Concurrent puts come before sequential ones, because they warm a store up sooner.
+ */
 export const storeWorkloads: readonly StoreWorkload[] = [
   workload('first 3,000 puts', puts(), { ...cold, inFlight: 16 }),
   workload('puts', puts(), { ...writing, inFlight: 128, rate: 2000 }),

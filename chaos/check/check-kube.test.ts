@@ -39,7 +39,7 @@ const good: KubeHistory = {
   reads: [
     read(1, undefined, 90, true),
     read(16, 1, 100),
-    read(22, 1, 105, true), // while update 2 was on its way
+    read(22, 1, 105, true), // while update 2 was in flight
     read(26, 2, 110),
     read(36, undefined, 120, true),
     read(46, 4, 130),

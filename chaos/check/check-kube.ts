@@ -119,7 +119,10 @@ function* watchProblems(log: KubeWatchLog, objects: ReadonlyMap<string, Numbered
   for (const [object, writes] of objects) yield* objectProblems(log, byObject.get(object) ?? [], writes);
 }
 
-/** Checks that each acknowledged write during the watch came exactly once, and that no invented event came. */
+/**
+ * Checks that each acknowledged write during the watch was delivered exactly once, and that no spurious event was
+ * delivered.
+ */
 function* objectProblems(log: KubeWatchLog, events: readonly KubeEvent[], writes: Numbered): Generator<string> {
   const inGap = (version: number): boolean => log.gaps.some(([from, to]) => version > from && version <= to);
   for (const { object, number, kind, outcome, resourceVersion = 0 } of writes.values()) {

@@ -18,7 +18,7 @@ export interface CheckedRun {
 }
 
 /**
- * Adds to each revision the time at which a client first saw it. A later request cannot have made it. (An
+ * Adds to each revision the time at which a client first saw it. A later request cannot have created that revision. (An
  * answer that shows the revision counts too, but the checker finds those itself.)
  */
 export function withTimes(records: readonly RevisionRecord[], watches: readonly Watch[]): RevisionRecord[] {
@@ -48,9 +48,9 @@ export function checkRun(load: Load, members: readonly MemberState[]): CheckedRu
   });
   const { violations, stats } = checkHistory(history, { searchOperationsMax });
   const kubeViolations = checkKubeHistory(kube.history);
-  const told = truth.problems.map((text): Violation => ({ checker: 'TruthWatch', text, operations: [] }));
+  const truthViolations = truth.problems.map((text): Violation => ({ checker: 'TruthWatch', text, operations: [] }));
   return {
-    violations: [...violations, ...told, ...kubeViolations],
+    violations: [...violations, ...truthViolations, ...kubeViolations],
     history,
     checked: {
       operations: stats.operations,

@@ -11,13 +11,13 @@ const textOf = (read: () => string): string => {
   }
 };
 
-/** Finds the processes, mounts and cgroups that an ended cluster has left on this machine, and describes each. */
+/** Finds the processes, mounts and cgroups that a stopped cluster has left on this machine, and describes each. */
 export function leftBehind(layout: Layout): string[] {
   const { dataDir } = layout;
   const processes = readdirSync('/proc').filter((pid) => {
     if (!/^\d+$/.test(pid) || Number(pid) === process.pid) return false;
-    const words = textOf(() => readFileSync(`/proc/${pid}/cmdline`, 'latin1')).split('\0');
-    return textOf(() => readlinkSync(`/proc/${pid}/cwd`)).startsWith(dataDir) || words.includes(layout.runDir);
+    const args = textOf(() => readFileSync(`/proc/${pid}/cmdline`, 'latin1')).split('\0');
+    return textOf(() => readlinkSync(`/proc/${pid}/cwd`)).startsWith(dataDir) || args.includes(layout.runDir);
   });
   const mounts = readFileSync('/proc/self/mountinfo', 'utf8')
     .split('\n')

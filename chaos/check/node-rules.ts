@@ -13,8 +13,8 @@ const tablesIn = (listing: string): readonly string[] => [
 ];
 
 /**
- * Compares a node's rules after all faults with those that a new proxy writes, which knows nothing of the old ones. The
- * new one writes second tables, and then deletes the old ones. Returns a description of the problem, if there is one.
+ * Compares a node's rules after all faults with those that a restarted proxy writes from scratch. The new proxy writes
+ * a second set of tables, and then deletes the old set. Returns a description of the problem, if there is one.
  */
 async function problemOf(cluster: ChaosCluster, web: WebLoad, node: string): Promise<string | undefined> {
   const network = cluster.shellOf(node);
@@ -34,7 +34,7 @@ async function problemOf(cluster: ChaosCluster, web: WebLoad, node: string): Pro
   return web.untilNodeReady(node);
 }
 
-/** Describes each node whose rules differ from new ones. */
+/** Describes each node whose rules differ from freshly written ones. */
 export async function checkNodeRules(cluster: ChaosCluster, web: WebLoad): Promise<string[]> {
   const problems = cluster.nodeNames.map((node) =>
     problemOf(cluster, web, node).catch((error: unknown) => `the rules of ${node} are unknown: ${messageOf(error)}`),

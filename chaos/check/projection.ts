@@ -22,7 +22,7 @@ import type {
 export class Projection {
   readonly #touched: readonly number[];
 
-  /** `touched` must ascend. */
+  /** `touched` must be sorted in ascending order. */
   constructor(touched: readonly number[]) {
     this.#touched = touched;
   }

@@ -23,7 +23,7 @@ export interface ChaosClusterOptions {
   readonly replicas: number;
   readonly nodes: number;
   readonly runtime: string;
-  /** true if pods should leave a silent node within seconds instead of minutes */
+  /** true if pods should be evicted from an unreachable node within seconds instead of minutes */
   readonly movesPodsSoon: boolean;
   /** true if each replica gets a disk whose power can be cut */
   readonly hasLoopDisks: boolean;
@@ -34,7 +34,7 @@ export interface ChaosClusterOptions {
   readonly progress: (line: string) => void;
 }
 
-/** Small, so that members often make, send and load snapshots, and laggards find the log cut. */
+/** Small, so that members often make, send and load snapshots, and lagging members find the log compacted. */
 export const snapshotCount = 100;
 const catchUpEntries = 50;
 /** Longer than a kubelet needs for a restart on a busy machine. */
@@ -106,15 +106,15 @@ export class ChaosCluster {
     return cluster;
   }
 
-  /** Takes the user's cluster. Throws a UserError unless all of it runs. */
+  /** Opens the user's cluster. Throws a UserError unless all of it runs. */
   static open(dataDir: string, progress: ChaosClusterOptions['progress']): ChaosCluster {
     const cluster = Cluster.open(dataDir);
-    const unwell = componentsOf(cluster.layout).filter(
+    const unhealthy = componentsOf(cluster.layout).filter(
       (name) => cluster.stateOf(name).state !== 'running' || cluster.isCutOff(name),
     );
-    if (unwell.length === 0) return new ChaosCluster(cluster.layout, undefined, progress);
+    if (unhealthy.length === 0) return new ChaosCluster(cluster.layout, undefined, progress);
     throw new UserError(
-      `faults need a healthy cluster, but these are down, paused or cut off in ${dataDir}: ${unwell.join(', ')}`,
+      `faults need a healthy cluster, but these are down, paused or cut off in ${dataDir}: ${unhealthy.join(', ')}`,
     );
   }
 
@@ -183,12 +183,12 @@ export class ChaosCluster {
     return this.stateOf(name) !== 'stopped';
   }
 
-  /** Marks the component's end as the effect of a fault. `start` removes the mark. */
+  /** Marks the component's exit as caused by a fault. `start` removes the mark. */
   expectEnd(name: string): void {
     this.#downByFault.add(name);
   }
 
-  /** Removes the mark if the component did not end. */
+  /** Removes the mark if the component did not exit. */
   forgiveEnd(name: string): void {
     this.#downByFault.delete(name);
   }
@@ -233,7 +233,8 @@ export class ChaosCluster {
   }
 
   /**
-   * Restarts the replicas that a fault has left half done. A fault point may be set although its answer did not come.
+   * Restarts the replicas that an incomplete fault has affected.
+   * A fault point may be set even though the request got no answer.
    */
   async recover(names: readonly string[]): Promise<void> {
     for (const name of names.filter((each) => this.isExpectedDown(each))) {
@@ -268,7 +269,7 @@ export class ChaosCluster {
     return this.#programs[name] !== undefined;
   }
 
-  /** Changes between this version and the other one, from the replica's next start on. */
+  /** Switches between this version and the other one, from the replica's next start on. */
   switchVersion(name: string): void {
     this.#programs[name] = this.runsOtherVersion(name) ? undefined : this.#otherProgram;
   }
@@ -304,7 +305,7 @@ export class ChaosCluster {
     );
   }
 
-  /** Returns how often the fault point acted since the start of the process. */
+  /** Returns how often the fault point was triggered since the start of the process. */
   async faultHits(name: string, point: string): Promise<number> {
     return Number(await this.#askFaultPoints(name, `${point}/count`, {}));
   }

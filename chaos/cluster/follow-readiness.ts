@@ -7,7 +7,7 @@ const ready = (count = 0, wanted = 1): string => `${count} of ${wanted} ready`;
 
 /**
  * Calls `tell` for each workload, and whenever one of them or a node changes its readiness.
- * The caller stops the result.
+ * The caller must stop the returned informers.
  */
 export function followReadiness(client: KubeClient, tell: (text: string) => void): InformerFactory {
   const factory = new InformerFactory(client);

@@ -11,7 +11,7 @@ const imageBytes = 2 * 1024 ** 3;
  * journal. Node.js has no ioctl.
  */
 const shutdown = 'open(my $d, "<", $ARGV[0]) or die $!; my $f = pack("L", 2); ioctl($d, 0x8004587d, $f) or die $!';
-/** The weakest promises of ext4: neither a rename nor a commit of the journal writes a file's data. */
+/** The weakest guarantees of ext4: neither a rename nor a commit of the journal writes a file's data. */
 const mountOptions = 'loop,data=writeback,noauto_da_alloc';
 
 async function run(program: string, ...args: string[]): Promise<void> {
@@ -32,7 +32,7 @@ export class LoopDisk {
     this.#image = `${dir}.img`;
   }
 
-  /** Creates an empty disk at `dir`. Throws a UserError if this user or this machine cannot. */
+  /** Creates an empty disk at `dir`. Throws a UserError if this user or this machine cannot mount one. */
   static async create(dir: string): Promise<LoopDisk> {
     if (process.getuid?.() !== 0 || !hasLoopDevices()) {
       throw new UserError('power cuts need root on Linux, and loop devices (/dev/loop-control)', 2);

@@ -10,10 +10,10 @@ const cutTable = 'kuorum-chaos';
 const kubeletPort = 10_250;
 const pollMs = 20;
 
-/** Tells apart the files of programs that run at the same time. */
+/** A counter that gives concurrent programs unique file names. */
 let programs = 0;
 
-/** Runs programs in a node with real containers: in its network, and beside its processes. */
+/** Runs programs in a node with real containers: in its network and PID namespaces. */
 export class NodeShell {
   readonly #first: InitProcess;
   readonly #apiPort: number;
@@ -44,7 +44,7 @@ export class NodeShell {
   }
 
   async join(table = cutTable): Promise<void> {
-    // a node that has started again has lost the table
+    // a node that has restarted has lost the table
     await this.#run(`nft 'add table inet ${table}; delete table inet ${table}'`);
   }
 

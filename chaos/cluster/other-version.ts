@@ -11,7 +11,7 @@ const run = promisify(execFile);
 async function unpackCommit(commit: string, folder: string): Promise<void> {
   const checkout = dirname(dirname(ownProgram().file));
   if (!existsSync(join(checkout, '.git')))
-    throw new Error('it is no folder, and commits need a git checkout of Kuorum');
+    throw new Error('it is not a folder, and commits need a git checkout of Kuorum');
   const archive = `${folder}.tar`;
   mkdirSync(folder, { recursive: true });
   try {
@@ -24,8 +24,8 @@ async function unpackCommit(commit: string, folder: string): Promise<void> {
 }
 
 /**
- * Returns the program file of another Kuorum: the folder of its package or checkout, or a commit, which it builds in
- * `buildDir`.
+ * Returns the program file of another Kuorum version. `version` is the folder of a package or checkout, or a commit,
+ * which is built in `buildDir`.
  */
 export async function otherVersion(version: string, buildDir: string): Promise<string> {
   const folder = existsSync(version) ? resolve(version) : buildDir;

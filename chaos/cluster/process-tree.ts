@@ -1,7 +1,7 @@
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { hasProc } from '../../base/system/process-table.ts';
 
-/** A process may end at any time. Without /proc, nothing is known. */
+/** Returns an empty list without /proc, or if the read fails, because a process may exit at any time. */
 function orNothing<T>(read: () => T[]): T[] {
   try {
     return hasProc ? read() : [];
@@ -14,21 +14,21 @@ const threadsOf = (pid: number): string[] =>
   orNothing(() => readdirSync(`/proc/${pid}/task`).map((thread) => `/proc/${pid}/task/${thread}`));
 const textOf = (file: string): string => orNothing(() => [readFileSync(file, 'utf8')]).join();
 
-/** Returns the children of a process, and theirs. Each thread has its own. */
+/** Returns all descendants of a process. Linux lists the children of each thread separately. */
 export const descendantsOf = (pid: number): number[] =>
   threadsOf(pid)
     .flatMap((thread) => textOf(`${thread}/children`).match(/\d+/g)?.map(Number) ?? [])
     .flatMap((child) => [child, ...descendantsOf(child)]);
 
-/** True if a thread of these processes computes, or waits for a processor or a disk. */
+/** True if a thread of these processes is running, or waits for a CPU or a disk. */
 export const isAnyRunnable = (pids: readonly number[]): boolean =>
   pids.some((pid) => threadsOf(pid).some((thread) => /\) [RD] /.test(textOf(`${thread}/stat`))));
 
-/** Linux gives ports from here on to programs that ask for any. */
+/** The start of Linux's ephemeral port range. */
 const freePortsFrom = 32_768;
 const listening = '0A';
 
-/** True if one of these processes listens on a TCP port of its own choice. */
+/** True if one of these processes listens on a fixed (not ephemeral) TCP port. */
 export function listensOnFixedPort(pids: readonly number[]): boolean {
   const files = pids.flatMap((pid) =>
     orNothing(() => readdirSync(`/proc/${pid}/fd`).map((fd) => `/proc/${pid}/fd/${fd}`)),
@@ -43,7 +43,7 @@ export function listensOnFixedPort(pids: readonly number[]): boolean {
     );
 }
 
-/** A negative number is a process group. Processes that have ended are left out. */
+/** A negative number is a process group. It ignores processes that have exited. */
 export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
   for (const pid of pids) {
     try {

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import t from 'tap';
 import { checkCommand } from './check-command.ts';
 
-void t.test('checkCommand() names why a program cannot be started', async (t) => {
+void t.test('checkCommand() reports why a program cannot be started', async (t) => {
   t.chdir(t.testdir({ folder: {} }));
   writeFileSync('plain', '#!/bin/sh\n');
   for (const [name, text] of Object.entries({ good: '#!/bin/sh\n', crlf: '#!/bin/sh\r\n', odd: '#!/no/such -u\n' }))
@@ -13,7 +13,7 @@ void t.test('checkCommand() names why a program cannot be started', async (t) =>
     good: 'good is not in PATH. For the file in this folder, write ./good',
     absent: /^absent is not in PATH$/,
     './absent': './absent does not exist',
-    './folder': './folder is no file',
+    './folder': './folder is not a file',
     './crlf': './crlf has Windows line ends',
     './odd': './odd names /no/such in its first line, which does not exist',
   }))

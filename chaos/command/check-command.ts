@@ -3,7 +3,7 @@ import { delimiter, resolve } from 'node:path';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 
-/** Linux reads no more of a script's first line. */
+/** Linux reads at most this much of a script's shebang line. */
 const firstLineBytesMax = 256;
 
 function allows(file: string, mode: number): boolean {
@@ -29,7 +29,7 @@ function obstacleOf(program: string): string | undefined {
   const folders = isPath ? ['.'] : (process.env['PATH'] ?? '/usr/bin:/bin').split(delimiter);
   const files = folders.map((folder) => resolve(folder, program)).filter((file) => allows(file, constants.F_OK));
   if (files.length === 0) {
-    if (isPath) return existsSync(program) ? 'is no file' : 'does not exist';
+    if (isPath) return existsSync(program) ? 'is not a file' : 'does not exist';
     const isHere = allows(program, constants.F_OK);
     return `is not in PATH${isHere ? `. For the file in this folder, write ${shellQuote(`./${program}`)}` : ''}`;
   }

@@ -12,7 +12,7 @@ export interface ProgramOptions {
   readonly env: NodeJS.ProcessEnv;
   readonly cwd?: string;
   readonly input: 'inherit' | 'ignore';
-  /** ends the program, with all that it has started */
+  /** terminates the program and its descendants */
   readonly signal: AbortSignal;
   readonly onLine: (line: string) => void;
 }

@@ -10,7 +10,7 @@ const plannedOf = (entry: string) => {
   return { ...planned!, pick: 0 };
 };
 
-/** replica-1 leads; a lasting fault has hit replica-3 */
+/** replica-1 leads; an active fault has hit replica-3 */
 const cases: readonly (readonly [fault: string, lasting: string | undefined, chosen: string[] | string])[] = [
   ['kill, target: leader', undefined, ['replica-1']],
   ['kill, target: follower', undefined, ['replica-2']],
@@ -31,10 +31,13 @@ const cases: readonly (readonly [fault: string, lasting: string | undefined, cho
   ],
 ];
 
-void t.test('chooseVictims hits the named target, and takes a majority only if the user has timed it so', async (t) => {
-  for (const [fault, other, chosen] of cases) {
-    const running = { pod: ['web-2', 'web-1'], nod: ['node-1', 'node-2'] }[fault.slice(0, 3)] ?? replicas;
-    const lasting = other === undefined ? [] : [{ planned: plannedOf(other), victims: ['replica-3'] }];
-    t.strictSame(chooseVictims(plannedOf(fault), { replicas, leader: 'replica-1', running, lasting }), chosen, fault);
-  }
-});
+void t.test(
+  'chooseVictims hits the named target, and takes down a majority only if the user has scheduled the fault’s time',
+  async (t) => {
+    for (const [fault, other, chosen] of cases) {
+      const running = { pod: ['web-2', 'web-1'], nod: ['node-1', 'node-2'] }[fault.slice(0, 3)] ?? replicas;
+      const lasting = other === undefined ? [] : [{ planned: plannedOf(other), victims: ['replica-3'] }];
+      t.strictSame(chooseVictims(plannedOf(fault), { replicas, leader: 'replica-1', running, lasting }), chosen, fault);
+    }
+  },
+);

@@ -7,11 +7,13 @@ export interface Facts {
   readonly leader: string | undefined;
   /** the replicas or nodes that run, or the running pods that the fault selects */
   readonly running: readonly string[];
-  /** the faults that last */
+  /** the active faults */
   readonly lasting: readonly { readonly planned: PlannedFault; readonly victims: readonly string[] }[];
 }
 
-/** True if the user has chosen the time of a fault that loses no data. Such faults may take the majority together. */
+/**
+ * True if the user has chosen the time of a fault that loses no data. Together, such faults may take down the majority.
+ */
 export const isTimedAndHarmless = ({ entry, fault }: PlannedFault): boolean =>
   entry.atMs !== undefined && faultKindOf(fault).needs?.includes('own-cluster') !== true;
 

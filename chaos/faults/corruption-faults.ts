@@ -24,14 +24,14 @@ import { NotNowError, othersThan, victimOf } from './injector.ts';
 import type { Inject, Injected, Strike } from './injector.ts';
 import { partition } from './network-faults.ts';
 
-/** The most time until a damaged member refuses to start. */
+/** The maximum time until a damaged member refuses to start. */
 const refusalMs = 30_000;
 /** After this time, a member has shown that it does not need a damaged file. */
 const acceptanceMs = 2000;
-/** The most time for the writes that leave a member behind, and for its snapshot to arrive. */
+/** The maximum time for the writes that make a member lag, and for its snapshot to arrive. */
 const lagMs = 15_000;
 const lagWriters = 20;
-/** The others may be electing a leader when a healing begins. */
+/** The others may be electing a leader when healing begins. */
 const healingMs = 60_000;
 
 function newest(dir: string, suffix: string): string {
@@ -53,10 +53,10 @@ function flip(file: string, at: number, bit: number): void {
   }
 }
 
-const namesFileAndOffset = (words: string, file: string): boolean =>
-  words.includes(basename(file)) && /corrupt at byte \d+/.test(words);
+const namesFileAndOffset = (logTail: string, file: string): boolean =>
+  logTail.includes(basename(file)) && /corrupt at byte \d+/.test(logTail);
 
-/** Writes until the leader has cut its log twice, however slow the other clients are. */
+/** Writes until the leader has compacted its log twice, however slow the other clients are. */
 async function writePastSnapshots({ cluster, victims }: Strike): Promise<void> {
   const [survivor] = othersThan(cluster, victims);
   if (survivor === undefined) return;
@@ -79,7 +79,7 @@ async function writePastSnapshots({ cluster, victims }: Strike): Promise<void> {
 
 /**
  * A member deletes a snapshot once it is in place.
- * So this cuts it off until it needs one, and ends it before it loads that.
+ * So this cuts the member off until it needs a snapshot, and kills it before it loads the snapshot.
  */
 async function endAmidSnapshot(strike: Strike, victim: string): Promise<void> {
   const { cluster } = strike;
@@ -132,16 +132,16 @@ async function healDamaged({ cluster }: Strike, victim: string, file: string, { 
   cluster.start(victim);
   cluster.expectEnd(victim);
   const refused = await cluster.ended(victim, isNeeded ? refusalMs : acceptanceMs);
-  const words = cluster.logTail(victim, 20);
+  const logTail = cluster.logTail(victim, 20);
   if (existsSync(file)) undo();
   if (!refused) {
     cluster.forgiveEnd(victim);
     return isNeeded ? `${victim} started from ${file} though ${what}` : undefined;
   }
   cluster.start(victim);
-  return namesFileAndOffset(words, file)
+  return namesFileAndOffset(logTail, file)
     ? undefined
-    : `${victim} ended without naming file and offset of ${file}, though ${what}: ${words}`;
+    : `${victim} ended without naming file and offset of ${file}, though ${what}: ${logTail}`;
 }
 
 const flipped = 'a bit of it is flipped';
@@ -162,7 +162,7 @@ export const flippedLog: Inject = (strike) =>
     return { detail, heal: () => healDamaged(strike, victim, file, { what: flipped, undo, isNeeded: true }) };
   });
 
-/** Nobody restores the log, so the replica must join as a new member. */
+/** The log is not restored, so the replica must join as a new member. */
 export const lastingDamage: Inject = async (strike) => {
   const { cluster } = strike;
   if (cluster.runsOtherVersion(victimOf(strike))) throw new NotNowError('the other version may not heal');

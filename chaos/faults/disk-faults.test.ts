@@ -4,7 +4,7 @@ import type { Strike } from './injector.ts';
 import type { PlannedFault } from './planned-fault.ts';
 import { fullDisk } from './disk-faults.ts';
 
-/** A member whose fault point is hit so often, and that ends or does not. */
+/** A fake member whose fault point is hit `hits` times, and that exits if `ends` is true. */
 function clusterOf(hits: number, ends: boolean) {
   const done: string[] = [];
   let armed = false;

@@ -2,7 +2,7 @@ import { messageOf } from '../../base/message-of.ts';
 import { NotNowError, victimOf } from './injector.ts';
 import type { Inject, Injected, Strike } from './injector.ts';
 
-/** A member has eight seconds for an orderly end, so wait longer. */
+/** A member has eight seconds for a graceful shutdown, so wait longer. */
 const diskTimeoutMs = 12_000;
 
 /** Throws NotNowError if the member's process does not answer, because it has ended or has not started. */
@@ -31,7 +31,7 @@ export const slowDisk: Inject = async (strike) => {
   };
 };
 
-/** The disk refuses one write. The member must not ignore that: its process must end and name the cause. */
+/** The disk refuses one write. The member must not ignore that: its process must exit and report the cause. */
 const refusing =
   (code: string, expected: RegExp): Inject =>
   async (strike): Promise<Injected> => {
@@ -44,7 +44,7 @@ const refusing =
     let ended = await cluster.ended(victim, diskTimeoutMs);
     const isHit = !ended && (await cluster.faultHits(victim, point).catch(() => hitsBefore)) > hitsBefore;
     if (isHit) ended = await cluster.ended(victim, diskTimeoutMs); // the write may have failed just now
-    const words = cluster.logTail(victim, 20);
+    const logTail = cluster.logTail(victim, 20);
     return {
       detail: `${code} at ${point}`,
       heal: async () => {
@@ -61,7 +61,7 @@ const refusing =
           return undefined;
         }
         cluster.start(victim);
-        return expected.test(words) ? undefined : `${victim} ended without saying that its disk failed: ${words}`;
+        return expected.test(logTail) ? undefined : `${victim} ended without saying that its disk failed: ${logTail}`;
       },
     };
   };

@@ -11,13 +11,13 @@ import { mayLeave } from './pod-moves.ts';
 import type { FaultRecord } from './fault-record.ts';
 
 export interface FaultRunnerOptions extends Pick<Strike, 'load' | 'web'> {
-  /** ends the faults that last, and the plan */
+  /** ends the active faults and the plan */
   readonly signal: AbortSignal;
   /** runs when the targets of a fault work again. The next fault waits for it, unless it overlaps */
   readonly afterFault?: (record: FaultRecord) => Promise<void>;
 }
 
-/** The most time that replicas get to recover before the next fault, and that a fault waits for its target. */
+/** The maximum time that replicas get to recover before the next fault, and that a fault waits for its target. */
 const recoveryMs = 20_000;
 const attemptsMax = 3;
 const againMs = 2000;
@@ -26,7 +26,7 @@ const againMs = 2000;
 export class FaultRunner {
   /** the entries of the scenario whose fault has begun */
   readonly happened = new Set<FaultEntry>();
-  /** why an entry's fault was last left out */
+  /** why an entry's fault was last skipped */
   readonly skipped = new Map<FaultEntry, string>();
   readonly #records: FaultRecord[] = [];
   readonly #run: Run;
@@ -44,13 +44,13 @@ export class FaultRunner {
     this.#options = options;
   }
 
-  /** All faults so far, by their start. Those that still last end now. */
+  /** All faults so far, sorted by their start. Active faults are reported as ending now. */
   get records(): FaultRecord[] {
     const lasting = [...this.#lasting].map(({ begun }) => ({ ...begun, toMs: this.#run.nowMs() }));
     return [...this.#records, ...lasting].sort((a, b) => a.fromMs - b.fromMs);
   }
 
-  /** The targets of the faults that last. */
+  /** The targets of the active faults. */
   get struck(): string[] {
     return [...this.#lasting].flatMap(({ victims }) => victims);
   }
@@ -106,7 +106,7 @@ export class FaultRunner {
     const { hits } = faultKindOf(fault);
     if (hits === 'pods') return runningPods(client, entry);
     if (hits !== 'node') return cluster.names.filter((name) => cluster.isRunning(name));
-    // the fault of an empty node would try little
+    // a fault on an empty node would test little
     const all = entry.target === undefined ? await allPods(client) : undefined;
     const busy = cluster.nodeNames.filter(
       (name) => !this.struck.includes(name) && all?.some((pod) => mayLeave(pod, name)),
@@ -158,13 +158,13 @@ export class FaultRunner {
       this.#lasting.delete(lasting);
     }
     this.#records.push(record);
-    const returned = this.#tellEnd(record);
+    const returned = this.#reportEnd(record);
     this.#returns.push(returned);
     if (afterFault) await returned.then(() => afterFault(record));
   }
 
   /** Waits until the targets work again. */
-  async #tellEnd({ fault, victims, detail, problem }: FaultRecord): Promise<void> {
+  async #reportEnd({ fault, victims, detail, problem }: FaultRecord): Promise<void> {
     const { cluster, tell } = this.#run;
     if (problem !== undefined) return tell('fault', `${fault} went wrong: ${problem}`);
     const replicas = victims.filter((name) => cluster.names.includes(name));

@@ -1,4 +1,4 @@
-/** The least and the most milliseconds. The seed chooses between them. */
+/** The minimum and maximum in milliseconds. The seed picks a value in this range. */
 export type TimeRange = readonly [number, number];
 
 export interface Placed {
@@ -27,7 +27,7 @@ export interface FaultSettings extends Placed {
 export interface FaultDraw {
   readonly number: number;
   readonly entry: FaultSettings;
-  /** true if a fault of a replica without a target prefers the leader */
+  /** true if a replica fault without a target should hit the leader */
   readonly prefersLeader: boolean;
   /** a number in [0, 1) that chooses among the possible targets */
   readonly pick: number;
@@ -35,6 +35,6 @@ export interface FaultDraw {
   readonly strength: number;
   readonly gapMs: number;
   readonly durationMs: number;
-  /** starts after its gap, even if the fault before has not ended */
+  /** starts after its gap, even if the previous fault has not ended */
   readonly overlaps: boolean;
 }

@@ -22,7 +22,7 @@ export interface FaultKind {
   readonly inject: Inject;
   /** one replica, all replicas, a minority of them (two of five), a node, or pods */
   readonly hits: 'one' | 'all' | 'minority' | 'node' | 'pods';
-  /** unless the scenario says how long it lasts */
+  /** the default, if the scenario sets no duration */
   readonly durationMs: TimeRange;
   /** absent if it loses no data and works in any cluster */
   readonly needs?: readonly Need[];
@@ -30,9 +30,9 @@ export interface FaultKind {
   readonly replicasMin?: number;
   /** its label on the timeline, before the names of its targets; by default its name */
   readonly verb?: string;
-  /** true if the replica still works, only worse, and so counts for a majority */
+  /** true if the replica is only degraded, and so still counts toward the majority */
   readonly soft?: boolean;
-  /** true if it never overlaps with another fault, as those that hit all replicas */
+  /** true if it never overlaps with another fault, like those that hit all replicas */
   readonly alone?: boolean;
 }
 

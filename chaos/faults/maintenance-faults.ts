@@ -37,7 +37,7 @@ const defragmentation: Maintenance = {
   },
 };
 
-/** Calls `onSent` when the call is on its way. */
+/** Calls `onSent` just before the call is sent. */
 async function runAtVictim(maintenance: Maintenance, strike: Strike, onSent = (): void => {}): Promise<string> {
   const client = new StoreClient(strike.cluster.layout, strike.cluster.place(victimOf(strike)));
   try {
@@ -53,12 +53,12 @@ const undisturbed =
   (maintenance: Maintenance): Inject =>
   async (strike) => {
     const detail = await runAtVictim(maintenance, strike).catch((error: unknown) => {
-      throw new NotNowError(messageOf(error)); // another fault may have taken the leader
+      throw new NotNowError(messageOf(error)); // another fault may have taken down the leader
     });
     return { detail, heal: async () => undefined };
   };
 
-/** Lets the replica die at the fault point, and returns the details. */
+/** Crashes the replica at the fault point, and returns the details. */
 async function crashAtPoint(maintenance: Maintenance, strike: Strike): Promise<string> {
   const { cluster } = strike;
   await runAtVictim(maintenance, strike).catch(() => {});

@@ -12,7 +12,7 @@ const bothWays = (a: readonly string[], b: readonly string[]): Link[] => [...acr
 const onLinks =
   (which: (strike: Strike) => Link[], mode: LinkMode, delayMsOf: (strength: number) => number = () => 0): Inject =>
   async (strike) => {
-    const network = strike.cluster.network!; // the table of faults asks for our own cluster
+    const network = strike.cluster.network!; // the fault table requires `own-cluster` for these faults
     const links = which(strike);
     const delayMs = delayMsOf(strike.planned.strength);
     for (const [from, to] of links) network.set(from, to, mode, delayMs);

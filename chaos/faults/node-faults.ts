@@ -30,8 +30,8 @@ const recovered = (web: WebLoad, node: string): Promise<string | undefined> =>
   ]);
 
 /**
- * Lists the pods before a fault of a node. The result says which of them have moved since.
- * With `waits`, it first waits until the node counts as silent and its pods have moved, as far as they can.
+ * Lists the pods before a node fault. The returned function reports which of them have moved since.
+ * With `waits`, it first waits until the node is marked unreachable and its pods have moved, as far as they can.
  */
 async function followPods(strike: Strike, waits: boolean): Promise<Injected['linger']> {
   const { client, cluster, signal } = strike;
@@ -55,8 +55,8 @@ async function followPods(strike: Strike, waits: boolean): Promise<Injected['lin
 type Change = (strike: Strike, node: string) => Promise<unknown>;
 
 /**
- * Returns a fault that silences a node.
- * Unless the scenario says how long, it lasts until the pods serve from another node.
+ * Returns a fault that makes a node unreachable.
+ * Unless the scenario sets a duration, it lasts until the pods serve from another node.
  */
 const silencing =
   (detail: string, begin: Change, end: Change): Inject =>
@@ -96,7 +96,7 @@ const cutNetwork = silencing(
 export const cutNode: Inject = (strike) =>
   (strike.cluster.shellOf(victimOf(strike)).exists ? cutNetwork : pauseNode)(strike);
 
-/** Returns the containers of a node by the uids of their pods. A restarted container has another text. */
+/** Returns the containers of a node by the uids of their pods. The string changes when a container restarts. */
 async function containersOn(web: WebLoad, node: string): Promise<Map<string, string>> {
   const own = (await web.pods()).filter(({ spec }) => spec?.nodeName === node);
   return new Map(

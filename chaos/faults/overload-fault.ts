@@ -9,12 +9,13 @@ import { RestClient } from '../../client/rest-client.ts';
 import { NotNowError } from './injector.ts';
 import type { Inject } from './injector.ts';
 
-/** Together, more writers than a member lets wait (`pendingCommandsMax`). */
+/** Together, more writers than a member can queue (`pendingCommandsMax`). */
 const connections = 10;
 const writersPerConnection = 1000;
 const kubeClients = 16;
 /**
- * The clients of the flood give up early and try again at once, so the cluster also works for callers that have left.
+ * The clients of the flood give up early and try again at once, so the cluster also does work for callers that are
+ * gone.
  */
 const floodTimeoutMs = 2000;
 const value = new Uint8Array(100);
@@ -33,14 +34,14 @@ const put = (client: GrpcClient, timeoutMs: number): Promise<unknown> =>
   callEtcd(client, 'KV/Put', { key, value }, timeoutMs);
 
 /**
- * With `--auth`, rights change all the time.
+ * With `--auth`, permissions change all the time.
  * A write that is refused for that reason has gone through the log like any other.
  */
 function ignoreAuthChange(error: unknown): void {
   if (!messageOf(error).includes('revision of auth store is old')) throw error;
 }
 
-/** Measures some writes in a row. Resolves with Infinity if one fails. */
+/** Times several consecutive writes. Resolves with Infinity if one fails. */
 async function probeMs(cluster: ChaosCluster, name: string): Promise<number> {
   const began = systemClock.monotonicMs();
   try {

@@ -27,7 +27,7 @@ const cases: readonly (readonly [before: Pod[], now: Pod[], isPending: boolean, 
   [[daemon, other], [daemon, other], false, 'node-1 had no pod that could move'],
 ];
 
-void t.test('movesOf says which pods have left a node, and why others have not', async (t) => {
+void t.test('movesOf reports which pods have left a node, and why others have not', async (t) => {
   for (const [before, now, isPending, text] of cases)
     t.strictSame(movesOf('node-1', before, now, 15_000), { isPending, text }, text);
 });

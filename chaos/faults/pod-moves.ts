@@ -4,7 +4,7 @@ import { tolerates } from '../../api/pods/tolerations.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { counted } from '../../base/text/counted.ts';
 
-/** A fault does not wait for pods that tolerate their node's silence for longer. */
+/** A fault does not wait for pods that tolerate an unreachable node for longer than this. */
 export const tolerationSecondsMax = 60;
 const unreachable = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' } as const;
 const namesMax = 3;
@@ -12,7 +12,7 @@ const namesMax = 3;
 const isLive = ({ metadata, status }: Pod): boolean =>
   metadata?.deletionTimestamp === undefined && status?.phase !== 'Succeeded' && status?.phase !== 'Failed';
 
-/** True if the pod is on the node, and does not belong to it. */
+/** True if the pod is on the node, and is not a DaemonSet pod or a mirror pod. */
 export const mayLeave = (pod: Pod, node: string): boolean =>
   pod.spec?.nodeName === node && isLive(pod) && !['DaemonSet', 'Node'].includes(controllerOf(pod)?.kind ?? '');
 
@@ -21,7 +21,7 @@ function tolerationSecondsOf({ spec }: Pod): number {
   return toleration === undefined ? 0 : (toleration.tolerationSeconds ?? Infinity);
 }
 
-/** Returns why waiting does not move a pod. */
+/** Returns why a pod will not move, however long we wait. */
 function obstacleOf(pod: Pod): string | undefined {
   const kind = controllerOf(pod)?.kind;
   const seconds = tolerationSecondsOf(pod);
@@ -39,7 +39,8 @@ export interface Moves {
 }
 
 /**
- * Compares all pods before the fault of a node with those now. `graceMs` is the time until the node counts as silent.
+ * Compares all pods before a node fault with the current ones. `graceMs` is the time until the node is marked
+ * unreachable.
  */
 export function movesOf(node: string, before: readonly Pod[], now: readonly Pod[], graceMs: number): Moves {
   const isOnNode = (pod: Pod): boolean => mayLeave(pod, node);

@@ -63,7 +63,8 @@ export const cutReplicaPower: Inject = async ({ cluster, victims, planned }) => 
 };
 
 /**
- * Replaces a member whose disk is lost. It had acknowledged entries on it, so it must not return as the same member.
+ * Replaces a member whose disk is lost.
+ * The disk held acknowledged entries, so the replica must not rejoin as the same member.
  */
 export const replace: Inject = async (strike) => {
   const { cluster } = strike;

@@ -27,7 +27,7 @@ export class Activity {
     this.done[api].push({ startMs, endMs: this.nowMs(), ok, write });
   }
 
-  /** Counts an error by its text, for the report. */
+  /** Counts an error by its message, for the report. */
   error(api: ApiName, reason: string): void {
     const text = reason
       .replace(/\d+\.\d+\.\d+\.\d+:\d+/g, 'ADDRESS')

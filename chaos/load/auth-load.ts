@@ -14,7 +14,7 @@ const user = { name: 'chaos', password: 'chaos' };
 const certificateUser = 'kube-apiserver-etcd-client';
 const readWrite = 2;
 
-/** Turns the store's authentication on. Clients with the API servers' certificate keep all rights. */
+/** Turns the store's authentication on. Clients with the API servers' certificate keep all permissions. */
 export async function enableAuth({ layout }: LoadedCluster): Promise<void> {
   const client = new StoreClient(layout, layout.replicas[0]!);
   const call = (method: string, request: object): Promise<object> =>
@@ -40,7 +40,7 @@ export async function enableAuth({ layout }: LoadedCluster): Promise<void> {
  */
 export class AuthLoadClient {
   readonly problems: string[] = [];
-  /** the number of answers that were compared with the user's rights */
+  /** the number of answers that were compared with the user's permissions */
   checked = 0;
   readonly #cluster: LoadedCluster;
   readonly #random: Random;
@@ -56,7 +56,7 @@ export class AuthLoadClient {
 
   async run(): Promise<void> {
     for (let round = 1; !this.#stopped; round++) {
-      await this.#round(`auth/${round}`).catch(() => {}); // a fault hit a change, so the rights are unknown
+      await this.#round(`auth/${round}`).catch(() => {}); // a fault hit a change, so the permissions are unknown
       await sleep(roundPauseMs);
     }
     for (const client of this.#clients) client.close();
@@ -91,7 +91,7 @@ export class AuthLoadClient {
   }
 
   async #access(key: string, isGranted: boolean): Promise<void> {
-    if (this.#token === undefined) return; // without a token, the certificate would give all rights
+    if (this.#token === undefined) return; // without a token, the certificate would grant all permissions
     const client = this.#any();
     const method = this.#random.below(2) === 0 ? 'KV/Put' : 'KV/Range';
     const error = await client

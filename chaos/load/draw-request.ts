@@ -2,12 +2,12 @@ import type { Random } from '../../base/random.ts';
 import { noLease } from '../../check/history.ts';
 import type { Compare, Key, LeaseName, Request, TxnRequest } from '../../check/history.ts';
 
-/** The common beginning of the load's keys. The history contains only these. */
+/** The common prefix of the load's keys. The history contains only these. */
 export const prefix = 'chaos/';
 export const prefixEnd = 'chaos0';
 const keyCount = 24;
 
-/** A client's knowledge, from which it makes sensible requests. */
+/** The state that a client has seen, from which it builds meaningful requests. */
 export interface Memory {
   readonly client: number;
   /** the revision of the last answer */

@@ -78,7 +78,7 @@ function remember(memory: Memory, request: Request, response: Response): void {
 
 /**
  * A client of the etcd API, which sends one call after another to its own replica, or to the next one if that does not
- * answer. The clients stay spread over the replicas. So if all are silent, the cluster is down.
+ * answer. The clients stay spread over the replicas. So if none gets an answer, the cluster is down.
  */
 export class EtcdLoadClient {
   readonly #context: LoadContext;

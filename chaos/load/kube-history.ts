@@ -1,6 +1,6 @@
 /**
  * The observations of Kubernetes API clients, which write ConfigMaps.
- * Each write requires the version on which it is based.
+ * Each write is conditional on the version that it is based on.
  */
 
 /**
@@ -16,7 +16,7 @@ export interface KubeWrite {
   readonly startMs: number;
   /** absent if the outcome is unknown */
   readonly endMs?: number;
-  /** 'refused' means certainly not done */
+  /** 'refused' means that the write certainly did not happen */
   readonly outcome: 'ok' | 'unknown' | 'refused';
   /** from the answer to a create or update */
   readonly resourceVersion?: number;
@@ -34,7 +34,7 @@ export interface KubeRead {
   readonly listed: boolean;
 }
 
-/** An increment of a shared counter. The client reads n and writes n + 1, which requires the version of the read. */
+/** An increment of a shared counter. The client reads n and writes n + 1, conditional on the version that it read. */
 export interface KubeIncrement {
   readonly counter: string;
   readonly to: number;

@@ -56,7 +56,7 @@ export class KubeRecorder {
     return { writes, reads, increments, watches, counters };
   }
 
-  /** Sends a request and counts it. Undefined if there is no answer, or one that leaves the outcome open (5xx). */
+  /** Sends a request and counts it. Undefined if there is no answer, or one that leaves the outcome unknown (5xx). */
   async ask(
     rest: RestClient,
     method: 'GET' | 'POST' | 'PUT' | 'DELETE',

@@ -69,14 +69,14 @@ export class KubeWatcher implements KubeLoadClient {
       for await (const event of this.#rest.watch(`${collection}?${query}`, this.#abort.signal, {
         timeoutMs: watchStartMs,
       })) {
-        this.#take(event);
+        this.#onEvent(event);
       }
     } finally {
       clearTimeout(timer);
     }
   }
 
-  #take({ type, object }: WireEvent): void {
+  #onEvent({ type, object }: WireEvent): void {
     if (type === 'ERROR') throw new WatchRefusal(object.code ?? 0, object.message ?? '');
     const version = Number(object.metadata?.resourceVersion ?? 0);
     if (type === 'BOOKMARK') {

@@ -31,7 +31,7 @@ interface Owned {
   view: ConfigMapView | null | undefined;
 }
 
-/** Creates, updates and deletes its own objects. Each write requires the version on which it is based. */
+/** Creates, updates and deletes its own objects. Each write is conditional on the version that it is based on. */
 export class ObjectWriter implements KubeLoadClient {
   readonly #context: KubeLoadContext;
   readonly #rest: RestClient;
@@ -51,7 +51,7 @@ export class ObjectWriter implements KubeLoadClient {
     const { random, periodMs } = this.#context;
     while (!this.#stopped) {
       const index = random.below(this.#objects.length);
-      await this.#turn(index);
+      await this.#step(index);
       await pause(periodMs * 2 * random.next(), this.#context.stopping);
     }
     await this.#rest.close();
@@ -67,7 +67,7 @@ export class ObjectWriter implements KubeLoadClient {
     return { name, number: 0, view: null };
   }
 
-  async #turn(index: number): Promise<void> {
+  async #step(index: number): Promise<void> {
     const object = this.#objects[index]!;
     const { recorder, random } = this.#context;
     if (object.view === undefined) {
@@ -129,7 +129,7 @@ export class ObjectWriter implements KubeLoadClient {
   }
 }
 
-/** Increments shared counters. Each write requires the version of the read before it. */
+/** Increments shared counters. Each write is conditional on the version of the preceding read. */
 export class CounterClient implements KubeLoadClient {
   readonly #context: KubeLoadContext;
   readonly #rest: RestClient;

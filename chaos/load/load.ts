@@ -24,7 +24,7 @@ export interface LoadOptions {
   readonly clients: number;
   /** the mean pause between two calls of one client */
   readonly periodMs: number;
-  /** turns the store's authentication on, and adds a client that changes rights */
+  /** turns the store's authentication on, and adds a client that changes permissions */
   readonly auth: boolean;
 }
 

@@ -60,7 +60,7 @@ export class TruthWatch {
             this.problems.push(`the watch from revision ${this.#next} at ${client.member} was cancelled: ${reason}`);
             open.cancel();
           }
-          for (const event of events ?? []) this.#take(event, client.member);
+          for (const event of events ?? []) this.#onEvent(event, client.member);
           const last = events?.at(-1)?.kv.modRevision;
           if (last !== undefined) this.#next = last + 1;
         },
@@ -69,14 +69,14 @@ export class TruthWatch {
           resolve();
         },
       );
-      // the replica may be paused, so change to another one
+      // the replica may be paused, so switch to another one
       const silence = setTimeout(() => open.cancel(), silentMsMax);
       this.#cancel = () => open.cancel();
       if (this.#stopped) open.cancel();
     });
   }
 
-  #take(event: Event, member: string): void {
+  #onEvent(event: Event, member: string): void {
     const revision = event.kv.modRevision;
     const last = this.records.at(-1);
     if (revision < this.#next) {

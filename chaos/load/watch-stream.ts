@@ -24,7 +24,7 @@ export interface OpenWatch {
   cancel(): void;
 }
 
-/** Opens a watch on its own stream. Calls `onEnd` once when the stream ends, with the error's text or ''. */
+/** Opens a watch on its own stream. Calls `onEnd` once when the stream ends, with the error's message or ''. */
 export function openWatch(
   client: StoreClient,
   request: WatchRequest,

@@ -13,7 +13,7 @@ const namespace = 'default';
 const labels = { app: 'chaos-web' };
 const metadata = { name: 'chaos-web', labels };
 const replicas = 4;
-/** How long pods stay on a node that does not report. */
+/** How long pods stay on an unreachable node. */
 const tolerationSeconds = 3;
 const timeoutMs = 90_000;
 const answerMs = 5000;
@@ -56,7 +56,7 @@ const deployment: Deployment = {
     },
   },
 };
-/** One on each node, which keeps connections to the Service open. */
+/** One client pod runs on each node, and keeps connections to the Service open. */
 const clientLabels = { app: 'chaos-client' };
 const clients: DaemonSet = {
   metadata: { name: 'chaos-client' },
@@ -126,7 +126,7 @@ export class WebLoad {
 
   /**
    * Waits until all pods are ready, none of them on `without`, and the Service answers.
-   * After a while, resolves with the problem.
+   * After a timeout, resolves with the problem.
    */
   async untilServes(without?: string): Promise<string | undefined> {
     const isServed = async (): Promise<boolean> => {
@@ -142,7 +142,7 @@ export class WebLoad {
     return this.#until(isUp, `${name} is not ready again`);
   }
 
-  /** Waits until the pods that were deleted while their node was away are gone. */
+  /** Waits until the pods that were deleted while their node was down are gone. */
   async untilNoneEnds(): Promise<string | undefined> {
     const isClean = async (): Promise<boolean> => {
       const { items } = await this.#client.resource(pods).list({ namespace, labelSelector: 'app=chaos-web' });

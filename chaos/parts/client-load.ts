@@ -22,7 +22,7 @@ export const plainViolation =
   (checker: string) =>
   (text: string): Violation => ({ checker, text, operations: [] });
 
-/** Our own clients as the load, with the checks of all that they saw. */
+/** Runs our own clients as the load, and checks everything that they observed. */
 export class ClientLoad implements Part {
   readonly load: Load;
   /** both are known after `finish` */

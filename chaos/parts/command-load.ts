@@ -3,7 +3,7 @@ import { checkOf } from '../report/run-result.ts';
 import type { Part, Run } from '../run.ts';
 
 export interface CommandLoad extends Part {
-  /** resolves with the exit code, which ends the faults, too */
+  /** resolves with the exit code. The faults end when the command exits */
   readonly ended: Promise<number>;
 }
 

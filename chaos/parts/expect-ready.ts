@@ -62,7 +62,7 @@ async function podsOf({ client }: Run, { ready, namespace, atLeast }: Omit<Ready
   const resource = client.resource<Deployment & DaemonSet>(workloads[kind as keyof typeof workloads]);
   let workload = await ifFound(resource.get(name, namespace));
   if (workload === undefined) throw new Error(`there is no ${ready} in the namespace ${namespace}`);
-  // a DaemonSet knows its size once its controller has seen it
+  // a DaemonSet has a desired size only once its controller has seen it
   const isSeen = async () => (workload = await resource.get(name, namespace)).status?.observedGeneration !== undefined;
   if (kind === 'daemonset') await until(isSeen, startMs);
   const size = workload.spec?.replicas ?? workload.status?.desiredNumberScheduled ?? 0;
@@ -88,7 +88,7 @@ export async function untilReady(run: Run, expected: Parameters<typeof podsOf>[1
   throw new Error(`${few} after ${secondsText(startMs)}, without any fault: ${states}`);
 }
 
-/** Follows the pods, and notes each time in which too few of them are ready. */
+/** Watches the pods, and records each period in which too few of them are ready. */
 export async function expectReady(run: Run, expected: ReadyExpectation): Promise<Part> {
   const { ready, namespace, withinMs, place } = expected;
   const { labelSelector, wanted } = await untilReady(run, expected);

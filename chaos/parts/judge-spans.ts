@@ -4,11 +4,11 @@ import { causeOf } from '../report/availability.ts';
 import type { Outage } from '../report/availability.ts';
 import { secondsText } from '../waits.ts';
 
-/** A time in which something did not work. */
+/** A period in which something did not work. */
 export interface BadSpan extends Outage {
   /** `no write succeeded` */
   readonly what: string;
-  /** true if it still lasted at the end of the run */
+  /** true if it was still ongoing at the end of the run */
   readonly isOpen?: boolean;
   readonly detail?: string;
 }

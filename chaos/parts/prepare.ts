@@ -61,7 +61,7 @@ function expectCommand(run: Run, { run: script, withinMs, place }: RunExpectatio
     while (problem !== undefined && run.nowMs() + againMs < deadlineMs && !run.signal.aborted) {
       await pause(againMs, run.signal);
       const next = await attempt(deadlineMs - run.nowMs());
-      // an attempt that the deadline has cut short tells less than the one before
+      // an attempt that the deadline has cut short is less informative than the previous one
       if (next === undefined || run.nowMs() < deadlineMs) problem = next;
     }
     runs++;

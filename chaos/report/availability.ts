@@ -9,7 +9,7 @@ export interface Outage {
 export interface Availability {
   /** the share of the time in which writes succeeded, from 0 to 1 */
   readonly available: number;
-  /** times longer than `outageMinMs` without an acknowledged write of any client */
+  /** periods longer than `outageMinMs` without an acknowledged write of any client */
   readonly outages: readonly Outage[];
   readonly longestMs: number;
   readonly calls: number;
@@ -17,10 +17,13 @@ export interface Availability {
   readonly writes: number;
 }
 
-/** Several clients write continuously, but a shorter silence is still normal. */
+/** Several clients write continuously, but a shorter gap between writes is still normal. */
 export const outageMinMs = 300;
 
-/** Returns the times of acknowledged writes between `fromMs` and `endMs`, and these two. */
+/**
+ * Returns the times of acknowledged writes between `fromMs` and `endMs`, with these two bounds as the first and last
+ * element.
+ */
 function acknowledgedAt(done: readonly Done[], fromMs: number, endMs: number): number[] {
   const times = done.filter(({ ok, write }) => ok && write).map((one) => one.endMs);
   return [fromMs, ...times.filter((ms) => ms > fromMs && ms < endMs).sort((a, b) => a - b), endMs];
@@ -71,7 +74,7 @@ export interface FaultSummary {
 /** A fault may have its effect after its end, when a replica returns and disturbs the others. */
 const aftermathMs = 2000;
 
-/** A silence counts for one fault only: of those around it, the one whose start is nearest to its own. */
+/** Attributes a gap to a single fault: among the faults around it, the one that started closest to the gap's start. */
 export function causeOf(gap: Outage, faults: readonly FaultRecord[]): FaultRecord | undefined {
   const distance = ({ fromMs }: FaultRecord): number => Math.abs(fromMs - gap.fromMs);
   const around = faults.filter(({ fromMs, toMs }) => gap.toMs > fromMs && gap.fromMs < toMs + aftermathMs);

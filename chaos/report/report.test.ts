@@ -16,7 +16,7 @@ void t.test('timelineSvg draws testing/sample-timeline.svg (KUORUM_REWRITE=1 upd
   t.end();
 });
 
-void t.test('timelineSvg escapes foreign texts', (t) => {
+void t.test('timelineSvg escapes untrusted strings', (t) => {
   t.match(timelineSvg(sampleResult), 'something &lt;odd&gt;');
   t.notMatch(timelineSvg(sampleResult), '<odd>');
   t.end();
@@ -29,7 +29,7 @@ void t.test('availabilityOf counts the time without acknowledged writes', (t) =>
   t.end();
 });
 
-void t.test('tooLong names an outage that no fault explains', (t) => {
+void t.test('tooLong reports an outage that no fault explains', (t) => {
   const done = [1, 2, 70, 71, 131].map((s) => ({ startMs: s * 1000, endMs: s * 1000, ok: true, write: true }));
   t.strictSame(tooLong('etcd', availabilityOf(done, 132_000)), [
     'no write to the etcd API was acknowledged from 2.0 s to 70.0 s',
@@ -37,7 +37,7 @@ void t.test('tooLong names an outage that no fault explains', (t) => {
   t.end();
 });
 
-void t.test('the time before the first fault is no outage', (t) => {
+void t.test('the time before the first fault is not an outage', (t) => {
   const late = sampleCalls.filter(({ startMs }) => startMs >= 4200);
   t.hasStrict(availabilityOf(late, 10_000, 4200), { available: 1, longestMs: 100 });
   t.strictSame(outagesByFault([{ ...sampleFaults[0]!, fromMs: 4000 }], late, 10_000)[0]?.longestMs, 250);
@@ -49,7 +49,7 @@ void t.test('availabilityOf is 0 for a run without a write', (t) => {
   t.end();
 });
 
-void t.test('outagesByFault returns the longest silence during or shortly after each fault', (t) => {
+void t.test('outagesByFault returns the longest outage during or shortly after each fault', (t) => {
   t.strictSame(outagesByFault(sampleFaults, sampleCalls, 10_000), [
     { fault: 'kill', count: 1, leaderHits: 1, medianMs: 1250, longestMs: 1250 },
     { fault: 'mute', count: 1, leaderHits: 0, medianMs: 100, longestMs: 100 },
@@ -57,7 +57,7 @@ void t.test('outagesByFault returns the longest silence during or shortly after 
   t.end();
 });
 
-void t.test('outagesByFault counts a silence once, although a second fault begins in it', (t) => {
+void t.test('outagesByFault counts an outage once, although a second fault begins in it', (t) => {
   const kill = sampleFaults[0]!;
   const second = { ...kill, fault: 'pause', fromMs: kill.fromMs + 1000 } as const;
   const lengths = outagesByFault([kill, second], sampleCalls, 10_000).map(({ fault, longestMs }) => [fault, longestMs]);

@@ -72,7 +72,7 @@ export interface ClientFigures {
     readonly kubeIncrements: number;
     readonly kubeEvents: number;
     readonly kubeGaps: number;
-    /** answers that were compared with a user's rights; absent without authentication */
+    /** answers that were compared with a user's permissions; absent without authentication */
     readonly authAnswers?: number;
     readonly checkMs: number;
   };
@@ -81,7 +81,7 @@ export interface ClientFigures {
   readonly violations: readonly Violation[];
 }
 
-/** The result of a run whose load were our own clients. */
+/** The result of a run that used our own clients as the load. */
 export type RunResult = ChaosResult & ClientFigures;
 
 export const hasFigures = (result: ChaosResult): result is RunResult => result.checked !== undefined;

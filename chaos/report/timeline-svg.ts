@@ -4,7 +4,7 @@ import type { Throughput } from './availability.ts';
 import type { RunResult } from './run-result.ts';
 
 /**
- * Draws a run as rows with a common axis of time:
+ * Draws a run as rows with a common time axis:
  *
  *     calls per second  ▁▂▆▇▇▇▁▁▂▇▇▇     etcd API as an area, Kubernetes API as a line
  *     replica-1         ███████░░░░░░     thick while it leads, with a strip above it for its faults

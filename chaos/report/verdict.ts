@@ -69,7 +69,7 @@ function checkLines({ name, place, outcome, problems, measured }: Check): string
   ];
 }
 
-/** Returns the verdict, a line for each check with its problems, and what the faults of nodes have tried. */
+/** Returns the verdict, a line for each check with its problems, and the notes of the node faults. */
 export function verdictText({ verdict, scenario, seed, durationMs, faults, checks }: ChaosResult): string {
   const run = `${counted(faults.length, 'fault')} in ${Math.round(durationMs / 1000)} s`;
   return [
@@ -81,7 +81,7 @@ export function verdictText({ verdict, scenario, seed, durationMs, faults, check
 
 /**
  * Returns a test case for each check.
- * What keeps a run from being complete is an error, so that CI does not show it as green.
+ * An incomplete run is reported as an error, so that CI does not show it as green.
  */
 export function junitReport(result: ChaosResult): string {
   const interruption: Check = { name: 'the run ends', outcome: 'not tried', problems: ['it was interrupted'] };

@@ -15,7 +15,7 @@ function weighted(random: Random, entries: readonly FaultEntry[]): FaultEntry {
 }
 
 /**
- * Draws entries without an end. One of the scenario's own comes first.
+ * Draws entries endlessly. One of the scenario's own faults comes first.
  * Each comes once before any comes again, so that a short run covers as many as possible. Then the weights decide.
  */
 function* drawn(all: readonly FaultEntry[], random: Random): Generator<FaultEntry, void> {
@@ -39,7 +39,7 @@ export function* planFaults(scenario: Scenario, replicas: number, random: Random
       prefersLeader: random.next() < scenario.leaderChance,
       pick: random.next(),
       strength: random.next(),
-      // even a short command meets the first fault
+      // the first fault starts at once, so that it hits even a short command
       gapMs: between(random, number === 1 ? [0, 0] : scenario.gapMs),
       durationMs: between(random, entry.durationMs ?? faultKindOf(entry.fault).durationMs),
       overlaps: random.next() < scenario.overlapChance && replicas > 1,
@@ -48,7 +48,7 @@ export function* planFaults(scenario: Scenario, replicas: number, random: Random
 }
 
 /**
- * The time of our clients before the first fault, and the time after the last one in which its effects may still show.
+ * How long our clients run before the first fault, and after the last one, whose effects may show late.
  */
 export const warmUpMs = 1500;
 export const coolDownMs = 2000;

@@ -15,7 +15,7 @@ expect:
   - { ready: Deployment/web, within: 5s }
 `;
 
-void t.test('readScenario reads a file as editors save it', async (t) => {
+void t.test('readScenario reads a file in the formats that editors save', async (t) => {
   const folder = t.testdir({
     plain: text,
     windows: `\ufeff${text.replaceAll('\n', '\r\n')}`,
@@ -42,7 +42,7 @@ void t.test('readScenario reads a file as editors save it', async (t) => {
   }
 });
 
-const mistakes: readonly (readonly [text: string, told: string])[] = [
+const mistakes: readonly (readonly [text: string, message: string])[] = [
   ['# nothing\n', '1: the file is empty'],
   ['gap: 1s', '1: the scenario needs a list "faults"'],
   ['faults: []\n---\nfaults: []', '2: the file has several documents'],
@@ -61,7 +61,7 @@ const mistakes: readonly (readonly [text: string, told: string])[] = [
   ['faults:\n- fault: node-cut\n  target: leader', '3: target of node-cut must be a node'],
   ['faults:\n- fault: pod-kill', '2: the fault pod-kill needs the labels of its pods'],
   ['faults:\n- fault: pod-kill\n  target: web', '3: target must select pods'],
-  ['faults:\n- fault: pod-kill\n  target: a=b c', '3: target is no label selector'],
+  ['faults:\n- fault: pod-kill\n  target: a=b c', '3: target is not a label selector'],
   ['faults:\n- {fault: pod-kill, target: a=b, duration: 1s}', '2: duration has no effect for pod-kill'],
   ['faults:\n- {fault: kill, weight: 2}', '2: weight has no effect without "order: random"'],
   ['order: random\nfaults:\n- {fault: kill, at: 2s}', '3: at has no effect with "order: random"'],
@@ -73,8 +73,8 @@ const mistakes: readonly (readonly [text: string, told: string])[] = [
 ];
 
 void t.test('parseScenario names file and line of a mistake', async (t) => {
-  for (const [wrong, told] of mistakes)
-    t.throws(() => parseScenario(wrong, 'my.yaml', '/'), { message: `my.yaml:${told}`, exitCode: 2 }, told);
+  for (const [wrong, message] of mistakes)
+    t.throws(() => parseScenario(wrong, 'my.yaml', '/'), { message: `my.yaml:${message}`, exitCode: 2 }, message);
 });
 
 void t.test('the manual names each fault', async (t) => {

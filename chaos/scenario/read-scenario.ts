@@ -43,7 +43,7 @@ function selectorOf(value: YamlValue, example = 'app=web'): string {
   try {
     parseLabelSelector(text);
   } catch (error) {
-    value.refuse(`is no label selector: ${messageOf(error)}`);
+    value.refuse(`is not a label selector: ${messageOf(error)}`);
   }
   return text;
 }

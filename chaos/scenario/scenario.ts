@@ -16,9 +16,9 @@ export interface ReadyExpectation extends Placed {
   /** `deployment/web`, or a label selector */
   readonly ready: string;
   readonly namespace: string;
-  /** absent: as many as the workload wants */
+  /** default: the workload's desired number of pods */
   readonly atLeast?: number;
-  /** how long there may be fewer */
+  /** how long fewer pods may be ready */
   readonly withinMs: number;
 }
 export interface RunExpectation extends Placed {
@@ -32,7 +32,7 @@ export type Expectation = WritesExpectation | ReadyExpectation | RunExpectation;
 export interface Scenario {
   /** the file as the user has named it, or the name of one of ours */
   readonly name: string;
-  /** paths and commands start from this folder */
+  /** the base folder for relative paths and commands */
   readonly folder: string;
   readonly replicas?: number;
   readonly nodes?: number;
@@ -41,7 +41,7 @@ export interface Scenario {
   readonly isRandom: boolean;
   /** the time from the end of a fault (or from its start if they overlap) to the next */
   readonly gapMs: TimeRange;
-  /** the chance that a fault of a replica without a target hits the leader */
+  /** the chance that a replica fault without a target hits the leader */
   readonly leaderChance: number;
   /** the chance that a fault starts before the end of the previous one */
   readonly overlapChance: number;
@@ -54,7 +54,7 @@ export interface Scenario {
 export interface Offer {
   readonly replicas: readonly string[];
   readonly nodes: readonly string[];
-  /** the needs that it does not meet, each with a phrase that continues "needs" */
+  /** the needs that it does not meet, each with a phrase that follows "needs" in the message */
   readonly lacks: Readonly<Partial<Record<Need, string>>>;
 }
 
@@ -66,7 +66,7 @@ export const hasNeed = ({ faults }: Scenario, need: Need): boolean =>
 
 /**
  * Returns the faults without which a run is incomplete.
- * Our own mixes have more than fit into a short run, and need any one.
+ * The built-in random scenarios have more faults than fit into a short run, so any one of them is enough.
  */
 export const requiredFaults = ({ name, faults, isRandom }: Scenario): FaultEntry[] =>
   isRandom && builtInScenarios.has(name) ? [] : faults.filter(({ isExtra }) => !isExtra);
@@ -85,7 +85,7 @@ function lackOf({ fault, target }: FaultEntry, { replicas, nodes, lacks }: Offer
 }
 
 /**
- * Returns the scenario without the faults that the cluster does not allow, and tells which they are.
+ * Returns the scenario without the faults that the cluster does not allow, and reports which they are.
  * Throws a UserError if a fault is listed in order or has a target, or if none of the scenario's own faults remains.
  */
 export function fitScenario(scenario: Scenario, offer: Offer, tell: (text: string) => void): Scenario {
@@ -104,7 +104,10 @@ export function fitScenario(scenario: Scenario, offer: Offer, tell: (text: strin
   return { ...scenario, faults };
 }
 
-/** Returns the scenario for mixed versions. At random, every fifth fault changes the version of a replica. */
+/**
+ * Returns the scenario for mixed versions.
+ * In a random scenario, about every fifth fault changes the version of a replica.
+ */
 export function withVersionChanges(scenario: Scenario): Scenario {
   if (!scenario.isRandom || hasNeed(scenario, 'other-version')) return scenario;
   const weight = scenario.faults.reduce((sum, entry) => sum + entry.weight, 0) / 4 || 1;

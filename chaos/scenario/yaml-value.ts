@@ -35,7 +35,7 @@ export class YamlValue {
     if (this.#node === undefined) this.refuse('names an anchor that does not exist; put a text with * in quotes');
   }
 
-  /** Returns the file's only document. `name` says what it is. */
+  /** Returns the file's only document. `name` describes it in errors. */
   static parse(text: string, file: string, name: string): YamlValue {
     const lines = new LineCounter();
     const composer = new Composer({ schema: 'failsafe', uniqueKeys: false });
@@ -65,7 +65,7 @@ export class YamlValue {
     return isMap(this.#node);
   }
 
-  /** `problem` continues the key: "must be a list". */
+  /** `problem` follows the key in the message, such as "must be a list". */
   refuse(problem: string): never {
     throw new UserError(`${this.place}: ${this.#name} ${problem}`.slice(0, problemCharactersMax), 2);
   }
@@ -88,7 +88,7 @@ export class YamlValue {
     return this.refuse(`must be a whole number from ${min} to ${max}, not "${this.text()}"`);
   }
 
-  /** `itemName` says what each item is. */
+  /** `itemName` describes each item in errors. */
   list(itemName: string): YamlValue[] {
     if (!isSeq(this.#node)) return this.refuse('must be a list: begin each item with "- "');
     if (this.#node.items.length > itemsMax) this.refuse(`has more than ${itemsMax} items`);

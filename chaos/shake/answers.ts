@@ -63,7 +63,7 @@ function portAnswerOf(item: YamlValue, fromStep: number): PortAnswer {
   };
 }
 
-/** Puts the answers of a file before the `earlier` ones, since the first match counts. Errors name file and line. */
+/** Puts the answers of a file before the `earlier` ones, since the first match wins. Errors name file and line. */
 export function withAnswers(earlier: Answers, text: string, file: string, fromStep: number): Answers {
   const { exec, ports } = YamlValue.parse(text, file, 'a file of answers').fields(['exec', 'ports']);
   return {
@@ -76,7 +76,7 @@ export const answerToExec = ({ exec }: Answers, step: number, pod: string, comma
   exec.find((one) => one.fromStep <= step && one.pod.test(pod) && command.includes(one.command));
 
 export interface PortRequest {
-  /** the name of the pod, or of the Service through which the operator asks */
+  /** the name of the pod, or of the Service that the operator calls */
   readonly pod: string;
   readonly port: number;
   readonly method: string;

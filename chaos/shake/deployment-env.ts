@@ -8,7 +8,7 @@ import type { PodSources } from '../../node/kubelet/sources/pod-sources.ts';
 /** The operator's process runs on this machine. */
 const node = { name: 'localhost', ips: ['127.0.0.1'], allocatable: {} };
 
-/** Does what the API server does with `stringData`. */
+/** Merges `stringData` into `data`, as the API server does. */
 function stored({ data, stringData = {}, ...rest }: Secret): Secret {
   const encoded = Object.entries(stringData).map(([key, text]) => [key, Buffer.from(text).toString('base64')]);
   return { ...rest, data: { ...data, ...(Object.fromEntries(encoded) as Record<string, string>) } };

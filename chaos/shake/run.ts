@@ -58,7 +58,7 @@ export interface StepOutcome {
   readonly turns: Readonly<Record<string, number>>;
   /** the quiet time before the operator's first write */
   readonly reactionMs: number;
-  /** the longest quiet time that a change has ended */
+  /** the longest quiet time before a change */
   readonly pauseMs: number;
 }
 
@@ -88,12 +88,12 @@ export interface Run {
   readonly electsLeader: boolean;
   /** true if the operator listens on a fixed port */
   readonly listens: boolean;
-  /** the indexes of the faults whose place the run has reached, in their order */
+  /** the indexes of the faults whose injection point the run has reached, in their order */
   readonly injected: readonly number[];
   readonly durationMs: number;
   /**
-   * the first step that ended in another state than the reference.
-   * A run without faults goes on, and has the differences of all steps
+   * the first step that ended in a different state from the reference.
+   * A run without faults continues, and has the differences of all steps
    */
   readonly mismatch?: { readonly step: number; readonly differences: readonly Difference[] };
 }

@@ -19,7 +19,7 @@ import type { ExperimentOptions } from './testbed/experiment.ts';
 export interface SearchSettings {
   readonly scenario: Scenario;
   readonly timing: Timing;
-  /** ids or their first parts; empty for all */
+  /** plan ids or their prefixes; empty for all */
   readonly plans: readonly string[];
   readonly ignored: readonly Ignored[];
   /** returns the file for a plan's recording */
@@ -48,7 +48,7 @@ export class LateChange extends Error {
 const symptomOf = ({ differences }: Mismatch): string => differences[0]!.symptom;
 const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
-/** An id is also the first part of the ids of later occurrences. */
+/** Matches an id or a short prefix. A full id must not match the ids of later occurrences, which begin with it. */
 const isMeant = ({ id }: Plan, wanted: string): boolean =>
   id === wanted || (id.startsWith(`${wanted}:`) && wanted.split(':').length < 4);
 
@@ -72,7 +72,7 @@ export class Search {
   readonly #repetitions = new Map<string, Promise<void>>();
   /** `TYPE SYMPTOM` of symptoms that go away with time */
   readonly #slow = new Set<string>();
-  /** symptoms that further clean runs have had */
+  /** symptoms that also appeared in further clean runs */
   readonly #byChance = new Set<string>();
   #isOver = false;
 
@@ -136,7 +136,7 @@ export class Search {
     return this.#runExperiment({ reference: this.#reference, timing: this.#settings.timing, ...options }, isUrgent);
   }
 
-  /** Runs the next plans in one experiment. The confirmation of a suspect goes on beside later turns. */
+  /** Runs the next plans in one experiment. The confirmation of a suspect runs in parallel with later turns. */
   async #takeTurn(onSuspect: (confirmation: Promise<void>) => void): Promise<void> {
     const waiting = this.#plans.filter((plan) => this.#waiting.has(plan));
     const plans = nextTurn(waiting, this.#turns);
@@ -181,7 +181,7 @@ export class Search {
     else this.#decide(plan, outcome === 'slow' ? 'passed' : outcome);
   }
 
-  /** Runs a plan alone and with the long timeouts, and lets the reference wait as long. */
+  /** Runs a plan alone and with the long timeouts, while a clean run waits equally long. */
   async #repeat(plan: Plan, first: Mismatch): Promise<Run> {
     const recording = this.#settings.recordingOf(plan.id);
     const repeat = (): Promise<Run> => this.#experiment({ faults: [plan.fault], isRepetition: true, recording }, true);

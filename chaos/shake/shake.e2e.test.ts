@@ -6,7 +6,7 @@ import { kuorum } from '../../testing/local-cluster.ts';
 import { ownNetwork } from './testbed-pool.ts';
 import { shakeOperator, testingFile } from './testing/shake-operator.ts';
 
-t.setTimeout(900_000); // for a file that hangs; busy machines are slow
+t.setTimeout(900_000); // only catches a hang; busy machines are slow
 
 void t.test('kuorum shake finds a crash between two writes, and keeps its recording', async (t) => {
   const folder = t.testdir();
@@ -86,6 +86,6 @@ void t.test(
 void t.test('kuorum shake exits with 2 if it cannot run', async (t) => {
   const { code, stderr } = await kuorum(['shake', '--steps', 'no-such-folder', '--', 'true']);
   t.equal(code, 2);
-  t.match(stderr, 'no-such-folder is no folder');
+  t.match(stderr, 'no-such-folder is not a folder');
   t.equal((await kuorum(['shake', '--', 'true'])).code, 2);
 });

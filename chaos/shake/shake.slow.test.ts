@@ -1,8 +1,8 @@
-/** `kuorum shake` finds an operator's bug with each fault, and nothing in all plans of its corrected twin. */
+/** `kuorum shake` finds an operator's bug with each fault, and no bug in any plan of the fixed operator. */
 import t from 'tap';
 import { sharedShaker } from './testing/shared-shaker.ts';
 
-t.setTimeout(3_600_000); // for a file that hangs; busy machines are slow
+t.setTimeout(3_600_000); // only catches a hang; busy machines are slow
 
 const shakeOperator = sharedShaker(t);
 

@@ -11,7 +11,7 @@ import { podPortRanges } from './testbed/pod-ports.ts';
 import type { TestbedOptions } from './testbed/testbed.ts';
 
 interface TimedSettings extends SearchSettings {
-  /** the limit of the whole run. Only the first clean run may take longer, since nothing can be said without it */
+  /** the limit of the whole run. Only the first clean run may take longer, since there is no result without it */
   readonly timeMs: number;
   readonly signal: AbortSignal;
 }
@@ -23,13 +23,13 @@ export interface ShakeSettings extends TestbedOptions, TimedSettings {
 /** The testbeds that are ready, or soon will be. */
 interface Testbeds {
   readonly run: RunExperiment;
-  /** the starts of all but the first */
+  /** promises for the start of all testbeds but the first */
   readonly others: readonly Promise<void>[];
 }
 
 /** The part of `timeMs` that is kept for stopping the clusters. */
 const stopMsOf = (timeMs: number): number => Math.min(3000, timeMs / 10);
-/** The quiet time after which the operator is taken to have opened its ports. */
+/** The quiet time after which the operator is assumed to have opened its ports. */
 const listenMs = 300;
 
 /** Starts the first testbed, and begins to start the others. */
@@ -70,7 +70,7 @@ export async function shakeOn(starting: Promise<Testbeds>, settings: TimedSettin
 
   const searchWith = async ({ run, others }: Testbeds, { timing }: SearchSettings): Promise<void> => {
     const clean = (): Promise<Run> => run({ timing, ignored });
-    // two clusters show the fields in which clusters differ
+    // two clean runs reveal the fields that differ even without faults
     const running = [clean(), others.length > 0 ? Promise.race(others).then(clean) : clean()];
     const first = await Promise.race(running);
     // if the time ends before the second run, the first one names the plans that did not run

@@ -12,27 +12,30 @@ const binding = (name: string): string => manifest('RoleBinding', { subjects: [{
 const noNote = (text: string): void => void t.fail(text);
 const kinds = (objects: readonly { kind: string }[]): string => objects.map(({ kind }) => kind).join();
 
-void t.test('readScenario sorts steps by number, and takes what installs the operator as setup', async (t) => {
-  const folder = t.testdir({
-    'rbac.yaml': binding('operator'),
-    '1-all.yaml': `${definition}\n---\n${shop}`,
-    '2-Patch.yml': shop,
-    '10-delete.yaml': shop,
-    'package.json': '{}',
-    'operator.js': '',
-  });
-  symlinkSync('nowhere', join(folder, '.#2-Patch.yml'));
-  symlinkSync('nowhere', join(folder, 'notes'));
-  const { setup, steps, account } = await readScenario(folder, undefined, noNote);
-  t.equal(kinds(setup), 'RoleBinding,CustomResourceDefinition');
-  t.strictSame(
-    steps.map(({ action, objects }) => `${action} ${kinds(objects)}`),
-    ['apply Shop', 'patch Shop', 'delete Shop'],
-  );
-  t.equal(account, 'default/operator');
-});
+void t.test(
+  'readScenario sorts steps by number, and treats the objects that install the operator as setup',
+  async (t) => {
+    const folder = t.testdir({
+      'rbac.yaml': binding('operator'),
+      '1-all.yaml': `${definition}\n---\n${shop}`,
+      '2-Patch.yml': shop,
+      '10-delete.yaml': shop,
+      'package.json': '{}',
+      'operator.js': '',
+    });
+    symlinkSync('nowhere', join(folder, '.#2-Patch.yml'));
+    symlinkSync('nowhere', join(folder, 'notes'));
+    const { setup, steps, account } = await readScenario(folder, undefined, noNote);
+    t.equal(kinds(setup), 'RoleBinding,CustomResourceDefinition');
+    t.strictSame(
+      steps.map(({ action, objects }) => `${action} ${kinds(objects)}`),
+      ['apply Shop', 'patch Shop', 'delete Shop'],
+    );
+    t.equal(account, 'default/operator');
+  },
+);
 
-void t.test('readScenario asks which ServiceAccount is meant if several have rights', async (t) => {
+void t.test('readScenario asks which ServiceAccount is meant if several have role bindings', async (t) => {
   const folder = t.testdir({ '00-rights.yaml': `${binding('a')}\n---\n${binding('b')}` });
   await t.rejects(readScenario(folder, undefined, noNote), /default\/a and default\/b: .* --service-account/);
   t.equal((await readScenario(folder, 'b', noNote)).account, 'default/b');
@@ -40,7 +43,7 @@ void t.test('readScenario asks which ServiceAccount is meant if several have rig
 });
 
 void t.test(
-  "readScenario takes the variables of the operator's Deployment, and names those that it cannot",
+  'readScenario reads the variables of the operator’s Deployment, and reports those that it cannot resolve',
   async (t) => {
     const env = [
       { name: 'SHOP_NAMESPACE', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } },

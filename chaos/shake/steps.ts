@@ -26,9 +26,9 @@ export interface Scenario {
   /** exists before the operator starts */
   readonly setup: readonly Manifest[];
   readonly steps: readonly Step[];
-  /** `namespace/name` of the operator's ServiceAccount; undefined for all rights */
+  /** `namespace/name` of the operator's ServiceAccount; undefined for full permissions */
   readonly account: string | undefined;
-  /** the variables of the operator's Deployment */
+  /** the environment variables of the operator's Deployment */
   readonly env: Readonly<Record<string, string>>;
   readonly answers: Answers;
 }
@@ -50,14 +50,16 @@ export const ofKind = <T>(objects: readonly Manifest[], kind: RegExp): T[] =>
 
 function namesIn(folder: string): string[] {
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) {
-    throw new UserError(`${folder} is no folder; --steps needs one with files such as 00-crd.yaml and 01-apply.yaml`);
+    throw new UserError(
+      `${folder} is not a folder; --steps needs one with files such as 00-crd.yaml and 01-apply.yaml`,
+    );
   }
   const isStep = (name: string): boolean =>
     statSync(join(folder, name), { throwIfNoEntry: false })?.isDirectory()
       ? numberOf(name) >= 0
       : (numberOf(name) >= 0 && /\.(ya?ml|json)$/i.test(name)) ||
         (isManifestName(name) && !/^package(-lock)?\.json$/.test(name));
-  // editors keep their own files there, and Emacs a link to nowhere
+  // editors keep their own files there, and Emacs leaves a dangling link
   const names = readdirSync(folder).filter((name) => !name.startsWith('.') && isStep(name));
   if (names.length === 0) throw new UserError(`${folder} has no manifests, such as 00-crd.yaml and 01-apply.yaml`);
   return names.sort((a, b) => numberOf(a) - numberOf(b) || (a < b ? -1 : 1));
@@ -73,7 +75,7 @@ const accountsWithRights = (setup: readonly Manifest[]): string[] =>
     subjects.filter(({ kind }) => kind === 'ServiceAccount').map((one) => idOf({ ...metadata, ...one })),
   );
 
-/** The operator's own Deployment gets no pods, because the process stands for them. */
+/** The operator's own Deployment gets no pods, because the local process replaces them. */
 function stopOwnDeployment(setup: readonly Manifest[]): void {
   const accounts = accountsWithRights(setup);
   for (const deployment of ofKind<Deployment>(setup, /^Deployment$/)) {
@@ -81,7 +83,7 @@ function stopOwnDeployment(setup: readonly Manifest[]): void {
   }
 }
 
-/** Returns the ServiceAccount that has rights. Of several, it is the one that a Deployment uses. */
+/** Returns the ServiceAccount that has a role binding. If there are several, it is the one that a Deployment uses. */
 function accountIn(setup: readonly Manifest[]): string | undefined {
   const used = ofKind<Deployment>(setup, /^Deployment$/).map(accountOf);
   const all = [...new Set(accountsWithRights(setup))];
@@ -90,7 +92,10 @@ function accountIn(setup: readonly Manifest[]): string | undefined {
   throw new UserError(`the steps give rights to ${all.join(' and ')}: name the operator's with --service-account`);
 }
 
-/** Returns the Deployment that runs with the operator's ServiceAccount. In steps without rights, its name must tell. */
+/**
+ * Returns the Deployment that runs with the operator's ServiceAccount.
+ * If the setup has no role bindings, it is found by its name.
+ */
 function ownDeployment(setup: readonly Manifest[], account: string | undefined): Deployment | undefined {
   const accounts = account === undefined ? accountsWithRights(setup) : [account];
   const all = ofKind<Deployment>(setup, /^Deployment$/);
@@ -111,7 +116,7 @@ async function envIn(setup: readonly Manifest[], account: string | undefined, no
 
 /**
  * Returns the text of a file such as `answers.yaml` or `02-answers.yaml`.
- * Undefined for others, also for manifests of that name.
+ * Undefined for others, including manifests with such a name.
  */
 function answersTextOf(folder: string, name: string): string | undefined {
   if (!/^(\d+[-_. ]+)?answers\.ya?ml$/i.test(name)) return undefined;
@@ -123,7 +128,7 @@ function answersTextOf(folder: string, name: string): string | undefined {
  * Reads a folder of steps. The setup is what comes before the first of them:
  *
  *     rbac.yaml, 00-install/    without a number or with 0: setup, except for custom resources
- *     01-apply.yaml             its definitions, namespaces and rights are setup; the rest is step 1
+ *     01-apply.yaml             its definitions, namespaces and RBAC are setup; the rest is step 1
  *     02-patch.yaml             step 2
  *     02-answers.yaml           canned answers, from step 2 on
  */
@@ -147,7 +152,7 @@ export async function readScenario(folder: string, account: string | undefined, 
   for (const [index, { name, action, objects }] of files.entries()) {
     const isInstall = numberOf(name) <= 0 && actionOf(name) === undefined;
     const isFirst = action === 'apply' && steps.length === 0;
-    // a last file of such kinds is the step of an operator that watches them
+    // if the last file has such kinds, it is a step, for an operator that watches them
     const mayInstall = isFirst && actionOf(name) === undefined && index < files.length - 1;
     const own: Manifest[] = [];
     for (const object of objects) {

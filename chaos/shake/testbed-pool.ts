@@ -10,8 +10,8 @@ import type { Run } from './run.ts';
 const errorCharactersMax = 2000;
 
 /**
- * Returns the command that gives a program a network of its own, so that its ports are free.
- * All addresses of `localRanges` belong to that network's loopback. Undefined if this machine cannot.
+ * Returns the command that runs a program in its own network namespace, so that its ports are free.
+ * All addresses of `localRanges` belong to that network's loopback. Undefined if this machine does not support that.
  */
 export function ownNetwork(localRanges: readonly string[] = []): string[] | undefined {
   const asUser = process.getuid?.() === 0 ? [] : ['--map-current-user', '--keep-caps'];
@@ -37,13 +37,13 @@ export class TestbedPool {
     this.#options = options;
   }
 
-  /** Starts a testbed. `wrapper` is the command before its own. */
+  /** Starts a testbed. `wrapper` is a prefix for its command line. */
   async add(wrapper: readonly string[] = []): Promise<void> {
     if (this.#isClosed) return;
     const { file, flags } = ownProgram();
-    const words = [...wrapper, process.execPath, ...flags, file, 'shake-rig'];
-    // Ctrl-C is for this process, whose end the testbed notices
-    const testbed = spawn(words[0]!, words.slice(1), {
+    const commandLine = [...wrapper, process.execPath, ...flags, file, 'shake-rig'];
+    // detached, so that Ctrl-C reaches only this process; the testbed notices when it exits
+    const testbed = spawn(commandLine[0]!, commandLine.slice(1), {
       detached: true,
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],

@@ -77,7 +77,7 @@ export function corruptPerhaps<H extends History>(random: Random, history: H): H
   return replaced(history, i, isOpen ? { ...operation, return: operation.return ?? Infinity } : operation);
 }
 
-/** Returns the operation with the wrong answer, or undefined if the change fits no operation. */
+/** Returns the history with one wrong answer, and that operation's id, or undefined if the change fits no operation. */
 export function corruptSurely<H extends History>(
   random: Random,
   history: H,

@@ -123,7 +123,7 @@ export function operation(story: Story, id: number): Mutable<Operation> {
 }
 
 /** Returns the responses of watch `id` that have events. */
-export function told(story: Story, id: number): Mutable<WatchResponse & { events: Event[] }>[] {
+export function eventResponses(story: Story, id: number): Mutable<WatchResponse & { events: Event[] }>[] {
   const { responses } = story.watches[id - 1]!;
   return responses.filter(({ kind }) => kind === 'events') as Mutable<WatchResponse & { events: Event[] }>[];
 }

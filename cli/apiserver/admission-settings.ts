@@ -119,7 +119,7 @@ function choiceFrom(values: FlagValues): Required<PluginChoice> {
   return { enable: alone, disable: others };
 }
 
-/** Reads the rules of admission. Throws a UserError that names the flag. */
+/** Reads the admission settings. Throws a UserError that names the flag. */
 export function admissionFrom(values: FlagValues, log: Log): ApiServerOptions['admission'] {
   const choice = choiceFrom(values);
   try {

@@ -75,7 +75,7 @@ function fileSink(values: FlagValues, path: string, log: Log): AuditSink {
   return truncating(values, 'audit-log', { write: (event) => batches.write(event), close });
 }
 
-/** Returns a list of events, whose items have no kind. */
+/** Returns an EventList as JSON. Its items omit `kind` and `apiVersion`. */
 const listOf = (events: readonly string[]): string =>
   `{"kind":"EventList","apiVersion":"audit.k8s.io/v1","metadata":{},"items":[${events.map((event) => event.replace(eventHead, '{')).join(',')}]}`;
 

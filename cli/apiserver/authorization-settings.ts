@@ -39,15 +39,15 @@ function webhookFrom(values: FlagValues): AuthorizerSetting {
 }
 
 function modesFrom(values: FlagValues): AuthorizerSetting[] {
-  const asked = values.list('authorization-mode');
+  const requested = values.list('authorization-mode');
   const isKnown = (mode: string): mode is AuthorizationMode => authorizationModes.some((known) => known === mode);
-  if (asked.length === 0) throw new UserError('at least one authorization-mode must be passed');
-  if (values.optional(webhookFlag) !== undefined && !asked.includes('Webhook')) {
+  if (requested.length === 0) throw new UserError('at least one authorization-mode must be passed');
+  if (values.optional(webhookFlag) !== undefined && !requested.includes('Webhook')) {
     throw new UserError(`cannot specify --${webhookFlag} without mode Webhook`);
   }
-  return asked.map((mode, index) => {
-    if (asked.indexOf(mode) !== index) {
-      throw new UserError(`authorization-mode [${asked.join(' ')}] has mode specified more than once`);
+  return requested.map((mode, index) => {
+    if (requested.indexOf(mode) !== index) {
+      throw new UserError(`authorization-mode [${requested.join(' ')}] has mode specified more than once`);
     }
     if (mode === 'ABAC') throw new UserError('--authorization-mode=ABAC is not supported by Kuorum: use RBAC');
     if (mode === 'Webhook') return webhookFrom(values);

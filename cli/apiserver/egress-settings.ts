@@ -21,7 +21,7 @@ function textAt(path: string): string {
   }
 }
 
-/** Returns the outgoing connections of a server that runs alone. */
+/** Returns the egress configuration of a standalone API server. */
 export function egressFrom(values: FlagValues): Egress {
   const path = values.optional(flag);
   if (path === undefined) return new Egress();

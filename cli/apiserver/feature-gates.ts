@@ -2,7 +2,7 @@ import { isFeature, type Feature } from '../../api/schema/features.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Notice } from '../flags/foreign-flag.ts';
 
-// The feature gates of kube-apiserver 1.37, by their values there.
+// The feature gates of kube-apiserver 1.37, grouped by their upstream defaults.
 /** always on */
 const lockedOn =
   'AggregatedDiscoveryRemoveBetaType CPUManagerPolicyOptions CRDValidationRatcheting ' +
@@ -104,14 +104,14 @@ const groups: ReadonlySet<string> = new Set(['AllAlpha', 'AllBeta']);
 const isOn: Readonly<Record<string, boolean>> = { true: true, false: false, t: true, f: false, '1': true, '0': false };
 
 export interface FeatureGates {
-  /** the gates that Kuorum follows */
+  /** the gates that take effect in Kuorum */
   readonly chosen: ReadonlyMap<Feature, boolean>;
   readonly notices: readonly Notice[];
 }
 
 /**
- * Reads `A=true,B=false`. Errors have Kubernetes' words.
- * Kuorum switches few features, so another gate that differs from the default only causes a line in the log.
+ * Reads `A=true,B=false`. Error messages match those of Kubernetes.
+ * Only a few gates take effect in Kuorum. Changing any other gate from its default only logs a warning.
  */
 export function readFeatureGates(texts: readonly string[]): FeatureGates {
   const notices: Notice[] = [];

@@ -11,7 +11,7 @@ import { serverSettings } from './server-settings.ts';
 
 const store = '--etcd-servers=http://127.0.0.1:2379';
 
-void t.test('flags are read like by pflag', (t) => {
+void t.test('flags are parsed as pflag parses them', (t) => {
   const { values, given, asks } = readApiserverFlags([
     '--etcd-servers',
     'http://a:1,http://b:2',
@@ -52,7 +52,7 @@ const refusals: readonly [string, readonly string[], RegExp][] = [
   ['an unknown flag', [store, '--nmae=x'], /^unknown flag: --nmae$/],
   ['a slip in a flag', [store, '--secure-prot=1'], /^unknown flag: --secure-prot \(did you mean --secure-port\?\)$/],
   ['an unknown letter', [store, '-x'], /^unknown shorthand flag: 'x' in -x$/],
-  ['a word that is no flag', [store, 'now'], /does not take any arguments, got "now"/],
+  ['a word that is not a flag', [store, 'now'], /does not take any arguments, got "now"/],
   ['no value', ['--etcd-servers'], /^flag needs an argument: --etcd-servers$/],
   ['no store', [], /^required flag --etcd-servers is not set$/],
   ['a number that is none', [store, '--secure-port=https'], /invalid argument "https" for "--secure-port"/],
@@ -129,7 +129,7 @@ void t.test('flags without effect are accepted, and the log says why', (t) => {
   t.end();
 });
 
-/** as kubeadm writes them for kube-apiserver, but for the folder */
+/** as kubeadm writes them for kube-apiserver, but without the directory in paths */
 const ofKubeadm =
   `--advertise-address=192.0.2.2 --allow-privileged=true --authorization-mode=Node,RBAC --client-ca-file=ca.crt
   --enable-admission-plugins=NodeRestriction --enable-bootstrap-token-auth=true --etcd-cafile=ca.crt --etcd-certfile=c.crt

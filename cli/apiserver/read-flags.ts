@@ -25,15 +25,15 @@ interface GivenFlag {
 const ownFlags = new Map<string, TableFlag>(apiserverFlags.map((flag) => [flag.name, flag]));
 const others = new Map<string, ForeignFlag>(foreignFlags.map((flag) => [flag.name, flag]));
 const special: Readonly<Record<string, Flag['type']>> = { version: 'text', help: 'boolean' };
-/** Flags with one dash. Their value follows directly or in the next word. */
+/** Flags with one dash. Their value follows directly or in the next argument. */
 const shorthands: Readonly<Record<string, string>> = { h: 'help', v: 'v' };
-/** The values of flags without a value on the command line. */
-const valueAlone: Readonly<Record<string, string>> = { version: 'true' };
+/** The implied values of flags that are given without one. */
+const impliedValues: Readonly<Record<string, string>> = { version: 'true' };
 
 const typeOf = (name: string): Flag['type'] | undefined =>
   Object.hasOwn(special, name) ? special[name] : (ownFlags.get(name) ?? others.get(name))?.type;
 
-/** Splits a flag into its name and the value after `=`. Throws a UserError if the word is no flag. */
+/** Splits a flag into its name and the value after `=`. Throws a UserError if the argument is not a flag. */
 function flagOf(arg: string): { name: string; value: string | undefined } {
   const short = /^-([a-zA-Z])(?:=?([^]+))?$/.exec(arg);
   if (short !== null) {
@@ -50,7 +50,7 @@ function flagOf(arg: string): { name: string; value: string | undefined } {
   return { name: (long[1] ?? '').replaceAll('_', '-'), value: long[2] };
 }
 
-/** Reads a command line like the library pflag: `--name value`, `--name=value`, `--yes-or-no`, `-v2`. */
+/** Parses a command line as Go's pflag does: `--name value`, `--name=value`, `--yes-or-no`, `-v2`. */
 function readLine(args: readonly string[]): GivenFlag[] {
   const given: GivenFlag[] = [];
   for (let i = 0; i < args.length; i++) {
@@ -60,7 +60,7 @@ function readLine(args: readonly string[]): GivenFlag[] {
       throw new UserError(`unknown flag: --${name}${didYouMean(name, [...ownFlags.keys(), ...others.keys()], '--')}`);
     if (value !== undefined) given.push({ name, text: value });
     else if (type === 'boolean') given.push({ name, text: 'true' });
-    else if (Object.hasOwn(valueAlone, name)) given.push({ name, text: valueAlone[name] ?? '' });
+    else if (Object.hasOwn(impliedValues, name)) given.push({ name, text: impliedValues[name] ?? '' });
     else if (i + 1 < args.length) given.push({ name, text: args[++i] ?? '' });
     else throw new UserError(`flag needs an argument: --${name}`);
   }
@@ -68,7 +68,7 @@ function readLine(args: readonly string[]): GivenFlag[] {
 }
 
 /**
- * Returns a flag's value. If the flag occurs several times, a list gets all items, and otherwise the last value counts.
+ * Returns a flag's value. If the flag occurs several times, a list gets all items, and otherwise the last value wins.
  */
 function valueOf(flag: TableFlag, texts: readonly string[]): FlagValue {
   if (flag.type !== 'list') return readTableFlag(flag, texts.at(-1) ?? '');
@@ -76,7 +76,7 @@ function valueOf(flag: TableFlag, texts: readonly string[]): FlagValue {
   return texts.flatMap((text) => readTableFlag(flag, text) as readonly string[]);
 }
 
-function settle(flags: readonly GivenFlag[], notices: Notice[]): Pick<ApiserverSettings, 'values' | 'given'> {
+function resolveFlags(flags: readonly GivenFlag[], notices: Notice[]): Pick<ApiserverSettings, 'values' | 'given'> {
   const texts = new Map<string, string[]>();
   for (const { name, text } of flags) {
     const foreign = others.get(name);
@@ -104,10 +104,10 @@ export function readApiserverFlags(args: readonly string[]): ApiserverSettings {
   const notices: Notice[] = [];
   const line = readLine(args);
   const asked = (name: string): boolean => line.some((flag) => flag.name === name && flag.text !== 'false');
-  if (asked('help')) return { ...settle([], []), notices, asks: 'help' };
-  if (asked('version')) return { ...settle([], []), notices, asks: 'version' };
-  const settled = settle(line, notices);
-  requireAll(settled.given);
-  notices.push(...readFeatureGates(settled.values.list('feature-gates')).notices);
-  return { ...settled, notices, asks: 'run' };
+  if (asked('help')) return { ...resolveFlags([], []), notices, asks: 'help' };
+  if (asked('version')) return { ...resolveFlags([], []), notices, asks: 'version' };
+  const resolved = resolveFlags(line, notices);
+  requireAll(resolved.given);
+  notices.push(...readFeatureGates(resolved.values.list('feature-gates')).notices);
+  return { ...resolved, notices, asks: 'run' };
 }

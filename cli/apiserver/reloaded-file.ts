@@ -4,27 +4,27 @@ import { yamlText } from '../../base/text/yaml-text.ts';
 import type { Log } from '../../base/log.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 
-const lookPeriodMs = 5_000;
+const pollPeriodMs = 5_000;
 
 export interface ReloadedFileOptions<T> {
   /** the flag's name, for errors */
   readonly flag: string;
   readonly path: string;
   readonly parse: (text: string) => T;
-  /** default: the file's text without byte order mark and with LF as line end */
+  /** default: the file's text without byte order mark and with LF line endings */
   readonly read?: (path: string) => string;
   readonly log: Log;
   /** false if the file is read only once */
   readonly reloads?: boolean;
-  /** rejects if a changed text must not take effect yet. It is asked again in each period */
+  /** rejects if a changed text must not take effect yet. It is called again in each period */
   readonly admit?: ((text: string) => Promise<void>) | undefined;
   /** a multiple of 100 ms; default 5 s */
   readonly periodMs?: number;
 }
 
 /**
- * Reads a file again when it changes. An unusable file is a UserError at the start.
- * Later, the old content stays in use, and the log says so.
+ * Reads a file again when it changes. At startup, an invalid file throws a UserError.
+ * Later it only logs an error, and the old content stays in use.
  */
 export class ReloadedFile<T> {
   readonly #options: ReloadedFileOptions<T>;
@@ -34,10 +34,10 @@ export class ReloadedFile<T> {
   #value: T;
   /** the changed content that `admit` has not accepted yet, with the last reason */
   #waiting: { readonly text: string; readonly value: T; obstacle?: string } | undefined;
-  #isAsking = false;
+  #isAdmitting = false;
 
   constructor(options: ReloadedFileOptions<T>) {
-    const { flag, path, parse, read, reloads = true, periodMs = lookPeriodMs } = options;
+    const { flag, path, parse, read, reloads = true, periodMs = pollPeriodMs } = options;
     this.#options = options;
     this.#read = read ?? ((file) => yamlText(readFileSync(file)));
     try {
@@ -66,7 +66,7 @@ export class ReloadedFile<T> {
         this.#waiting = undefined;
         this.#waiting = { text, value: parse(text) };
       }
-      void this.#takeWaiting();
+      void this.#applyWaiting();
     } catch (error) {
       log.error(
         { flag, path, error: messageOf(error) },
@@ -75,11 +75,11 @@ export class ReloadedFile<T> {
     }
   }
 
-  async #takeWaiting(): Promise<void> {
+  async #applyWaiting(): Promise<void> {
     const { flag, path, admit, log } = this.#options;
     const waiting = this.#waiting;
-    if (waiting === undefined || this.#isAsking) return;
-    this.#isAsking = true;
+    if (waiting === undefined || this.#isAdmitting) return;
+    this.#isAdmitting = true;
     try {
       if (admit !== undefined) await admit(waiting.text);
       this.#value = waiting.value;
@@ -91,7 +91,7 @@ export class ReloadedFile<T> {
         log.warn({ flag, path, error: obstacle }, 'the changed configuration must wait');
       waiting.obstacle = obstacle;
     } finally {
-      this.#isAsking = false;
+      this.#isAdmitting = false;
     }
   }
 }

@@ -149,7 +149,7 @@ function checkAddress(values: FlagValues, flag: string): string | undefined {
 }
 
 /**
- * Reads all settings of `kuorum apiserver` but its certificates and its log. Throws a UserError that names the flag.
+ * Reads all settings of `kuorum apiserver` except TLS and logging. Throws a UserError that names the flag.
  */
 export function serverSettings(
   { values, given }: ApiserverSettings,

@@ -26,7 +26,7 @@ async function pathsFrom(values: FlagValues): Promise<Pair> {
     throw new UserError('--tls-cert-file and --tls-private-key-file go together');
   }
   const dir = values.text('cert-dir');
-  // the files of earlier versions
+  // the paths that earlier versions used
   const earlier = { cert: join(dir, 'apiserver', 'cert.pem'), key: join(dir, 'apiserver', 'key.pem') };
   const names = { cert: 'apiserver.crt', key: 'apiserver.key' };
   const present = Object.values(names).filter((name) => existsSync(join(dir, name)));
@@ -77,7 +77,7 @@ const readSni = (files: readonly SniFiles[]): NamedCertificate[] =>
     ...(each.names !== undefined && { names: each.names }),
   }));
 
-/** Returns the port's certificates, which follow changes of their files. */
+/** Returns the serving certificates, which are reloaded when their files change. */
 export async function servingTlsFrom(values: FlagValues): Promise<ServingTls> {
   const paths = await pathsFrom(values);
   const sni = values.list('tls-sni-cert-key').map(sniFiles);

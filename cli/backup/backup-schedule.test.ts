@@ -37,7 +37,7 @@ async function oneMember(t: Test): Promise<TestCluster> {
   return cluster;
 }
 
-void t.test("backUp saves, reads the whole file, and keeps the newest few; others' files are left alone", async (t) => {
+void t.test('backUp saves and verifies a backup, keeps the newest few, and leaves other files alone', async (t) => {
   const cluster = await oneMember(t);
   const to = join(directory, 'kept');
   const options = { address: addressOf(gone, cluster.clientUrl(0)), directory: to, keep: 2, signal: never };
@@ -104,7 +104,7 @@ void t.test('backUpEvery reports a failed backup and continues', async (t) => {
   t.equal(readdirSync(to).length, 3, 'a failure removes nothing');
 });
 
-void t.test('without a leader there is a snapshot, but no backup', async (t) => {
+void t.test('without a leader, saving a snapshot works but backUp fails', async (t) => {
   const cluster = await TestCluster.start(3);
   t.teardown(() => cluster.stop());
   await cluster.stopMember(1);

@@ -86,7 +86,7 @@ const numberOf = (name: string): number => Number(/-(\d+)\.db$/.exec(name)?.[1] 
 const byTime = (a: string, b: string): number =>
   stampOf(a) === stampOf(b) ? numberOf(a) - numberOf(b) : stampOf(a) < stampOf(b) ? -1 : 1;
 
-/** Saves a backup and reads the whole file before it gets its name. Only then removes old ones. */
+/** Saves a backup, verifies it, and renames it to its final name. Only then removes old ones. */
 export async function backUp(options: Omit<BackupOptions, 'everyMs' | 'once'>): Promise<Backup> {
   const { address, directory, keep, signal } = options;
   let names: string[];
@@ -123,7 +123,9 @@ function report({ file, status, removed, ahead }: Backup, ms: number): void {
   );
 }
 
-/** Makes backups, once or until the signal. After a failure it prints the cause, and the next turn tries again. */
+/**
+ * Makes backups, once or until the signal. After a failure it prints the cause, and tries again at the next interval.
+ */
 export async function backUpEvery(options: BackupOptions): Promise<void> {
   const { everyMs, once, signal } = options;
   while (!signal.aborted) {

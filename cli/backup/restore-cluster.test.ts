@@ -26,7 +26,7 @@ async function storeOf(replica: string): Promise<{ identity: Identity; meta: Met
 }
 
 void t.test(
-  'restoreCluster makes every replica of one backup, again under another identity; damage changes nothing',
+  'restoreCluster restores all replicas from one backup, each time with a new identity; a damaged backup changes nothing',
   async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'kuorum-restore-'));
     t.teardown(() => rmSync(folder, { recursive: true, force: true }));
@@ -39,7 +39,7 @@ void t.test(
     writeFileSync(backup, await takeSnapshot(cluster.clientUrl(0)));
     t.capture(process.stdout, 'write', () => true);
 
-    // the folder of the cluster is lost: cluster.yaml says what it was
+    // the cluster's folder is lost, but cluster.yaml still describes the cluster
     const file = join(folder, 'cluster.yaml');
     writeFileSync(file, 'name: lost\nreplicas: 3\ndataDir: data\n');
     const dataDir = join(folder, 'data');

@@ -25,7 +25,7 @@ import {
 import type { Layout } from '../../cluster/files.ts';
 import { notice } from '../choice/change-cluster.ts';
 import { storeFlagsOf } from '../../cluster/state/layout/store-flags.ts';
-import { fromLogText, inWords } from './snapshot-actions.ts';
+import { fromLogText, withUserErrors } from './snapshot-actions.ts';
 
 export interface RestoreClusterOptions {
   readonly file?: string;
@@ -100,7 +100,7 @@ async function makeAll(layout: Layout, backup: string, options: RestoreClusterOp
     for (const { name } of layout.replicas) rmSync(restoredDirOf(layout, name), { recursive: true, force: true });
   };
   removeNew();
-  return inWords(() => makeStores(layout, backup, options)).catch((error: unknown) => {
+  return withUserErrors(() => makeStores(layout, backup, options)).catch((error: unknown) => {
     removeNew();
     throw error instanceof UserError ? new UserError(`${unchanged}: ${error.message}`, 1, { cause: error }) : error;
   });

@@ -19,7 +19,7 @@ export interface SaveOptions {
   readonly part?: string;
   /** takes the snapshot only from a member that has all acknowledged writes */
   readonly upToDate?: boolean;
-  /** checks the file before it gets its name; rejects if it is damaged */
+  /** checks the file before it is renamed; rejects if it is damaged */
   readonly check?: (part: string) => Promise<void>;
   readonly signal: AbortSignal;
 }
@@ -109,18 +109,19 @@ async function saveFrom(endpoint: string, options: SaveOptions, part: string): P
 }
 
 /**
- * Saves the snapshot of the first endpoint that sends one. The file gets its name only when it is complete and durable.
+ * Saves the snapshot of the first endpoint that sends one.
+ * The file gets its final name only when it is complete and durable.
  */
 export async function saveSnapshot(options: SaveOptions): Promise<Saved> {
   const { address, file, part = `${file}.part` } = options;
-  const troubles: string[] = [];
+  const failures: string[] = [];
   for (const endpoint of address.endpoints) {
     try {
       return await saveFrom(endpoint, options, part);
     } catch (error) {
       if (error instanceof WriteError || options.signal.aborted) throw error;
-      troubles.push((error as Error).message);
+      failures.push((error as Error).message);
     }
   }
-  throw new UserError(troubles.join('\n  '));
+  throw new UserError(failures.join('\n  '));
 }

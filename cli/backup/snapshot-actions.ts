@@ -26,12 +26,12 @@ export async function save(file: string, address: StoreAddress): Promise<void> {
   if (version !== '') print(`Server version ${version}`);
 }
 
-/** Tells that entries came from the log, because etcd was killed. */
+/** Returns the notice that changes were recovered from the write-ahead log of a killed etcd. */
 export const fromLogText = (count: number): string =>
   `Recovered ${count} ${count === 1 ? 'change' : 'changes'} from etcd's write-ahead log that the database did not have yet`;
 
-/** Shows the errors of backups to the user without a stack, because their messages are complete. */
-export async function inWords<T>(action: () => Promise<T>): Promise<T> {
+/** Wraps backup errors in a UserError. Their messages are clear without a stack trace. */
+export async function withUserErrors<T>(action: () => Promise<T>): Promise<T> {
   try {
     return await action();
   } catch (error) {
@@ -42,7 +42,7 @@ export async function inWords<T>(action: () => Promise<T>): Promise<T> {
 
 export async function status(file: string, format: string): Promise<void> {
   checkBackupFile(file, '');
-  await inWords(async () => {
+  await withUserErrors(async () => {
     // a copied database file has no hash, but its status can still be read
     const backup = await BackupFile.open(file, { needsHash: false });
     try {
@@ -66,7 +66,7 @@ export async function restore(file: string, flags: RestoreFlags): Promise<void> 
   const dataDir = flags.dataDir ?? `${name}.etcd`;
   const initialCluster = parseInitialCluster(flags.initialCluster ?? `${name}=http://localhost:2380`);
   const initialAdvertisePeerUrls = flags.initialAdvertisePeerUrls.split(',');
-  await inWords(async () => {
+  await withUserErrors(async () => {
     const bootstrap = bootstrapOf({ name, initialCluster, initialClusterToken, initialAdvertisePeerUrls });
     const restored = await restoreBackup({ file, dataDir, bootstrap, skipHashCheck, bumpRevision });
     const { memberId, clusterId, revision, records, leases, fromLog } = restored;

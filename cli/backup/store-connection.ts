@@ -17,7 +17,7 @@ export interface StoreAddress {
   readonly endpoints: readonly string[];
   /** PEM. The connection uses TLS if one of them is present or the URL begins with https */
   readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string };
-  /** the user, if the store has users */
+  /** the user, if the store has authentication enabled */
   readonly user?: { readonly name: string; readonly password: string };
 }
 
@@ -26,7 +26,7 @@ export interface StoreOptions {
   readonly cacert?: string;
   readonly cert?: string;
   readonly key?: string;
-  /** the text `name` or `name:password` */
+  /** `name` or `name:password` */
   readonly user?: string;
   readonly password?: string;
   readonly dataDir?: string;
@@ -85,7 +85,7 @@ export function storeAddress(options: StoreOptions, dataDir: string): StoreAddre
   return { endpoints: layout.replicas.map(({ clientUrl }) => clientUrl), tls, user };
 }
 
-/** Adds the scheme that an endpoint lacks: `h:1`, or a socket's without TLS although there are certificates. */
+/** Adds a scheme to an endpoint such as `h:1`. With certificates, it also turns `unix:` into `unixs:`. */
 export function urlOf(endpoint: string, { ca, cert }: StoreAddress['tls']): string {
   const isSecure = (ca ?? cert) !== undefined;
   if (/^https?:/.test(endpoint)) return endpoint;
@@ -129,7 +129,7 @@ export class StoreConnection {
     await callEtcd(this.#client, 'KV/Range', request, callTimeoutMs, { ...this.#metadata, hasleader: 'true' });
   }
 
-  /** Yields the stream of Maintenance.Snapshot. The member waits for the reader. */
+  /** Yields the stream of Maintenance.Snapshot. A slow reader applies backpressure to the member. */
   async *snapshot(signal: AbortSignal): AsyncGenerator<SnapshotResponse, void, undefined> {
     const { controller: over, unlink } = linkedAbort([signal]);
     const onSilence = (): void => over.abort(new Error(`no data received for ${silenceMsMax / 1000} s`));

@@ -10,7 +10,7 @@ import { verify } from './verify-actions.ts';
 
 t.setTimeout(300_000);
 
-void t.test('verify lists what it checked, and fails with the place of any damage', async (t) => {
+void t.test('verify lists what it checked, and fails with the location of any damage', async (t) => {
   const cluster = await TestCluster.start(1);
   t.teardown(() => cluster.stop());
   const client = new TestClient(cluster.clientUrl(0));
@@ -48,50 +48,47 @@ void t.test('verify lists what it checked, and fails with the place of any damag
   t.ok(existsSync(segment));
 });
 
-void t.test(
-  'verify of a cluster refuses what `kuorum up` would not start: data of another cluster or replica',
-  async (t) => {
-    const source = await TestCluster.start(1);
-    const folder = mkdtempSync(join(tmpdir(), 'kuorum-verify-cluster-'));
-    t.teardown(async () => {
-      await source.stop();
-      rmSync(folder, { recursive: true, force: true });
-    });
-    const backup = join(folder, 'backup.db');
-    writeFileSync(backup, await takeSnapshot(source.clientUrl(0)));
-    const said = t.capture(process.stdout, 'write', () => true);
-    const made = async (name: string): Promise<string> => {
-      const file = join(folder, `${name}.yaml`);
-      writeFileSync(file, `name: ${name}\nreplicas: 3\ndataDir: ${name}\n`);
-      await restoreCluster(backup, { file, bumpRevision: 0 });
-      return join(folder, name);
-    };
-    const one = await made('one');
-    const other = await made('other');
+void t.test('verify of a cluster rejects data of another cluster or replica, as `kuorum up` does', async (t) => {
+  const source = await TestCluster.start(1);
+  const folder = mkdtempSync(join(tmpdir(), 'kuorum-verify-cluster-'));
+  t.teardown(async () => {
+    await source.stop();
+    rmSync(folder, { recursive: true, force: true });
+  });
+  const backup = join(folder, 'backup.db');
+  writeFileSync(backup, await takeSnapshot(source.clientUrl(0)));
+  const said = t.capture(process.stdout, 'write', () => true);
+  const made = async (name: string): Promise<string> => {
+    const file = join(folder, `${name}.yaml`);
+    writeFileSync(file, `name: ${name}\nreplicas: 3\ndataDir: ${name}\n`);
+    await restoreCluster(backup, { file, bumpRevision: 0 });
+    return join(folder, name);
+  };
+  const one = await made('one');
+  const other = await made('other');
+  said();
+  await verify(one);
+  const exchange = (from: string, to: string): void => {
+    rmSync(to, { recursive: true });
+    cpSync(from, to, { recursive: true });
+  };
+  const third = join(one, 'replica-3');
+  const cases: [string, string, RegExp][] = [
+    [
+      'of another cluster',
+      join(other, 'replica-3'),
+      /replica-3: it holds data of cluster \w{16}, which is not this one/,
+    ],
+    ['of another replica', join(one, 'replica-2'), /replica-3 holds data of member \w{16}, and replica-3 is \w{16}/],
+  ];
+  for (const [name, from, expected] of cases) {
     said();
-    await verify(one);
-    const exchange = (from: string, to: string): void => {
-      rmSync(to, { recursive: true });
-      cpSync(from, to, { recursive: true });
-    };
-    const third = join(one, 'replica-3');
-    const cases: [string, string, RegExp][] = [
-      [
-        'of another cluster',
-        join(other, 'replica-3'),
-        /replica-3: it holds data of cluster \w{16}, which is not this one/,
-      ],
-      ['of another replica', join(one, 'replica-2'), /replica-3 holds data of member \w{16}, and replica-3 is \w{16}/],
-    ];
-    for (const [name, from, expected] of cases) {
-      said();
-      exchange(from, third);
-      await t.rejects(verify(one), { name: 'UserError', message: /found \d+ problems? in/ }, name);
-      const text = said()
-        .map(({ args }) => String(args[0]))
-        .join('');
-      t.match(text, expected);
-      t.match(text, /it will not start\. Replace it with `kuorum replace replica-3`/);
-    }
-  },
-);
+    exchange(from, third);
+    await t.rejects(verify(one), { name: 'UserError', message: /found \d+ problems? in/ }, name);
+    const text = said()
+      .map(({ args }) => String(args[0]))
+      .join('');
+    t.match(text, expected);
+    t.match(text, /it will not start\. Replace it with `kuorum replace replica-3`/);
+  }
+});

@@ -10,12 +10,12 @@ import { UserError } from '../../base/user-error.ts';
 import { counted } from '../../base/text/counted.ts';
 import { colors as pc } from '../colors.ts';
 import { replicaRoles } from '../../cluster/cluster.ts';
-import { betterPlace, etcdFolderOf, findState, requireOwnStore } from '../../cluster/files.ts';
+import { suggestFolder, etcdFolderOf, findState, requireOwnStore } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { foreignData } from '../../cluster/state/layout/store-flags.ts';
-import { inWords } from './snapshot-actions.ts';
+import { withUserErrors } from './snapshot-actions.ts';
 
-interface Place {
+interface Target {
   readonly name: string;
   readonly directory: string;
   /** returns why the replica will refuse to start with this report. Undefined if it will start */
@@ -30,7 +30,7 @@ function refusalOf(layout: Layout, replica: ReplicaPlace, { identity, removed, s
 }
 
 /** Returns the replicas of a local cluster that have data, or the directory itself. */
-function placesIn(directory: string): Place[] {
+function targetsIn(directory: string): Target[] {
   const layout = findState(directory);
   if (layout === undefined) return [{ name: directory, directory }];
   requireOwnStore(layout.config, '`kuorum verify`');
@@ -44,7 +44,7 @@ function placesIn(directory: string): Place[] {
 }
 
 interface Loaded {
-  readonly place: Place;
+  readonly place: Target;
   readonly clusterId: string | undefined;
   readonly state: StoreState;
 }
@@ -76,7 +76,7 @@ function show(name: string, { lines, faults, notCompared }: VerifyReport): void 
   else print(`  ${pc.yellow('no fault found')}, but the log could not be compared with the store: ${notCompared}`);
 }
 
-function refusalFault({ name, directory, refusal }: Place, report: VerifyReport): Fault[] {
+function refusalFault({ name, directory, refusal }: Target, report: VerifyReport): Fault[] {
   const why = refusal?.(report);
   if (why === undefined) return [];
   const what = `${why}, so it will not start. Replace it with \`kuorum replace ${name}\``;
@@ -85,24 +85,24 @@ function refusalFault({ name, directory, refusal }: Place, report: VerifyReport)
 
 /** Prints the result for each part. Throws a UserError if there is a fault. */
 export async function verify(directory: string): Promise<void> {
-  const places = placesIn(directory);
+  const targets = targetsIn(directory);
   const loaded: Loaded[] = [];
   let faults = 0;
-  for (const place of places) {
+  for (const place of targets) {
     const kind = etcdFolderOf(place.directory) === undefined ? kindOfDirectory(place.directory) : undefined;
     if (kind === undefined) {
-      const looked = join(place.directory, '{store,raft,wal,current}');
-      const why = betterPlace(place.directory) ?? `no ${looked}`;
+      const expectedPaths = join(place.directory, '{store,raft,wal,current}');
+      const why = suggestFolder(place.directory) ?? `no ${expectedPaths}`;
       throw new UserError(`${place.directory} contains neither a cluster nor the data of a member (${why})`);
     }
-    const report = await inWords(() => verifyDirectory(place.directory, kind));
+    const report = await withUserErrors(() => verifyDirectory(place.directory, kind));
     const found = [...report.faults, ...refusalFault(place, report)];
     show(place.name, { ...report, faults: found });
     faults += found.length;
     const { identity, state } = report;
     if (state !== undefined) loaded.push({ place, clusterId: identity?.clusterId, state });
   }
-  if (places.length === 0) throw new UserError(`no replica of the cluster in ${directory} has data`);
+  if (targets.length === 0) throw new UserError(`no replica of the cluster in ${directory} has data`);
   const different = differences(loaded);
   for (const fault of different) print(`${pc.red('damaged')}: ${faultText(fault)}`);
   faults += different.length;

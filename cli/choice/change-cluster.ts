@@ -2,14 +2,17 @@ import { longWaits } from '../../base/time/long-wait.ts';
 import { changeCluster as change, renewLinks } from '../../cluster/cluster.ts';
 import type { Layout } from '../../cluster/files.ts';
 
-/** Prints to standard error, because work that another command left is not part of this command's output. */
+/**
+ * Prints to standard error, because notices about another command's unfinished work are not part of this command's
+ * output.
+ */
 export const notice = (line: string): void => void process.stderr.write(`kuorum: ${line}\n`);
 
-/** Lets this command say what it waits for, when a wait gets long. */
-export const tellLongWaits = (): void => void (longWaits.tell = notice);
+/** Makes this command print what it is waiting for during a long wait. */
+export const reportLongWaits = (): void => void (longWaits.tell = notice);
 
-/** Changes a cluster while no other command changes it. */
+/** Runs `work` under the cluster's lock, so that no other command changes the cluster meanwhile. */
 export function changeCluster<T>(dataDir: string, work: (layout: Layout) => Promise<T>): Promise<T> {
-  tellLongWaits();
+  reportLongWaits();
   return change(dataDir, (layout) => work(layout).finally(() => renewLinks(layout.dataDir)), notice);
 }

@@ -20,8 +20,8 @@ export const withKubeAccess = (command: Command): Command =>
     .option('--context <name>', 'a context of the kubeconfig');
 
 /**
- * Returns the cluster that a command is about: that of `--kubeconfig`, `--data-dir` or `--file`, or else the one that
- * `kuorum dashboard` would show. Throws a UserError.
+ * Returns the cluster that a command targets: the one named by `--kubeconfig`, `--data-dir` or `--file`, or else the
+ * one that `kuorum dashboard` would show. Throws a UserError.
  */
 export function clusterOf(access: KubeAccess): UsersCluster {
   const { kubeconfig, context, dataDir, file } = access;

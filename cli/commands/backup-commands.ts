@@ -7,7 +7,7 @@ import { dataDirOf, homePath } from '../../cluster/files.ts';
 import { dataDirText } from '../choice/data-dir.ts';
 import { readDuration } from '../flags/flags.ts';
 
-/** Far more than the revisions that Kubernetes' clients can have seen since the backup. */
+/** The default revision bump. It far exceeds the number of revisions that clients could have seen since the backup. */
 const bumpDefault = 1_000_000_000;
 
 const wholeNumber =

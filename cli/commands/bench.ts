@@ -37,13 +37,13 @@ const rounds = 3;
 const interrupted = 130;
 
 /** Throws if a flag would have no effect. */
-function checkCombination(flags: BenchFlags, isForeign: boolean): void {
+function checkCombination(flags: BenchFlags, isExternal: boolean): void {
   const refuse = (isWrong: boolean, names: readonly (keyof BenchFlags)[], why: string): void => {
     const given = names.find((name) => flags[name] !== undefined);
     if (isWrong && given !== undefined) throw new UserError(`${flagOf(given)} ${why}`);
   };
   const forTemporary = 'is for temporary clusters, not for --endpoints or --kubeconfig';
-  refuse(isForeign, ['replicas', 'only', 'against', 'killLeader'], forTemporary);
+  refuse(isExternal, ['replicas', 'only', 'against', 'killLeader'], forTemporary);
   refuse(flags.only === 'api', ['against', 'killLeader'], 'is for the store, which --only api leaves out');
   const ofStore = ['cacert', 'cert', 'key', 'insecureSkipTlsVerify', 'user', 'password'] as const;
   refuse(flags.endpoints === undefined, ofStore, 'needs --endpoints');
@@ -82,21 +82,21 @@ function storeOf(flags: BenchFlags): BenchOptions['store'] {
   return { urls, access: { tls, user, trustsAnybody: flags.insecureSkipTlsVerify } };
 }
 
-/** Returns the command without the password, because people pass reports on. */
+/** Returns the command line without the password, because reports get shared. */
 function commandOf(flags: BenchFlags): string {
   const shown = { ...flags, user: flags.user?.split(':')[0], password: undefined };
-  const words = Object.entries(shown).flatMap(([name, value]) =>
+  const args = Object.entries(shown).flatMap(([name, value]) =>
     value === undefined ? [] : [flagOf(name), ...(typeof value === 'string' ? [shellQuote(value)] : [])],
   );
-  return ['kuorum bench', ...words].join(' ');
+  return ['kuorum bench', ...args].join(' ');
 }
 
 export function benchOptionsOf(flags: BenchFlags): Omit<BenchOptions, 'signal' | 'progress'> {
   const { kubeconfig, context, only, against, image = 'registry.k8s.io/pause:3.10' } = flags;
   const hasCluster = (kubeconfig ?? context) !== undefined;
-  const isForeign = hasCluster || flags.endpoints !== undefined;
-  checkCombination(flags, isForeign);
-  const sizes = isForeign ? [] : sizesOf(flags);
+  const isExternal = hasCluster || flags.endpoints !== undefined;
+  checkCombination(flags, isExternal);
+  const sizes = isExternal ? [] : sizesOf(flags);
   const durationMs = readDuration('duration', flags.duration);
   if (durationMs < durationMsMin || durationMs > durationMsMax) {
     throw new UserError(
@@ -117,7 +117,7 @@ export function benchOptionsOf(flags: BenchFlags): Omit<BenchOptions, 'signal' |
   };
 }
 
-/** Creates the folder before the run, so that a mistake costs no minute. */
+/** Creates the folder before the run, so that a bad path fails early. */
 function reportFolder(path: string): string {
   try {
     mkdirSync(path, { recursive: true });

@@ -23,14 +23,14 @@ void t.test('settingsOf refuses flags that cannot work, with exit code 2', async
     t.throws(() => settingsOf(command, flags, () => {}), { message, exitCode: 2 }, String(message));
 });
 
-void t.test('settingsOf leaves out the random faults that the cluster does not allow, and says so', async (t) => {
+void t.test('settingsOf skips and reports random faults that the cluster does not support', async (t) => {
   const told: string[] = [];
   const { scenario } = settingsOf([], { scenario: 'partition' }, (text) => told.push(text));
   t.strictSame(told, ['left out: split, which needs at least 5 replicas']);
   t.equal(scenario.faults.length, 6);
 });
 
-void t.test('settingsOf takes the cluster from the file, unless a flag says otherwise', async (t) => {
+void t.test('settingsOf reads the cluster settings from the scenario file, and flags override them', async (t) => {
   const file = 'replicas: 5\nfaults:\n- {fault: slow-disk, target: replica-5}\n- {fault: pod-cut, target: a=b}';
   const scenario = join(t.testdir({ 'my.yaml': file }), 'my.yaml');
   const settings = (flags: ChaosFlags) => settingsOf(['true'], { scenario, ...flags }, () => {});

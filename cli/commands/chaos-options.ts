@@ -33,7 +33,7 @@ export interface ChaosFlags {
 
 export interface ChaosSettings extends Pick<ChaosOptions, 'scenario' | 'seed' | 'durationMs' | 'clients' | 'repeat'> {
   readonly replicas: number;
-  /** absent if the cluster runs already */
+  /** absent if the cluster is already running */
   readonly newCluster?: { readonly nodes: number; readonly runtime: string };
 }
 
@@ -56,15 +56,15 @@ function planNewCluster(flags: ChaosFlags, scenario: Scenario, hasCommand: boole
   if (dir && existsSync(dir) && readdirSync(dir).length > 0)
     refuse(`${dir} is not empty, and has no cluster. Name the folder of a running cluster, or an empty one`);
   const hitsNodes = hasFaultOf(scenario, 'node');
-  const looksAtPods = scenario.setUp.length > 0 || scenario.expect.some((each) => !('writesResumeWithinMs' in each));
-  const nodes = scenario.nodes ?? (hasCommand || hitsNodes || looksAtPods || hasFaultOf(scenario, 'pods') ? 2 : 0);
+  const needsPods = scenario.setUp.length > 0 || scenario.expect.some((each) => !('writesResumeWithinMs' in each));
+  const nodes = scenario.nodes ?? (hasCommand || hitsNodes || needsPods || hasFaultOf(scenario, 'pods') ? 2 : 0);
   if (nodes === 0) refuseFlags(flags, ['runtime'], 'without a command or nodes');
   const runtime =
     flags.runtime ?? scenario.runtime ?? (hitsNodes || hasNeed(scenario, 'containers') ? 'oci' : 'simulated');
   const lacks: Offer['lacks'] = {
     ...(runtime !== 'oci' && { containers: `real containers (the runtime oci, not ${runtime})` }),
     ...(flags.mixWith === undefined && { 'other-version': '--mix-with' }),
-    // under a command, the names of our scenarios promise that no data is damaged
+    // with a user's command, built-in scenarios must not damage data
     ...(hasCommand &&
       builtInScenarios.has(scenario.name) && {
         'own-cluster': `a scenario file to run with a command (kuorum chaos --scenario ${scenario.name} --print)`,
@@ -94,7 +94,7 @@ export const runsAlready = ({ dataDir }: ChaosFlags): boolean => dataDir !== und
 export const scenarioNameOf = (command: readonly string[], flags: ChaosFlags): string =>
   flags.scenario ?? (command.length > 0 || runsAlready(flags) ? 'failover' : 'mixed');
 
-/** `tell` receives what is left out. */
+/** `tell` receives a notice about skipped faults and ignored keys. */
 export function settingsOf(command: readonly string[], flags: ChaosFlags, tell: (text: string) => void): ChaosSettings {
   const { duration, clients = '5', period = '25ms', auth = false, mixWith, runtime } = flags;
   const hasCommand = command.length > 0;
@@ -117,10 +117,8 @@ export function settingsOf(command: readonly string[], flags: ChaosFlags, tell: 
   const replicas = offer.replicas.length;
   const time = duration ?? (durationMs === Infinity || chosenMs !== undefined ? undefined : '60s');
   const given = { scenario: read.name, duration: time, seed, replicas, clients, period, runtime, 'mix-with': mixWith };
-  const words = Object.entries(given).flatMap(([name, value]) =>
-    value === undefined ? [] : [`--${name}`, `${value}`],
-  );
-  const repeat = `kuorum chaos ${words.map(shellQuote).join(' ')}${auth ? ' --auth' : ''}`;
+  const args = Object.entries(given).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, `${value}`]));
+  const repeat = `kuorum chaos ${args.map(shellQuote).join(' ')}${auth ? ' --auth' : ''}`;
   const scenario = mixWith === undefined ? fitted : withVersionChanges(fitted);
   return { scenario, seed, durationMs, clients: hasClients ? load : undefined, repeat, replicas, newCluster };
 }

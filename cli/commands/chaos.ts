@@ -20,7 +20,7 @@ import type { ChaosOutcome } from '../../chaos/run-chaos.ts';
 import { planLines } from '../../chaos/scenario/fault-plan.ts';
 import { scenarioText } from '../../chaos/scenario/read-scenario.ts';
 import { hasFaultOf, hasNeed } from '../../chaos/scenario/scenario.ts';
-import { errorForPeople } from '../../cluster/process.ts';
+import { readableErrorText } from '../../cluster/process.ts';
 import { colors as pc } from '../colors.ts';
 import { refuseFlags, scenarioNameOf, settingsOf } from './chaos-options.ts';
 import type { ChaosFlags, ChaosSettings } from './chaos-options.ts';
@@ -121,5 +121,5 @@ async function perform(command: readonly string[], flags: ChaosFlags): Promise<v
 
 export const chaos = (command: readonly string[], flags: ChaosFlags): Promise<void> =>
   perform(command, flags).catch((cause: unknown) => {
-    throw new UserError(errorForPeople(cause), couldNotRun, { cause });
+    throw new UserError(readableErrorText(cause), couldNotRun, { cause });
   });

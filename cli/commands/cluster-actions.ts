@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { print } from '../../base/print.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { changeCluster, tellLongWaits } from '../choice/change-cluster.ts';
+import { changeCluster, reportLongWaits } from '../choice/change-cluster.ts';
 import {
   Cluster,
   beginStart,
@@ -21,10 +21,10 @@ import {
   replicasToHeal,
 } from '../../cluster/cluster.ts';
 import { kubeconfigPaths, loadState } from '../../cluster/files.ts';
-import { plainName, releasedName } from '../component-names.ts';
+import { plainName, releasedName } from '../../cluster/state/layout/component-names.ts';
 import { statusText } from '../status/status-text.ts';
 
-/** Returns a component's name: for `leader` the replica that leads, for `2` replica-2. */
+/** Resolves a component's name: `leader` means the current leader's replica, and `2` means replica-2. */
 async function componentNamed(cluster: Cluster, target: string): Promise<string> {
   if (target === 'leader') {
     const leader = await cluster.leader();
@@ -76,15 +76,15 @@ export async function stop(dataDir: string, target: string): Promise<void> {
   print(`${plainName(component)} stopped`);
 }
 
-/** Starts a component. A replica whose data is damaged or lost heals. */
+/** Starts a component. Heals a replica if its data is damaged or lost. */
 export async function start(dataDir: string, target: string): Promise<void> {
   const cluster = Cluster.open(dataDir);
   const component = await componentNamed(cluster, target);
   const before = healingsOf(cluster.layout)[component]?.at;
   try {
-    if (!isRejoining(cluster.layout, component)) return await startAsItIs(dataDir, component);
+    if (!isRejoining(cluster.layout, component)) return await startWithoutHealing(dataDir, component);
   } catch (error) {
-    const isHealed = healingsOf(cluster.layout)[component]?.at !== before; // the balancer may be quicker
+    const isHealed = healingsOf(cluster.layout)[component]?.at !== before; // the balancer may have healed it first
     if (!isHealed && !replicasToHeal(cluster.layout).includes(component)) throw error;
     print(`${component} needs a new member, because its data is damaged or lost`);
   }
@@ -97,8 +97,8 @@ export async function start(dataDir: string, target: string): Promise<void> {
   if (healing !== undefined) print(healingText(component, healing));
 }
 
-async function startAsItIs(dataDir: string, component: string): Promise<void> {
-  // the component may need others to become ready, so other commands may start them now
+async function startWithoutHealing(dataDir: string, component: string): Promise<void> {
+  // release the lock before waiting: the component may depend on others, which another command must be able to start
   const { layout, begun } = await changeCluster(dataDir, async (layout) => {
     const cluster = new Cluster(layout);
     if (!isInFleet(layout, component)) return { layout, begun: await beginStart(layout, component) };
@@ -110,7 +110,7 @@ async function startAsItIs(dataDir: string, component: string): Promise<void> {
   const missing = layout.replicas.some(({ name }) => name === begun.component) ? missingMajority(layout) : undefined;
   if (missing !== undefined) print(`${begun.component} is waiting for other replicas: ${missing}`);
   const ms = await endStart(layout, begun);
-  // note a first start, so that a missing log is noticed from now on
+  // record the first start, so that a missing log is detected from now on
   await changeCluster(dataDir, (now) => Promise.resolve(noteStarted(now)));
   print(`${plainName(begun.component)} ready after ${(ms / 1000).toFixed(2)} s`);
 }
@@ -125,7 +125,7 @@ export async function down(dataDir: string): Promise<void> {
 
 export async function status(dataDir: string, output: string | undefined): Promise<void> {
   if (output !== undefined && output !== 'json') throw new UserError(`-o ${output} is not supported; use -o json`);
-  tellLongWaits();
+  reportLongWaits();
   const current = await Cluster.open(dataDir).status();
   print(output === 'json' ? JSON.stringify(current, null, 2) : statusText(current));
 }

@@ -42,7 +42,7 @@ const habits: [string, RegExp][] = [
   ['export kubeconfig', /`kuorum kubeconfig`/],
   ['delete pod a', /kubectl works with objects/],
 ];
-void t.test('commands of kind and k3d name what to do instead', async (t) => {
+void t.test('commands from kind and k3d fail with a hint at Kuorum’s equivalent', async (t) => {
   for (const [line, message] of habits) {
     await t.rejects(createProgram().parseAsync(line.split(' '), { from: 'user' }), { message }, line);
   }

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { plainName } from '../component-names.ts';
+import { plainName } from '../../cluster/state/layout/component-names.ts';
 
 /** Each script asks `kuorum __complete WORDS…` for the words that can follow, and offers files if there are none. */
 export const completionScripts: Readonly<Record<string, string>> = {
@@ -41,7 +41,7 @@ function candidates(command: Command, before: string, word: string, components: 
   return command.name() === 'logs' ? components() : (argument?.argChoices ?? []);
 }
 
-/** Returns the completions of the last word. `components` lists those of the user's cluster. */
+/** Returns the completions of the last word. `components` lists the components of the user's cluster. */
 export function complete(program: Command, words: readonly string[], components: () => string[]): string[] {
   const [word = '', before = ''] = words.toReversed();
   const command = words

@@ -91,7 +91,7 @@ const components: readonly Component[] = [
   },
 ];
 
-interface OwnReader {
+interface SelfParsingComponent {
   readonly hidden?: boolean;
   readonly name: string;
   readonly text: string;
@@ -101,8 +101,8 @@ interface OwnReader {
   readonly run: (args: string[]) => Promise<'run' | 'help' | 'version'>;
 }
 
-/** Components with many flags in Go's format. They read and explain their flags themselves. */
-const ownReaders: readonly OwnReader[] = [
+/** Components with many Go-style flags. They parse their flags and print their help themselves. */
+const selfParsingComponents: readonly SelfParsingComponent[] = [
   {
     name: 'etcd',
     text: 'run one member of the store, with the etcd v3 API and Raft replication',
@@ -140,7 +140,7 @@ const ownReaders: readonly OwnReader[] = [
   },
 ];
 
-function registerOwnReader(program: Command, { name, hidden, text, help, version, run }: OwnReader): void {
+function registerSelfParsing(program: Command, { name, hidden, text, help, version, run }: SelfParsingComponent): void {
   const command = program.command(`${name} [flags...]`, { hidden }).description(text);
   command.helpOption(false).allowUnknownOption().passThroughOptions();
   command.helpInformation = help;
@@ -163,12 +163,12 @@ async function loadComponents(): Promise<void> {
   process.exit(0);
 }
 
-/** Loads the readers of flags only for clusters with flags. */
+/** Imports the flag parsers lazily, because only clusters that set component flags need them. */
 const readFlags: FlagReader = async (...given) =>
   (await import('../components/cluster-flags.ts')).readClusterFlags(...given);
 
 export function registerComponentCommands(program: Command): void {
-  for (const reader of ownReaders) registerOwnReader(program, reader);
+  for (const component of selfParsingComponents) registerSelfParsing(program, component);
   for (const { name, text, flags, foreign = [], example, run } of components) {
     const command = program.command(name).description(text);
     const read = addFlags(command, flags, foreign);

@@ -12,8 +12,8 @@ function registerWhy(program: Command): void {
     .option('-n, --namespace <name>', 'only this namespace (default: all; for an object, that of the context)')
     .addOption(new Option('-A, --all-namespaces', 'all namespaces, which is the default').conflicts('namespace'))
     .option('-o, --output <format>', 'json (default: text)')
-    .action(async (words: string[], flags: WhyFlags) => (await import('./why.ts')).why(words, flags));
-  // 1 means that there are problems
+    .action(async (args: string[], flags: WhyFlags) => (await import('./why.ts')).why(args, flags));
+  // usage errors exit with 2, because 1 means that problems were found
   command.exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2));
   examples(command, 'kuorum why\nkuorum why deployment/web -n shop\nkuorum why --context staging -o json');
 }

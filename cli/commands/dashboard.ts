@@ -36,7 +36,9 @@ async function show(dashboard: Dashboard, wantsBrowser: boolean): Promise<void> 
   print(`${isOpen ? 'Opening' : 'Open'} ${pc.cyan(link)}`);
 }
 
-/** Returns a function that opens the dashboard of a cluster in this process, and opens it again at the next call. */
+/**
+ * Returns a function that opens a cluster's dashboard in the browser. The first call starts its server in this process.
+ */
 export function dashboardOpener({ kubeconfig, dataDir }: Layout): () => Promise<void> {
   let running: Promise<Dashboard> | undefined;
   return async () => {
@@ -61,7 +63,7 @@ export async function dashboard(flags: DashboardFlags): Promise<void> {
   const own = folderCluster(flags);
   const paths = chosenKubeconfigs(flags.kubeconfig, own?.kubeconfig, isNamed ? {} : process.env);
   const { config, context, namespace } = loadUsersCluster(paths, flags.context);
-  // the kubeconfig may point to another cluster than that of the folder
+  // the kubeconfig may point to a cluster other than this folder's
   const isOwn = own !== undefined && config.servers[0] === own.balancerUrl;
   const replicas = isOwn ? clusterReplicas(own.dataDir, flags.teach === true) : undefined;
   if (flags.teach === true && !isOwn)

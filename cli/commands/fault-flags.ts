@@ -11,7 +11,7 @@ export const refuse = (text: string): never => {
 
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 
-/** Writes a time in the largest unit that divides it. */
+/** Formats a duration in the largest unit that divides it evenly. */
 function limitText(ms: number): string {
   const [unit, size] = Object.entries(unitMs).findLast(([, each]) => ms % each === 0)!;
   return `${ms / size}${unit}`;
@@ -31,6 +31,6 @@ export function wholeNumber(flag: string, text: string, min: number, max: number
   return refuse(`${flag} must be a whole number from ${min} to ${max}, not "${text}"`);
 }
 
-/** For commander, whose exit code for a wrong flag is 1. */
+/** Overrides commander's exit code for an invalid flag, which would be 1. */
 export const exitWithCouldNotRun = ({ exitCode }: { readonly exitCode: number }): never =>
   process.exit(exitCode === 0 ? 0 : couldNotRun);

@@ -19,7 +19,9 @@ export function commandName(program = process.argv[1] ?? ''): string {
   return isCheckout || process.env['npm_command'] === 'exec' ? 'npx kuorum' : 'kuorum';
 }
 
-/** Returns where the cluster's logs go, which the user may have said only in the environment; nothing if they stay. */
+/**
+ * Returns a line with the log export URL, which may come from the environment alone. Empty if logs are not exported.
+ */
 function logsLine({ config }: Layout): string[] {
   try {
     const settings = exportSettingsOf(config.otlp, process.env);

@@ -12,7 +12,7 @@ const list = '`kuorum list` shows your clusters';
 const remove = '`kuorum down` stops the cluster of this folder, and `kuorum reset` deletes it with all its data';
 const kubeconfig = '`kuorum kubeconfig` prints the kubeconfig, and with --merge adds it to your own';
 
-/** Answers to commands of kind, k3d and minikube: the first whose pattern fits. */
+/** Hints for commands from kind, k3d and minikube. The first matching pattern wins. */
 const answers: readonly (readonly [RegExp, string])[] = [
   [/^(get|export) kubeconfig|^update-context/, kubeconfig],
   [/^export logs/, '`kuorum record FILE` saves objects, events and logs; `kuorum logs` prints logs'],
@@ -23,7 +23,7 @@ const answers: readonly (readonly [RegExp, string])[] = [
   [/^(create( cluster| -.*|$)|init|new|cluster)/, create],
   [/^(get|create|delete|apply)/, 'kubectl works with objects: export KUBECONFIG="$(kuorum kubeconfig --path)"'],
 ];
-const foreignWords =
+const foreignCommands =
   'apply cluster clusters create delete destroy export get init load ls new node profile update-context';
 
 async function printCompletions(program: Command, words: readonly string[]): Promise<void> {
@@ -49,7 +49,7 @@ export function registerHabitCommands(program: Command): void {
   const hidden = (name: string): Command =>
     program.command(`${name} [words...]`, { hidden: true }).helpOption(false).allowUnknownOption().passThroughOptions();
   hidden('__complete').action((words: string[]) => printCompletions(program, words));
-  for (const name of foreignWords.split(' ')) {
+  for (const name of foreignCommands.split(' ')) {
     hidden(name).action((words: string[]) => {
       const answer = answers.find(([pattern]) => pattern.test([name, ...words].join(' ')))?.[1];
       throw new UserError(`there is no command "${name}". ${answer ?? 'See `kuorum --help`'}`);

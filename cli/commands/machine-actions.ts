@@ -23,7 +23,7 @@ import type { ClusterPlace, Layout } from '../../cluster/files.ts';
 import * as machines from '../../cluster/machines/machines.ts';
 import { componentOptionsOf } from '../../cluster/process.ts';
 import { ask, canAsk } from '../ask.ts';
-import { changeCluster, notice, tellLongWaits } from '../choice/change-cluster.ts';
+import { changeCluster, notice, reportLongWaits } from '../choice/change-cluster.ts';
 import { colors as pc } from '../colors.ts';
 import { printDryRun } from '../print-dry-run.ts';
 import { commandName } from './greeting.ts';
@@ -49,8 +49,8 @@ export interface RemovalFlags extends ClusterPlace {
 const lifeMsMax = 168 * 3_600_000;
 const pollMs = 200;
 /**
- * Two dials to former addresses may have to end first: that of a found machine, and that of one whose address it
- * shares.
+ * Allows for two pending dials to stale addresses to time out first: one to the machine that was found, and one to a
+ * machine with the same address.
  */
 const connectMs = 15_000;
 const undoMs = 5000;
@@ -76,7 +76,7 @@ async function checkFlags(layout: Layout): Promise<void> {
   if (components.flags) await (await import('../components/cluster-flags.ts')).checkClusterFlags(layout, components);
 }
 
-/** Returns what the cluster survives, when the links have chosen the voters. */
+/** Waits until the link processes have chosen the voters, then returns which failures the cluster tolerates. */
 const lossesOnceSettled = (dataDir: string): Promise<string> =>
   longWaits.during('the machines to choose their voters', pollLosses(dataDir));
 
@@ -97,9 +97,9 @@ export async function join(text: string, flags: JoinFlags): Promise<void> {
   const token = machines.parseToken(text);
   const { dataDir: folder, file, nodes, runtime } = flags;
   const place = folderToStart({ dataDir: folder, file, name: '' });
-  tellLongWaits();
-  /** Returns the cluster if an earlier run of this command has entered it. */
-  const entered = (dataDir: string): Layout | undefined => {
+  reportLongWaits();
+  /** Returns the cluster if an earlier run of this command has already joined it. */
+  const joinedCluster = (dataDir: string): Layout | undefined => {
     const existing = findState(dataDir);
     if (existing !== undefined) machines.checkContinues(token, existing.config, place.folder);
     return existing;
@@ -110,12 +110,12 @@ export async function join(text: string, flags: JoinFlags): Promise<void> {
     return { ...flags, token, own, check: checkFlags };
   };
   if (flags.dryRun === true) {
-    const layout = entered(dataDirFor(place));
+    const layout = joinedCluster(dataDirFor(place));
     if (layout !== undefined) return printSteps(await Cluster.plan({ config: layout.config }));
     return printDryRun(await machines.describeJoin(optionsFor(dataDirFor(place)), print));
   }
   const start = async (dataDir: string): Promise<{ layout: Layout; faults: readonly string[] }> => {
-    const layout = entered(dataDir) ?? (await machines.joinCluster(optionsFor(dataDir), print));
+    const layout = joinedCluster(dataDir) ?? (await machines.joinCluster(optionsFor(dataDir), print));
     const { name, machines: table } = layout.config;
     print(`${pc.bold(name)}: this machine is ${table && ownMachine(table)?.name}, data in ${dataDir}`);
     const plan = await Cluster.plan({ config: layout.config });
@@ -146,7 +146,7 @@ function printLostClaims(claims: readonly string[]): void {
 
 export async function remove(dataDir: string, name: string, { dryRun }: RemovalFlags): Promise<void> {
   const layout = loadState(dataDir);
-  tellLongWaits();
+  reportLongWaits();
   const { gone, steps } = await machines.planRemoval(layout, name);
   if (dryRun === true) return printDryRun(steps.map(stepText));
   const claims = await machines.claimsOn(layout, name.toLowerCase());
@@ -185,7 +185,7 @@ export async function leave(flags: RemovalFlags): Promise<void> {
   const { folder } = findFolder(flags, 'project');
   const layout = loadState(dataBehind(folder));
   const own = layout.config.machines && ownMachine(layout.config.machines);
-  tellLongWaits();
+  reportLongWaits();
   const steps = await machines.planLeave(layout);
   if (flags.dryRun === true) return printDryRun([...steps.map(stepText), 'stop this machine, and delete its data']);
   const claims = own ? await machines.claimsOn(layout, own.name) : [];
@@ -197,7 +197,7 @@ export async function leave(flags: RemovalFlags): Promise<void> {
   }
   await withRun(layout, { say: print }, (run) =>
     performSteps(steps, run).catch(async (error: unknown) => {
-      // the nodes take pods again. If the cluster does not answer now, the next `kuorum up` does that
+      // make the nodes schedulable again. If the cluster does not answer now, the next `kuorum up` does that
       await Promise.race([ensureWantedNodes(run.client(), layout.config), sleep(undoMs)]).catch(() => {});
       throw error;
     }),

@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
 import { print } from '../../base/print.ts';
 import { UserError } from '../../base/user-error.ts';
-import { changeCluster, tellLongWaits } from '../choice/change-cluster.ts';
+import { changeCluster, reportLongWaits } from '../choice/change-cluster.ts';
 import {
   StoreAdmin,
   changeMembers,
@@ -12,7 +12,7 @@ import {
   mayAnswer,
   memberOf,
   refuseWorker,
-  planWish,
+  planMemberRequest,
   replicaRoles,
   stateOf,
   stepText,
@@ -42,7 +42,7 @@ async function roleOf(layout: Layout, replica: ReplicaPlace): Promise<string> {
 
 export async function memberList(dataDir: string): Promise<void> {
   const layout = loadState(dataDir);
-  tellLongWaits();
+  reportLongWaits();
   const members = await new StoreAdmin(layout).list();
   const roles = replicaRoles(layout);
   const rows = await Promise.all(
@@ -53,7 +53,7 @@ export async function memberList(dataDir: string): Promise<void> {
       return [replica.name, hexId(member.ID), kind, await roleOf(layout, replica), replica.peerUrl];
     }),
   );
-  const strangers = members
+  const unknownMembers = members
     .filter((member) => !allReplicas(layout).some((replica) => memberOf([member], replica)))
     .map(({ ID, name, peerURLs, isLearner }) => [
       name,
@@ -62,14 +62,14 @@ export async function memberList(dataDir: string): Promise<void> {
       '-',
       peerURLs.join(),
     ]);
-  for (const line of alignColumns([['REPLICA', 'MEMBER', 'KIND', 'ROLE', 'PEER URL'], ...rows, ...strangers]))
+  for (const line of alignColumns([['REPLICA', 'MEMBER', 'KIND', 'ROLE', 'PEER URL'], ...rows, ...unknownMembers]))
     print(line);
 }
 
 export type MemberChange = 'add' | 'promote' | 'remove' | 'replace';
 
-/** On several machines, the links choose the voters. */
-const curesOnMachines: Partial<Record<MemberChange, string>> = {
+/** Advice for changes that a cluster of several machines refuses, because its link processes choose the voters. */
+const adviceOnMachines: Partial<Record<MemberChange, string>> = {
   promote: 'A learner votes as soon as the number of voters stays odd',
   remove: 'Use `kuorum machine remove` or `kuorum leave`',
 };
@@ -84,12 +84,12 @@ export async function changeMember(
   const what = `\`kuorum member ${change}\``;
   const work = async (layout: Layout): Promise<void> => {
     const began = systemClock.monotonicMs();
-    const cure = curesOnMachines[change];
-    if (cure !== undefined) refuseOnMachines(layout.config, what, cure);
+    const advice = adviceOnMachines[change];
+    if (advice !== undefined) refuseOnMachines(layout.config, what, advice);
     const { name } = replicaNamed(layout, target);
-    const wish = { do: change, replica: name };
-    if (isDryRun) return printDryRun((await planWish(layout, wish)).map(stepText));
-    const aside = (await changeMembers(layout, wish, { what, say: print, detail: print })).get(name);
+    const request = { do: change, replica: name };
+    if (isDryRun) return printDryRun((await planMemberRequest(layout, request)).map(stepText));
+    const aside = (await changeMembers(layout, request, { what, say: print, detail: print })).get(name);
     const ready = `ready after ${((systemClock.monotonicMs() - began) / 1000).toFixed(2)} s`;
     const results = {
       add: `${name} ${ready}`,
@@ -99,6 +99,6 @@ export async function changeMember(
     };
     print(results[change]);
   };
-  tellLongWaits();
+  reportLongWaits();
   await (isDryRun ? work(loadState(dataDir)) : changeCluster(dataDir, work));
 }

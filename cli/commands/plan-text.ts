@@ -4,7 +4,7 @@ import { stepText } from '../../cluster/cluster.ts';
 import type { Plan } from '../../cluster/cluster.ts';
 import { type ClusterConfig, ownMachine } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
-import { plainName } from '../component-names.ts';
+import { plainName } from '../../cluster/state/layout/component-names.ts';
 import { printDryRun } from '../print-dry-run.ts';
 
 export function sizeText({ replicas, nodes, machines }: ClusterConfig): string {

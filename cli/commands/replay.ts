@@ -15,7 +15,7 @@ import { runCommand } from './run-command.ts';
 
 export interface ReplayOptions {
   readonly at?: string;
-  /** true without an object */
+  /** true if the flag names no object */
   readonly history?: string | true;
   readonly port?: number;
 }
@@ -56,10 +56,10 @@ function introduce({ recordedAt, cluster, command, exitCode }: About, kubeconfig
   print('Ctrl-C ends it.');
 }
 
-/** Opens a recording as a cluster, until the command or the user ends it. */
+/** Opens a recording as a cluster, until the command exits or the user interrupts it. */
 export async function replay(file: string, command: readonly string[], options: ReplayOptions): Promise<void> {
   const temporary = mkdtempSync(join(tmpdir(), 'kuorum-replay-'));
-  // also after an error in another part, which ends the process
+  // clean up even if an error elsewhere ends the process
   process.once('exit', () => rmSync(temporary, { recursive: true, force: true, maxRetries: 3 }));
   const folder = join(temporary, 'recording');
   const dataDir = join(temporary, 'cluster');

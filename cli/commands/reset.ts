@@ -30,10 +30,9 @@ import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
 import { ask, canAsk } from '../ask.ts';
 
 /**
- * Stops a cluster, and deletes its data and the links of its project. `folder` is the one by which the user has named
- * it.
+ * Stops a cluster, and deletes its data and the links of its project. `folder` is the path that the user gave.
  */
-export async function deleteCluster(folder: string, isTold = true): Promise<void> {
+export async function deleteCluster(folder: string, printsResult = true): Promise<void> {
   const dataDir = dataBehind(folder);
   const projects = [folder, originOf(dataDir).links ?? folder].filter(
     (each) => linkTarget(each) !== undefined && isSameFile(dataBehind(each), dataDir),
@@ -52,7 +51,7 @@ export async function deleteCluster(folder: string, isTold = true): Promise<void
   for (const links of projects) removeLinks(links);
   const kept = [...new Set([dataDir, ...projects])].flatMap(removeFolder);
   forgetGoneClusters();
-  if (!isTold) return;
+  if (!printsResult) return;
   const stay = kept.length === 0 ? '' : `. Other files in that folder stay: ${kept.join(', ')}`;
   print(`Deleted ${config.name} and all its data in ${dataDir}${stay}`);
   if (!hasOwnStore(config)) print(`Its objects stay in the etcd at ${config.store.endpoints.join(', ')}`);
@@ -65,7 +64,7 @@ export async function deleteCluster(folder: string, isTold = true): Promise<void
 }
 
 /**
- * Deletes the remains of a cluster that is not there, or that belongs to another project.
+ * Deletes the remains of a cluster that no longer exists, or that belongs to another project.
  * Returns false if there are none.
  */
 async function deleteRemains(folder: string): Promise<boolean> {

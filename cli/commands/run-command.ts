@@ -3,7 +3,7 @@ import { constants } from 'node:os';
 import { endSignals } from '../../base/system/end-signals.ts';
 import { UserError } from '../../base/user-error.ts';
 
-/** The exit codes of shells. */
+/** The conventional shell exit codes. */
 const notFoundCode = 127;
 const notExecutableCode = 126;
 const signalCode = 128;
@@ -11,7 +11,7 @@ const signalCode = 128;
 export interface Ending {
   /** the exit code that a shell would report */
   readonly code: number;
-  /** the user has ended the command */
+  /** the user interrupted the command */
   readonly isInterrupted: boolean;
 }
 

@@ -23,12 +23,12 @@ export interface RunOptions {
   readonly record?: string;
 }
 
-/** There is only one for each user, which the next failure replaces. */
+/** Returns the default recording path. Each user has one, which the next failure overwrites. */
 function defaultFile(): string {
   const uid = process.getuid?.() ?? 0;
   const file = join(tmpdir(), `kuorum-failed-run-${uid}.tgz`);
   const old = lstatSync(file, { throwIfNoEntry: false });
-  // in a shared folder for temporary files, others may have made something of this name
+  // in a shared temporary folder, another user may have created a file with this name
   const isOurs = old === undefined || (old.isFile() && old.uid === uid);
   return isOurs ? file : join(tmpdir(), `kuorum-failed-run-${uid}-${process.pid}.tgz`);
 }
@@ -49,7 +49,7 @@ async function keepFailure(
   }
 }
 
-/** Prints what `kuorum why` would, because the cluster ends with the command. */
+/** Prints the output of `kuorum why` now, because the cluster is deleted after the command exits. */
 async function showProblems(kubeconfig: string): Promise<void> {
   const client = createKubeClient(loadUsersCluster([kubeconfig]).config);
   const text = await readCluster(client, 'default')
@@ -63,7 +63,7 @@ async function showProblems(kubeconfig: string): Promise<void> {
 export async function run(command: readonly string[], options: RunOptions): Promise<number> {
   const { apply = [], record, ...choices } = options;
   const [name = '', ...args] = command;
-  // as kubectl prints them, without the process id and the advice of Node.js
+  // print warnings as kubectl does, without the PID and hint that Node.js adds
   process.removeAllListeners('warning').on('warning', ({ message }) => process.stderr.write(`Warning: ${message}\n`));
   const cluster = await startCluster(choices);
   try {

@@ -36,11 +36,11 @@ export interface ShakeFlags {
 }
 
 const jobsDefaultMax = 8;
-/** Longer than the usual period of requeues. */
+/** Longer than the usual requeue interval. */
 const timeoutMsDefault = 20_000;
-/** Longer than kopf's minute before it tries a failed handler again. */
+/** Longer than the minute that kopf waits before it retries a failed handler. */
 const retryTimeoutMsDefault = 65_000;
-/** Between lines of progress, if the output is no terminal. */
+/** The interval between progress lines if the output is not a terminal. */
 const progressMs = 10_000;
 
 const progress = new ProgressLine();
@@ -82,7 +82,7 @@ async function settingsOf(
   const { ignore, jobs, time, patience } = flags;
   const note = (text: string): void => say(pc.dim(text));
   const timeoutMs = patience === undefined ? undefined : timeOf('--patience', patience, 100, dayMs);
-  // plans mostly wait. Without /proc, a busy machine cannot be told from a quiet operator
+  // plans mostly wait. Without /proc, an operator that is starved of CPU looks like an idle one
   const jobsDefault = hasProc ? Math.min(jobsDefaultMax, availableParallelism() + 1) : 1;
   return {
     command,

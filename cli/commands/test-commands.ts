@@ -8,7 +8,7 @@ import { examples, wholeNumber } from './describe-command.ts';
 import type { ReplayOptions } from './replay.ts';
 import type { RunOptions } from './run.ts';
 
-/** Returns the folder with programs named kube-apiserver, etcd and kubectl, for which envtest looks. */
+/** Returns the folder with the programs that envtest expects: kube-apiserver, etcd and kubectl. */
 const assetsFolder = (): string => resolve(dirname(process.argv[1] ?? ''), '..', 'bin', 'envtest');
 
 const listed = (path: string, paths: readonly string[] = []): readonly string[] => [...paths, path];

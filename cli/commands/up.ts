@@ -28,7 +28,7 @@ import type { Plan, UpOptions } from '../../cluster/cluster.ts';
 import { clusterFolderFault, componentsOf, findState, layoutOf, originalOf, refuse } from '../../cluster/files.ts';
 import type { FoundFolder } from '../../cluster/files.ts';
 import { componentOptionsOf } from '../../cluster/process.ts';
-import { tellLongWaits } from '../choice/change-cluster.ts';
+import { reportLongWaits } from '../choice/change-cluster.ts';
 import { colors as pc } from '../colors.ts';
 import { printDryRun } from '../print-dry-run.ts';
 import { statusLine } from '../status/status-line.ts';
@@ -37,7 +37,7 @@ import { printHeading, printProgress, printSteps } from './plan-text.ts';
 import { ProgressLine } from '../progress-line.ts';
 
 const statusPeriodMs = 2000;
-/** Long enough for the start of a cluster by another `up`. */
+/** Long enough for another `up` to start the cluster. */
 const timeoutMs = 200_000;
 
 /** Reads the cluster again, because `kuorum scale` may have changed it. */
@@ -79,9 +79,9 @@ async function watchStatus(cluster: Cluster, signal: AbortSignal, isService: boo
     }
     const line = statusLine(await new Cluster(layout).status(), terminal ? process.stdout.columns : undefined);
     progress.draw(line);
-    const essence = line.replace(/revision \d+/, '');
-    if (!terminal && essence !== shown) print(line);
-    shown = essence;
+    const withoutRevision = line.replace(/revision \d+/, '');
+    if (!terminal && withoutRevision !== shown) print(line);
+    shown = withoutRevision;
     await sleep(statusPeriodMs, systemClock, signal).catch(() => {});
   }
   await restarter?.stop();
@@ -117,7 +117,7 @@ async function startAll(plan: Plan): Promise<Running> {
   return { cluster, interrupted, ranBefore, faults };
 }
 
-/** Checks what the user wants, and returns the steps to get there. */
+/** Validates the desired configuration, and returns the steps to reach it. */
 async function planFor(options: UpOptions, place: FoundFolder, dataDir: string): Promise<Plan> {
   const { config, origin, notes } = wantedFor(options, place, dataDir);
   for (const note of notes) print(note);
@@ -129,7 +129,7 @@ async function planFor(options: UpOptions, place: FoundFolder, dataDir: string):
   return Cluster.plan({ config: await onWantedPorts(config, options), origin }, print);
 }
 
-/** Prints the steps. It takes no lock, because that is a file. */
+/** Prints the steps. It does not take the lock, because that would create a file. */
 async function dryRun(options: UpOptions, place: FoundFolder): Promise<void> {
   const original = originalOf(place.folder);
   if (original !== undefined) {
@@ -144,7 +144,7 @@ export async function up(options: UpOptions): Promise<void> {
   const began = systemClock.monotonicMs();
   // if the terminal closes, this process must still stop the cluster
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
-  tellLongWaits();
+  reportLongWaits();
   const place = folderToStart(options);
   if (options.dryRun === true) return dryRun(options, place);
   const notifySocket = takeNotifySocket();
@@ -157,12 +157,12 @@ export async function up(options: UpOptions): Promise<void> {
   print(greeting(layout, systemClock.monotonicMs() - began));
   const hint = await switchHint(layout);
   if (hint !== undefined) print(`${hint}\n`);
-  // a unit of systemd takes a running cluster over
+  // a systemd unit takes over a running cluster
   const leavesRunning = ranBefore && !isService;
   const endsHere = options.detach === true || leavesRunning;
-  const trouble = faults.map((fault) => `\n  ${fault}`).join('');
-  if (faults.length > 0 && endsHere) throw new UserError(`the cluster works, but some components failed:${trouble}`);
-  if (faults.length > 0) print(pc.yellow(`The cluster works, but some components failed:${trouble}\n`));
+  const faultList = faults.map((fault) => `\n  ${fault}`).join('');
+  if (faults.length > 0 && endsHere) throw new UserError(`the cluster works, but some components failed:${faultList}`);
+  if (faults.length > 0) print(pc.yellow(`The cluster works, but some components failed:${faultList}\n`));
   if (leavesRunning) print('The cluster was already running and stays up; `kuorum down` stops it');
   if (endsHere) process.exit(0);
   void notifyReady({ warn: (_fields, text) => print(text) }, notifySocket);

@@ -11,7 +11,7 @@ export interface UpgradeOptions {
   readonly dryRun?: boolean;
 }
 
-/** Restarts the components that run another installation than this command's. */
+/** Restarts the components that run from a different installation than this command. */
 export async function upgrade(dataDir: string, { allowOutage = false, dryRun = false }: UpgradeOptions): Promise<void> {
   const change = async (layout: Layout): Promise<void> => {
     const { name } = layout.config;
@@ -26,7 +26,7 @@ export async function upgrade(dataDir: string, { allowOutage = false, dryRun = f
     const hasChanged = await cluster.upgrade(allowOutage, { progress: printProgress, say: print });
     if (hasChanged) print(`${name} runs kuorum ${version}`);
     else isCurrent();
-    // an interrupted upgrade leaves one stopped
+    // an interrupted upgrade leaves a replica stopped
     const running = runningComponents(layout);
     const stopped = layout.replicas.map((replica) => replica.name).filter((each) => !running.includes(each));
     if (stopped.length > 0) print(`Not running: ${stopped.join(', ')}. See \`kuorum status\`, or run \`kuorum up\``);

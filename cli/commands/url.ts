@@ -13,7 +13,7 @@ import type { Layout } from '../../cluster/files.ts';
 import { nodesOf } from '../../cluster/balancer/sockets/cluster-socket.ts';
 import { closest } from '../../base/text/suggest.ts';
 
-const askTimeoutMs = 10_000;
+const apiTimeoutMs = 10_000;
 
 /** Accepts kubectl's forms, such as `service/hello`, `svc/hello` and `ingress/shop`. A plain name can be either. */
 function readName(text: string): { readonly name: string; readonly isIngress: boolean } {
@@ -49,7 +49,7 @@ async function find(client: KubeClient, layout: Layout, text: string, namespace:
     const paths = (ingress.spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? []).map(({ path = '/' }) => path);
     const hasRoot = ingress.spec?.defaultBackend !== undefined || paths.includes('/') || paths.length === 0;
     if (!hasRoot) process.stderr.write(`kuorum: its rules answer only below ${[...new Set(paths)].join(', ')}\n`);
-    // the plain name belongs to a Service, if there is one
+    // a Service with the same name gets the host name without the prefix
     return { urls: [`http://${service === undefined ? '' : 'ingress.'}${name}.${namespace}.localhost:${namesPort}`] };
   }
   const labelSelector = `kubernetes.io/service-name=${name}`;
@@ -72,7 +72,7 @@ export async function url(dataDir: string, service: string, namespace: string): 
   const client = createKubeClient({
     ...loadKubeconfig(layout.kubeconfig),
     userAgent: 'kuorum-url',
-    requestTimeoutMs: askTimeoutMs,
+    requestTimeoutMs: apiTimeoutMs,
   });
   try {
     const { urls, note } = await find(client, layout, service, namespace);

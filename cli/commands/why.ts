@@ -28,7 +28,7 @@ export interface WhyFlags extends KubeAccess {
   readonly output?: string;
 }
 
-/** 1 means that there are problems. */
+/** The exit code for errors. 1 means that problems were found. */
 const failureCode = 2;
 const paints = { broken: colors.red, warning: colors.yellow, note: colors.dim } as const;
 
@@ -44,7 +44,7 @@ const mainKinds = new Set([
   'statefulsets.apps',
 ]);
 
-/** Finds `deployment/web` in the namespace. Without `-n`, a name that only one other namespace has is found there. */
+/** Finds `deployment/web` in the namespace. Without `-n`, it falls back to a unique match in another namespace. */
 async function targetOf(
   client: KubeClient,
   { record, unread }: Reading,
@@ -75,16 +75,16 @@ function summary(
   target: string | undefined,
 ): string {
   const place = namespace && ` in the namespace ${namespace}`;
-  const well = notes.some(({ isGuess }) => isGuess) ? 'No failure was seen' : 'Nothing is wrong';
+  const healthyText = notes.some(({ isGuess }) => isGuess) ? 'No failure was seen' : 'Nothing is wrong';
   if (target === undefined)
     return problems.length > 0
       ? `${counted(problems.length, 'problem')}${place}.`
-      : `${well} with the ${counted(objects, 'object')}${place}.`;
+      : `${healthyText} with the ${counted(objects, 'object')}${place}.`;
   const others =
     otherProblems === 0
       ? ''
       : ` \`kuorum why${namespace && ` -n ${namespace}`}\` shows ${counted(otherProblems, 'other problem')}.`;
-  return `${problems.length > 0 ? counted(problems.length, 'problem') : well} with ${target}.${others}`;
+  return `${problems.length > 0 ? counted(problems.length, 'problem') : healthyText} with ${target}.${others}`;
 }
 
 /** Returns the problems of the replicas, if `kuorum up` runs the cluster on this machine. */
@@ -96,7 +96,7 @@ async function ownProblems(flags: WhyFlags, server: string | undefined): Promise
   return replicaProblems((await clusterReplicas(own.dataDir, false).read()).replicas);
 }
 
-/** Replicas that do not work explain a cluster that does not answer, but not a failed login. */
+/** Adds the replicas' problems as hints, unless the error is about authentication or authorization. */
 function failureText(error: unknown, replicas: Scope['more'] = []): string {
   const message = messageOf(error);
   const code = error instanceof ApiError ? error.code : undefined;
@@ -108,12 +108,13 @@ function failureText(error: unknown, replicas: Scope['more'] = []): string {
 }
 
 /**
- * Names the unread kinds that hide common problems, and those that the server fails to list. `-o json` has all of them.
+ * Lists the kinds that could not be read, if they may hide common problems or the server failed to list them. `-o json`
+ * includes all unread kinds.
  */
 function gapsText({ unread }: Reading, { namespace, uid }: Scope): string {
   const matters = ({ kind, reason }: Reading['unread'][number]): boolean => {
     if (mainKinds.has(kind)) return true;
-    // a group version is unread if its APIService is down, which is a problem of its own
+    // a group version is unread if its APIService is down, which is reported as a separate problem
     if (uid !== undefined || kind.includes('/')) return false;
     return kind === 'nodes' ? namespace === '' : !/forbidden/i.test(reason);
   };
@@ -124,8 +125,8 @@ function gapsText({ unread }: Reading, { namespace, uid }: Scope): string {
 async function report(target: string | undefined, flags: WhyFlags): Promise<number> {
   if (flags.output !== undefined && flags.output !== 'json')
     throw new UserError(`-o ${flags.output} is unknown; use -o json`);
-  const { config, namespace: usual } = clusterOf(flags);
-  const namespace = flags.namespace ?? usual;
+  const { config, namespace: defaultNamespace } = clusterOf(flags);
+  const namespace = flags.namespace ?? defaultNamespace;
   const client = createKubeClient(config);
   try {
     const more = await ownProblems(flags, config.servers[0]);
@@ -160,9 +161,9 @@ async function report(target: string | undefined, flags: WhyFlags): Promise<numb
   }
 }
 
-/** Prints what is wrong in a cluster, or with one object. `words` are `deployment/web`, `deployment web`, or none. */
-export async function why(words: readonly string[], flags: WhyFlags): Promise<void> {
-  process.exitCode = await report(words.length === 0 ? undefined : words.join('/'), flags).catch((error: unknown) => {
+/** Prints what is wrong in a cluster, or with one object. `args` are `deployment/web`, `deployment web`, or none. */
+export async function why(args: readonly string[], flags: WhyFlags): Promise<void> {
+  process.exitCode = await report(args.length === 0 ? undefined : args.join('/'), flags).catch((error: unknown) => {
     throw new UserError(messageOf(error), failureCode, { cause: error });
   });
 }

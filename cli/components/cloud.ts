@@ -15,17 +15,17 @@ import { noteIgnored } from './note-ignored.ts';
 import { rangeSource } from './node-ranges.ts';
 import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
 
-/** Loads the provider's file. Its errors are shown as the user's, because they are not faults of this program. */
+/** Loads the provider's file. Its errors become UserErrors, because they are not bugs in Kuorum. */
 async function providerOf(file: string): Promise<ProviderFactory> {
-  const told = (error: unknown): never => {
+  const throwUserError = (error: unknown): never => {
     throw new UserError(messageOf(error), 1, { cause: error });
   };
-  const make = await loadProvider(file).catch(told);
+  const make = await loadProvider(file).catch(throwUserError);
   return async (context) => {
     try {
       return await make(context);
     } catch (error) {
-      return told(error);
+      return throwUserError(error);
     }
   };
 }

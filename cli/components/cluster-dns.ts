@@ -18,9 +18,9 @@ import { clientOf } from './controllers.ts';
 import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
 import type { Part } from '../../cluster/process.ts';
 
-function placeFrom(flag: string, text: string, port?: number): Target {
-  const place = isIP(text) > 0 && port !== undefined ? { host: text, port } : parseTarget(text);
-  if (place !== undefined && isIP(place.host) > 0) return place;
+function addressFrom(flag: string, text: string, port?: number): Target {
+  const address = isIP(text) > 0 && port !== undefined ? { host: text, port } : parseTarget(text);
+  if (address !== undefined && isIP(address.host) > 0) return address;
   const wanted = port === undefined ? 'IP addresses with ports' : 'IP addresses, with or without a port';
   throw new UserError(`--${flag} must list ${wanted}, not "${text}"`);
 }
@@ -32,7 +32,7 @@ function clientFrom(kubeconfig: string | undefined): KubeClient {
   return createKubeClient({ ...config, userAgent: 'kuorum-dns' });
 }
 
-/** Returns the machine's nameservers without this process, which must not ask itself. */
+/** Returns the upstream nameservers. It excludes this process, which must not forward queries to itself. */
 function upstreamOf(values: FlagValues, own: readonly Target[]): () => readonly string[] {
   const given = values.list('upstream');
   const wrong = given.find((server) => isIP(server) === 0);
@@ -47,7 +47,7 @@ interface Status {
   readonly metrics: DnsMetrics;
 }
 
-async function serveStatus(place: Target, { isReady, metrics }: Status): Promise<Part> {
+async function serveStatus(address: Target, { isReady, metrics }: Status): Promise<Part> {
   const server = createServer((request, response) => {
     const answer = (code: number, text: string): void => void response.writeHead(code).end(text);
     const path = request.url?.split('?')[0];
@@ -59,8 +59,8 @@ async function serveStatus(place: Target, { isReady, metrics }: Status): Promise
     } else answer(404, '404 page not found');
   });
   await new Promise<void>((resolve, reject) => {
-    server.once('error', (error) => reject(new UserError(`cannot listen on ${targetText(place)}: ${error.message}`)));
-    server.listen(place, resolve);
+    server.once('error', (error) => reject(new UserError(`cannot listen on ${targetText(address)}: ${error.message}`)));
+    server.listen(address, resolve);
   });
   const stop = async (): Promise<void> => {
     server.closeAllConnections();
@@ -72,9 +72,9 @@ async function serveStatus(place: Target, { isReady, metrics }: Status): Promise
 /** `kuorum dns` */
 export async function runDns(values: FlagValues): Promise<void> {
   const log = componentLog('dns', values);
-  const places = values.list('bind').map((text) => placeFrom('bind', text, dnsPort));
-  const statusPlaces = values.list('status-bind-address').map((text) => placeFrom('status-bind-address', text));
-  const upstream = upstreamOf(values, places);
+  const addresses = values.list('bind').map((text) => addressFrom('bind', text, dnsPort));
+  const statusAddresses = values.list('status-bind-address').map((text) => addressFrom('status-bind-address', text));
+  const upstream = upstreamOf(values, addresses);
   const domain = values.text('cluster-domain').toLowerCase().replace(/\.$/, '');
   const client = clientFrom(values.optional('kubeconfig'));
   dieLoudly(log);
@@ -82,7 +82,7 @@ export async function runDns(values: FlagValues): Promise<void> {
   const metrics = new DnsMetrics();
   const outside = (query: Buffer): Promise<Buffer> => askNameservers(query, upstream());
   const answer = clusterDns({ domain, source, ready: () => source.ready(), outside });
-  const server = await startDnsServer(places, metrics.counted(answer)).catch((error: unknown) => {
+  const server = await startDnsServer(addresses, metrics.counted(answer)).catch((error: unknown) => {
     throw new UserError(messageOf(error), 1, { cause: error });
   });
   const status = { isReady: () => source.isSynced, metrics };
@@ -91,7 +91,7 @@ export async function runDns(values: FlagValues): Promise<void> {
     { name: 'names', stop: () => source.stop(), ready: source.synced },
     { name: 'nameserver', stop: () => server.stop() },
   ];
-  for (const place of statusPlaces) parts.push(await serveStatus(place, status));
-  log.info({ at: places.map(targetText), domain }, 'answering queries');
+  for (const address of statusAddresses) parts.push(await serveStatus(address, status));
+  log.info({ at: addresses.map(targetText), domain }, 'answering queries');
   await liveUntilSignal(parts, log);
 }

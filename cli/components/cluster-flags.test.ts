@@ -28,14 +28,14 @@ void t.test('the flags of a cluster change only what they name', (t) => {
   t.end();
 });
 
-void t.test('a flag of the API server leaves its way to the nodes alone', async (t) => {
+void t.test('an API server flag does not change how the server connects to the nodes', async (t) => {
   const layout = layoutOf({ ...parseClusterConfig('replicas: 1', 'test'), dataDir: t.testdir() });
   await ensurePki(layout, false);
   const { apiServer } = readClusterFlags(layout, { flags: { 'kube-apiserver': { 'event-ttl': '5m' } } }, silentLog);
   t.strictSame(Object.keys(apiServer ?? {}), ['authorizers', 'eventTtlSeconds']);
 });
 
-void t.test('wrong values are refused before the cluster has its files', async (t) => {
+void t.test('invalid values are refused before the cluster’s files exist', async (t) => {
   const check = (flags: ComponentFlags) => checkClusterFlags(layoutOf(parseClusterConfig('', 'test')), { flags });
   await t.rejects(
     check({ 'kube-controller-manager': { controllers: '*,-cronjobs' } }),
@@ -46,7 +46,7 @@ void t.test('wrong values are refused before the cluster has its files', async (
   t.strictSame(await check({ 'kube-apiserver': { 'service-account-issuer': 'https://a', 'event-ttl': '5m' } }), []);
 });
 
-void t.test('a cluster takes the file of its scheduler, except for what it sets itself', (t) => {
+void t.test('a cluster accepts a scheduler configuration file, but not fields that it sets itself', (t) => {
   const head = 'apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n';
   const folder = t.testdir({ 'good.yaml': head, 'bad.yaml': `${head}leaderElection: { leaderElect: false }\n` });
   const flags = (name: string): ComponentFlags => ({ 'kube-scheduler': { config: join(folder, name) } });
@@ -55,7 +55,7 @@ void t.test('a cluster takes the file of its scheduler, except for what it sets 
   t.end();
 });
 
-void t.test('the flags of a cluster are refused by name', (t) => {
+void t.test('errors about component flags name the flag', (t) => {
   const cases: Readonly<Record<string, readonly [ComponentFlags, RegExp]>> = {
     port: [{ 'kube-apiserver': { 'secure-port': 1 } }, /^the cluster itself sets --secure-port of kube-apiserver$/],
     election: [

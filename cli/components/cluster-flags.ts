@@ -16,12 +16,12 @@ import { addFlags } from '../flags/flags.ts';
 import type { Flag, FlagValues } from '../flags/flags.ts';
 
 /**
- * Reads the flags that cluster.yaml or `startCluster()` give to the components of its cluster, by the code of `kuorum
- * apiserver` and the others.
+ * Reads the flags that cluster.yaml or `startCluster()` pass to a cluster's components.
+ * It reuses the parsers of `kuorum apiserver` and the other standalone commands.
  */
 
-/** The cluster chooses its own ports, addresses, folders and authorities. */
-const ofCluster: ReadonlySet<string> = new Set(
+/** The cluster chooses its own ports, addresses, folders and CAs. */
+const reservedFlags: ReadonlySet<string> = new Set(
   (
     'etcd-servers etcd-cafile etcd-certfile etcd-keyfile etcd-prefix bind-address secure-port advertise-address ' +
     'tls-cert-file tls-private-key-file cert-dir client-ca-file service-cluster-ip-range help version'
@@ -37,15 +37,18 @@ const settable: Readonly<Record<string, ReadonlySet<string>>> = {
   'kube-scheduler': new Set(['scheduler-name', 'config']),
 };
 
-const wordsOf = (flags: Flags): string[] =>
+const argsOf = (flags: Flags): string[] =>
   Object.entries(flags).flatMap(([name, value]) =>
     (Array.isArray(value) ? (value as readonly string[]) : [value]).map((each) => `--${name}=${String(each)}`),
   );
 
-/** The flags of the cluster's API server, so that a user's flag changes only a part of a setting. */
+/**
+ * Returns the cluster's API server settings as flags, so that a user's flag can override one part of a setting and keep
+ * the rest.
+ */
 function ownFlags({ replicas, pkiDir, config }: Layout, { controllers }: ComponentOptions): string[] {
   const file = (name: string): string => join(pkiDir, name);
-  return wordsOf({
+  return argsOf({
     'etcd-servers': replicas.map(({ clientUrl }) => clientUrl),
     'etcd-cafile': file('etcd-ca.crt'),
     'authorization-mode': 'Node,RBAC',
@@ -62,9 +65,9 @@ function ownFlags({ replicas, pkiDir, config }: Layout, { controllers }: Compone
 
 function apiserverFlagsOf(layout: Layout, options: ComponentOptions): ApiserverSettings {
   const flags = options.flags?.['kube-apiserver'] ?? {};
-  const taken = Object.keys(flags).find((name) => ofCluster.has(name));
+  const taken = Object.keys(flags).find((name) => reservedFlags.has(name));
   if (taken !== undefined) throw new UserError(`the cluster itself sets --${taken} of kube-apiserver`);
-  return readApiserverFlags([...ownFlags(layout, options), ...wordsOf(flags)]);
+  return readApiserverFlags([...ownFlags(layout, options), ...argsOf(flags)]);
 }
 
 function apiserverOptions(
@@ -78,7 +81,7 @@ function apiserverOptions(
   for (const { level, fields, text } of settings.notices) log[level](fields, text);
   const before: Readonly<Record<string, unknown>> = { ...serverSettings(readApiserverFlags(own), log) };
   const changed = Object.entries(serverSettings(settings, log, admitKeys)).filter(([name, value]) =>
-    // two of these never compare equal, and the cluster's own reaches the nodes
+    // two Egress objects never compare equal. Keep the cluster's, which can reach the nodes, unless the flag is set
     name === 'egress' ? settings.given.has('egress-selector-config-file') : !isDeepStrictEqual(value, before[name]),
   );
   return Object.fromEntries(changed);
@@ -97,8 +100,8 @@ function valuesOf(component: keyof typeof settable, known: readonly Flag[], flag
   );
   try {
     // these components read a list from one flag
-    const words = Object.entries(flags).map(([name, value]) => `--${name}=${[value].flat().join(',')}`);
-    command.parse(words, { from: 'user' });
+    const args = Object.entries(flags).map(([name, value]) => `--${name}=${[value].flat().join(',')}`);
+    command.parse(args, { from: 'user' });
   } catch (error) {
     if (error instanceof CommanderError) throw new UserError(error.message, 1, { cause: error });
     throw error;
@@ -107,7 +110,7 @@ function valuesOf(component: keyof typeof settable, known: readonly Flag[], flag
 }
 
 /**
- * Refuses unknown flags and invalid values before the cluster has its files.
+ * Refuses unknown flags and invalid values before the cluster's files exist.
  * Returns a message for each flag without an effect.
  */
 export async function checkClusterFlags(layout: Layout, options: ComponentOptions): Promise<string[]> {
@@ -122,12 +125,12 @@ export async function checkClusterFlags(layout: Layout, options: ComponentOption
     }
   }
   const { notices } = apiserverFlagsOf(layout, options);
-  const own = wordsOf({ 'etcd-servers': 'http://127.0.0.1:2379', 'authorization-mode': 'Node,RBAC' });
-  // flags for tokens and kubelets complete the cluster's own, whose files may not exist yet
-  const users = wordsOf(options.flags?.['kube-apiserver'] ?? {}).filter(
-    (word) => !/^--(service-account|kubelet)-/.test(word),
+  const own = argsOf({ 'etcd-servers': 'http://127.0.0.1:2379', 'authorization-mode': 'Node,RBAC' });
+  // skip token and kubelet flags: they depend on the cluster's own flags, whose files may not exist yet
+  const userArgs = argsOf(options.flags?.['kube-apiserver'] ?? {}).filter(
+    (arg) => !/^--(service-account|kubelet)-/.test(arg),
   );
-  serverSettings(readApiserverFlags([...own, ...users]));
+  serverSettings(readApiserverFlags([...own, ...userArgs]));
   return notices.map(({ fields, text }) => `flags.kube-apiserver: ${text}: ${Object.values(fields).flat().join(', ')}`);
 }
 

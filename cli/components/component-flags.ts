@@ -8,7 +8,7 @@ const kubeconfigFlag: Flag = {
   text: 'file with the address and credentials of the API server',
 };
 
-/** Flags of every component that runs alone. */
+/** Flags of every standalone component. */
 export const loggingFlags: readonly Flag[] = [
   { name: 'log-level', type: 'text', fallback: 'info', text: 'debug, info, warn or error' },
   { name: 'logging-format', type: 'text', text: 'json or text (default text on a terminal, else json)' },

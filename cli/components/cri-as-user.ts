@@ -30,16 +30,16 @@ const variable = 'KUORUM_CRI_OUTSIDE';
 export const outside = (): Outside | undefined =>
   process.env[variable] === undefined ? undefined : (JSON.parse(process.env[variable]) as Outside);
 
-/** Returns the namespaces of an earlier start with its containers, or new ones. */
+/** Reuses the namespaces of an earlier run, with their containers, or creates new ones. */
 async function namespacesIn(folder: string): Promise<InitProcess> {
-  const first = new InitProcess(join(folder, 'namespaces'));
-  if (first.pid !== undefined) return first;
+  const init = new InitProcess(join(folder, 'namespaces'));
+  if (init.pid !== undefined) return init;
   const refusals: string[] = [];
   for (const launcher of launchers(false)) {
     try {
-      first.prepare(`${begin()}\nset +e\n${serve}`);
-      await first.begun(await launcher.launch(first.folder, join(folder, 'namespaces.log')));
-      return first;
+      init.prepare(`${begin()}\nset +e\n${serve}`);
+      await init.begun(await launcher.launch(init.folder, join(folder, 'namespaces.log')));
+      return init;
     } catch (error) {
       refusals.push(`${launcher.name}: ${messageOf(error)}`);
     }
@@ -71,28 +71,28 @@ export function placesOfUser({ XDG_DATA_HOME, XDG_RUNTIME_DIR, HOME }: NodeJS.Pr
 
 /**
  * Runs `kuorum cri` as root in namespaces of this user.
- * Containers continue after its end. `flags` are all flags but those for the places.
+ * Containers keep running after it exits. `flags` are all flags except `--listen` and `--root`.
  */
 export async function runCriAsUser({ folder, endpoint }: CriPlaces, flags: readonly string[], log: Log): Promise<void> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
   await mkdir(dirname(endpoint.slice('unix://'.length)), { recursive: true });
-  const first = await namespacesIn(folder);
+  const init = await namespacesIn(folder);
   const pulls = await servePulls({ runDir: folder });
   const streamingPath = socketIn(folder, 'streaming');
   const streaming = await relay(streamingPath);
-  const told: Outside = {
+  const connections: Outside = {
     pullsThrough: socketIn(folder, 'images'),
     streaming: { path: streamingPath, port: (streaming.address() as AddressInfo).port },
   };
-  const output = join(first.folder, 'output');
+  const output = join(init.folder, 'output');
   await rm(output, { force: true });
   execFileSync('mkfifo', ['-m', '600', output]);
-  const places = [`--listen=${endpoint}`, `--root=${folder}`];
-  const words = [process.execPath, ...process.execArgv, process.argv[1] ?? '', 'cri', ...places, ...flags];
-  const pid = await first.run(
+  const pathFlags = [`--listen=${endpoint}`, `--root=${folder}`];
+  const args = [process.execPath, ...process.execArgv, process.argv[1] ?? '', 'cri', ...pathFlags, ...flags];
+  const pid = await init.run(
     'cri',
-    `export ${variable}=${shellQuote(JSON.stringify(told))}
-exec ${words.map(shellQuote).join(' ')} >output 2>&1`,
+    `export ${variable}=${shellQuote(JSON.stringify(connections))}
+exec ${args.map(shellQuote).join(' ')} >output 2>&1`,
   );
   const ended = once(
     createReadStream(output).on('data', (text) => process.stdout.write(text)),
@@ -104,7 +104,7 @@ exec ${words.map(shellQuote).join(' ')} >output 2>&1`,
     streaming.close();
     await pulls.stop();
     const pods = join(folder, 'sandboxes');
-    if (existsSync(pods) && readdirSync(pods).length === 0) await first.kill();
+    if (existsSync(pods) && readdirSync(pods).length === 0) await init.kill();
   };
   const failed = ended.then(() => new Error('it has ended'));
   await liveUntilSignal([{ name: 'runtime', stop, failed }], log);

@@ -50,7 +50,7 @@ export function runEnvtestApiserver(settings: ApiserverSettings): Promise<void> 
     tokenLine: `${token},system:kube-controller-manager,envtest,system:masters`,
     start(bindAddress = '0.0.0.0', port, log) {
       const host = ['0.0.0.0', '::'].includes(bindAddress) ? '127.0.0.1' : bindAddress;
-      // this process holds the port, and envtest gives it no authority for its own certificate
+      // skip TLS verification: this process owns the port, and envtest does not pass it the CA of its certificate
       const client = createKubeClient({
         servers: [`https://${hostPort(host, port)}`],
         token,

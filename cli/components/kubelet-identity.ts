@@ -90,20 +90,20 @@ export async function kubeletClient(
     await writeWhole(path, kubeconfigText(config, store.currentPath));
   }
   const config = configFrom(path);
-  let shown: ClientPem = { ca: config.ca, ...(certificate.pair ?? { cert: config.cert, key: config.key }) };
+  let presented: ClientPem = { ca: config.ca, ...(certificate.pair ?? { cert: config.cert, key: config.key }) };
   const current = (): ClientPem => {
     const { pair } = certificate;
-    if (pair !== undefined && pair.cert !== shown.cert) shown = { ca: config.ca, ...pair };
-    return shown;
+    if (pair !== undefined && pair.cert !== presented.cert) presented = { ca: config.ca, ...pair };
+    return presented;
   };
-  const client = createKubeClient({ ...config, ...shown, current });
+  const client = createKubeClient({ ...config, ...presented, current });
   if (rotateCertificates) certificate.rotate(client);
   return { client, parts: [stopsClient(client), { name: 'client certificate', stop: () => certificate.stop() }] };
 }
 
 /**
- * Returns the certificate of the kubelet's port, which the cluster signs.
- * The port uses `own` until the request is approved.
+ * Returns the kubelet's serving certificate, which the cluster signs.
+ * The server uses `own` until the request is approved.
  */
 export async function servingCertificate(
   values: FlagValues,
@@ -117,13 +117,13 @@ export async function servingCertificate(
   const chance = systemRandom.next();
   const certificate = await RotatingCertificate.open({ store, need, clock: systemClock, log, chance });
   certificate.rotate(client);
-  let shown = certificate.pair ?? own;
+  let presented = certificate.pair ?? own;
   const renewed = (): CertificatePair | undefined => {
     const { pair } = certificate;
-    if (pair === undefined || pair === shown) return undefined;
-    shown = pair;
+    if (pair === undefined || pair === presented) return undefined;
+    presented = pair;
     return pair;
   };
   const part: Part = { name: 'server certificate', stop: () => certificate.stop() };
-  return { pair: shown, renewed, part };
+  return { pair: presented, renewed, part };
 }

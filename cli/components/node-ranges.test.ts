@@ -4,7 +4,7 @@ import { FlagValues } from '../flags/flags.ts';
 import type { FlagValue } from '../flags/flags.ts';
 import { rangeSource } from './node-ranges.ts';
 
-/** `fallback` of the flags that are strings, and what is given */
+/** Calls `rangeSource` with the given flags on top of the string defaults. */
 const sourceOf = (given: Readonly<Record<string, FlagValue>>) => {
   const defaults = controllerManagerFlags.map(
     ({ name, type, fallback }) => [name, type === 'text' ? fallback : undefined] as const,
@@ -29,7 +29,7 @@ void t.test('rangeSource reads the flags of kube-controller-manager', (t) => {
 
 const refused: readonly (readonly [given: Readonly<Record<string, FlagValue>>, words: RegExp])[] = [
   [{}, /needs --cluster-cidr/],
-  [{ 'cluster-cidr': ['10.244.0.0'] }, /"10\.244\.0\.0" is no IP range/],
+  [{ 'cluster-cidr': ['10.244.0.0'] }, /"10\.244\.0\.0" is not an IP range/],
   [{ 'cluster-cidr': ['10.1.0.0/16', '10.2.0.0/16'] }, /one of IPv4 and one of IPv6/],
   [{ 'cluster-cidr': ['10.1.0.0/16', 'fd00::/48'], 'node-cidr-mask-size': 24 }, /--node-cidr-mask-size-ipv4 and/],
   [{ 'cluster-cidr': ['10.1.0.0/16'], 'node-cidr-mask-size': 8 }, /choose from \/16 to \/32/],

@@ -6,20 +6,20 @@ import type { FlagValues } from '../flags/flags.ts';
 
 const maskSizes = { IPv4: 24, IPv6: 64 } as const;
 
-/** The component that gives nodes the ranges for their pods; `nobody`: kubelets or others. */
+/** The component that assigns pod CIDRs to nodes. `nobody` leaves that to kubelets or other programs. */
 export type RangeSource = { readonly ranges: NodeRanges } | 'provider' | 'nobody';
 
 function clusterRanges(values: FlagValues): readonly string[] {
   const ranges = values.list('cluster-cidr');
   if (ranges.length === 0) throw new UserError('--allocate-node-cidrs needs --cluster-cidr, the range of all pods');
   const wrong = ranges.find((range) => parseCidr(range) === undefined);
-  if (wrong !== undefined) throw new UserError(`--cluster-cidr: "${wrong}" is no IP range such as 10.244.0.0/16`);
+  if (wrong !== undefined) throw new UserError(`--cluster-cidr: "${wrong}" is not an IP range such as 10.244.0.0/16`);
   if (ranges.length > 2 || new Set(ranges.map(cidrFamily)).size < ranges.length)
     throw new UserError('--cluster-cidr takes one range, or one of IPv4 and one of IPv6');
   return ranges;
 }
 
-/** Reads the flags of `node-ipam-controller`, which mean what they mean in kube-controller-manager. */
+/** Reads the flags of `node-ipam-controller`, with the same meaning as in kube-controller-manager. */
 export function rangeSource(values: FlagValues): RangeSource {
   if (!values.boolean('allocate-node-cidrs')) return 'nobody';
   const allocator = values.text('cidr-allocator-type');

@@ -20,7 +20,7 @@ void t.test('proxySettings reads flags', (t) => {
     () => settings({ kubeconfig: 'k', 'proxy-mode': 'ipvs' }),
     /--proxy-mode must be nftables or iptables, not "ipvs"/,
   );
-  t.throws(() => settings({ kubeconfig: 'k', 'cluster-cidr': ['10.0.0.0'] }), /"10\.0\.0\.0" is no IP range/);
+  t.throws(() => settings({ kubeconfig: 'k', 'cluster-cidr': ['10.0.0.0'] }), /"10\.0\.0\.0" is not an IP range/);
   t.end();
 });
 

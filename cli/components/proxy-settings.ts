@@ -52,7 +52,7 @@ const isEmpty = (value: unknown): boolean =>
 
 function checkRanges(name: string, ranges: readonly string[]): readonly string[] {
   const wrong = ranges.find((range) => parseCidr(range) === undefined);
-  if (wrong !== undefined) throw new UserError(`${name}: "${wrong}" is no IP range such as 10.244.0.0/16`);
+  if (wrong !== undefined) throw new UserError(`${name}: "${wrong}" is not an IP range such as 10.244.0.0/16`);
   return ranges;
 }
 

@@ -16,7 +16,7 @@ function settings(test: Test, file: string, flags: Readonly<Record<string, strin
   return schedulerSettings(new FlagValues(schedulerFlags, values, new Set(Object.keys(flags))));
 }
 
-void t.test('flags of the scheduler have priority over its file, and defaults have not', (t) => {
+void t.test('scheduler flags override the configuration file, but their defaults do not', (t) => {
   const file = `clientConnection: { kubeconfig: k }
 leaderElection: { leaderElect: false, retryPeriod: 5s }
 profiles: [{ schedulerName: mine }]
@@ -30,7 +30,7 @@ profiles: [{ schedulerName: mine }]
   t.end();
 });
 
-void t.test('the scheduler refuses a wrong file and names the field', (t) => {
+void t.test('the scheduler refuses an invalid file and names the field', (t) => {
   t.throws(() => settings(t, 'parallel: 3\n'), UserError);
   t.throws(() => settings(t, 'parallel: 3\n'), /--config .*scheduler\.yaml: parallel: unknown or unsupported field/);
   t.throws(() => settings(t, ''), /--kubeconfig is missing/);

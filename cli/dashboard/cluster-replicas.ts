@@ -23,7 +23,9 @@ function viewOf(replica: ReplicaStatus, newest: number, isCutOff: boolean): Repl
   };
 }
 
-/** Joins what the replicas have seen. The new leader itself knows best why there was an election. */
+/**
+ * Merges the leader changes of all replicas. It prefers the new leader's record, which has the most accurate reason.
+ */
 function electionsOf({ replicas }: ClusterStatus): Election[] {
   const byTerm = new Map<string, Election>();
   for (const { name, recentLeaderChanges } of replicas) {

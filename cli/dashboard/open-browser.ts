@@ -28,8 +28,8 @@ function forwardingPage(url: string): string {
 }
 
 /**
- * Opens a secret URL in the user's browser, by way of a file, because all users can read the arguments of a process.
- * Resolves with false if this machine has no browser, or no screen.
+ * Opens a secret URL in the user's browser, through a redirect file, because all users can read the arguments of a
+ * process. Resolves with false if this machine has no browser, or no screen.
  */
 export function openBrowser(url: string, environment: NodeJS.ProcessEnv = process.env): Promise<boolean> {
   const [command = '', ...args] = environment['BROWSER']

@@ -15,7 +15,7 @@ function ownsTerminal(): boolean {
 }
 
 /**
- * Calls `press` with each key, if a person sits at the terminal. Ctrl-C and Ctrl-Z keep their meaning.
+ * Calls `press` with each key, if the terminal is interactive. Ctrl-C and Ctrl-Z keep their meaning.
  * Returns false without a terminal.
  */
 export function listenToKeys(press: (key: string) => void): boolean {
@@ -35,7 +35,7 @@ export function listenToKeys(press: (key: string) => void): boolean {
       process.kill(process.pid, 'SIGTSTP');
     } else press(key);
   });
-  // after `fg`, or `bg`, where the keys belong to the shell
+  // listen again after `fg`. After `bg`, the keys belong to the shell
   process.on('SIGCONT', listen);
   listen();
   return true;

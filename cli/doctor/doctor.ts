@@ -17,7 +17,7 @@ import {
 import type { UpOptions } from '../../cluster/cluster.ts';
 import { componentsOf, dismissalOf, findState, layoutOf } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
-import { tellLongWaits } from '../choice/change-cluster.ts';
+import { reportLongWaits } from '../choice/change-cluster.ts';
 import { colors as pc } from '../colors.ts';
 import { counted } from '../../base/text/counted.ts';
 import { checkCertificates, checkClock } from './certificate-check.ts';
@@ -54,7 +54,7 @@ async function checkCluster(layout: Layout, hasData: boolean): Promise<Finding[]
   return [...findings, ...own, ...(await checkOtherMachines(layout))];
 }
 
-/** Compares this machine with the others, which it asks even while it is stopped. */
+/** Compares this machine with the others. It queries them even if the cluster is stopped on this machine. */
 async function checkOtherMachines(layout: Layout): Promise<Finding[]> {
   if (layout.config.machines === undefined) return [];
   const dismissal = dismissalOf(layout.config);
@@ -70,7 +70,7 @@ async function checkOtherMachines(layout: Layout): Promise<Finding[]> {
   return findings.length > 0 ? findings : [ok('machines', losses)];
 }
 
-/** Returns the described or existing cluster, or a finding if neither is readable. */
+/** Returns the configured or existing cluster, or a finding if neither is readable. */
 function subjectOf(options: UpOptions): { layout: Layout; hasData: boolean } | Finding {
   try {
     const place = folderToStart(options);
@@ -82,7 +82,7 @@ function subjectOf(options: UpOptions): { layout: Layout; hasData: boolean } | F
   }
 }
 
-/** Finds all obstacles for this cluster, first on the machine and then in the cluster. Changes nothing. */
+/** Finds all problems that affect this cluster, first on the machine and then in the cluster. Changes nothing. */
 export async function examine(options: UpOptions): Promise<Finding[]> {
   const subject = subjectOf(options);
   if ('check' in subject) return [...(await checkMachine(0)), subject];
@@ -95,7 +95,7 @@ export async function examine(options: UpOptions): Promise<Finding[]> {
   return [...(await checkMachine(toStart)), description, ...(await checkCluster(layout, hasData))];
 }
 
-/** Removes the cgroups of deleted clusters, which do no harm. */
+/** Removes the harmless cgroups that deleted clusters left behind. */
 function leftCgroups(): Finding {
   const { length } = removeLeftCgroups();
   return ok(
@@ -112,11 +112,11 @@ function linesOf({ check, state, text, mend }: Finding): string {
   return mend === undefined ? line : `${line}\n${' '.repeat(nameWidth + 2)}${pc.cyan(`→ ${mend}`)}`;
 }
 
-/** `kuorum doctor`. The exit code is 1 if there is an obstacle. */
+/** `kuorum doctor`. The exit code is 1 if a check fails. */
 export async function doctor(options: DoctorOptions): Promise<void> {
   const { output } = options;
   if (output !== undefined && output !== 'json') throw new UserError(`-o ${output} is not supported; use -o json`);
-  tellLongWaits();
+  reportLongWaits();
   const findings = [...(await examine(options)), leftCgroups()];
   const count = (state: Finding['state']): number => findings.filter((finding) => finding.state === state).length;
   const faults = count('fault');

@@ -8,7 +8,7 @@ import type { Finding } from '../../base/system/finding.ts';
 
 const mebibyte = 1024 * 1024;
 const freeMin = 16 * mebibyte;
-const freeWished = 1024 * mebibyte;
+const freeRecommended = 1024 * mebibyte;
 
 function nearestFolder(path: string): string {
   return existsSync(path) || dirname(path) === path ? path : nearestFolder(dirname(path));
@@ -43,12 +43,13 @@ function spaceOf(folder: string): Finding {
   const text = `${Math.round(free / mebibyte)} MiB free for ${folder}`;
   const next = 'Free space there (`df -h` shows all disks), or name another folder with --data-dir';
   if (files > 0 && ffree === 0) return fault('disk', `the disk of ${folder} has no free inodes (see \`df -i\`)`, next);
-  if (free >= freeWished) return ok('disk', text);
+  if (free >= freeRecommended) return ok('disk', text);
   return (free < freeMin ? fault : warning)('disk', text, next);
 }
 
 /**
- * Tries a cluster's operations in the folder: makes folders, writes to the disk, opens a socket. Leaves nothing behind.
+ * Checks that the folder can hold a cluster: creates a subfolder, writes a file and opens a socket.
+ * Leaves nothing behind.
  */
 export async function checkFolder(dataDir: string): Promise<Finding[]> {
   const place = nearestFolder(dataDir);

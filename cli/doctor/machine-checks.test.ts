@@ -15,7 +15,7 @@ void t.test('checkNode requires 20.18.1 or later', (t) => {
   t.end();
 });
 
-void t.test('checkNativeModules tells how to build a module that does not load', async (t) => {
+void t.test('checkNativeModules explains how to build a module that does not load', async (t) => {
   t.hasStrict(await checkNativeModules(), { state: 'ok' });
   const fails = (): Promise<never> => Promise.reject(new Error('No native build was found for platform=linux'));
   t.match(await checkNativeModules({ 'classic-level': fails }), {
@@ -24,7 +24,7 @@ void t.test('checkNativeModules tells how to build a module that does not load',
   });
 });
 
-void t.test('limits of the machine', async (t) => {
+void t.test('the checks report machine limits that are too low', async (t) => {
   t.match(checkOpenFiles(256), { state: /^fault$/, mend: /^ulimit -n/ });
   t.hasStrict(checkOpenFiles(4096), { state: 'warning' });
   t.hasStrict(checkOpenFiles(Infinity), { state: 'ok' });

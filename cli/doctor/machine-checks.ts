@@ -37,13 +37,13 @@ export async function checkNativeModules(load = loaders): Promise<Finding> {
 }
 
 const filesMin = 1024;
-const filesWished = 8192;
+const filesRecommended = 8192;
 
 export function checkOpenFiles(files = openFilesLimit()): Finding {
   if (files === Infinity) return ok('open files', 'this system reports no limit');
-  if (files >= filesWished) return ok('open files', `a process may open ${files}`);
+  if (files >= filesRecommended) return ok('open files', `a process may open ${files}`);
   const text = `a process may open only ${files} files, and each connection counts as one`;
-  return (files < filesMin ? fault : warning)('open files', text, `ulimit -n ${filesWished}`);
+  return (files < filesMin ? fault : warning)('open files', text, `ulimit -n ${filesRecommended}`);
 }
 
 const processBytes = 150 * 1024 * 1024;

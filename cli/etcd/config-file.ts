@@ -17,7 +17,7 @@ const securityKeys: Readonly<Record<string, string>> = {
   'allowed-hostname': '*cert-allowed-hostname',
   'skip-client-san-verification': '*skip-client-san-verification',
 };
-/** Flags with another name for the client port. */
+/** Flags whose name is different for the client port. */
 const clientNames: Readonly<Record<string, string>> = {
   'cert-allowed-hostname': 'client-cert-allowed-hostname',
   'cert-allowed-cn': 'client-cert-allowed-cn',
@@ -71,7 +71,7 @@ export function readConfigFile(path: string, typeOf: (name: string) => string | 
     const type = name === undefined ? undefined : typeOf(name);
     if (name === undefined || type === undefined) throw new UserError(`--config-file ${path}: unknown key ${key}`);
     const text = textOf(`--config-file ${path}: ${key}`, value, type);
-    // etcd's sample file writes an empty text for a value that is not set
+    // etcd's sample file writes an empty string for a value that is not set
     if (text !== undefined && (text !== '' || type === 'text')) given.push({ name, text });
   };
   for (const [key, value] of Object.entries(content)) {

@@ -7,7 +7,7 @@ export interface GivenFlag {
   readonly text: string;
 }
 
-/** Other programs inside `etcd`. */
+/** Subcommands of `etcd`, which Kuorum does not support. */
 const otherPrograms: ReadonlySet<string> = new Set(['gateway', 'grpc-proxy']);
 
 /**
@@ -17,7 +17,7 @@ const otherPrograms: ReadonlySet<string> = new Set(['gateway', 'grpc-proxy']);
  *     --name m1 -data-dir=/d --client-cert-auth --pre-vote=false
  *
  * `typeOf` returns a flag's type, and `known` lists all flags for suggestions.
- * Throws a UserError that names the invalid word.
+ * Throws a UserError that names the invalid argument.
  */
 export function readGoFlags(
   args: readonly string[],

@@ -10,7 +10,7 @@ import type { FlagValues } from '../flags/flags.ts';
 import { readFeatureGates } from './feature-gates.ts';
 import type { Settings } from './read-settings.ts';
 
-/** Returns the URLs of a flag in etcd's spelling, without duplicates. */
+/** Returns the URLs of a flag in etcd's canonical form, without duplicates. */
 export function urlsOf(flag: string, texts: readonly string[]): string[] {
   try {
     return readUrls(texts);
@@ -37,15 +37,15 @@ export function parseInitialCluster(text: string): Record<string, string[]> {
 }
 
 const electionMsMax = 50_000;
-/** etcd's rule: the loss of a few heartbeats must not begin an election. */
-const heartbeatsInElection = 5;
+/** etcd's rule: the loss of a few heartbeats must not trigger an election. */
+const heartbeatsPerElectionMin = 5;
 
 function checkTimes(values: FlagValues): void {
   const heartbeat = values.number('heartbeat-interval');
   const election = values.number('election-timeout');
   if (heartbeat <= 0) throw new UserError(`--heartbeat-interval must be >0 (set to ${heartbeat}ms)`);
   if (election <= 0) throw new UserError(`--election-timeout must be >0 (set to ${election}ms)`);
-  if (heartbeatsInElection * heartbeat > election) {
+  if (heartbeatsPerElectionMin * heartbeat > election) {
     throw new UserError(
       `--election-timeout[${election}ms] should be at least as 5 times as --heartbeat-interval[${heartbeat}ms]`,
     );
@@ -59,8 +59,8 @@ function checkTimes(values: FlagValues): void {
 
 const hostOf = (url: string): string => addressOf(url).host;
 
-/** Returns the URLs to listen on. They need addresses, because a name may have several. */
-function listened(values: FlagValues, flag: string): string[] {
+/** Returns the URLs to listen on. They must use IP addresses, because a host name may resolve to several. */
+function listenUrls(values: FlagValues, flag: string): string[] {
   const urls = urlsOf(flag, values.list(flag));
   for (const url of urls.filter((each) => unixPathOf(each) === undefined)) {
     const host = hostOf(url);
@@ -71,8 +71,8 @@ function listened(values: FlagValues, flag: string): string[] {
   return urls;
 }
 
-function listenedByAll(values: FlagValues, flag: string): string[] {
-  const urls = listened(values, flag);
+function requiredListenUrls(values: FlagValues, flag: string): string[] {
+  const urls = listenUrls(values, flag);
   if (urls.length === 0) throw new UserError(`--${flag} names no URL`);
   return urls;
 }
@@ -102,9 +102,9 @@ function clusterFrom({ values, given }: Settings) {
   const name = values.text('name');
   const peerUrls = urlsOf('initial-advertise-peer-urls', values.list('initial-advertise-peer-urls'));
   const initialCluster = values.optional('initial-cluster');
-  const listenPeerUrls = listenedByAll(values, 'listen-peer-urls');
-  const listenClientUrls = listenedByAll(values, 'listen-client-urls');
-  const listenClientHttpUrls = listened(values, 'listen-client-http-urls');
+  const listenPeerUrls = requiredListenUrls(values, 'listen-peer-urls');
+  const listenClientUrls = requiredListenUrls(values, 'listen-client-urls');
+  const listenClientHttpUrls = listenUrls(values, 'listen-client-http-urls');
   const twice = listenClientHttpUrls.find((url) => listenClientUrls.includes(url));
   if (twice !== undefined) {
     throw new UserError(`cannot bind both --listen-client-urls and --listen-client-http-urls on the same url ${twice}`);
@@ -127,7 +127,7 @@ function clusterFrom({ values, given }: Settings) {
 }
 
 /**
- * Returns all options of a member but its certificates and its log. Throws a UserError if flags contradict each other.
+ * Returns all options of a member except TLS and logging. Throws a UserError if flags contradict each other.
  */
 export function memberSettings(settings: Settings): Omit<EtcdMemberOptions, 'log' | 'clientTls' | 'peerTls'> {
   const { values } = settings;
@@ -140,7 +140,7 @@ export function memberSettings(settings: Settings): Omit<EtcdMemberOptions, 'log
     snapshotCount: values.number('snapshot-count'),
     catchUpEntries: values.number('snapshot-catchup-entries'),
     enableGrpcGateway: values.boolean('enable-grpc-gateway'),
-    listenMetricsUrls: listened(values, 'listen-metrics-urls'),
+    listenMetricsUrls: listenUrls(values, 'listen-metrics-urls'),
     grpcServer: values.text('grpc-server') as GrpcServerName,
     quotaBackendBytes: values.number('quota-backend-bytes'),
     maxRequestBytes: values.number('max-request-bytes'),

@@ -17,7 +17,7 @@ function fileWith(t: Teardown, content: string): string {
   return path;
 }
 
-void t.test('flags are read like by Go', (t) => {
+void t.test('flags are parsed as Go parses them', (t) => {
   const { values, given } = readSettings(
     ['-name', 'm1', '--data-dir=/d=1', '--client-cert-auth', '-strict-reconfig-check=false', '--initial-cluster='],
     {},
@@ -35,7 +35,7 @@ void t.test('flags are read like by Go', (t) => {
 
 const refusals: readonly [string, readonly string[], RegExp][] = [
   ['an unknown flag', ['--nmae', 'x'], /unknown option '--nmae' \(did you mean --name\?\)/],
-  ['a word that is no flag', ['--pre-vote', 'true'], /'true' is not a valid flag/],
+  ['a word that is not a flag', ['--pre-vote', 'true'], /'true' is not a valid flag/],
   ['another program of etcd', ['grpc-proxy', 'start'], /etcd grpc-proxy is not supported by Kuorum/],
   ['no value', ['--name'], /flag needs an argument: --name/],
   ['a number that is none', ['--max-txn-ops=many'], /invalid argument "many" for "--max-txn-ops"/],
@@ -65,7 +65,7 @@ const refusals: readonly [string, readonly string[], RegExp][] = [
   ['no file there', ['--config-file=/none.yaml'], /--config-file \/none\.yaml: ENOENT/],
 ];
 
-void t.test('invalid and unsupported flags are refused by name', (t) => {
+void t.test('invalid and unsupported flags are refused with an error that names them', (t) => {
   for (const [name, args, message] of refusals) {
     t.throws(() => memberSettings(readSettings(args, {})), { name: 'UserError', message }, name);
   }
@@ -182,7 +182,7 @@ void t.test('a configuration file overrides flags and environment variables', (t
   t.end();
 });
 
-void t.test('an unknown key in a configuration file is refused by file and key', (t) => {
+void t.test('an unknown key in a configuration file is refused with an error that names the file and the key', (t) => {
   t.throws(() => readSettings(['--config-file', fileWith(t, 'nmae: x')], {}), /etcd\.yaml: unknown key nmae/);
   const deep = fileWith(t, 'peer-transport-security:\n  cert: x\n');
   t.throws(() => readSettings(['--config-file', deep], {}), /unknown key peer-transport-security\.cert/);

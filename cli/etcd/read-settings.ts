@@ -77,7 +77,7 @@ function gateOf(name: string, text: string): string {
   return `${olderGates[name]}=${String(readFlag({ name, type: 'boolean' }, text))}`;
 }
 
-function settle(flags: readonly GivenFlag[], notices: Notice[]): { values: FlagValues; given: Set<string> } {
+function resolveFlags(flags: readonly GivenFlag[], notices: Notice[]): { values: FlagValues; given: Set<string> } {
   const texts = new Map<string, string>();
   const gates: string[] = [];
   for (const { name, text } of flags) {
@@ -121,16 +121,20 @@ export function readSettings(args: readonly string[], environment: Environment):
   const notices: Notice[] = [];
   const line = readGoFlags(args, typeOf, allNames);
   const asked = (name: string): boolean => line.some((flag) => flag.name === name && goBoolean(flag.text) !== false);
-  if (asked('help') || asked('h')) return { ...settle([], []), notices, asks: 'help' };
-  if (asked('version')) return { ...settle([], []), notices, asks: 'version' };
+  if (asked('help') || asked('h')) return { ...resolveFlags([], []), notices, asks: 'help' };
+  if (asked('version')) return { ...resolveFlags([], []), notices, asks: 'version' };
   const file = line.findLast(({ name }) => name === 'config-file')?.text || environment['ETCD_CONFIG_FILE'];
   if (file === undefined || file === '') {
-    return { ...settle([...fromEnvironment(environment, line, notices), ...line], notices), notices, asks: 'run' };
+    return {
+      ...resolveFlags([...fromEnvironment(environment, line, notices), ...line], notices),
+      notices,
+      asks: 'run',
+    };
   }
   notices.push({
     level: 'info',
     fields: { path: file },
     text: 'using the configuration file; other flags and environment variables are ignored',
   });
-  return { ...settle(readConfigFile(file, typeOf), notices), notices, asks: 'run' };
+  return { ...resolveFlags(readConfigFile(file, typeOf), notices), notices, asks: 'run' };
 }

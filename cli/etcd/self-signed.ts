@@ -7,7 +7,7 @@ const daysPerYear = 365;
 const fileNames = { cert: 'cert.pem', key: 'key.pem' };
 
 /**
- * Returns a self-signed certificate, which stays in `dir` for later starts. No authority signs it, so it
+ * Returns a self-signed certificate, which stays in `dir` for later starts. No trusted CA signs it, so it
  * encrypts the connection, but does not prove the server's identity.
  */
 export async function selfSigned(

@@ -41,7 +41,7 @@ function allowedFrom(values: FlagValues, prefix: Port['prefix']): TlsAllowed {
   return { commonNames, hostnames };
 }
 
-/** Reads two flags that need each other. */
+/** Reads two flags that must be set together. */
 function pair(values: FlagValues, certFlag: string, keyFlag: string): { cert: string; key: string } | undefined {
   const cert = values.optional(certFlag);
   const key = values.optional(keyFlag);
@@ -72,8 +72,8 @@ async function pathsFrom(values: FlagValues, port: Port): Promise<(TlsPaths & { 
 }
 
 /**
- * Returns the port's TLS settings, or undefined without TLS. As in etcd, a named authority means that clients need its
- * certificate. Rejects with a UserError if a file is unusable or flags contradict each other.
+ * Returns the port's TLS settings, or undefined without TLS. As in etcd, setting a trusted CA makes client certificates
+ * mandatory. Rejects with a UserError if a file is unusable or flags contradict each other.
  */
 export async function tlsFrom(values: FlagValues, port: Port, log: Log): Promise<PortTls | undefined> {
   const paths = await pathsFrom(values, port);

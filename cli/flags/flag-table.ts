@@ -2,7 +2,7 @@ import type { Flag } from './flags.ts';
 
 /** A flag with the same meaning as in the real component. */
 export interface TableFlag extends Flag {
-  /** the least value, of a number or a duration in milliseconds */
+  /** the minimum of a number, or of a duration in milliseconds */
   readonly atLeast?: number;
   /** the allowed strings */
   readonly choices?: readonly string[];

@@ -29,7 +29,7 @@ void t.test('flags are read by their type, in both spellings', (t) => {
   t.end();
 });
 
-void t.test('hidden flags are accepted, and known as given', (t) => {
+void t.test('hidden flags are accepted, and isGiven reports them', (t) => {
   t.equal(read('--v=2').isGiven('v'), true);
   t.equal(read().isGiven('v'), false);
   t.end();
@@ -44,7 +44,7 @@ void t.test('omitted flags have their defaults, if any', (t) => {
   t.end();
 });
 
-void t.test('a wrong value or an unknown flag is refused by name', (t) => {
+void t.test('the error for an invalid value or an unknown flag names the flag', (t) => {
   t.throws(() => read('--count=many'), { message: /invalid argument "many" for "--count"/ });
   t.throws(() => read('--wait=10'), { message: /invalid argument "10" for "--wait"/ });
   t.throws(() => read('--elect=maybe'), { message: /true or false/ });

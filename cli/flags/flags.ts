@@ -8,8 +8,8 @@ import { goBoolean, goInteger } from './go-values.ts';
 export interface Flag {
   readonly name: string;
   /**
-   * `number` is whole, and `float` may have a fraction. `ms` is a number of milliseconds, and `duration` a string such
-   * as `5s` or `100ms`. Both become milliseconds
+   * `number` is an integer, and `float` may have a fraction. `ms` is a number of milliseconds, and `duration` a string
+   * such as `5s` or `100ms`. Both become milliseconds
    */
   readonly type: 'text' | 'number' | 'float' | 'boolean' | 'list' | 'ms' | 'duration';
   readonly text: string;
@@ -19,7 +19,7 @@ export interface Flag {
 
 export type FlagValue = string | number | boolean | readonly string[] | undefined;
 
-/** The flags' values by name. Each type has its own getter, which finds wrong uses at once. */
+/** The flags' values by name. Each type has its own getter, and every getter throws for an unknown flag. */
 export class FlagValues {
   readonly #known: ReadonlySet<string>;
   readonly #values: ReadonlyMap<string, FlagValue>;

@@ -16,7 +16,7 @@ export interface ForeignFlag {
 export const withoutEffect = (why: string, type: ForeignFlag['type'], ...names: readonly string[]): ForeignFlag[] =>
   names.map((name) => ({ name, type, why }));
 
-/** Flags of every component of Kubernetes for its log. */
+/** The logging flags that all Kubernetes components have. */
 export const foreignLogFlags: readonly ForeignFlag[] = [
   ...withoutEffect('use --log-level', 'number', 'v'),
   ...withoutEffect('use --log-level', 'text', 'vmodule', 'log-flush-frequency'),
@@ -24,18 +24,20 @@ export const foreignLogFlags: readonly ForeignFlag[] = [
   ...withoutEffect('use --logging-format', 'boolean', 'log-json-split-stream', 'log-text-split-stream'),
 ];
 
-/** A message for the log, which does not exist yet while flags are read. */
+/** A message to log later, because the logger does not exist yet while flags are parsed. */
 export interface Notice {
   readonly level: 'info' | 'warn';
   readonly fields: object;
   readonly text: string;
 }
 
-/** Accepts a flag, or throws a UserError if its value is impossible here. `written` is the name on the command line. */
+/**
+ * Accepts a flag, or throws a UserError if its value is not supported here. `written` is the name on the command line.
+ */
 export function takeForeign(flag: ForeignFlag, written: string, text: string, notices: Notice[]): void {
   const value = readFlag({ name: written, type: flag.type }, text === '' && flag.type !== 'boolean' ? '0' : text);
-  const meant = flag.type === 'boolean' ? String(value) : text;
-  if (flag.only !== undefined && !flag.only.includes(meant)) {
+  const normalized = flag.type === 'boolean' ? String(value) : text;
+  if (flag.only !== undefined && !flag.only.includes(normalized)) {
     throw new UserError(`--${written}=${text} is not supported by Kuorum: ${flag.why}`);
   }
   if (flag.only === undefined) {

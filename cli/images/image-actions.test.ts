@@ -20,7 +20,7 @@ function archiveOf(tag: string, file: string): Buffer {
   );
 }
 
-/** A store and a PATH of the test's own. */
+/** Gives the test its own image store and PATH. */
 function setup(t: Test): string {
   const root = t.testdir({ bin: {} });
   const before = { PATH: process.env['PATH'], KUORUM_IMAGES: process.env['KUORUM_IMAGES'] };
@@ -43,7 +43,7 @@ async function printedBy(work: Promise<void>): Promise<string> {
   return lines.join('');
 }
 
-/** Stands for a container engine: it has one image. */
+/** Installs a fake container engine that has one image. */
 async function engine(root: string, name: string, image: string, archive: string): Promise<void> {
   const path = join(root, 'bin', name);
   const unknown = `echo "Error: $last: no such image" >&2; exit 1`;

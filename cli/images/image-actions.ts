@@ -18,7 +18,7 @@ import { ProgressLine } from '../progress-line.ts';
 const shortId = (id: string): string => id.replace('sha256:', '').slice(0, 12);
 const nameOf = ({ names, id }: StoredImage): string => names.map(shortName).join(', ') || shortId(id);
 
-/** Opens the image store, and shows its errors to the user without a stack. */
+/** Opens the image store, and shows its errors to the user without a stack trace. */
 async function withStore<T>(work: (store: ImageStore) => Promise<T>): Promise<T> {
   if (process.platform !== 'linux') {
     throw new UserError(

@@ -15,7 +15,7 @@ const engines = ['docker', 'podman'];
 export interface ImageSource {
   /** a path, or the bytes of an archive */
   readonly content: string | Readable;
-  /** the name in the user's words, because Podman adds `localhost/` */
+  /** the name as the user typed it, because Podman adds `localhost/` */
   readonly name?: string;
   /** rejects if the program that writes `content` fails */
   readonly done?: Promise<void>;
@@ -56,13 +56,13 @@ export async function openSource(text: string): Promise<ImageSource> {
   parseReference(text);
   const engine = await engineWith(text);
   const child = spawn(engine, ['save', text], { stdio: ['ignore', 'pipe', 'pipe'] });
-  let complaint = '';
-  child.stderr.on('data', (chunk: Buffer) => (complaint = `${complaint}${chunk.toString()}`.slice(-2000)));
+  let stderrTail = '';
+  child.stderr.on('data', (chunk: Buffer) => (stderrTail = `${stderrTail}${chunk.toString()}`.slice(-2000)));
   const saved = async (): Promise<void> => {
     const [code] = await once(child, 'close');
-    if (code !== 0) throw new UserError(`${engine} save ${text} failed: ${complaint.trim() || `status ${code}`}`);
+    if (code !== 0) throw new UserError(`${engine} save ${text} failed: ${stderrTail.trim() || `status ${code}`}`);
   };
-  // the end of the process would discard unread output
+  // pipe at once, because Node.js discards unread output when the process exits
   const content = child.stdout.pipe(new PassThrough());
   return { content, name: text, done: saved() };
 }

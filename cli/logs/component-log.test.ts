@@ -8,7 +8,7 @@ import { saveState } from '../../cluster/state/layout/state.ts';
 import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only to catch a hang; busy machines are slow
 
 void t.test(
   'logs prints JSON to a pipe or text on request, and ends quietly when the reader closes the pipe',

@@ -20,7 +20,7 @@ type Copy = (path: string, start: number, end: number) => Promise<void>;
 const copy: Copy = (path, start, end) =>
   pipeline(createReadStream(path, { start, end: end - 1 }), process.stdout, { end: false });
 
-/** Copies the lines for which `format` returns a string. An incomplete line waits for its end. */
+/** Copies the lines for which `format` returns a string. It buffers an incomplete line until the rest arrives. */
 function lineCopy(format: (line: string) => string | undefined): Copy {
   let rest = '';
   return async (path, start, end) => {

@@ -15,7 +15,10 @@ export function pattern(text: string, flag: string): RegExp {
   }
 }
 
-/** Returns whether to show a line: any of `--include`, and none of `--exclude`, must match it. */
+/**
+ * Returns a predicate for lines to show.
+ * A line must match one `--include` pattern, if there are any, and no `--exclude` pattern.
+ */
 export function textFilter({ include = [], exclude = [] }: LineFilter): (text: string) => boolean {
   const included = include.map((text) => pattern(text, '--include'));
   const excluded = exclude.map((text) => pattern(text, '--exclude'));

@@ -39,7 +39,7 @@ void t.test(
   },
 );
 
-void t.test('the flags of kuorum logs choose lines', (t) => {
+void t.test('the flags of kuorum logs filter lines', (t) => {
   const isShown = textFilter({ include: ['GET', 'POST'], exclude: ['/health'] });
   t.strictSame(['GET /', 'POST /', 'PUT /', 'GET /healthz'].map(isShown), [true, true, false, false]);
   t.throws(() => textFilter({ include: ['('] }), /--include is not a regular expression/);

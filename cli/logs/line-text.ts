@@ -9,7 +9,7 @@ export interface LineTextOptions {
   readonly format: PodLogFormat;
   readonly isColored: boolean;
   readonly timestamps: boolean;
-  /** names the namespace of each pod */
+  /** shows the namespace of each pod */
   readonly namespaces: boolean;
 }
 
@@ -44,10 +44,10 @@ const levelColors: Readonly<Record<string, Paint>> = {
 };
 
 const escape = '\u001b';
-/** Matches colours, which programs may write, and all other control characters except tabs. */
+/** Matches colour escape sequences, which are allowed, and all other control characters except tabs. */
 const control = new RegExp(`${escape}\\[[\\d;]*m|(?!\\t)[\\p{Cc}\\u2028\\u2029\\u202a-\\u202e\\u2066-\\u2069]`, 'gu');
 
-/** Lets a program's line colour the terminal, but not control it in other ways. */
+/** Sanitizes a log line for the terminal: it may set colours, but other control characters are escaped. */
 function terminalText(text: string, isColored: boolean): string {
   const safe = text.replace(control, (found) => {
     if (found.length === 1) return printable(found);
@@ -77,7 +77,7 @@ function messageText(text: string, isColored: boolean): string {
 export function lineText({ format, isColored, timestamps, namespaces }: LineTextOptions): (line: LogLine) => string {
   if (format === 'raw') return ({ text }) => text;
   if (format === 'json') {
-    // the names that stern uses
+    // the same field names as stern
     return ({ source, time, text }) =>
       JSON.stringify({
         time,

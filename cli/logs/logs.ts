@@ -2,7 +2,7 @@ import { didYouMean } from '../../base/text/suggest.ts';
 import { UserError } from '../../base/user-error.ts';
 import { ownComponents } from '../../cluster/processes/own-components.ts';
 import { dataDirOf, loadState } from '../../cluster/files.ts';
-import { releasedName } from '../component-names.ts';
+import { releasedName } from '../../cluster/state/layout/component-names.ts';
 import { componentLog } from './component-log.ts';
 import { printPodLogs } from './pod-logs.ts';
 import type { PodLogsFlags } from './pod-logs.ts';
@@ -41,9 +41,9 @@ export async function logs(what: string | undefined, flags: PodLogsFlags): Promi
   if (what === undefined || isAboutPods || what.includes('/')) return printPodLogs(what, flags);
   const components = componentsHere(flags);
   if (components.includes(what) || componentName.test(what)) return componentLog(dataDirOf(flags), what, flags);
-  // pods may have these names
+  // `balancer` and `router` may be pod names, so treat them as such
   if (releasedName(what) !== what) {
     return printPodLogs(what, flags, `. For the cluster's own ${what}, use \`kuorum logs ${releasedName(what)}\``);
   }
-  return printPodLogs(what, flags, `, and "${what}" is no component of this cluster${didYouMean(what, components)}`);
+  return printPodLogs(what, flags, `, and "${what}" is not a component of this cluster${didYouMean(what, components)}`);
 }

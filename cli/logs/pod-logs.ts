@@ -38,9 +38,9 @@ async function scopeOf(
   client: KubeClient,
   what: string | undefined,
   flags: PodLogsFlags,
-  own: string,
+  defaultNamespace: string,
 ): Promise<PodScope> {
-  const namespace = flags.namespace ?? own;
+  const namespace = flags.namespace ?? defaultNamespace;
   const labelSelector = flags.selector;
   const [kind = '', name] = what?.split('/') ?? [];
   if (name !== undefined) {
@@ -116,8 +116,8 @@ async function show(
 }
 
 /**
- * Prints the logs of all pods that `what` means: `deployment/web`, a pattern, or those of `-l`. `hint` ends the message
- * if there are none.
+ * Prints the logs of all pods that `what` selects: `deployment/web`, a pattern, or those of `-l`. `hint` is appended to
+ * the error if no pod matches.
  */
 export async function printPodLogs(what: string | undefined, flags: PodLogsFlags, hint = ''): Promise<void> {
   const { config, namespace } = clusterOf(flags);

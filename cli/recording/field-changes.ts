@@ -9,7 +9,7 @@ function textOf(value: unknown): string {
   return text.length > textMax ? `${text.slice(0, textMax)}…` : text;
 }
 
-/** Kubernetes' lists of objects are mostly maps: conditions have a type, containers and ports a name. */
+/** Converts a list to a map if its items have a unique key, such as a condition's type or a container's name. */
 function keyed(list: readonly unknown[]): Fields | undefined {
   for (const key of ['type', 'name', 'uid', 'ip']) {
     const names = list.map((item) => (isMap(item) ? item[key] : undefined));

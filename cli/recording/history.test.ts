@@ -2,7 +2,7 @@ import t from 'tap';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { historyText } from './history.ts';
 
-/** The lines for writes of one object, without time and revision. Undefined is its deletion. */
+/** Returns the history lines for an object's states, without time and revision. An undefined state means deletion. */
 function markedLinesOf(marks: string, ...states: (object | undefined)[]): string[] {
   const records = states.map((state, index) => ({
     main: index + 2,
@@ -33,7 +33,7 @@ void t.test("a history of all objects leaves out nodes' heartbeats", async (t) =
   ]);
 });
 
-void t.test('a history names who has deleted an object, if the marks say so', async (t) => {
+void t.test('a history names the client that deleted an object, if the marks record it', async (t) => {
   const lines = markedLinesOf(
     '2 step 02-delete.yaml\n3 by the operator\n',
     { kind: 'Shop', metadata: { name: 'a' } },
@@ -45,7 +45,7 @@ void t.test('a history names who has deleted an object, if the marks say so', as
   );
 });
 
-void t.test('a history of all objects leaves out new times in annotations', async (t) => {
+void t.test('a history of all objects leaves out timestamp updates in annotations', async (t) => {
   const shop = (at: string, size: number) => ({
     kind: 'Shop',
     metadata: { name: 'a', annotations: { 'x.test/at': at } },

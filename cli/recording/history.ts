@@ -6,7 +6,7 @@ import { fieldChanges } from './field-changes.ts';
 /** One write to an object. */
 export interface ObjectChange {
   readonly revision: number;
-  /** the store has no times, so this is the latest time in any object until then; '' before the first */
+  /** the store records no timestamps, so this is the latest one seen in any object so far; '' before the first */
   readonly time: string;
   readonly verb: 'created' | 'changed' | 'deleted' | 'was there';
   readonly object: KubeObject;
@@ -23,8 +23,8 @@ const timeText = ({ manager, operation, subresource, time }: ManagedFieldsEntry)
   [manager, operation, subresource, time].join(' ');
 
 /**
- * Finds who has written a change. Its entry in managedFields has a new time, or in the same second at least other
- * fields. Undefined if a manager wrote the same fields twice in a second.
+ * Returns the field manager that made a change. Its entry in managedFields has a new time or, within the same second,
+ * different fields. Undefined if a manager wrote the same fields twice in a second.
  */
 function authorOf(before: KubeObject | undefined, after: KubeObject): string | undefined {
   const [old, now] = [before, after].map((object) => object?.metadata?.managedFields ?? []);
@@ -86,7 +86,7 @@ export function isNamed({ kind = '', metadata }: KubeObject, target: string): bo
 /** These change all the time, or belong to every cluster. */
 const noisyKinds = new Set(['Lease', 'Event', 'APIService', 'ServiceCIDR', 'IPAddress']);
 const isHeartbeat = (line: string): boolean => line.includes('.lastHeartbeatTime: ');
-/** A date with a time, or seconds to nanoseconds since 1970. */
+/** A date with a time, or a Unix timestamp in any unit from seconds to nanoseconds. */
 const timeValue = String.raw`"(\d{4}-\d\d-\d\d[T ]\d\d:\d\d[^"]*|(1[7-9]|2[01])\d{8}(\d{3}){0,3}(\.\d+)?)"`;
 const newTimeInAnnotation = new RegExp(String.raw`^metadata\.annotations\..*: ${timeValue} → ${timeValue}$`);
 function changesOnlyTimes(before: KubeObject, after: KubeObject): boolean {
@@ -103,10 +103,10 @@ const isNoise = ({ object, object: { kind = '', metadata }, before, verb, by }: 
   (verb === 'changed' && kind === 'Node' && shownChanges(before!, object).every(isHeartbeat));
 const fieldsMax = 20;
 const pathsMax = 2;
-const unshown = ['resourceVersion', 'managedFields', 'generation'];
+const hiddenFields = ['resourceVersion', 'managedFields', 'generation'];
 
 function withoutNoise({ metadata, ...rest }: KubeObject): object {
-  const shown = Object.entries(metadata ?? {}).filter(([field]) => !unshown.includes(field));
+  const shown = Object.entries(metadata ?? {}).filter(([field]) => !hiddenFields.includes(field));
   return { metadata: Object.fromEntries(shown), ...rest };
 }
 
@@ -115,7 +115,7 @@ const shownChanges = (before: KubeObject, after: KubeObject): string[] =>
 
 /**
  * `04:37:10  318  Deployment shop/web changed by kubectl: spec.replicas`.
- * With `isDetailed`, the fields and their values stand below it.
+ * With `isDetailed`, the fields and their values follow on the next lines.
  */
 export function changeText({ revision, time, verb, object, before, by }: ObjectChange, isDetailed: boolean): string {
   const { kind, metadata } = object;
@@ -128,18 +128,17 @@ export function changeText({ revision, time, verb, object, before, by }: ObjectC
   if (verb !== 'changed' || before === undefined) return line;
   const fields = shownChanges(before, object);
   if (!isDetailed) {
-    const telling = fields.filter((field) => !newTimeInAnnotation.test(field));
-    const paths = telling.slice(0, pathsMax).map((field) => field.slice(0, field.indexOf(': ')));
-    return paths.length === 0 ? line : `${line}: ${paths.join(', ')}${telling.length > pathsMax ? ', …' : ''}`;
+    const relevant = fields.filter((field) => !newTimeInAnnotation.test(field));
+    const paths = relevant.slice(0, pathsMax).map((field) => field.slice(0, field.indexOf(': ')));
+    return paths.length === 0 ? line : `${line}: ${paths.join(', ')}${relevant.length > pathsMax ? ', …' : ''}`;
   }
   const more = fields.length > fieldsMax ? [`… and ${fields.length - fieldsMax} more fields`] : [];
   return [line, ...[...fields.slice(0, fieldsMax), ...more].map((field) => `${' '.repeat(18)}${field}`)].join('\n');
 }
 
 /**
- * Yields the lines about one object, or about all without their values. `marks` has lines such as `318 fault: crash`,
- * whose messages follow the change of that revision, and such as `320 by the operator`, which name the author of a
- * deletion.
+ * Yields the history of one object, or of all objects without field values. `marks` has two kinds of lines: `318 fault:
+ * crash` adds a message after the change at that revision, and `320 by the operator` names the author of a deletion.
  */
 export function* historyText(backup: BackupFile, target?: string, marks = ''): Generator<string> {
   const waiting = [...marks.matchAll(/^(\d+) (?!by )(.+)$/gm)];

@@ -5,10 +5,10 @@ import { pods, resourcePath } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { RecordedFile } from './recording-file.ts';
 
-/** The bounds of what a recording keeps of containers. Pods that are not ready come first. */
+/** Limits on the container logs in a recording. Pods that are not ready come first. */
 const podsMax = 200;
 const containerBytesMax = 256 * 1024;
-const atOnce = 8;
+const concurrency = 8;
 /** A node that is gone does not answer. */
 const timeoutMs = 5_000;
 
@@ -39,14 +39,14 @@ export function logsOf({ metadata, status }: Pod): WantedLog[] {
   );
 }
 
-/** The end of a string, from the beginning of a line. */
+/** Returns at most the last `bytesMax` bytes, starting at a line boundary. */
 export function lastPart(text: Buffer, bytesMax: number): Buffer {
   if (text.length <= bytesMax) return text;
   const part = text.subarray(text.length - bytesMax);
   return part.subarray(part.indexOf(0x0a) + 1);
 }
 
-/** Reads the ends of all containers' logs. Those that cannot be read are left out. */
+/** Reads the tails of all containers' logs. Those that cannot be read are left out. */
 export async function podLogs(client: KubeClient): Promise<RecordedFile[]> {
   const { items } = await client.resource(pods).list();
   const worstFirst = items.sort((a, b) => Number(isReady(a)) - Number(isReady(b))).slice(0, podsMax);
@@ -61,6 +61,6 @@ export async function podLogs(client: KubeClient): Promise<RecordedFile[]> {
       files.push({ path: next.path, content: lastPart(Buffer.from(text), containerBytesMax) });
     }
   };
-  await Promise.all(Array.from({ length: atOnce }, readNext));
+  await Promise.all(Array.from({ length: concurrency }, readNext));
   return files;
 }

@@ -14,8 +14,8 @@ import type { About, RecordedFile } from './recording-file.ts';
 import { writeTrimmed } from './trimmed-store.ts';
 
 /**
- * The bounds of a recording: the store's history beside its present state, and each component's log, before
- * compression.
+ * Size limits of a recording before compression: for the store's history (excluding its current state), and for each
+ * component's log.
  */
 const historyBytesMax = 256 * 1024 * 1024;
 const logBytesMax = 4 * 1024 * 1024;

@@ -51,7 +51,7 @@ function queryOf(query: URLSearchParams, recordedAt: string): LogQuery {
 
 const isName = (text: string): boolean => /^[a-z0-9][a-z0-9.-]*$/.test(text) && !text.includes('..');
 
-/** Answers as all kubelets of the recorded cluster. They have logs, and nothing else. */
+/** Handles requests for all kubelets of the recorded cluster. It serves only container logs. */
 function answer(folder: string, recordedAt: string, request: IncomingMessage, response: ServerResponse): void {
   const { pathname, searchParams } = new URL(request.url ?? '/', 'https://node');
   const [, what, ...names] = pathname.split('/');
@@ -79,7 +79,7 @@ export interface RecordedNodesOptions {
 }
 
 /**
- * Listens as the proxy of an API server's outgoing connections. All of them end here, so a replayed cluster calls no
+ * Acts as the API server's egress proxy. All outgoing connections terminate here, so a replayed cluster calls no
  * webhook, extension server or node that happens to have a recorded address.
  */
 export function serveRecordedNodes({ socketPath, folder, recordedAt, tls }: RecordedNodesOptions): Promise<void> {

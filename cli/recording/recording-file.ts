@@ -9,7 +9,7 @@ import { encodeHeader, endOfArchive, paddingOf } from '../../node/images/tar-for
 import { TarParser } from '../../node/images/tar-parser.ts';
 
 /**
- * A recording is a tar archive, compressed with gzip, so that people can also look into it without Kuorum:
+ * A recording is a tar archive, compressed with gzip, so that people can also inspect it without Kuorum:
  *
  *     about.json                               see `About`
  *     store.db                                 the store with its history, as an etcd snapshot
@@ -35,7 +35,7 @@ export interface RecordedFile {
   readonly content: Buffer | { readonly file: string };
 }
 
-/** A recording never has more. It keeps a damaged or hostile file from filling the disk. */
+/** No valid recording is larger. The limit keeps a damaged or hostile file from filling the disk. */
 const unpackedBytesMax = 8 * 1024 ** 3;
 const isRecorded = (path: string): boolean =>
   /^(about\.json|store\.db|logs\/[\w.-]+\.log|pods(\/[\w.-]+){2}\/[\w.-]+\.log)$/.test(path) && !path.includes('..');
@@ -123,7 +123,7 @@ class Unpacker {
   }
 }
 
-/** Unpacks a recording into an empty folder. Throws a UserError if the file is no recording. */
+/** Unpacks a recording into an empty folder. Throws a UserError if the file is not a recording. */
 export async function unpackRecording(file: string, folder: string): Promise<void> {
   const unpacker = new Unpacker(folder);
   const parser = new TarParser(unpacker);
@@ -135,7 +135,7 @@ export async function unpackRecording(file: string, folder: string): Promise<voi
     if (!unpacker.found.has('about.json') || !unpacker.found.has('store.db')) throw new Error('parts are missing');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') throw new UserError(`${file}: no such file`);
-    throw new UserError(`${file} is no recording of Kuorum, or a damaged one: ${messageOf(error)}`, 1, {
+    throw new UserError(`${file} is not a recording of Kuorum, or a damaged one: ${messageOf(error)}`, 1, {
       cause: error,
     });
   } finally {

@@ -19,8 +19,8 @@ import type { About } from './recording-file.ts';
 import { writeTrimmed } from './trimmed-store.ts';
 
 /**
- * Lets the API read custom resources whose conversion webhook is not there: each definition serves only its stored
- * version.
+ * Lets the API read custom resources although their conversion webhook is not running: each such CRD serves only its
+ * stored version.
  */
 async function withoutConversion(client: KubeClient): Promise<void> {
   const definitions = client.resource(customResourceDefinitions);

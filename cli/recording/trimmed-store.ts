@@ -16,7 +16,7 @@ export interface ChangeSize {
 }
 
 /**
- * Returns the revision up to which the history must go, so that the changes after it fit.
+ * Returns the revision to compact at, so that the later changes fit in `bytesMax`.
  * The state at that revision stays.
  *
  *     revisions  3    4    5    6      bytesMax 50 → 4: only 5 and 6 stay as history
@@ -35,10 +35,10 @@ export interface StoreCut {
   /** leaves out later changes */
   readonly revisionMax?: number;
   /**
-   * leaves out the oldest changes so that the others have at most this size. The last state of each object always stays
+   * leaves out the oldest changes so that the rest fit in this size. The last state of each object always stays
    */
   readonly historyBytesMax?: number;
-  /** objects such as events do not expire any more */
+  /** drops leases, so that objects such as events no longer expire */
   readonly forgetLeases?: boolean;
 }
 

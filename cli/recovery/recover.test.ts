@@ -26,7 +26,7 @@ void t.test(
     await cluster.stopMember(4);
     await cluster.leader();
     await client.call('KV/Put', { key: bytes('k'), value: bytes('2') });
-    await cluster.settled(); // three of five would do to acknowledge it
+    await cluster.settled(); // the write needs only three of five members, so wait for the others
     client.close();
     await Promise.all([0, 1, 2, 3].map((i) => cluster.stopMember(i)));
     const said = t.capture(process.stdout, 'write', () => true);

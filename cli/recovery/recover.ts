@@ -4,7 +4,7 @@ import { print } from '../../base/print.ts';
 import { forceNewCluster, holdsMember, readSurvivor } from '../../store/etcd/member/member.ts';
 import { ask } from '../ask.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { changeCluster, tellLongWaits } from '../choice/change-cluster.ts';
+import { changeCluster, reportLongWaits } from '../choice/change-cluster.ts';
 import { printDryRun } from '../print-dry-run.ts';
 import {
   everStarted,
@@ -18,7 +18,7 @@ import {
   stepText,
   withRun,
 } from '../../cluster/cluster.ts';
-import { betterPlace, findState, refuseRemoved, requireOwnStore } from '../../cluster/files.ts';
+import { suggestFolder, findState, refuseRemoved, requireOwnStore } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { foreignData } from '../../cluster/state/layout/store-flags.ts';
 import { askMachines, chooseSurvivor, highestTermOf, planRecovery } from '../../cluster/machines/machines.ts';
@@ -44,8 +44,8 @@ async function confirm(yes: boolean): Promise<void> {
   if ((await ask('To continue, type "recover": ')) !== 'recover') throw new UserError(unchanged);
 }
 
-/** Prints the report, and throws if it ends without a choice. */
-function explained<T>(report: readonly string[], choice: T | undefined): T {
+/** Prints the report, and returns `choice`. Throws if there is none. */
+function printReport<T>(report: readonly string[], choice: T | undefined): T {
   for (const line of report) print(line);
   if (choice === undefined) throw new UserError(`${unchanged}: see above`);
   print('');
@@ -69,7 +69,7 @@ async function recoverCluster(layout: Layout, yes: boolean, isDryRun: boolean): 
   refuseWorker(layout);
   const observed = await observe(layout);
   const plan = planRecovery(observed);
-  const step = explained(plan.report, plan.step);
+  const step = printReport(plan.report, plan.step);
   if (isDryRun) return printDryRun([stepText(step)]);
   await confirm(yes);
   // other machines may have come back while the user read the report
@@ -86,7 +86,7 @@ async function recoverCluster(layout: Layout, yes: boolean, isDryRun: boolean): 
 async function recoverMembers(dataDirs: readonly string[], yes: boolean, isDryRun: boolean): Promise<void> {
   const findings = await Promise.all(dataDirs.map((dir) => finding(dir, dir)));
   const choice = chooseSurvivor(findings);
-  const base = explained(choice.report, choice.base);
+  const base = printReport(choice.report, choice.base);
   if (isDryRun) return printDryRun([`keep a copy of ${base.dataDir}, and make it the only member`]);
   await confirm(yes);
   keepCopy(base.dataDir, print);
@@ -102,11 +102,11 @@ export async function recover(dataDirs: readonly string[], yes: boolean, isDryRu
   const dirs = dataDirs.map((dir) => resolve(dir));
   const [first = ''] = dirs;
   const layout = dirs.length === 1 ? findState(first) : undefined;
-  tellLongWaits();
+  reportLongWaits();
   if (layout !== undefined && isDryRun) return recoverCluster(layout, yes, true);
   if (layout !== undefined) return changeCluster(first, (cluster) => recoverCluster(cluster, yes, false));
   if (dirs.some((dir) => holdsMember(dir))) return recoverMembers(dirs, yes, isDryRun);
-  const why = dirs.flatMap((dir) => betterPlace(dir) ?? []).join('; ');
+  const why = dirs.flatMap((dir) => suggestFolder(dir) ?? []).join('; ');
   throw new UserError(
     `${dirs.join(', ')} contains neither a cluster nor the data of a member${why === '' ? '' : ` (${why})`}`,
   );

@@ -17,7 +17,7 @@ export interface ServiceOptions {
 }
 
 /**
- * The variables that say where programs, clusters and images are.
+ * The environment variables to copy into the unit. They locate programs, clusters and images.
  * Others may hold secrets, and all users can read a unit.
  */
 const keptVariables = ['PATH', 'KUORUM_IMAGES', 'XDG_STATE_HOME', 'XDG_CACHE_HOME', 'XDG_DATA_HOME'];

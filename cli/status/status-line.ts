@@ -2,7 +2,7 @@ import { colors as pc } from '../colors.ts';
 import { pullsText } from './image-text.ts';
 import type { ClusterStatus } from '../../cluster/cluster.ts';
 
-/** Returns the versions of each part, from the longest to the shortest. '' omits the part. */
+/** Returns the variants of each part, from the longest to the shortest. '' omits the part. */
 function partsOf(status: ClusterStatus): readonly (readonly string[])[] {
   const healthy = status.replicas.filter((r) => r.health === 'healthy').length;
   const ready = status.nodes.filter((n) => n.ready === 'True').length;
@@ -32,16 +32,16 @@ const join = (parts: readonly string[]): string => parts.filter((part) => part !
 export function statusLine(status: ClusterStatus, columns = Infinity): string {
   const parts = partsOf(status);
   const step = parts.map(() => 0);
-  const texts = (): string[] => parts.map((words, i) => words[Math.min(step[i] ?? 0, words.length - 1)] ?? '');
+  const texts = (): string[] => parts.map((variants, i) => variants[Math.min(step[i] ?? 0, variants.length - 1)] ?? '');
   // leave room for the mark and a space, and keep the last column free, because some terminals wrap when it is full
-  const room = columns - '●  '.length - 1;
+  const widthMax = columns - '●  '.length - 1;
   for (const index of shorteningOrder) {
-    if (join(texts()).length <= room) break;
+    if (join(texts()).length <= widthMax) break;
     step[index] = (step[index] ?? 0) + 1;
   }
-  const isWell =
+  const isHealthy =
     status.replicas.every((r) => r.health === 'healthy') && status.nodes.every((node) => node.ready === 'True');
-  const mark = (isWell ? pc.green : pc.yellow)('●');
+  const mark = (isHealthy ? pc.green : pc.yellow)('●');
   const text = join(texts());
-  return room < 1 ? mark : `${mark}  ${text.length > room ? text.slice(0, room) : text}`;
+  return widthMax < 1 ? mark : `${mark}  ${text.length > widthMax ? text.slice(0, widthMax) : text}`;
 }

@@ -3,7 +3,7 @@ import { grouped } from '../../base/grouped.ts';
 import { healingText, nodeNotes } from '../../cluster/cluster.ts';
 import type { ClusterStatus, LeaderChange, NodeStatus, ProcessStatus, ReplicaStatus } from '../../cluster/cluster.ts';
 import { colors as pc } from '../colors.ts';
-import { plainName } from '../component-names.ts';
+import { plainName } from '../../cluster/state/layout/component-names.ts';
 import { pullLine } from './image-text.ts';
 
 const mebibytes = (bytes: number): string => `${(bytes / 1048576).toFixed(bytes < 10_485_760 ? 1 : 0)} MiB`;
@@ -47,7 +47,7 @@ function healingLines({ name, healing, change }: ReplicaStatus): string[] {
   return [pc.yellow(`  ${name} will join as a new member when the other replicas are healthy: ${healing.cause}`)];
 }
 
-/** Says which replicas heal, and what repairs the others. */
+/** Returns lines that list the healing replicas, and the commands that repair the other damaged ones. */
 export function damageLines(replicas: readonly ReplicaStatus[]): string[] {
   const toRepair = replicas.filter(({ damage }) => damage?.repair);
   const commands = [...new Set(toRepair.map(({ damage }) => `\`${damage?.repair}\``))].join(' and ');
@@ -73,7 +73,7 @@ function stopLines({ front, boundary, link, replicas, nodes, fleet, machines = [
   const isRemoved = losses?.startsWith('This machine') === true;
   if (stopped.length === 0 || isRemoved) return [];
   const byReason = grouped(stopped, ({ stopReason }) => stopReason ?? '');
-  // a start does not help these, and `damageLines` has their advice
+  // skip replicas that need a repair: `damageLines` prints the advice for them
   const startable = stopped.filter(({ name }) => !replicas.find((each) => each.name === name)?.damage?.repair);
   const isChanging = replicas.some(({ name, change }) => name === startable[0]?.name && change !== undefined);
   const again = startable.length === 1 && !isChanging ? `kuorum start ${plainName(startable[0]!.name)}` : 'kuorum up';

@@ -30,8 +30,8 @@ interface Metrics extends KubeObject {
 const graphWidth = 30;
 const quantity = (text: string | undefined): number => Number(parseQuantity(text ?? '0').nano) / 1e9;
 
-/** Asks metrics.k8s.io, which knows only the present use, but on any cluster. */
-async function presentUse(client: KubeClient, of: 'nodes' | 'pods', namespace?: string): Promise<PresentUse[]> {
+/** Queries metrics.k8s.io, which has only the current usage but is not specific to Kuorum. */
+async function currentUsage(client: KubeClient, of: 'nodes' | 'pods', namespace?: string): Promise<PresentUse[]> {
   const place = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
   const path = `/apis/metrics.k8s.io/v1beta1${of === 'pods' ? place : ''}/${of}`;
   const answer = await client.request<{ items?: Metrics[] }>('GET', path).catch(() => undefined);
@@ -68,7 +68,7 @@ function table(rows: readonly UsageRow[], kind: string, flags: TopFlags): string
   return [colors.bold(title), ...body].join('\n');
 }
 
-/** Prints what nodes or pods use now, and what they used in the last hour or day. */
+/** Prints the resource usage of nodes or pods: now, and over the last hour or day. */
 export async function top(what: string, flags: TopFlags): Promise<void> {
   const of = /^no(des?)?$/.test(what) ? 'nodes' : /^po(ds?)?$/.test(what) ? 'pods' : undefined;
   if (of === undefined) throw new UserError(`use \`kuorum top pods\` or \`kuorum top nodes\`, not "${what}"`);
@@ -80,7 +80,7 @@ export async function top(what: string, flags: TopFlags): Promise<void> {
   try {
     const range = flags.day ? 'day' : 'hour';
     const history = await usageHistory(client, { range, namespace: of === 'nodes' ? '' : namespace });
-    const present = history.silent.length > 0 ? await presentUse(client, of, namespace) : [];
+    const present = history.silent.length > 0 ? await currentUsage(client, of, namespace) : [];
     const rows = usageRows(history, present, of);
     if (flags.output === 'json') print(JSON.stringify({ periodSeconds: history.periodSeconds, rows }));
     else if (rows.length > 0) print(table(rows, of === 'nodes' ? 'NODE' : 'POD', flags));

@@ -10,7 +10,7 @@ const series = (node: string, pod: string, container: string, cpuCores: (number 
   memoryBytes: cpuCores.map((value) => value && value * 1000),
 });
 
-void t.test('usageRows adds up containers, drops what is gone, and takes the rest from metrics.k8s.io', (t) => {
+void t.test('usageRows sums containers, drops pods that are gone, and falls back to metrics.k8s.io', (t) => {
   const history = {
     periodSeconds: 15,
     series: [

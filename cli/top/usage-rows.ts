@@ -2,7 +2,7 @@ import { grouped } from '../../base/grouped.ts';
 import { sumOf } from '../../client/usage/usage-history.ts';
 import type { UsageHistory, UsageSeries, UsageValues } from '../../client/usage/usage-history.ts';
 
-/** The use of a node or a pod. The values are the oldest first; null where nothing was measured. */
+/** The resource usage of a node or a pod. Values are ordered oldest first; null where nothing was measured. */
 export interface UsageRow {
   readonly namespace: string;
   readonly name: string;
@@ -21,7 +21,7 @@ export interface PresentUse {
 export const lastOf = (values: UsageValues): number | undefined =>
   values.findLast((value) => value !== null) ?? undefined;
 
-/** True if the newest value is at most a minute old, so that the node or pod still runs. */
+/** True if the newest value is at most a minute old, which means that the node or pod still runs. */
 const isPresent = ({ cpuCores }: UsageRow, periodSeconds: number): boolean =>
   cpuCores.slice(-Math.max(2, Math.ceil(60 / periodSeconds))).some((value) => value !== null);
 
@@ -37,7 +37,8 @@ function groups(series: readonly UsageSeries[], of: 'nodes' | 'pods'): UsageRow[
 }
 
 /**
- * Returns the present nodes or pods, those that use the CPU most first. `present` has those of nodes without a history.
+ * Returns the running nodes or pods, highest CPU usage first. `present` supplies the current usage for nodes that keep
+ * no history.
  */
 export function usageRows(
   { series, periodSeconds }: Pick<UsageHistory, 'series' | 'periodSeconds'>,
@@ -55,8 +56,8 @@ export function usageRows(
 const bars = '▁▂▃▄▅▆▇█';
 
 /**
- * Draws values from 0 to their highest, each character the highest of its part: `▁▁▃█▂`.
- * Parts without values are spaces.
+ * Draws values on a scale from 0 to their maximum. Each character shows the maximum of its interval: `▁▁▃█▂`.
+ * Intervals without values are spaces.
  */
 export function sparkLine(values: UsageValues, width: number): string {
   const top = Math.max(...values.map((value) => value ?? 0));

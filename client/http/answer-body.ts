@@ -1,13 +1,13 @@
 export interface BodyReader {
-  /** the reader has taken a part */
+  /** called when the reader has consumed a chunk */
   readonly taken: () => void;
-  /** the reader wants no more */
+  /** called when the reader stops early */
   readonly left: () => void;
 }
 
-/** The body of an answer, which arrives in parts and has one reader. */
+/** The body of a response, which arrives in chunks and has one reader. */
 export class AnswerBody implements AsyncIterableIterator<Uint8Array, void, void> {
-  /** the size of the parts that nobody has read */
+  /** the total size of the unread chunks */
   backlogBytes = 0;
   readonly #parts: Buffer[] = [];
   readonly #reader: BodyReader;
@@ -25,7 +25,7 @@ export class AnswerBody implements AsyncIterableIterator<Uint8Array, void, void>
     this.#wake?.();
   }
 
-  /** No more parts follow. With `failure`, the reader gets that after the last one. */
+  /** Ends the body. If `failure` is set, the reader gets that error after the last chunk. */
   end(failure?: Error): void {
     this.#isOver = true;
     this.#failure = failure;

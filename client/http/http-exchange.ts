@@ -15,7 +15,7 @@ export interface HttpAnswer {
   readonly body: AsyncIterable<Uint8Array>;
 }
 
-/** The request was not sent, so it can be repeated at any server. */
+/** The request was not sent, so it can be retried on any server. */
 export class NotSentError extends Error {
   override name = 'NotSentError';
   /** true after a timeout, false after a refusal */

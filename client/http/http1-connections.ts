@@ -5,7 +5,7 @@ import { keepAliveMs } from './request-connection.ts';
 import type { HttpAnswer, HttpRequest } from './http-exchange.ts';
 import type { ClientConfig } from '../types.ts';
 
-/** Sockets for requests that end, and for watches. */
+/** The connection limits for ordinary requests and for watches. */
 const requestConnectionsMax = 16;
 const watchConnectionsMax = 256;
 

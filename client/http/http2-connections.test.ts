@@ -15,7 +15,7 @@ import { eventually } from '../../testing/eventually.ts';
 
 type OnStream = (stream: ServerHttp2Stream, path: string, headers: IncomingHttpHeaders) => void;
 
-/** A server that takes `streamsMax` requests a connection, and a client of it. */
+/** Starts a server that allows `streamsMax` concurrent requests per connection, and a client for it. */
 async function start(test: Test, streamsMax: number, onStream: OnStream) {
   const ca = await createCa('test', 1);
   const names = ['127.0.0.1'];
@@ -68,7 +68,7 @@ void t.test('calls above the server’s limit get another connection', async (te
   test.equal(sessions.length, 3);
 });
 
-void t.test('an aborted request is cancelled at the server, and harms no other', async (test) => {
+void t.test('an aborted request is cancelled at the server, and does not affect others', async (test) => {
   const open = new Map<string, ServerHttp2Stream>();
   const { connections } = await start(test, 100, (stream, path) => {
     open.set(path, stream);
@@ -139,7 +139,7 @@ void t.test('after GOAWAY, open requests finish and new ones use a new connectio
   test.equal(await textOf(slow), 'done');
 });
 
-void t.test('bodies and texts arrive whole', async (test) => {
+void t.test('bodies and header values arrive intact', async (test) => {
   const users: string[] = [];
   const { connections } = await start(test, 100, (stream, _path, headers) => {
     users.push(Buffer.from(String(headers['impersonate-user']), 'latin1').toString('utf8'));
@@ -166,7 +166,7 @@ void t.test('a closed port means that nothing was sent', async (test) => {
   await test.rejects(connections.send(asking('/')), { name: 'NotSentError', message: /closed/ });
 });
 
-void t.test('each late handshake gives the next one more time, up to a limit', async (t) => {
+void t.test('each handshake timeout gives the next one more time, up to a limit', async (t) => {
   const silent = createServer((socket) => socket.resume().on('error', () => {}));
   await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
   t.teardown(() => silent.close());

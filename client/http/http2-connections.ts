@@ -9,11 +9,11 @@ import type { ClientConfig } from '../types.ts';
 
 export const connectTimeoutMs = 3_000;
 /**
- * Each late handshake adds `connectTimeoutMs` for the next one, up to this, so that a slow server can be reached at
- * all.
+ * Each handshake timeout adds `connectTimeoutMs` to the next attempt, up to this limit, so that a slow server is still
+ * reachable.
  */
 const connectTimeoutMsMax = 9_000;
-/** the limit of refusals for one request, by servers that close or are overloaded */
+/** the maximum number of times that a closing or overloaded server may refuse one request */
 const refusalsMax = 3;
 
 /** TLS connections to one server. It opens a second one only if the first is full. */
@@ -22,7 +22,7 @@ export class Http2Connections {
   readonly #config: ClientConfig;
   readonly #context: () => SecureContext;
   readonly #clock: Clock;
-  /** with the client's identity on each */
+  /** the open connections, each with the TLS context that it was opened with */
   readonly #open = new Map<RequestConnection, SecureContext>();
   #opening: Promise<void> | undefined;
   #socket: TLSSocket | undefined;
@@ -68,7 +68,7 @@ export class Http2Connections {
     return true;
   }
 
-  /** Returns undefined if no connection has room. */
+  /** Returns undefined if no connection can accept another request. */
   #sendNow(request: HttpRequest): Promise<HttpAnswer> | undefined {
     for (const [connection, context] of this.#open) {
       // after a certificate renewal, old connections only finish their requests, because the server checks the expiry
@@ -99,7 +99,7 @@ export class Http2Connections {
       socket.destroy(new Error(`no connection to ${this.#url.host} within ${this.#timeoutMs} ms`));
     });
     try {
-      await happened(socket, 'secureConnect');
+      await waitForEvent(socket, 'secureConnect');
       if (socket.alpnProtocol === 'h2') await this.#begin(socket, context);
       else {
         this.#isHttp1 = true;
@@ -138,7 +138,7 @@ export class Http2Connections {
 }
 
 /** Resolves with the event; rejects if the emitter closes first. */
-const happened = (emitter: TLSSocket, event: string): Promise<void> =>
+const waitForEvent = (emitter: TLSSocket, event: string): Promise<void> =>
   new Promise((resolve, reject) => {
     emitter.once(event, () => resolve());
     emitter.on('error', reject);

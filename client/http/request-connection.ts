@@ -17,8 +17,8 @@ import { RequestWriter } from './request-writer.ts';
 /** idle connections close after this time */
 export const keepAliveMs = 30_000;
 /**
- * large enough for a large list without pauses, and each stream has its own window, so that a slow reader does not
- * delay others
+ * The flow-control window, which is big enough to receive a large list without stalls.
+ * Each stream has its own, so that a slow reader does not delay others.
  */
 const streamWindow = 1024 * 1024;
 const headerListBytesMax = 256 * 1024;
@@ -42,7 +42,7 @@ class Exchange extends SendingStream implements ServedStream, ReceivingStream {
     return this.body.backlogBytes;
   }
 
-  /** Gives the error to the caller, who waits for the answer, or to the reader of its body. */
+  /** Rejects the pending response with the error, or passes it to the reader of the body. */
   fail(error: Error): void {
     this.waiting?.fail(error);
     this.body.end(error);
@@ -51,7 +51,7 @@ class Exchange extends SendingStream implements ServedStream, ReceivingStream {
 
 interface AnswerHead {
   readonly statusCode: number;
-  /** by name in lower case; several values are joined by commas */
+  /** keyed by lower-case name; several values are joined by commas */
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -75,9 +75,9 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
   readonly #writer: RequestWriter<Exchange>;
   readonly #connection: Connection<Exchange, AnswerHead>;
   readonly #exchanges = new Map<number, Exchange>();
-  /** called with the next bytes of the server, or the reason why none will come */
+  /** called when the next data arrives from the server, or with an error if none will come */
   #listeners: ((error?: Error) => void)[] = [];
-  #isGoing = false;
+  #isClosing = false;
 
   /** `socket` is connected, and both sides speak HTTP/2. */
   constructor(socket: TLSSocket, authority: string) {
@@ -96,26 +96,26 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
     });
     socket.on('data', (chunk: Buffer) => {
       this.#connection.receive(chunk);
-      this.#tell();
+      this.#notifyListeners();
     });
     socket.on('drain', () => this.#connection.drained());
     socket.on('error', (error) => this.#connection.lost(messageOf(error)));
     socket.on('close', () => this.#connection.lost());
     socket.setTimeout(keepAliveMs, () => {
-      if (this.size === 0) this.#leave();
+      if (this.size === 0) this.#closeSoon();
     });
     socket.unref();
   }
 
   /** Resolves when the server has sent its settings, which limit the number of requests. */
   async ready(): Promise<this> {
-    while (!this.#connection.started) await this.#heard();
+    while (!this.#connection.started) await this.#waitForData();
     return this;
   }
 
   /** True if it is open and the server accepts another request. */
   get hasRoom(): boolean {
-    return !this.#isGoing && this.#connection.hasRoom;
+    return !this.#isClosing && this.#connection.hasRoom;
   }
 
   /**
@@ -124,7 +124,7 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
    */
   ping(): Promise<void> {
     this.#connection.ping();
-    return this.#heard();
+    return this.#waitForData();
   }
 
   destroy(): void {
@@ -145,7 +145,7 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
     ];
     if (content !== undefined) fields.push(['content-length', `${content.length}`]);
     const exchange = new Exchange(this.#connection.nextStreamId(), this.#writer.windows.initial, this);
-    if (exchange.id >= streamIdMax) this.#isGoing = true;
+    if (exchange.id >= streamIdMax) this.#isClosing = true;
     if (this.#exchanges.size === 0) this.#socket.ref();
     this.#exchanges.set(exchange.id, exchange);
     const abort = (): void => {
@@ -160,12 +160,12 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
     });
   }
 
-  /** The reader has taken a part of the body. */
+  /** Replenishes the flow-control window after the reader has consumed a chunk of the body. */
   taken(exchange: Exchange): void {
     if (this.#exchanges.has(exchange.id)) this.#writer.giveBack(exchange, streamWindow);
   }
 
-  /** Nobody wants the rest of the answer. */
+  /** Resets the stream, because the caller does not want the rest of the response. */
   cancel(exchange: Exchange): void {
     if (!this.#exchanges.has(exchange.id)) return;
     this.#writer.reset(exchange.id, errorCode.cancel);
@@ -202,10 +202,10 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
 
   headers(exchange: Exchange, block: DecodedBlock<AnswerHead>, endStream: boolean): void {
     const { waiting } = exchange;
-    // afterwards come only trailers
+    // later header blocks are trailers
     if (waiting !== undefined) {
       const head = block.head(exchange.id);
-      if (head.statusCode < 200) return; // the answer follows
+      if (head.statusCode < 200) return; // an interim response; the final one follows
       exchange.waiting = undefined;
       waiting.answer(head);
     }
@@ -219,12 +219,12 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
   }
 
   cancelAll(why = 'the connection ended before the whole answer came'): void {
-    this.#isGoing = true;
+    this.#isClosing = true;
     for (const exchange of this.#exchanges.values()) {
       this.#forget(exchange);
       exchange.fail(new Error(why));
     }
-    this.#tell(new Error(why));
+    this.#notifyListeners(new Error(why));
   }
 
   #finish(exchange: Exchange): void {
@@ -241,33 +241,33 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
     exchange.stopListening();
     if (this.#exchanges.size > 0) return;
     this.#socket.unref();
-    if (this.#isGoing) this.#leave();
+    if (this.#isClosing) this.#closeSoon();
   }
 
   /** The server finishes its current requests and takes no new ones. */
   #goAway(lastStreamId: number): void {
-    this.#isGoing = true;
+    this.#isClosing = true;
     for (const exchange of this.#exchanges.values()) {
       if (exchange.id <= lastStreamId) continue;
       this.#forget(exchange);
       exchange.fail(new NotSentError(new Error('the server is going away')));
     }
-    if (this.#exchanges.size === 0) this.#leave();
+    if (this.#exchanges.size === 0) this.#closeSoon();
   }
 
-  #leave(): void {
-    this.#isGoing = true;
+  #closeSoon(): void {
+    this.#isClosing = true;
     this.#socket.destroySoon();
   }
 
-  #heard(): Promise<void> {
+  #waitForData(): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#socket.destroyed) reject(new Error('the server hung up'));
       else this.#listeners.push((error) => (error === undefined ? resolve() : reject(error)));
     });
   }
 
-  #tell(error?: Error): void {
+  #notifyListeners(error?: Error): void {
     const listeners = this.#listeners;
     this.#listeners = [];
     for (const listener of listeners) listener(error);

@@ -13,14 +13,14 @@ class ServerSilentError extends Error {
   }
 }
 
-/** A request in progress at a server; `abandon` ends it with an error. */
+/** An in-flight request; `abandon` ends it with an error. */
 interface Exchange {
   abandon(error: Error): void;
 }
 
 /**
  * The connections to one API server. A server that is paused or cut off without a reset would keep watches open
- * forever. So if it owes an answer and is silent for a while, we send a ping (with HTTP/1.1 a request for `/livez`). If
+ * forever. So if it is silent for a while during a request, we send a ping (with HTTP/1.1 a request for `/livez`). If
  * that fails too, all its requests end with an error.
  */
 export class ServerConnection {
@@ -71,7 +71,7 @@ export class ServerConnection {
     return http1.send(request, isWatch);
   }
 
-  /** Registers a running request, so that we notice silence. Returns a function that ends this. */
+  /** Registers a running request, so that we notice silence. Returns a function that unregisters it. */
   begin(exchange: Exchange): () => void {
     if (this.#exchanges.size === 0) {
       this.#heardAtMs = this.#clock.monotonicMs();

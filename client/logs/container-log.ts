@@ -12,7 +12,7 @@ export class Position {
     return this.#lastMs === -Infinity;
   }
 
-  /** The server finds lines by whole seconds. */
+  /** The server's `sinceTime` has a resolution of one second. */
   get sinceTime(): string {
     return rfc3339(this.#lastMs);
   }
@@ -27,7 +27,7 @@ export class Position {
     }
   }
 
-  /** Returns a filter that removes the lines known by now from an answer that begins at `sinceTime`. */
+  /** Returns a filter that removes lines that were already read from a response that begins at `sinceTime`. */
   filter(): (line: LogLine) => boolean {
     const lastMs = this.#lastMs;
     let known = this.#linesAtLastMs;
@@ -41,7 +41,7 @@ export interface ContainerLogRequest {
   readonly range: LogRange;
   readonly position: Position;
   readonly follow: boolean;
-  /** reads the run before the present one */
+  /** reads the container's previous run */
   readonly previous?: boolean;
   readonly signal: AbortSignal;
 }
@@ -58,7 +58,7 @@ function pathOf({ source, range, position, follow, previous }: ContainerLogReque
   return `/api/v1/namespaces/${namespace}/pods/${pod}/log?${query.toString()}`;
 }
 
-/** Reads a container's log from `position`, and moves it. Throws an ApiError. */
+/** Reads a container's log from `position`, and advances the position. Throws an ApiError. */
 export async function* containerLog(request: ContainerLogRequest): AsyncGenerator<LogLine[], void, void> {
   const { client, source, position, signal } = request;
   if (client.stream === undefined) throw new Error('this client cannot read logs');

@@ -8,7 +8,7 @@ import { readLines } from './read-lines.ts';
 import type { ContainerChoice } from './sources-of-pod.ts';
 import type { LogLine, LogRange, LogSource } from './types.ts';
 
-/** A deleted pod whose logs its node still has. Only nodes of Kuorum keep them. */
+/** A deleted pod whose logs its node still has. Only Kuorum's nodes keep such logs. */
 interface DeletedPod {
   readonly metadata: ObjectMeta;
   readonly deletedAt: string;
@@ -62,7 +62,9 @@ async function* logOf(
   if (chunks !== undefined) yield* readLines(chunks, source);
 }
 
-/** Returns the logs of the scope's pods that were deleted within the last hour. It needs the right to `nodes/proxy`. */
+/**
+ * Returns the logs of the scope's pods that were deleted within the last hour. It needs permission for `nodes/proxy`.
+ */
 export async function deletedPodLogs(
   client: KubeClient,
   scope: PodScope,
@@ -72,7 +74,7 @@ export async function deletedPodLogs(
 ): Promise<DeletedLog[]> {
   const names = await nodeNames(client, scope);
   const logs: DeletedLog[] = [];
-  const ask = async (): Promise<void> => {
+  const worker = async (): Promise<void> => {
     for (let node = names.pop(); node !== undefined; node = names.pop()) {
       for (const { metadata, containers } of await deletedPodsOn(client, node)) {
         if (!wasInScope(metadata, scope)) continue;
@@ -84,6 +86,6 @@ export async function deletedPodLogs(
       }
     }
   };
-  await Promise.all(Array.from({ length: requestsMax }, ask));
+  await Promise.all(Array.from({ length: requestsMax }, worker));
   return logs;
 }

@@ -22,8 +22,8 @@ export interface NewSource {
 }
 
 /**
- * Returns the logs of a pod that are not read yet. A container can start again twice before we hear of it; then the run
- * between belongs to them, but runs before the first one that we saw do not.
+ * Returns the logs of a pod that are not read yet. If a container restarts twice between two updates, the result
+ * includes the run in between. It excludes runs before the first one that we saw.
  */
 export function newSources({ current, previous }: PodSources, known: ReadonlyMap<string, boolean>): NewSource[] {
   const hasSeen = ({ podUid, container }: LogSource): boolean =>
@@ -37,7 +37,7 @@ export function newSources({ current, previous }: PodSources, known: ReadonlyMap
 class Follower {
   readonly order: LiveOrder;
   readonly #options: PodLogsOptions;
-  /** each log that was begun, and whether its container still runs, as far as we know */
+  /** each log that we have started to read, and whether its container still runs, as far as we know */
   readonly #known = new Map<string, boolean>();
   #open = 0;
   #isFull = false;
@@ -47,7 +47,7 @@ class Follower {
     this.order = new LiveOrder(options.clock ?? systemClock);
   }
 
-  /** `position` is where reading continues in a log that was there from the start. */
+  /** `position` is where reading continues in a log that existed before following began. */
   begin(source: LogSource, previous: boolean, position?: Position): void {
     this.#known.set(keyOf(source), source.isRunning);
     if (position !== undefined && !source.isRunning) return; // it is complete

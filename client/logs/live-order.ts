@@ -1,37 +1,37 @@
 import type { Clock } from '../../base/clock.ts';
 import type { LogLine } from './types.ts';
 
-/** Lines of different pods come in their order if they arrive within this time of each other. */
+/** Lines of different pods are sorted by time if they arrive within this time of each other. */
 const waitMs = 200;
-/** Readers wait while this many lines have not been taken. */
+/** `push` waits while this many lines are buffered. */
 const linesMax = 20_000;
 
-/** Puts lines that arrive from several logs at about the same time into their order. */
+/** Buffers the lines of several live logs briefly, and sorts them by timestamp. */
 export class LiveOrder {
   readonly #clock: Clock;
   #lines: LogLine[] = [];
   #isEnded = false;
   #wake: (() => void) | undefined;
-  #room: (() => void)[] = [];
+  #blockedPushes: (() => void)[] = [];
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Resolves when there is room for more. */
+  /** Resolves when the buffer has space for more lines. */
   async push(lines: readonly LogLine[]): Promise<void> {
     for (const line of lines) this.#lines.push(line);
     this.#wake?.();
     while (this.#lines.length >= linesMax && !this.#isEnded) {
-      await new Promise<void>((resolve) => this.#room.push(resolve));
+      await new Promise<void>((resolve) => this.#blockedPushes.push(resolve));
     }
   }
 
-  /** `batches` ends after the lines that are there. */
+  /** `batches` ends after it has yielded the buffered lines. */
   end(): void {
     this.#isEnded = true;
     this.#wake?.();
-    for (const resolve of this.#room.splice(0)) resolve();
+    for (const resolve of this.#blockedPushes.splice(0)) resolve();
   }
 
   async *batches(): AsyncGenerator<LogLine[], void, void> {
@@ -53,7 +53,7 @@ export class LiveOrder {
       }
       const lines = this.#lines;
       this.#lines = [];
-      for (const resolve of this.#room.splice(0)) resolve();
+      for (const resolve of this.#blockedPushes.splice(0)) resolve();
       yield lines.sort((a, b) => a.atMs - b.atMs);
     }
   }

@@ -30,7 +30,7 @@ const textsOf = async (lines: AsyncIterable<LogLine[]>): Promise<string[]> => {
 
 const at = (second: number, text: string, fraction = ''): string => `2026-01-02T03:04:0${second}${fraction}Z ${text}\n`;
 
-void t.test('readLines joins chunks, and gives a line without a time that of the line before', async (t) => {
+void t.test('readLines joins chunks, and gives a line without a timestamp the previous line’s', async (t) => {
   const euro = Buffer.from('€');
   const parts = [
     at(1, 'a', '.25').slice(0, 9),
@@ -59,7 +59,7 @@ void t.test('mergeByTime merges by fractions of milliseconds, and keeps the orde
   t.strictSame(await textsOf(merged), ['a1', 'd1', 'b1', 'a3', 'a2 late', 'b3']);
 });
 
-void t.test('Position finds the first new line after a new connection', async (t) => {
+void t.test('Position finds the first new line after a reconnect', async (t) => {
   const first = at(1, 'a') + at(2, 'b', '.5') + at(2, 'c', '.5');
   const position = new Position();
   for await (const lines of readLines(chunks(first), source('web'))) position.record(lines);

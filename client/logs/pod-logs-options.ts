@@ -13,13 +13,13 @@ export interface PodLogsOptions {
   readonly range?: LogRange;
   /** continues with new lines and new pods until `signal` aborts */
   readonly follow?: boolean;
-  /** reads the run before the present one of each container */
+  /** reads each container's previous run */
   readonly previous?: boolean;
   readonly signal: AbortSignal;
   /** the number of logs that are read at the same time; default 250 */
   readonly sourcesMax?: number;
   readonly clock?: Clock;
-  /** called for each log: found at the start, there although its pod is deleted, new while following, or over */
+  /** called when a log is found at the start, is found for a deleted pod, appears while following, or ends */
   readonly onSource?: (source: LogSource, change: 'found' | 'deleted' | 'joins' | 'ends') => void;
   readonly onProblem?: (message: string, source?: LogSource) => void;
   /** also reads the logs of pods that were deleted within the last hour; default: only if there are no others */

@@ -22,7 +22,7 @@ const isWeb = ({ metadata }: Pod): boolean => metadata?.labels?.['app'] === 'web
 
 const line = (second: number, text: string): string => `2026-01-02T03:04:0${second}Z ${text}\n`;
 
-/** Answers each request for a log with the next text for its pod. An open end means that the stream stays open. */
+/** Answers each request for a log with the next text for its pod. A trailing `…` means that the stream stays open. */
 function withLogs(client: KubeClient, logs: Record<string, (string | Error)[]>, requests: string[] = []): KubeClient {
   return {
     ...client,

@@ -33,8 +33,8 @@ export async function podsIn(client: KubeClient, scope: PodScope, signal?: Abort
 }
 
 /**
- * Returns the lines of all pods in a scope, merged by time, several at once. Throws a TooManyLogsError, or an ApiError
- * if the pods cannot be listed. A log that cannot be read is a problem for `onProblem`.
+ * Returns the lines of all pods in a scope, merged by time, in batches. Throws a TooManyLogsError, or an ApiError
+ * if the pods cannot be listed. A log that cannot be read is reported to `onProblem`.
  */
 export async function* podLogs(options: PodLogsOptions): AsyncGenerator<LogLine[], void, void> {
   const { client, scope, signal, range = {}, follow = false, previous = false } = options;

@@ -18,7 +18,7 @@ import {
 import { controllerOf } from '../types.ts';
 import type { KubeClient, KubeObject, ResourceRef } from '../types.ts';
 
-/** The pods whose logs are read, also those that do not exist yet. */
+/** The pods whose logs are read, including those that do not exist yet. */
 export interface PodScope {
   /** default: all namespaces */
   readonly namespace?: string;
@@ -75,7 +75,8 @@ interface Selecting extends KubeObject {
 }
 
 /**
- * Returns the labels of an object's pods. Services and ReplicationControllers have a map instead of a LabelSelector.
+ * Returns the label selector for an object's pods.
+ * Services and ReplicationControllers have a map instead of a LabelSelector.
  */
 function selectorOf({ spec }: Selecting): string | undefined {
   const selector = spec?.selector;
@@ -86,7 +87,7 @@ function selectorOf({ spec }: Selecting): string | undefined {
   return labels.length === 0 ? undefined : labels.map(([key, value]) => `${key}=${String(value)}`).join(',');
 }
 
-/** Any custom resource that can be scaled tells its selector this way. */
+/** Reads the selector from the scale subresource, which also works for scalable custom resources. */
 async function scaleSelector(client: KubeClient, ref: ResourceRef, name: string, namespace: string): Promise<string> {
   const { group, version, resource } = ref;
   const path = `/apis/${group}/${version}/namespaces/${namespace}/${resource}/${encodeURIComponent(name)}/scale`;

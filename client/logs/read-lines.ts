@@ -6,7 +6,7 @@ const newline = 0x0a;
 
 const stamped = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(\.\d+)?(Z|[+-]\d\d:\d\d) ?/;
 
-/** Splits `2026-01-02T03:04:05.678901234Z text`. A line without a time gets that of the line before it. */
+/** Splits `2026-01-02T03:04:05.678901234Z text`. A line without a timestamp inherits the previous line's. */
 export function parseLine(raw: string, source: LogSource, previousMs: number): LogLine {
   const match = stamped.exec(raw);
   if (match === null) return { source, time: '', atMs: previousMs, text: raw };
@@ -15,7 +15,7 @@ export function parseLine(raw: string, source: LogSource, previousMs: number): L
   return { source, time: stamp.trimEnd(), atMs, text: raw.slice(stamp.length) };
 }
 
-/** Returns the lines of each chunk of a log that was requested with times. */
+/** Returns the lines of each chunk of a log that was requested with timestamps. */
 export async function* readLines(
   chunks: AsyncIterable<Uint8Array>,
   source: LogSource,

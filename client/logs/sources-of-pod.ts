@@ -9,7 +9,7 @@ export interface ContainerChoice {
 }
 
 export interface PodSources {
-  /** the present run of each container, or the last one */
+  /** the current run of each container, or the last one */
   readonly current: readonly LogSource[];
   /** the run before that */
   readonly previous: readonly LogSource[];

@@ -14,7 +14,7 @@ const names = {
   time: ['time', 'ts', 'timestamp', '@timestamp', 't', 'asctime'],
 } as const;
 
-/** pino's and bunyan's numbers */
+/** the numeric levels of pino and bunyan */
 const numbered: Readonly<Record<number, string>> = {
   10: 'TRACE',
   20: 'DEBUG',
@@ -34,7 +34,7 @@ function objectIn(text: string): Record<string, unknown> | undefined {
   }
 }
 
-/** Numbers are seconds since 1970, or their thousandths, millionths or billionths. */
+/** Numbers are Unix times in seconds, milliseconds, microseconds or nanoseconds. */
 function clockOf(value: unknown): string | undefined {
   if (typeof value === 'string') return /[T ](\d\d:\d\d:\d\d(?:\.\d{1,3})?)/.exec(value)?.[1] ?? value;
   if (typeof value !== 'number' || !(value > 0)) return undefined;

@@ -23,6 +23,6 @@ export interface LogLine {
 export interface LogRange {
   /** only the last lines of each container */
   readonly tailLines?: number;
-  /** only lines of the last seconds, by the node's clock */
+  /** only lines newer than this many seconds, by the node's clock */
   readonly sinceSeconds?: number;
 }

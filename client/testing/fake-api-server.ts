@@ -58,7 +58,7 @@ export class FakeApiServer {
     return `http://127.0.0.1:${(this.#http.address() as AddressInfo).port}`;
   }
 
-  /** Cuts all watches' sockets. */
+  /** Destroys the sockets of all watches. */
   dropWatches(): void {
     for (const watch of this.#watches) watch.destroy();
   }

@@ -3,10 +3,10 @@ import type { UsageSelection } from '../../api/pods/usage-ranges.ts';
 import { nodes } from '../resources.ts';
 import type { KubeClient } from '../types.ts';
 
-/** The oldest first; null where nothing was measured. */
+/** Samples, oldest first; null where nothing was measured. */
 export type UsageValues = readonly (number | null)[];
 
-/** Adds series up. There is no sum where no series has a value. */
+/** Sums the series point by point. The sum is null where no series has a value. */
 export const sumOf = (all: readonly UsageValues[]): UsageValues =>
   (all[0] ?? []).map((_, i) =>
     all.reduce<number | null>((sum, values) => {
@@ -32,7 +32,7 @@ interface Answer {
 }
 
 export interface UsageHistory {
-  /** between two values: 15 for the last hour, 300 for the last day */
+  /** the time between two samples: 15 for the last hour, 300 for the last day */
   readonly periodSeconds: number;
   readonly series: readonly UsageSeries[];
   /** nodes without a history: other kubelets, and those that do not answer */
@@ -47,7 +47,9 @@ export interface UsageQuery extends Partial<UsageSelection> {
 
 const requestsMax = 16;
 
-/** Asks the nodes what their containers used in the last hour or day. It needs the right to `nodes/proxy`. */
+/**
+ * Fetches the containers' resource usage in the last hour or day from the nodes. It needs permission for `nodes/proxy`.
+ */
 export async function usageHistory(client: KubeClient, query: UsageQuery = {}): Promise<UsageHistory> {
   const { range = 'hour', namespace, podPrefix, signal } = query;
   const listed = query.nodes ?? (await client.resource(nodes, { metadataOnly: true }).list({ signal })).items;
@@ -59,7 +61,7 @@ export async function usageHistory(client: KubeClient, query: UsageQuery = {}): 
     ...(namespace !== undefined && { namespace }),
     ...(podPrefix && { podPrefix }),
   }).toString();
-  const ask = async (): Promise<void> => {
+  const worker = async (): Promise<void> => {
     for (let node = names.pop(); node !== undefined; node = names.pop()) {
       const name = node;
       const path = `/api/v1/nodes/${encodeURIComponent(name)}/proxy/usageHistory?${parameters}`;
@@ -68,6 +70,6 @@ export async function usageHistory(client: KubeClient, query: UsageQuery = {}): 
       else series.push(...answer.series.map((each) => ({ node: name, ...each })));
     }
   };
-  await Promise.all(Array.from({ length: requestsMax }, ask));
+  await Promise.all(Array.from({ length: requestsMax }, worker));
   return { periodSeconds: usageRanges[range].periodMs / 1000, series, silent: silent.sort() };
 }

@@ -9,7 +9,8 @@ export interface BackendPlace extends Pick<BackendHealth, 'isRemote'> {
    */
   isPaused(): boolean;
   /**
-   * Returns true if its process runs. Absent if the operating system cannot tell cheaply, so that only pings show it.
+   * Returns true if its process runs.
+   * Absent if the operating system cannot report that cheaply; then the balancer relies on pings.
    */
   runs?(): boolean;
 }

@@ -20,11 +20,11 @@ import { createCa, issueCertificate } from '../state/pki/certificate.ts';
 import { startBalancer } from './balancer.ts';
 
 const timeoutMs = 60_000;
-/** more than the pings that were once taken for death */
+/** long enough for a busy server to miss several pings */
 const longMs = 2000;
 const folder = mkdtempSync(join(tmpdir(), 'kuorum-front-'));
 t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-/** servers compute until it is there */
+/** servers stay busy until this file exists */
 const enough = join(folder, 'enough');
 const ca = await createCa('front-test', 1);
 const tls = await issueCertificate(ca, { commonName: 'server', names: ['127.0.0.1'], usages: ['server'] }, 1);
@@ -47,7 +47,7 @@ interface Answer {
   readonly bytes: number;
 }
 
-/** GET over the agent's one connection; rejects where it is cut off. */
+/** GET over the agent's one connection; rejects if the connection is cut. */
 function get(port: number, path: string, agent: Agent): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const sent = request({ host: '127.0.0.1', port, path, ca: ca.cert, agent }, (answer) => {
@@ -92,7 +92,7 @@ async function start(t: Test) {
     const { body } = await ask('/pid', agent);
     return servers.find(({ process: { pid } }) => String(pid) === body)!;
   };
-  /** connections to both servers, the first one's first */
+  /** returns a connection to each server, in the order of the servers */
   const spread = async (): Promise<[Agent, Agent]> => {
     const found = new Map<Server, Agent>();
     await eventually(
@@ -110,7 +110,7 @@ async function start(t: Test) {
 }
 
 void t.test(
-  'the balancer keeps connections to an API server that computes for seconds, and sends new ones elsewhere',
+  'the balancer keeps connections to an API server that is busy for seconds, and sends new ones elsewhere',
   async (t) => {
     const { servers, connection, ask, serverOf, spread } = await start(t);
     const [busy] = await spread();
@@ -131,7 +131,7 @@ void t.test(
 );
 
 void t.test(
-  'the balancer moves waiting clients away from a paused API server, and keeps quiet connections',
+  'the balancer moves waiting clients away from a paused API server, and keeps idle connections',
   async (t) => {
     const { servers, connection, ask, serverOf, spread } = await start(t);
     const [waiting] = await spread();

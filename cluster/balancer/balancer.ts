@@ -21,7 +21,7 @@ export interface BalancerOptions {
   readonly socket?: string;
   /** returns the API servers on `host`. Called for each connection */
   readonly backends: () => readonly BackendPlace[];
-  /** the PEM of the authority that must have signed the API servers' certificates */
+  /** the CA certificate (PEM) that must have signed the API servers' certificates */
   readonly ca: string;
   readonly log: Log;
 }
@@ -38,7 +38,7 @@ const connectionsMax = 10_000;
  */
 const socketOptions = { noDelay: true, allowHalfOpen: true, keepAlive: true, keepAliveInitialDelay: 180_000 };
 
-/** Passes bytes between clients and live API servers. TLS remains between the two. */
+/** Proxies TCP between clients and live API servers. It does not terminate TLS. */
 class TcpBalancer {
   readonly #options: BalancerOptions;
   /** the prober shares this list */
@@ -78,7 +78,7 @@ class TcpBalancer {
 
   /**
    * Listens at the unix socket.
-   * A failure is no error, because clients on the host do not need it, and some file systems have no sockets.
+   * A failure only logs a warning, because clients on the host do not need it, and some file systems have no sockets.
    */
   async #listenInside(socket: string): Promise<void> {
     try {
@@ -102,7 +102,7 @@ class TcpBalancer {
     await Promise.all(closed);
   }
 
-  /** Follows the replicas that join and leave. */
+  /** Updates the backends as replicas join and leave. */
   #renewBackends(): void {
     const known = new Map(this.#backends.map((backend) => [backend.port, backend]));
     const now = this.#options.backends().map((place) => {

@@ -1,4 +1,4 @@
-/** The facts about a backend that decide the choice. */
+/** The properties of a backend that `chooseBackend` uses. */
 export interface BackendHealth {
   /** consecutive failures of probes and connections */
   readonly failures: number;
@@ -8,7 +8,7 @@ export interface BackendHealth {
 
 /**
  * Returns the order in which to try the backends for connection number `turn`. Those without failures come first, and
- * among them this machine's. Each group starts one further than the last time, so that connections spread.
+ * among them this machine's. Each group rotates with `turn`, so that connections spread round-robin.
  *
  *     failures 0 3 0, turn 1  →  third, first, second
  */
@@ -20,6 +20,6 @@ export function chooseBackend<B extends BackendHealth>(backends: readonly B[], t
   const healthy = [false, true].flatMap((remote) =>
     rotate(backends.filter(({ failures, isRemote = false }) => failures === 0 && isRemote === remote)),
   );
-  const doubtful = backends.filter((backend) => backend.failures > 0).sort((a, b) => a.failures - b.failures);
-  return [...healthy, ...doubtful];
+  const failing = backends.filter((backend) => backend.failures > 0).sort((a, b) => a.failures - b.failures);
+  return [...healthy, ...failing];
 }

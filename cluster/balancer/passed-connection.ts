@@ -3,10 +3,13 @@ import type { Socket } from 'node:net';
 import { systemClock } from '../../base/clock.ts';
 
 const connectTimeoutMs = 500;
-/** The longest hello. A TLS client sends only this message, usually a few hundred bytes, before it needs the server. */
+/**
+ * The maximum size of a ClientHello.
+ * A TLS client sends only this message, usually a few hundred bytes, before it needs the server.
+ */
 const helloBytesMax = 64 * 1024;
-/** The lengths of TLS 1.3 records with one or two window updates of HTTP/2, for which a client expects no answer. */
-const noticeBytes: ReadonlySet<number> = new Set([35, 48]);
+/** The lengths of TLS 1.3 records with one or two HTTP/2 WINDOW_UPDATE frames, for which a client expects no answer. */
+const windowUpdateLengths: ReadonlySet<number> = new Set([35, 48]);
 
 /** The part of a backend that its connections use. */
 interface Target {
@@ -16,7 +19,7 @@ interface Target {
 }
 
 /**
- * A client's connection, joined with one to an API server. Before the server's first answer, another
+ * A client connection that is proxied to an API server. Until the server first responds, another
  * server can take over. It gets the client's hello again, and the client does not notice.
  */
 export class PassedConnection {
@@ -27,7 +30,7 @@ export class PassedConnection {
   #upstream: Socket | undefined;
   /** API servers that have not been tried yet */
   #untried: readonly Target[] = [];
-  /** the client's hello; undefined if the server has answered, or if the data is no hello */
+  /** the client's hello; undefined if the server has answered, or if the data is too long for a hello */
   #hello: Buffer[] | undefined = [];
   #helloBytes = 0;
   #isWaiting = false;
@@ -38,7 +41,7 @@ export class PassedConnection {
     this.#host = host;
     this.#onWaiting = onWaiting;
     client.on('error', () => client.destroy());
-    client.once('close', () => this.#leave());
+    client.once('close', () => this.#detach());
   }
 
   /** True if the client has sent data and received nothing since. */
@@ -53,7 +56,7 @@ export class PassedConnection {
 
   /** Tries the backends one after another until one accepts the connection. */
   passTo(order: readonly Target[]): void {
-    this.#leave();
+    this.#detach();
     const [backend, ...others] = order;
     this.#untried = others;
     if (this.#client.destroyed) return;
@@ -65,7 +68,7 @@ export class PassedConnection {
     this.#client.destroy();
   }
 
-  #leave(): void {
+  #detach(): void {
     const upstream = this.#upstream;
     this.#backend?.connections.delete(this);
     this.#backend = this.#upstream = undefined;
@@ -81,7 +84,7 @@ export class PassedConnection {
     this.#upstream = upstream;
     backend.connections.add(this);
     let isConnected = false;
-    // the last one may only be busy, so wait longer for it
+    // the last backend gets no timeout, because it may only be busy
     const cancelTimeout =
       this.#untried.length === 0 ? () => {} : systemClock.after(connectTimeoutMs, () => upstream.destroy());
     upstream.on('error', () => upstream.destroy());
@@ -107,7 +110,7 @@ export class PassedConnection {
   #join(upstream: Socket): void {
     const client = this.#client;
     for (const chunk of this.#hello ?? []) upstream.write(chunk);
-    if (client.listenerCount('data') === 0) client.on('data', (chunk: Buffer) => this.#heard(chunk));
+    if (client.listenerCount('data') === 0) client.on('data', (chunk: Buffer) => this.#onClientData(chunk));
     upstream.on('data', () => {
       this.#isWaiting = false;
       this.#hello = undefined;
@@ -115,8 +118,8 @@ export class PassedConnection {
     client.pipe(upstream).pipe(client);
   }
 
-  #heard(chunk: Buffer): void {
-    if (!noticeBytes.has(chunk.length) && !this.#isWaiting) {
+  #onClientData(chunk: Buffer): void {
+    if (!windowUpdateLengths.has(chunk.length) && !this.#isWaiting) {
       this.#isWaiting = true;
       this.#onWaiting();
     }

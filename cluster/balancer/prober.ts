@@ -8,19 +8,19 @@ import { isAtRest } from './is-at-rest.ts';
 const periodMs = 400;
 const roundsPerReadiness = 5;
 const restingPeriodMs = 2_000;
-/** An idle API server is asked less often, because each request wakes it. */
+/** An idle API server is probed less often, because each request wakes it. */
 const restingRoundsPerReadiness = 5;
 const readyTimeoutMs = 1000;
 /** /version does not need the store, so an API server that does not answer in time is busy, paused or dead. */
 const pingTimeoutMs = 350;
-/** A request that is late keeps its connection this long. */
+/** A probe that has timed out keeps its connection this long. */
 const lateMsMax = 10_000;
 /** A new connection to another machine takes four round trips. The link notices sooner if that machine is silent. */
 const remoteTimeoutMs = 3000;
 
 export interface ProberOptions {
   readonly host: string;
-  /** the PEM of the authority that must have signed the API servers' certificates */
+  /** the CA certificate (PEM) that must have signed the API servers' certificates */
   readonly ca: string;
   /** called after each ping */
   onPinged(backend: Backend): void;
@@ -30,9 +30,9 @@ export interface ProberOptions {
 export class Prober {
   readonly #options: ProberOptions;
   readonly #backends: readonly Backend[];
-  /** keeps connections, because a handshake for each probe would cost idle servers too much */
+  /** keeps connections alive, because a handshake for each probe would cost idle servers too much */
   readonly #agent: Agent;
-  readonly #underWay = new Set<string>();
+  readonly #inFlight = new Set<string>();
   /** the requests that the servers have not answered, including late ones */
   readonly #unanswered = new Set<string>();
   readonly #cancel: () => void;
@@ -44,7 +44,7 @@ export class Prober {
     this.#backends = backends;
     this.#options = options;
     this.#agent = new Agent({ keepAlive: true, secureContext: createSecureContext({ ca: options.ca }) });
-    this.#cancel = systemClock.every(restingPeriodMs, () => this.#lookAtRest());
+    this.#cancel = systemClock.every(restingPeriodMs, () => this.#checkWhileIdle());
     this.hurry();
   }
 
@@ -59,30 +59,30 @@ export class Prober {
     this.#agent.destroy();
   }
 
-  #lookAtRest(): void {
+  #checkWhileIdle(): void {
     if (this.#cancelRounds !== undefined) return;
     if (!this.#backends.every(isAtRest)) this.hurry();
     else if (this.#restingRounds++ % restingRoundsPerReadiness === 0) {
-      for (const backend of this.#backends) this.#askReadiness(backend);
+      for (const backend of this.#backends) this.#probeReadiness(backend);
     }
   }
 
-  #askReadiness(backend: Backend): void {
-    this.#ask(backend, '/readyz', readyTimeoutMs, (status) => {
+  #probeReadiness(backend: Backend): void {
+    this.#probe(backend, '/readyz', readyTimeoutMs, (status) => {
       backend.failures = status === 200 ? 0 : backend.failures + 1;
     });
   }
 
   #probeAll(): void {
-    const asksAll = this.#rounds++ % roundsPerReadiness === 0;
+    const probesAll = this.#rounds++ % roundsPerReadiness === 0;
     const busy = this.#backends.filter((backend) => !isAtRest(backend));
     if (busy.length === 0) {
       this.#cancelRounds?.();
       this.#cancelRounds = undefined;
     }
-    for (const backend of this.#backends) if (asksAll || backend.failures > 0) this.#askReadiness(backend);
+    for (const backend of this.#backends) if (probesAll || backend.failures > 0) this.#probeReadiness(backend);
     for (const backend of busy) {
-      this.#ask(backend, '/version', pingTimeoutMs, (status) => {
+      this.#probe(backend, '/version', pingTimeoutMs, (status) => {
         backend.silences = status === undefined ? backend.silences + 1 : 0;
         if (status === undefined) backend.failures++;
         this.#options.onPinged(backend);
@@ -91,28 +91,29 @@ export class Prober {
   }
 
   /**
-   * Sends a request, unless the same one is under way. `settle` gets the status, or undefined without an answer in
+   * Sends a request, unless the same one is in flight. `settle` gets the status, or undefined without an answer in
    * time.
    */
-  #ask(backend: Backend, path: string, timeoutMs: number, settle: (status: number | undefined) => void): void {
-    const question = `${backend.port}${path}`;
+  #probe(backend: Backend, path: string, timeoutMs: number, settle: (status: number | undefined) => void): void {
+    const probeKey = `${backend.port}${path}`;
     if (backend.isRemote === true && backend.isPaused()) return settle(undefined);
-    if (this.#underWay.has(question)) return;
-    this.#underWay.add(question);
+    if (this.#inFlight.has(probeKey)) return;
+    this.#inFlight.add(probeKey);
     let isOver = false;
     const done = (status: number | undefined): void => {
       if (isOver) return;
       isOver = true;
-      this.#underWay.delete(question);
+      this.#inFlight.delete(probeKey);
       cancelTimeout();
       settle(status);
     };
     const cancelTimeout = systemClock.after(backend.isRemote === true ? remoteTimeoutMs : timeoutMs, () =>
       done(undefined),
     );
-    // A server accepts one connection per turn of its event loop. New ones for each probe would crowd out its clients.
-    if (this.#unanswered.has(question)) return;
-    this.#unanswered.add(question);
+    // A server accepts one connection per turn of its event loop.
+    // A new connection for each probe would crowd out its clients.
+    if (this.#unanswered.has(probeKey)) return;
+    this.#unanswered.add(probeKey);
     const { host } = this.#options;
     const probe = request({ host, port: backend.port, path, agent: this.#agent }, (answer) => {
       answer.resume();
@@ -122,7 +123,7 @@ export class Prober {
     probe.on('error', () => done(undefined));
     probe.on('close', () => {
       cancelLate();
-      this.#unanswered.delete(question);
+      this.#unanswered.delete(probeKey);
     });
     probe.end();
   }

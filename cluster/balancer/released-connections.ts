@@ -1,8 +1,8 @@
 import type { Backend } from './backend.ts';
 
-/** The unanswered pings (about 1.2 s) after which waiting clients of a paused API server are cut off. */
+/** The number of unanswered pings (about 1.2 s) after which waiting clients of a paused API server are cut off. */
 const silencesBeforeCut = 3;
-/** After about 30 s, client-go itself also gives a silent connection up. */
+/** After about 30 s, all connections are cut. client-go also gives up on a silent connection then. */
 const silencesBeforeAllAreCut = 75;
 
 interface Releasable {
@@ -11,9 +11,10 @@ interface Releasable {
 }
 
 /**
- * Chooses the connections that leave a silent API server. Those without an answer yet move to another one. The others
- * stay while its process runs, because it is only busy. A paused process may never continue, so its waiting clients are
- * cut off and can connect to another server. Quiet ones, such as watches without events, stay longer.
+ * Chooses the connections to move or cut when an API server is silent. Connections that have had no response yet move
+ * to another server. The others stay while its process runs, because it is only busy. A paused process may never
+ * continue, so its waiting clients are cut off and can connect to another server. Idle ones, such as watches without
+ * events, stay longer.
  */
 export function releasedConnections<C extends Releasable>(
   backend: Pick<Backend, 'silences' | 'isPaused'> & { readonly connections: Iterable<C> },

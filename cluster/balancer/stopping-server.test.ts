@@ -1,4 +1,4 @@
-// The rule: an API server that stops gracefully costs no request, at whatever moment a client connects or sends.
+// The rule: an API server that stops gracefully drops no request, no matter when a client connects or sends.
 import t from 'tap';
 import { HttpServer } from '../../apiserver/transport/http-server.ts';
 import { sleep } from '../../base/clock.ts';
@@ -28,7 +28,7 @@ async function startServer(): Promise<HttpServer> {
   return server;
 }
 
-void t.test('clients that never repeat a write lose none, and do not hold up the stop', async (t) => {
+void t.test('clients that never retry a write lose none, and do not delay the shutdown', async (t) => {
   const random = seededRandom(1);
   const staying = await startServer();
   t.teardown(() => staying.close(0));

@@ -8,7 +8,9 @@ import { ensurePki } from '../state/pki/cluster-pki.ts';
 import { renewKubeconfigs } from '../state/kubeconfig/merged-contexts.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
 
-/** The shortest life is a day, and renewal begins when a third of it remains. That leaves eight periods. */
+/**
+ * The shortest certificate lifetime is a day, and renewal begins when a third of it remains. That leaves eight periods.
+ */
 const periodMs = 3_600_000;
 
 async function renew({ dataDir }: Layout, log: Log): Promise<void> {
@@ -25,7 +27,7 @@ async function renew({ dataDir }: Layout, log: Log): Promise<void> {
   }
 }
 
-/** Renews the certificates of a running cluster. Only the balancer does this, because there is one. */
+/** Renews the certificates of a running cluster. Only the balancer does this, because there is only one balancer. */
 export function certificateRenewal(layout: Layout, log: Log, everyMs = periodMs): Part {
   let renewing: Promise<void> | undefined;
   const cancel = systemClock.every(everyMs, () => {

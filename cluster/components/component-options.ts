@@ -13,7 +13,7 @@ export interface ComponentFlags {
   readonly 'kube-scheduler'?: Flags;
 }
 
-/** Choices of `startCluster()` for the parts of its cluster. */
+/** The options that `startCluster()` passes to the cluster's components. */
 export interface ComponentOptions {
   /** false: neither controllers nor a scheduler, and the API server accepts pods without service accounts */
   readonly controllers?: boolean;
@@ -37,10 +37,12 @@ export type FlagReader = (
   admitKeys?: AdmitKeys,
 ) => Promise<ComponentSettings>;
 
-/** Processes of their own read the choices from this variable, as JSON. */
+/** Components in separate processes read the options from this environment variable, as JSON. */
 export const componentOptionsVariable = 'KUORUM_COMPONENT_OPTIONS';
 
-/** Returns the flags of cluster.yaml. Those that the library gives to a component replace them. */
+/**
+ * Returns the flags of cluster.yaml. If the library passes flags for a component, they replace that component's flags.
+ */
 export function componentOptionsOf(config: ClusterConfig, environment: NodeJS.ProcessEnv = {}): ComponentOptions {
   const options = JSON.parse(environment[componentOptionsVariable] || '{}') as ComponentOptions;
   const own = Object.entries(config.flags).filter(

@@ -10,14 +10,14 @@ import { renewedPair } from '../state/pki/renewed-pair.ts';
 import { kubeletServerOf } from './kubelet-server-of.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
 
-/** The renewals in a grace period, after which a node counts as lost. */
-const leasesInGrace = 2;
+/** The number of Lease renewals per node grace period. */
+const renewalsPerGracePeriod = 2;
 
 /** Starts all nodes of a large simulated cluster. */
 export async function runFleet(layout: Layout, log: Log): Promise<Part[]> {
   const client = createKubeClient({
     servers: [layout.balancerUrl, ...layout.replicas.map((replica) => replica.apiUrl)],
-    // a node's own user could only change that node
+    // use the admin certificate, because a node's identity may only change that node
     ...(await renewedPair(layout, 'admin', log, 'ca')),
     userAgent: 'kuorum-nodes',
   });
@@ -28,7 +28,7 @@ export async function runFleet(layout: Layout, log: Log): Promise<Part[]> {
     nodes: layout.fleet,
     hostIps,
     dataDir: layout.dataDir,
-    leaseMs: layout.config.timeouts.nodeGracePeriod / leasesInGrace,
+    leaseMs: layout.config.timeouts.nodeGracePeriod / renewalsPerGracePeriod,
     halted: () => new Set(Object.keys(haltsOf(layout))),
     server: server && { ...server, address: hostIps[0] },
     log,

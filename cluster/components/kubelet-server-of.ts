@@ -6,7 +6,7 @@ import type { Layout } from '../state/layout/layout.ts';
 import { servingPair } from '../state/pki/renewed-pair.ts';
 
 /**
- * Returns settings with any free port, which the node's status shows.
+ * Returns the kubelet's server settings. It listens on any free port, and reports that in the node's status.
  * Undefined if an older version created the cluster.
  */
 export async function kubeletServerOf(

@@ -13,7 +13,7 @@ import type { Layout, NodePlace } from '../state/layout/layout.ts';
 import { hasNodeNetwork } from '../state/layout/node-network.ts';
 import { damageIn } from '../members/damage.ts';
 import { onEndClients } from '../processes/component-signals.ts';
-import { restoreAuthorities } from '../processes/component-environment.ts';
+import { restoreCaCerts } from '../processes/component-environment.ts';
 import { machineWith, mayAnswer } from '../processes/other-machines.ts';
 import { noteEnd, stateOf } from '../processes/processes.ts';
 import { hasProc } from '../../base/system/process-table.ts';
@@ -47,7 +47,7 @@ function folderGuard(layout: Layout): Part {
   return { name: 'folder', failed, stop: () => Promise.resolve(cancel()) };
 }
 
-/** The balancer starts the other components again after a crash. The link and the replicas do that for the balancer. */
+/** The balancer restarts the other components after a crash. The link and the replicas do that for the balancer. */
 function restarter(layout: Layout, own: string, log: Log): Part[] {
   if (process.env['KUORUM_FRONT_HEALS'] === undefined) return [];
   const covers = (component: string): boolean => (own === 'front') !== (component === 'front');
@@ -91,7 +91,10 @@ async function routerSockets(layout: Layout, log: Log): Promise<Part[]> {
   return parts;
 }
 
-/** Serves Services and Ingresses by their names under .localhost. If the port fails, the balancer still works. */
+/**
+ * Serves Services and Ingresses by their names under .localhost.
+ * If the port cannot be opened, the balancer still works.
+ */
 async function namesPort(layout: Layout, log: Log): Promise<Part[]> {
   const { serveNamesPort } = await import('../balancer/names/names-port.ts');
   const load = async (port: number): Promise<NamedServices> => {
@@ -112,7 +115,7 @@ export const loadNode = (): Promise<unknown> =>
   Promise.all([import('./node.ts'), import('../../node/kubelet/kubelet.ts')]);
 
 async function runNode(layout: Layout, node: NodePlace, inNode: boolean): Promise<void> {
-  restoreAuthorities();
+  restoreCaCerts();
   const log = createLog(node.name);
   dieLoudly(log);
   const { startNode } = await import('./node.ts');

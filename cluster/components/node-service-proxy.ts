@@ -11,7 +11,7 @@ import { onceNftIsInstalled } from './once-nft-is-installed.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
 
 /**
- * Serves Services and enforces NetworkPolicies in this process' network, which is a node's.
+ * Serves Services and enforces NetworkPolicies in the node's network namespace, where this process runs.
  * With an external proxy, only enforces policies.
  */
 export async function serviceProxyOf(

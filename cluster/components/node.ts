@@ -18,7 +18,7 @@ import { kubeletServerOf } from './kubelet-server-of.ts';
 import { serviceProxyOf } from './node-service-proxy.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
 
-/** For `kuorum shake`: all pods fit, and none makes a run wait. */
+/** For `kuorum shake`: a node that fits all pods and runs them without delays. */
 const instantNode = { capacity: { cpu: '1000', memory: '10Ti', pods: '250' }, adaptPod: withoutDelays };
 
 /**
@@ -41,8 +41,8 @@ async function simulatedNode(layout: Layout, node: NodePlace, settings: KubeletS
 }
 
 /**
- * Kubernetes' port, at which Prometheus expects kubelets.
- * Nodes in this machine's network share their addresses, and take any free one.
+ * The standard kubelet port, at which Prometheus expects kubelets.
+ * Nodes in this machine's network share their addresses, so they use any free port instead.
  */
 const kubeletPort = 10_250;
 /** Less than the time that a process gets to stop. */
@@ -57,7 +57,7 @@ const realNode = ({ config, pkiDir, runDir, dnsServiceAddresses }: Layout, { add
     clusterDns: dnsServiceAddresses,
     clusterDomain,
     podsEndWithinMs,
-    // the authority's file shows the cluster's age
+    // the CA certificate's mtime gives the cluster's age
     ...(config.nodes.offline === 'simulate' && { simulatesOfflineSinceMs: statSync(join(pkiDir, 'ca.crt')).mtimeMs }),
     dataDir: '/var/lib/kubelet',
     nodeLogs: '/var/log',
@@ -66,7 +66,7 @@ const realNode = ({ config, pkiDir, runDir, dnsServiceAddresses }: Layout, { add
 
 export interface StartedNode {
   readonly parts: readonly Part[];
-  /** the most time that its pods may take to end */
+  /** the maximum time that its pods may take to terminate */
   readonly podsEndMs: number;
 }
 
@@ -102,7 +102,7 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
     nodeName: node.name,
     podCidr: node.podCidr,
     sharedVolumesFolder: join(layout.dataDir, 'node-volumes'),
-    // the key tells a machine from a later one with its name, which lacks its volumes
+    // the key distinguishes this machine from a later one with the same name, which would not have its volumes
     sharedVolumesGroup:
       own?.isFirst === false ? `${own.name}-${Buffer.from(own.key, 'base64url').toString('hex', 0, 4)}` : undefined,
     labels: own && { [machineLabel]: own.name },

@@ -10,14 +10,14 @@ import { hasLostProject } from '../state/project/origin.ts';
 const checkMs = 2000;
 
 /**
- * Stops the cluster when its project is deleted or moved, so that it does not keep its ports unseen.
+ * Stops the cluster when its project is deleted or moved, so that a forgotten cluster does not keep holding its ports.
  * It runs in the balancer.
  */
 export function projectGuard({ dataDir }: Layout): Part {
   let cancel = (): void => {};
   const failed = new Promise<Error>((fail) => {
     const stopAll = async (): Promise<void> => {
-      if (!hasLostProject(dataDir)) return; // `up` has run in the project's new place
+      if (!hasLostProject(dataDir)) return; // `up` has run in the project's new location
       const layout = loadState(dataDir);
       const others = everyComponent(layout).filter((name) => name !== 'front');
       await stopComponents(layout, others.reverse());

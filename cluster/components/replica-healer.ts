@@ -31,7 +31,7 @@ export function replicaHealer(layout: Layout, log: Log): Part {
   const latest = latestLayout(layout);
   const ending = new AbortController();
   const say = (line: string): void => log.warn({}, line);
-  let lastObstacle = '';
+  let lastError = '';
   const heal = async (): Promise<void> => {
     try {
       if (!hasWork(latest())) return;
@@ -42,10 +42,10 @@ export function replicaHealer(layout: Layout, log: Log): Part {
         turnTimeoutMs: 0,
         withLock: (step) => changeCluster(dataDir, step, say),
       });
-      lastObstacle = '';
+      lastError = '';
     } catch (error) {
-      if (messageOf(error) !== lastObstacle) say(`a damaged replica cannot heal yet: ${messageOf(error)}`);
-      lastObstacle = messageOf(error);
+      if (messageOf(error) !== lastError) say(`a damaged replica cannot heal yet: ${messageOf(error)}`);
+      lastError = messageOf(error);
     }
   };
   const run = async (): Promise<void> => {

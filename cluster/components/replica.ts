@@ -38,7 +38,7 @@ const ownFirst = (layout: Layout, replica: ReplicaPlace): ReplicaPlace[] => [
 
 /** A cluster of one can grow to seven at once. */
 const maxLearners = 6;
-/** The time for running requests when the process stops, and when only its API server does. */
+/** Grace periods for in-flight requests: when the process stops, and when only its API server stops. */
 const stopGraceMs = 1000;
 const handOverGraceMs = 10_000;
 
@@ -46,7 +46,7 @@ export interface ReplicaOptions extends ComponentSettings {
   readonly controllers?: ComponentOptions['controllers'] | undefined;
   /** if false, writes do not wait for the disk, so a power failure may lose acknowledged ones */
   readonly isDurable?: boolean;
-  /** work for the ready API server, before the controllers start and keep it busy */
+  /** runs once the API server is ready, before the controllers start and keep it busy */
   readonly beforeControllers?: () => Promise<void>;
 }
 
@@ -217,7 +217,7 @@ export async function startReplica(
   const serverLog = log.child({ part: 'apiserver' });
   const { member, access } = await storeOf(layout, replica, options, log);
   const parts: Part[] = member ? [{ name: 'store member', stop: () => member.stop(), failed: member.failed }] : [];
-  // the others may need its vote for its removal
+  // a leaving replica runs only its member, because the others may need its vote to remove it
   if (member && replicaRoles(layout)[replica.name] === 'leaves') return { parts, endClients: () => Promise.resolve() };
   const server = await startApiServer({
     ...access,

@@ -18,8 +18,8 @@ import { onceNftIsInstalled } from './once-nft-is-installed.ts';
 import { dieLoudly, liveUntilSignal } from '../processes/lifecycle/process-life.ts';
 
 /**
- * Runs the process that connects the pods of real nodes with the API, names and addresses outside.
- * It runs in the network around all nodes.
+ * Runs the process that connects the pods of real nodes with the API, DNS and outside networks.
+ * It runs in the network that surrounds all nodes.
  */
 export async function runRouter(dataDir: string): Promise<void> {
   process.title = `kuorum ${routerName}`;

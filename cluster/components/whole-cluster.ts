@@ -31,8 +31,8 @@ async function makeFirstObjects(layout: Layout): Promise<void> {
 }
 
 /**
- * Runs a whole cluster in this process, which takes half the CPU time of several.
- * For clusters that are deleted at their end. Resolves when its API is ready; the nodes join a moment later.
+ * Runs a whole cluster in this process, which takes half the CPU time of separate processes.
+ * Meant for clusters that are deleted when they stop. Resolves when its API is ready; the nodes join a moment later.
  */
 export async function runWholeCluster(
   several: Layout,

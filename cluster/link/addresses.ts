@@ -9,7 +9,7 @@ import { hostsMax, isCount, isHost, isKey, isPort, list, machinesMax, object } f
 export interface Address extends Place {
   readonly key: string;
   readonly stamp: number;
-  /** true if the machine takes the packets of pods by VXLAN */
+  /** true if the machine accepts pod traffic over VXLAN */
   readonly hasVxlan?: boolean;
 }
 
@@ -21,7 +21,7 @@ export const isAddresses = list(
 /** The user's choices for this machine's port. */
 export interface Listening {
   readonly port: number;
-  /** names and addresses that lead here besides those of the network interfaces */
+  /** names and addresses that reach this machine, besides those of its network interfaces */
   readonly named: readonly string[];
 }
 
@@ -37,7 +37,8 @@ export const hostsOf = ({ named }: Listening, found = interfaceHosts()): string[
   [...new Set([...named, ...found])].slice(0, hostsMax);
 
 /**
- * Returns the newest record of each machine in `keys`. This machine's record gets a higher stamp unless it is right.
+ * Returns the newest record of each machine in `keys`.
+ * If this machine's record is outdated, `own` replaces it with a higher stamp.
  */
 export function mergeAddresses(
   all: readonly Address[],

@@ -1,4 +1,4 @@
-/** The result of a question to another machine or a replica. Only an answer is evidence of its state. */
+/** The result of a request to another machine or a replica. Only an answer is evidence of its state. */
 export type Asked<T> =
   | { readonly state: 'answered'; readonly answer: T }
   /** `refused`: it runs, and does not accept this machine */

@@ -3,12 +3,12 @@ import { isMajority } from '../state/config/machine-table.ts';
 import type { Machine, MachineTable } from '../state/config/machine-table.ts';
 
 export interface RecoveryNews {
-  /** the time since another machine has recovered alone */
+  /** the time since another machine recovered alone */
   readonly recoveredAgoMs: number;
   /** the time since this machine last served without that one; Infinity if it never did */
   readonly servedAgoMs: number;
   readonly isServing: boolean;
-  /** false if the news comes from a worker, which cannot stop another machine */
+  /** false if the report comes from a worker, which cannot stop another machine */
   readonly isFromReplica: boolean;
 }
 
@@ -22,11 +22,11 @@ export function answerToRecovery(news: RecoveryNews): 'overrule' | 'wait' | 'sto
 }
 
 /**
- * True if `teller` wants to end a cluster that works without it.
- * After a real removal, the other machines disconnect, too.
+ * True if a majority still works without `sender`, the machine that tells this one to stop.
+ * After a real removal, the other machines would disconnect too.
  */
-export const isOutvoted = (table: MachineTable, teller: Machine, works: (machine: Machine) => boolean): boolean =>
-  isMajority(table, (machine) => machine.key !== teller.key && works(machine));
+export const isOutvoted = (table: MachineTable, sender: Machine, works: (machine: Machine) => boolean): boolean =>
+  isMajority(table, (machine) => machine.key !== sender.key && works(machine));
 
 export interface TwinNews {
   /** the uptimes of this machine's link, and of the other link with the same key */
@@ -36,6 +36,6 @@ export interface TwinNews {
   readonly isAccepted: boolean;
 }
 
-/** Of two machines with one key, the one that started later stops, and so does one that nobody accepts. */
+/** Of two machines with one key, the one that started later stops, and so does one that no other machine accepts. */
 export const yieldsToTwin = ({ ownAgeMs, twinAgeMs, isAccepted }: TwinNews): boolean =>
   !isAccepted || ownAgeMs < twinAgeMs;

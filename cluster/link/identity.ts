@@ -21,7 +21,7 @@ export const newSecret = (): string => randomBytes(32).toString('base64url');
 
 const keyIn = ({ publicKey }: X509Certificate): string => hashOf(publicKey.export({ type: 'spki', format: 'der' }));
 
-/** Returns the key whose possession the other side has proven, or ''. */
+/** Returns the key that the other side has proven it owns, or ''. */
 export function keyOfRemote(socket: TLSSocket): string {
   try {
     const certificate = socket.getPeerX509Certificate();
@@ -31,7 +31,7 @@ export function keyOfRemote(socket: TLSSocket): string {
   }
 }
 
-/** Reads the machine's key from this folder, or makes it there. */
+/** Reads the machine's key from this folder, or creates it there. */
 export async function ensureIdentity(folder: string): Promise<Identity> {
   if (!existsSync(join(folder, 'machine.crt'))) {
     const { cert, key } = await (await import('../state/pki/certificate.ts')).createCa('kuorum-machine', 36_500);

@@ -1,7 +1,8 @@
 import type { Socket } from 'node:net';
 
 /**
- * Like `joinSockets`, for TLS, which cannot reset, and for sockets that may have ended while the other one connected.
+ * Like `joinSockets`, but for TLS sockets, which cannot be reset.
+ * One socket may have ended while the other was connecting.
  */
 export function joinStreams(a: Socket, b: Socket): void {
   for (const [from, to] of [

@@ -67,7 +67,7 @@ async function threeLinks(t: Test) {
   return { a, b, c, table, machines, strangers, folder, dialA, identities, start };
 }
 
-void t.test('machines find each other through one, and open streams in both directions', async (t) => {
+void t.test('machines find each other through a third machine, and open streams in both directions', async (t) => {
   const { a, b, c, machines } = await threeLinks(t);
   const ask = (link: Link, to: number) => link.call(machines[to]!, { service: 'who' }, waitMs);
   t.strictSame(await Promise.all([ask(a, 1), ask(b, 0), ask(b, 2), ask(c, 1)]), [
@@ -88,7 +88,7 @@ async function listening(t: Test, serve: (socket: Socket) => unknown): Promise<n
   return (server.address() as AddressInfo).port;
 }
 
-void t.test('streams of a pool use a connection one after another, however they end', async (t) => {
+void t.test('streams of a pool reuse one connection, however they end', async (t) => {
   const dial = (port: unknown) => connect({ host, port: Number(port), allowHalfOpen: true }).on('error', () => {});
   const echo = await listening(t, (socket) => socket.pipe(socket));
   const rude = await listening(t, (socket) => socket.resetAndDestroy());
@@ -108,7 +108,7 @@ void t.test('streams of a pool use a connection one after another, however they 
   t.equal(dials, 1);
 });
 
-void t.test('a removed machine loses its streams at once, and gets only the word that it is out', async (t) => {
+void t.test('a removed machine loses its streams at once, and is only told that it was removed', async (t) => {
   const { a, b, c, table, machines, folder, dialA } = await threeLinks(t);
   const streams = await Promise.all([0, 1].map((to) => c.open(machines[to]!, { service: 'echo' })));
   await Promise.all(streams.map((stream) => (stream.write('x'), once(stream, 'data'))));
@@ -145,25 +145,28 @@ void t.test('a copy of a connected machine is refused and named, and a restarted
   );
 });
 
-void t.test('a recovered machine tells a former one how long ago that was, and can be overruled', async (t) => {
-  const { a, b, machines, start } = await threeLinks(t);
-  for (const link of [a, b]) link.stop();
-  const withReplicas = machines.map((machine, i) => ({ ...machine, replicas: i < 2 ? [i + 1] : [] }));
-  const before: Machines = { ...a.table, machines: withReplicas };
-  const overruledBy: string[] = [];
-  const table = withOnlyOwnReplicas(before, Date.now() - 7000);
-  const recovered = await start(0, 'a', { table, onOverruled: (name) => void overruledBy.push(name) });
-  const ages: number[] = [];
-  const former = await start(1, 'b', {
-    table: { ...before, own: machines[1]!.key },
-    onRecovered: (_, agoMs) => void ages.push(agoMs),
-  });
-  former.learn(recovered.addresses);
-  await eventually('it has heard', () => ages.length > 0, waitMs);
-  t.ok(ages[0]! >= 7000 && ownMachine(former.table) !== undefined, 'the news alone does not remove it');
-  await former.overrule(machines[0]!);
-  await eventually('the word arrives', () => overruledBy.join() === 'b', waitMs);
-});
+void t.test(
+  'a recovered machine tells a removed machine how long ago it recovered, and can be overruled',
+  async (t) => {
+    const { a, b, machines, start } = await threeLinks(t);
+    for (const link of [a, b]) link.stop();
+    const withReplicas = machines.map((machine, i) => ({ ...machine, replicas: i < 2 ? [i + 1] : [] }));
+    const before: Machines = { ...a.table, machines: withReplicas };
+    const overruledBy: string[] = [];
+    const table = withOnlyOwnReplicas(before, Date.now() - 7000);
+    const recovered = await start(0, 'a', { table, onOverruled: (name) => void overruledBy.push(name) });
+    const ages: number[] = [];
+    const former = await start(1, 'b', {
+      table: { ...before, own: machines[1]!.key },
+      onRecovered: (_, agoMs) => void ages.push(agoMs),
+    });
+    former.learn(recovered.addresses);
+    await eventually('it has heard', () => ages.length > 0, waitMs);
+    t.ok(ages[0]! >= 7000 && ownMachine(former.table) !== undefined, 'the news alone does not remove it');
+    await former.overrule(machines[0]!);
+    await eventually('the word arrives', () => overruledBy.join() === 'b', waitMs);
+  },
+);
 
 void t.test('a worker cannot change the table of others', async (t) => {
   const { a, b, table, machines } = await threeLinks(t);
@@ -173,12 +176,12 @@ void t.test('a worker cannot change the table of others', async (t) => {
   t.equal(a.table.version, 1);
 });
 
-void t.test('nobody sends to a machine with another key', async (t) => {
+void t.test('dialing fails if the machine that answers has another key', async (t) => {
   const { a, identities, machines } = await threeLinks(t);
   await t.rejects(dialMachine(identities[3]!, machines[1]!.key, a.addresses[0]!, waitMs), /another machine answers/);
 });
 
-void t.test('strangers get no byte, whatever they send, and cannot lock machines out', async (t) => {
+void t.test('unknown clients get no reply, whatever they send, and cannot lock machines out', async (t) => {
   const { a, b, machines, strangers, dialA } = await threeLinks(t);
   const random = seededRandom(37);
   const noise = (length: number) => Buffer.from(Array.from({ length }, () => random.below(256)));

@@ -52,20 +52,20 @@ export interface LinkOptions {
   hasVxlan?(): boolean;
   /** serves a stream of a machine in the table */
   serve(socket: Socket, from: Machine, opening: Opening): void;
-  /** serves any other key */
+  /** serves a stream of a client whose key is not in the table */
   serveStranger(socket: Socket, key: string, opening: Opening): void;
   /** false if none of this machine's replicas runs */
   hasVote?(): boolean;
-  /** called, again and again, while a machine says that a recovery has removed this one */
-  onRecovered?(teller: Machine, agoMs: number): void;
+  /** called repeatedly while a machine says that a recovery has removed this one */
+  onRecovered?(sender: Machine, agoMs: number): void;
   /** called when a machine that a recovery has removed says that it still serves */
   onOverruled?(name: string): void;
-  /** called when the table has changed, or a machine has begun or ceased to answer */
+  /** called when the table has changed, or a machine has started or stopped answering */
   onChange(): void;
 }
 
 const dialMs = 4000;
-const lookAtInterfacesMs = 2000;
+const interfacePollMs = 2000;
 
 export const addressFileOf = (dataDir: string): string => linkFileOf(dataDir, 'addresses.json');
 
@@ -73,7 +73,7 @@ export const addressFileOf = (dataDir: string): string => linkFileOf(dataDir, 'a
 export class Link {
   readonly #options: LinkOptions;
   readonly #remotes = new Map<string, RemoteMachine>();
-  /** tells this process from a twin with the same key */
+  /** distinguishes this process from a twin (a copy of this machine with the same key) */
   readonly #run = newSecret();
   readonly #startedMs = systemClock.monotonicMs();
   #table: Machines;
@@ -123,8 +123,8 @@ export class Link {
       this.#setSearchable(host === undefined && [...this.#remotes.values()].some(({ isUp }) => !isUp));
     this.#cancels = [
       systemClock.every(this.#tickMs(silentMs), tick),
-      systemClock.every(lookAtInterfacesMs, () => this.learn([])),
-      systemClock.every(lookAtInterfacesMs, followRemotes),
+      systemClock.every(interfacePollMs, () => this.learn([])),
+      systemClock.every(interfacePollMs, followRemotes),
     ];
     tick();
   }
@@ -177,7 +177,7 @@ export class Link {
     return readAnswer<T>(await this.open(machine, request), timeoutMs);
   }
 
-  /** Takes a newer table, and passes it on. Machines that it lacks lose their connections at once. */
+  /** Adopts a newer table, and passes it on. Machines that are not in it lose their connections at once. */
   adopt({ id, version, machines, removed, recovery }: MachineTable): void {
     if (id !== this.#table.id || version <= this.#table.version) return;
     const table = { id, version, machines, removed, ...(recovery && { recovery }), own: this.#table.own };
@@ -189,13 +189,13 @@ export class Link {
     }
   }
 
-  /** Takes newer addresses, looks at this machine's own, and passes changes on. */
+  /** Merges newer addresses, rechecks this machine's addresses, and passes changes on. */
   learn(heard: readonly Address[]): void {
     const { dataDir, host, log } = this.#options;
     const hosts = hostsOf(this.#file, host === undefined ? interfaceHosts() : [host]);
     const port = this.#port?.port ?? this.#file.port;
     const own = { key: this.#table.own, hosts, port, ...(this.#options.hasVxlan?.() === true && { hasVxlan: true }) };
-    // `kuorum status` asks whether the machines that a recovery took for lost are really gone
+    // `kuorum status` asks whether the machines that a recovery assumed lost are really gone
     const lost = this.#table.recovery?.lost.toReversed() ?? [];
     const keys = [...this.#table.machines.map(({ key }) => key), ...lost].slice(0, machinesMax);
     const addresses = mergeAddresses([...this.#file.addresses, ...heard], keys, own);
@@ -251,7 +251,7 @@ export class Link {
       dial: (host) => this.#dial(key, host),
       run: () => ({ run: this.#run, ageMs: this.ageMs }),
       news: () => ({ table: this.#table, addresses: this.addresses }),
-      onNews: (news) => this.#hear(machine, news),
+      onNews: (news) => this.#handleNews(machine, news),
       onCopy: (host) => this.#noteCopy(name, host),
       serve: (socket, opening) => this.#options.serve(socket, machine, opening),
       onChange: (trouble) => {
@@ -262,17 +262,17 @@ export class Link {
     });
   }
 
-  #hear(teller: Machine, { table, addresses, isRemoved, recoveredAgoMs, twin }: Opening): void {
-    if (twin !== undefined) return this.#hearOfTwin(twin as Opening);
-    if (recoveredAgoMs !== undefined) return this.#options.onRecovered?.(teller, checked(isCount, recoveredAgoMs));
-    // only machines with replicas say who belongs to the cluster
-    const decides = teller.replicas.length > 0;
+  #handleNews(sender: Machine, { table, addresses, isRemoved, recoveredAgoMs, twin }: Opening): void {
+    if (twin !== undefined) return this.#handleTwin(twin as Opening);
+    if (recoveredAgoMs !== undefined) return this.#options.onRecovered?.(sender, checked(isCount, recoveredAgoMs));
+    // only machines with replicas decide on cluster membership
+    const decides = sender.replicas.length > 0;
     const works = (machine: Machine): boolean =>
       machine.key === this.#table.own ? this.#options.hasVote?.() === true : this.isUp(machine);
-    if (isRemoved === true) return decides && !isOutvoted(this.#table, teller, works) ? this.#leaveTable() : undefined;
+    if (isRemoved === true) return decides && !isOutvoted(this.#table, sender, works) ? this.#leaveTable() : undefined;
     if (decides) {
       const heard = checked(isTable, table);
-      if (isRecoveredFrom(this.#table, heard) && isOutvoted(this.#table, teller, works)) {
+      if (isRecoveredFrom(this.#table, heard) && isOutvoted(this.#table, sender, works)) {
         throw new Error('it has recovered alone, and the majority still answers');
       }
       this.adopt(heard);
@@ -280,7 +280,7 @@ export class Link {
     this.learn(checked(isAddresses, addresses));
   }
 
-  #hearOfTwin({ host, ageMs }: Opening): void {
+  #handleTwin({ host, ageMs }: Opening): void {
     const isAccepted = [...this.#remotes.values()].some(({ isUp }) => isUp);
     if (!yieldsToTwin({ ownAgeMs: this.ageMs, twinAgeMs: checked(isCount, ageMs), isAccepted })) return;
     this.halt(copyText(this.#name, checked(isHost, host)));

@@ -1,5 +1,5 @@
 /**
- * Finds machines on the local network when nobody knows their addresses. `kuorum machine find` broadcasts the key of
+ * Finds machines on the local network when their addresses are unknown. `kuorum machine find` broadcasts the key of
  * each missing machine by UDP, and the link with that key echoes it. An echo is only a hint: the TLS connection that
  * follows proves the key.
  */
@@ -12,20 +12,21 @@ import { sleep } from '../../base/clock.ts';
 const rounds = 8;
 const roundMs = 500;
 const echoesMax = 8;
-/** Questions and echoes differ, so that two links never echo each other. */
-const questionOf = (key: string): string => `kuorum? ${key}`;
+/** Queries and echoes differ, so that two links never echo each other. */
+const queryOf = (key: string): string => `kuorum? ${key}`;
 const echoOf = (key: string): string => `kuorum! ${key}`;
 /** The UDP port with the link's own number belongs to VXLAN. */
 const searchPortOf = (linkPort: number): number => (linkPort % 65_535) + 1;
 
 /**
- * Answers searches for this key until the socket is closed. If the port is taken, only its address finds this machine.
+ * Answers searches for this key until the socket is closed.
+ * If the port is in use, this machine can only be found by its address.
  */
 export function answerSearches(key: string, linkPort: number, host?: string): Socket {
   const socket = createSocket('udp4');
   socket.on('error', () => {});
   socket.on('message', (message, from) => {
-    if (from.port !== 0 && message.toString() === questionOf(key)) socket.send(echoOf(key), from.port, from.address);
+    if (from.port !== 0 && message.toString() === queryOf(key)) socket.send(echoOf(key), from.port, from.address);
   });
   return socket.bind(searchPortOf(linkPort), host).unref();
 }
@@ -54,7 +55,7 @@ export async function searchFor(key: string, linkPort: number, targets = broadca
   await once(socket.bind(), 'listening');
   socket.setBroadcast(true);
   for (let round = 0; round < rounds && hosts.size === 0; round++) {
-    for (const target of targets) socket.send(questionOf(key), searchPortOf(linkPort), target);
+    for (const target of targets) socket.send(queryOf(key), searchPortOf(linkPort), target);
     await sleep(roundMs);
   }
   socket.close();

@@ -1,4 +1,4 @@
-/** A message is JSON behind its length in four bytes. Other bytes may follow it on the same connection. */
+/** A message is JSON with a four-byte length prefix. Other bytes may follow it on the same connection. */
 import type { Duplex } from 'node:stream';
 import { systemClock } from '../../base/clock.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
@@ -16,19 +16,19 @@ export function sendMessage(socket: Duplex, message: object): void {
 
 export function readBytes(socket: Duplex, count: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
-    const look = (): void => {
+    const tryRead = (): void => {
       const bytes = socket.read(count) as Buffer | null;
       if (bytes === null && !socket.destroyed && !socket.readableEnded) return;
-      socket.off('readable', look).off('end', look).off('close', look);
+      socket.off('readable', tryRead).off('end', tryRead).off('close', tryRead);
       if (bytes?.length === count) resolve(bytes);
       else reject(new Error('the connection has ended'));
     };
-    socket.on('readable', look).on('end', look).on('close', look);
-    look();
+    socket.on('readable', tryRead).on('end', tryRead).on('close', tryRead);
+    tryRead();
   });
 }
 
-/** Reads one message, and no byte more. Ends the connection if the message is late, too long or no JSON object. */
+/** Reads exactly one message. Closes the connection if the message is late, too long or not a JSON object. */
 export async function readMessage(
   socket: Duplex,
   timeoutMs?: number,
@@ -44,7 +44,7 @@ export async function readMessage(
     const length = (await readBytes(socket, 4)).readUInt32BE();
     if (length === 0 || length > bytesMax) throw new Error(`a message of ${length} bytes is not allowed`);
     const message: unknown = JSON.parse((await readBytes(socket, length)).toString());
-    if (typeof message !== 'object' || message === null) throw new Error('the message is no object');
+    if (typeof message !== 'object' || message === null) throw new Error('the message is not an object');
     return message as Record<string, unknown>;
   } catch (error) {
     socket.destroy();

@@ -34,7 +34,7 @@ void t.test('a token survives mail and chat', (t) => {
   t.end();
 });
 
-void t.test('a changed token is refused, or is a token', (t) => {
+void t.test('a mutated token is either refused or well-formed', (t) => {
   const random = seededRandom(1);
   const outcomes = new Set<string>();
   for (let round = 0; round < 3000; round++) {
@@ -73,7 +73,7 @@ void t.test('tables and addresses with any value replaced are refused', (t) => {
   t.end();
 });
 
-void t.test('messages arrive whole however the bytes are cut, and later bytes stay unread', async (t) => {
+void t.test('messages arrive whole however the bytes are split, and later bytes stay unread', async (t) => {
   const random = seededRandom(2);
   for (let round = 0; round < 20; round++) {
     const messages = Array.from({ length: 3 }, () => ({ text: 'ü'.repeat(random.below(round * 2000 + 1)) }));
@@ -90,7 +90,7 @@ void t.test('messages arrive whole however the bytes are cut, and later bytes st
   await t.rejects(readMessage(new PassThrough(), 1), /no answer in time/);
 });
 
-void t.test('the newest address wins, and a machine corrects what others say of it', (t) => {
+void t.test('the newest address wins, and a machine corrects outdated records of itself', (t) => {
   const record = (key: string, stamp: number, host: string) => ({ key, stamp, hosts: [host], port: 1 });
   const own = { key: k1, hosts: ['new'], port: 1 };
   const heard = [record(k1, 4, 'old'), record(k2, 2, 'b2'), record(k2, 1, 'b1'), record('gone', 1, 'c')];

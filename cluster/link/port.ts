@@ -14,8 +14,8 @@ const ALPNProtocols = ['kuorum-link/1'];
 /** The time for a handshake and the first message. */
 export const openingMs = 10_000;
 /**
- * Beyond this number, the oldest connection that has not shown a known key ends.
- * So strangers cannot lock machines out by waiting.
+ * Beyond this number, the oldest connection that has not shown a known key is closed.
+ * So unknown clients cannot lock machines out with idle connections.
  */
 export const strangersMax = 256;
 const connectionsMax = 20_000;
@@ -50,17 +50,17 @@ export async function openPort(options: PortOptions): Promise<Port> {
    * the connections that have not opened a stream with a known key, the oldest first.
    * Each ends after `openingMs` unless `cancel` is called
    */
-  const strangers = new Map<string, { readonly raw: Socket; readonly cancel: () => void }>();
+  const unverified = new Map<string, { readonly raw: Socket; readonly cancel: () => void }>();
   const all = new Set<Socket>();
   const greet = async (socket: TLSSocket): Promise<void> => {
     const key = keyOfRemote(socket);
     const origin = originOf(socket);
-    const stranger = strangers.get(origin);
+    const entry = unverified.get(origin);
     if (key === '') return void socket.destroy();
     const isKnown = options.isKnown(key);
-    if (isKnown) strangers.delete(origin);
+    if (isKnown) unverified.delete(origin);
     const opening = await readMessage(socket, undefined, isKnown ? messageBytesMax : strangerBytesMax);
-    stranger?.cancel();
+    entry?.cancel();
     options.accept(socket, key, opening);
   };
   const tls = {
@@ -77,17 +77,17 @@ export async function openPort(options: PortOptions): Promise<Port> {
   server.on('tlsClientError', (_, socket) => socket.destroy());
   server.on('connection', (raw: Socket) => {
     const origin = originOf(raw);
-    const stranger = { raw, cancel: systemClock.after(openingMs, () => raw.destroy()) };
+    const entry = { raw, cancel: systemClock.after(openingMs, () => raw.destroy()) };
     all.add(raw);
     raw.once('close', () => {
-      stranger.cancel();
+      entry.cancel();
       all.delete(raw);
-      if (strangers.get(origin) === stranger) strangers.delete(origin);
+      if (unverified.get(origin) === entry) unverified.delete(origin);
     });
-    if (strangers.set(origin, stranger).size <= strangersMax) return;
-    const [oldest = ''] = strangers.keys();
-    strangers.get(oldest)?.raw.destroy();
-    strangers.delete(oldest);
+    if (unverified.set(origin, entry).size <= strangersMax) return;
+    const [oldest = ''] = unverified.keys();
+    unverified.get(oldest)?.raw.destroy();
+    unverified.delete(oldest);
   });
   server.maxConnections = connectionsMax;
   await once(server.listen(options.port, options.host), 'listening').catch((error: unknown) => {
@@ -104,7 +104,7 @@ export async function openPort(options: PortOptions): Promise<Port> {
 
 async function dialHost(own: Identity, key: string, host: string, port: number, over: AbortSignal): Promise<TLSSocket> {
   const options = { host, port, secureContext: own.context, ALPNProtocols, allowHalfOpen: true };
-  // no authority signs a machine's key, so the comparison below replaces the usual check
+  // no CA signs a machine's key, so the comparison below replaces the usual check
   const socket = connect({ ...options, rejectUnauthorized: false }).setNoDelay();
   socket.on('error', () => socket.destroy());
   try {
@@ -118,7 +118,8 @@ async function dialHost(own: Identity, key: string, host: string, port: number, 
 }
 
 /**
- * Connects to the machine with this key, at the first address that works. The error names each address with its fault.
+ * Connects to the machine with this key, at the first address that works.
+ * The error lists each address and why it failed.
  */
 export async function dialMachine(own: Identity, key: string, place: Place, timeoutMs: number): Promise<TLSSocket> {
   const over = new AbortController();

@@ -1,11 +1,11 @@
 /**
  * A machine is silent after this many ticks without a message.
- * Ticks, unlike time, do not pass while this process is held up.
+ * Ticks, unlike time, do not pass while this process is stalled.
  */
 export const silentTicks = 5;
 /**
  * Each silence costs new handshakes, which would keep a busy machine silent.
- * So the limit doubles after each short one, up to this.
+ * So the limit doubles after each short silence, up to this maximum.
  */
 const silentTicksMax = 4 * silentTicks;
 const pauseTicksMax = 10;
@@ -16,7 +16,7 @@ export type PresenceState = 'up' | 'silent' | 'closed';
 /** Whether another machine answers, since when, and when to dial it. Pure. */
 export class Presence {
   state: PresenceState = 'closed';
-  /** since the machine has begun or ceased to answer */
+  /** ticks since the machine started or stopped answering */
   ticks = 0;
   /** the ticks without a message after which a channel counts as silent */
   silentTicks = silentTicks;
@@ -26,7 +26,7 @@ export class Presence {
     return this.state !== 'up' && this.ticks >= this.#dialAtTick;
   }
 
-  /** Every `calmTicks` without a silence halve the limit again. */
+  /** Halves the limit again after every `calmTicks` ticks without a silence. */
   tick(calmTicks: number): void {
     this.ticks++;
     if (this.state === 'up' && this.ticks % calmTicks === 0) {
@@ -34,7 +34,7 @@ export class Presence {
     }
   }
 
-  /** Returns true if the machine has begun or ceased to answer. */
+  /** Returns true if the machine has started or stopped answering. */
   enter(state: PresenceState): boolean {
     if ((state === 'up') === (this.state === 'up')) return false;
     const endsShortSilence = this.state === 'silent' && this.ticks < 2 * this.silentTicks;

@@ -32,7 +32,7 @@ void t.test('an invalid message is named as the reason why the connection ended'
   t.strictSame(troubles, [undefined, 'a message of 0 bytes is not allowed']);
 });
 
-void t.test('a machine gets more time after short silences, and less again after a calm', async (t) => {
+void t.test('a machine gets more time after short silences, and less again after a stable period', async (t) => {
   const { remote, arriving } = await connectedRemote(t);
   const ping = async (): Promise<void> => {
     sendMessage(arriving, {});

@@ -7,17 +7,17 @@ import { messageBytesMax, readMessage, sendMessage } from './messages.ts';
 import { openingMs } from './port.ts';
 import { Presence, silentTicks } from './presence.ts';
 
-/** Streams outlast shorter silences. client-go gives a silent connection up after the same time. */
+/** Streams outlast shorter silences. client-go gives up on a silent connection after the same time. */
 const giveUpMs = 30_000;
 const callBacksMax = 1000;
 
-/** A connection for pings and news. One in either direction is enough. */
+/** A connection for pings and for updates of the table and the addresses. One in either direction is enough. */
 interface Channel {
   readonly socket: TLSSocket;
   /** true if this machine has dialed it */
   readonly isDialed: boolean;
   readonly path: string;
-  /** the other side's process, and its start on this machine's monotonic clock. Older versions name none */
+  /** the other side's process, and its start on this machine's monotonic clock. Older versions send neither */
   readonly run: unknown;
   readonly startedMs: number;
   missedTicks: number;
@@ -48,7 +48,7 @@ const pathOf = ({ localAddress, remoteAddress }: Socket): string =>
   `${localAddress} ${remoteAddress}`.replaceAll('::ffff:', '');
 
 /**
- * Another machine. Each stream to it is a connection of its own, so that bulk never delays a heartbeat.
+ * Another machine. Each stream to it has its own connection, so that bulk data never delays a heartbeat.
  * If only the other machine can dial, it does so on request:
  *
  *     channel  ── {callBack: id} ──▶
@@ -59,10 +59,10 @@ export class RemoteMachine {
   path = '';
   readonly #options: RemoteMachineOptions;
   readonly #channels = new Set<Channel>();
-  /** with their paths */
+  /** maps each stream to its path: the local and the remote address */
   readonly #streams = new Map<Socket, string>();
   readonly #callBacks = new Map<string, (socket: TLSSocket | undefined) => void>();
-  /** changes when this side gives the streams up, so that the other side does the same */
+  /** changes when this side abandons its streams, so that the other side does the same */
   #epoch = newSecret();
   #otherEpoch: unknown;
   readonly #presence = new Presence();
@@ -86,7 +86,7 @@ export class RemoteMachine {
       if (++channel.missedTicks > giveUpTicks) channel.socket.destroy();
       else this.#send(channel, {});
     }
-    this.#review();
+    this.#updatePresence();
     this.#presence.tick(giveUpTicks);
     if (this.isUp) return;
     if (this.#presence.ticks === giveUpTicks) {
@@ -118,7 +118,7 @@ export class RemoteMachine {
     return socket;
   }
 
-  /** Takes a connection that the machine has dialed. */
+  /** Accepts a connection that the machine has dialed. */
   accept(socket: TLSSocket, opening: Record<string, unknown>): void {
     if (opening['service'] === 'channel') void this.#listen(socket, false, opening);
     else if (opening['service'] === 'call-back') {
@@ -132,7 +132,7 @@ export class RemoteMachine {
     this.#isStopped = true;
     for (const { socket } of this.#channels) socket.destroy();
     this.#channels.clear();
-    this.#review();
+    this.#updatePresence();
     this.#endStreams();
   }
 
@@ -163,7 +163,7 @@ export class RemoteMachine {
   }
 
   /** `ending` tells why the last channel has ended. */
-  #review(ending = 'the connection has ended'): void {
+  #updatePresence(ending = 'the connection has ended'): void {
     const stateWithoutAnswer = this.#channels.size > 0 ? 'silent' : 'closed';
     const state = this.#live().length > 0 ? 'up' : stateWithoutAnswer;
     if (!this.#presence.enter(state)) return;
@@ -172,7 +172,7 @@ export class RemoteMachine {
     this.#options.onChange({ up: undefined, silent: 'it is silent', closed: ending }[state]);
   }
 
-  /** Reports each new reason why no channel comes about. */
+  /** Reports each new reason why a channel cannot be opened. */
   #noteTrouble(error: unknown): void {
     if (this.isUp || this.#isStopped || messageOf(error) === this.#trouble) return;
     this.#trouble = messageOf(error);
@@ -195,7 +195,7 @@ export class RemoteMachine {
 
   /**
    * Adds a channel, and ends the silent ones.
-   * Streams end if no channel has their path, or if the other side has given them up.
+   * Streams end if no channel has their path, or if the other side has abandoned them.
    */
   #add(channel: Channel, epoch: unknown): void {
     for (const old of this.#channels) {
@@ -211,8 +211,8 @@ export class RemoteMachine {
   }
 
   /**
-   * Returns the channel of another process with the same key, if that still answers.
-   * After a restart, the former one does not.
+   * Returns the channel of another process with the same key, if that process still answers.
+   * After a plain restart, the old process does not answer.
    */
   async #twinOf({ run }: Channel): Promise<Channel | undefined> {
     const others = (): Channel[] => this.#live().filter((each) => each.run !== undefined && each.run !== run);
@@ -257,7 +257,7 @@ export class RemoteMachine {
       this.#add(channel, hello['epoch']);
       while (this.#channels.has(channel)) {
         channel.missedTicks = 0;
-        this.#review();
+        this.#updatePresence();
         const message = await readMessage(socket);
         if ('challenge' in message) this.#send(channel, { echo: message['challenge'] });
         if ('echo' in message) channel.echoed = Number(message['echo']);
@@ -266,12 +266,12 @@ export class RemoteMachine {
         if ('callBack' in message && isDialed) this.#answerCallBack(socket, message['callBack']).catch(() => {});
       }
     } catch (error) {
-      if (this.#channels.delete(channel)) this.#review(messageOf(error));
+      if (this.#channels.delete(channel)) this.#updatePresence(messageOf(error));
       else this.#noteTrouble(error);
     } finally {
       socket.destroy();
       this.#channels.delete(channel);
-      this.#review();
+      this.#updatePresence();
     }
   }
 

@@ -1,4 +1,4 @@
-/** Checks the JSON that other machines and strangers send. Each text and list has a bound. */
+/** Checks the JSON that other machines and unknown clients send. Each string and list has a maximum length. */
 import { type Machine, type MachineTable, type Recovery, removedKeysMax } from '../state/config/machine-table.ts';
 
 export type Shape<T> = (value: unknown) => value is T;

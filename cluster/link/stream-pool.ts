@@ -1,5 +1,5 @@
 /**
- * Lets streams use connections one after another. Clients try a dead or busy server many times a second, and a
+ * Reuses connections for successive streams. Clients try a dead or busy server many times a second, and a
  * handshake for each try would keep both machines busy. A stream has its connection to itself, so that none waits for
  * another. Each side sends:
  *
@@ -66,7 +66,7 @@ export class StreamPool {
     this.#dial = dial;
   }
 
-  /** Joins a client with what has this name on the other machine. Resolves when both have closed. */
+  /** Connects a client to the target with this name on the other machine. Resolves when both have closed. */
   async pass(client: Socket, name: string): Promise<void> {
     this.#idle = this.#idle.filter(({ readable }) => readable);
     const connection = this.#idle.pop() ?? (await this.#connect().catch(() => undefined));

@@ -8,7 +8,7 @@ import { hostsMax, isCount, isHost, isKey, isPort, list, object, yesOrNo } from 
 export interface Token {
   readonly hosts: readonly string[];
   readonly port: number;
-  /** the inviter's key. The secret goes to no other */
+  /** the inviter's key. The secret is sent only to a machine with this key */
   readonly key: string;
   readonly secret: string;
   readonly isReplica: boolean;
@@ -39,7 +39,7 @@ export function parseToken(text: string): Token {
     const token = { hosts, port, key, secret, isReplica, untilMs };
     if (bare.startsWith(prefix) && isToken(token) && token.hosts.length > 0) return token;
   } catch {
-    // the message below covers all faults
+    // the message below covers all errors
   }
   throw new UserError(
     `this is not a whole token. Copy the line that \`kuorum invite\` prints; its token begins with ${prefix}`,
@@ -53,6 +53,6 @@ export interface Invitation {
   readonly untilMs: number;
   /** the key of the machine that has used it. Only that machine may use it again, to continue its join */
   readonly usedBy?: string;
-  /** true once that machine has connected, so that it has all that it needs */
+  /** true once that machine has connected, which shows that it has everything it needs */
   readonly hasArrived?: boolean;
 }

@@ -43,7 +43,7 @@ void t.test('wrong, used and expired tokens get no offer (kubernetes#86936)', as
   );
 });
 
-void t.test('a worker gets no key of an authority, no way to the store, and no certificate of others', async (t) => {
+void t.test('a worker gets no CA key, no access to the store, and no certificates of other machines', async (t) => {
   const layout = layoutIn(t.testdir());
   t.strictSame(pkiFilesFor(false), ['ca.crt']);
   t.strictSame(
@@ -61,7 +61,7 @@ void t.test('a worker gets no key of an authority, no way to the store, and no c
 void t.test('a join refuses a wrong clock (k3s#5163) and addresses in the ranges of the cluster', (t) => {
   t.throws(() => checkClock(0, 600_000, 601_000), /600 s ahead of.*timedatectl/);
   t.throws(() => checkClock(100_000, 0, 1000), /99 s behind/);
-  t.doesNotThrow(() => checkClock(100_000, 0, 90_000), 'a slow answer is no wrong clock');
+  t.doesNotThrow(() => checkClock(100_000, 0, 90_000), 'a slow answer is not a wrong clock');
   const { network } = parseClusterConfig('', '/');
   t.throws(() => checkRanges(network, ['fd00::1', '10.96.3.4']), /10.96.3.4 is in the cluster's network.serviceCidr/);
   t.doesNotThrow(() => checkRanges(network, ['192.168.1.5']));

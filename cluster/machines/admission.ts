@@ -1,4 +1,4 @@
-/** The inviter's side of a join. `offer` changes nothing, so that the newcomer can check all before `admit`. */
+/** The inviter's side of a join. `offer` changes nothing, so that the newcomer can check everything before `admit`. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
@@ -71,13 +71,13 @@ function observeInviter({ link, layout }: Host, { secret }: Opening): ObservedBy
   return { invitation, nowMs: systemClock.nowMs(), table: link.table, network: config.network };
 }
 
-/** Connects to a newcomer, to see whether this machine reaches it. */
+/** Connects to a newcomer, to check that this machine can reach it. */
 export async function probe({ identity }: Host, opening: Opening): Promise<void> {
   const probed = checked(isProbed, opening);
   (await dialMachine(identity, probed.key, probed, probeMs)).destroy();
 }
 
-/** Lets each machine with a replica dial the newcomer. Returns the first that fails. */
+/** Asks each machine with a replica to dial the newcomer. Returns the first that fails. */
 async function probeFromAll(host: Host, probed: Probed): Promise<ObservedByInviter['unreachedBy']> {
   const { link } = host;
   const ask = (machine: Machine) =>
@@ -93,7 +93,8 @@ async function probeFromAll(host: Host, probed: Probed): Promise<ObservedByInvit
 }
 
 /**
- * If the newcomer names its port, this makes all checks of `admit`: a majority must answer, and reach a new replica.
+ * If the newcomer sends its port, this runs all checks of `admit`: a majority must answer, and must be able to reach a
+ * new replica.
  */
 export async function offer(host: Host, key: string, opening: Opening): Promise<Offer> {
   const layout = host.layout();
@@ -115,7 +116,7 @@ export async function admit(host: Host, key: string, opening: Opening): Promise<
   const layout = host.layout();
   await offer(host, key, opening);
   const { hosts, port } = checked(object<Place>(place), opening);
-  // nothing runs between this check and the record, so that two machines cannot use one token at once
+  // nothing runs between this check and saving the invitation, so that two machines cannot use one token at once
   const observed = observeInviter(host, opening);
   const { used } = planAdmission(key, opening, observed);
   saveInvitation(layout.dataDir, used);

@@ -1,4 +1,7 @@
-/** Handles a `kuorum recover` that ran beside a majority that was only out of reach. link/conflicts.ts decides. */
+/**
+ * Handles a `kuorum recover` that ran while the majority was alive but unreachable. link/conflicts.ts decides which
+ * side stops.
+ */
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { haltFileOf, isVoting, linkFileOf, otherMachines, readLinkFile } from '../state/config/machine-table.ts';
@@ -27,24 +30,24 @@ const toKeep = ({ dataDir }: Layout, others: string): string =>
   `Its data is unchanged: to continue with it instead, stop ${others}, delete ${haltFileOf(dataDir)}, and run \`kuorum up\`. Without a majority of its own, it also needs \`kuorum recover\``;
 
 /** Answers a machine that says that a recovery has removed this one. Rejects if neither side can stop yet. */
-export async function answerRecovery({ layout, link }: Host, teller: Machine, recoveredAgoMs: number): Promise<void> {
+export async function answerRecovery({ layout, link }: Host, sender: Machine, recoveredAgoMs: number): Promise<void> {
   if (layout().replicas.length === 0) return;
-  const news = { recoveredAgoMs, servedAgoMs: servedAgoMs(layout()), isFromReplica: teller.replicas.length > 0 };
+  const news = { recoveredAgoMs, servedAgoMs: servedAgoMs(layout()), isFromReplica: sender.replicas.length > 0 };
   // a machine that has not served since must stop before it can form a majority with another such machine
   const mayServe = news.servedAgoMs < recoveredAgoMs || link.ageMs > recoveredAgoMs;
   const answer = answerToRecovery({ ...news, isServing: mayServe && (await isServing(layout())) });
-  if (answer === 'overrule') return link.overrule(teller);
-  if (answer === 'wait') throw new Error(`${teller.name} follows a recovery, but the majority has served since`);
+  if (answer === 'overrule') return link.overrule(sender);
+  if (answer === 'wait') throw new Error(`${sender.name} follows a recovery, but the majority has served since`);
   const at = rfc3339(systemClock.nowMs() - recoveredAgoMs);
   link.halt(
-    `this machine was removed from the cluster by \`kuorum recover\` on ${teller.name} at ${at}, and has stopped. ` +
-      `\`kuorum reset\` deletes its data; then it can join again. ${toKeep(layout(), teller.name)}`,
+    `this machine was removed from the cluster by \`kuorum recover\` on ${sender.name} at ${at}, and has stopped. ` +
+      `\`kuorum reset\` deletes its data; then it can join again. ${toKeep(layout(), sender.name)}`,
   );
 }
 
-/** Stops this machine, because the majority that its recovery took for lost is serving. */
+/** Stops this machine, because the majority that its recovery assumed lost is still serving. */
 export function yieldToMajority({ layout, link }: Host, name: string): void {
-  // a recovered cluster that has got new voters is a majority of its own
+  // a recovered cluster that has gained new voters has its own majority
   if (otherMachines(link.table).filter(isVoting).length > (layout().replicas.length > 0 ? 0 : 1)) return;
   link.halt(
     `this machine has stopped, because it follows a \`kuorum recover\` while ${name} still serves with the majority. ` +

@@ -1,6 +1,6 @@
 /**
- * What a machine's link does by itself.
- * Each duty looks at the table first, so an idle cluster pays nothing, and each can repeat.
+ * A background task of a machine's link. Each duty checks the table first, so it costs an idle cluster nothing.
+ * Each is safe to repeat.
  */
 import { sleep, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
@@ -11,8 +11,8 @@ import type { Machine } from '../state/config/machine-table.ts';
 import { renewKubeconfigs } from '../state/kubeconfig/merged-contexts.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
-import type { MemberWish } from '../plan/plan-members.ts';
-import { changeMembers, performSteps, planWish, withRun } from '../plan/run.ts';
+import type { MemberRequest } from '../plan/plan-members.ts';
+import { changeMembers, performSteps, planMemberRequest, withRun } from '../plan/run.ts';
 import { everyComponent, forgetRun } from '../processes/processes.ts';
 import { stopComponents } from '../processes/stop-components.ts';
 import { apiReadiness } from '../members/status/cluster-status.ts';
@@ -35,20 +35,21 @@ const signMs = 30_000;
 const withLock = (layout: Layout, log: Log, work: (layout: Layout) => Promise<void>): Promise<void> =>
   changeCluster(layout.dataDir, work, (line) => log.info({}, line));
 
-/** Ends this process as a command would. */
+/** Stops this process the same way a command would stop it. */
 function endLink(layout: Layout): void {
   forgetRun(layout, linkName);
   process.kill(process.pid, 'SIGTERM');
 }
 
 /** Plans first without the lease, because there is seldom anything to do. */
-async function fulfil(host: Host, wish: MemberWish, what: string, log: Log): Promise<void> {
+async function fulfil(host: Host, wish: MemberRequest, what: string, log: Log): Promise<void> {
   const options = {
     ...optionsOfLink(host, what),
     turnTimeoutMs: retryMs,
     detail: (line: string) => log.info({}, line),
   };
-  if ((await planWish(host.layout(), wish, options)).length > 0) await changeMembers(host.layout(), wish, options);
+  if ((await planMemberRequest(host.layout(), wish, options)).length > 0)
+    await changeMembers(host.layout(), wish, options);
 }
 
 const chooseVoters: Duty = (host, own, log) => {
@@ -64,7 +65,7 @@ const removeLeftovers: Duty = async (host, _, log) => {
   await withRun(host.layout(), optionsOfLink(host, what), (run) => performSteps([{ do: 'remove-nodes' }], run));
 };
 
-/** Removes a machine whose join broke off and did not continue before its token expired. */
+/** Removes a machine whose join was interrupted and not resumed before its token expired. */
 const tidyInvitations: Duty = async (host) => {
   const { dataDir } = host.layout();
   for (const invitation of invitationsIn(dataDir)) {
@@ -93,8 +94,8 @@ const closeIfAlone: Duty = ({ layout, link }, own, log) => {
   });
 };
 
-/** Runs a duty only on a machine with a voter, and not while that starts. */
-const ofVoters =
+/** Runs a duty only on a machine with a voter, and only once an API server is ready. */
+const onVotersOnly =
   (duty: Duty): Duty =>
   async (host, own, log) => {
     if (!isVoting(own)) return;
@@ -103,8 +104,8 @@ const ofVoters =
     await duty(host, own, log);
   };
 
-/** Lets a duty rest for `pauseMs` after each success, unless the table changes. */
-function seldom(pauseMs: number, duty: Duty): Duty {
+/** Skips a duty for `pauseMs` after each success, unless the table changes. */
+function throttled(pauseMs: number, duty: Duty): Duty {
   let version = 0;
   let dueMs = 0;
   return async (host, own, log) => {
@@ -143,26 +144,26 @@ export function startDuties(host: Host, log: Log, more: Readonly<Record<string, 
     'choose the voters': chooseVoters,
     'tidy the invitations': tidyInvitations,
     'close the port': closeIfAlone,
-    'renew the certificates': seldom(certificateCheckMs, renewCertificates),
-    // a link may have died between a change in the store and its news
-    'read the table': seldom(
+    'renew the certificates': throttled(certificateCheckMs, renewCertificates),
+    // a link may have died after changing the table in the store, but before telling the other machines
+    'read the table': throttled(
       tableCheckMs,
-      ofVoters(async () => void (await changeTable(host.layout(), host.link))),
+      onVotersOnly(async () => void (await changeTable(host.layout(), host.link))),
     ),
-    'remove what no machine has': seldom(Infinity, ofVoters(removeLeftovers)),
+    'remove what no machine has': throttled(Infinity, onVotersOnly(removeLeftovers)),
     ...more,
   };
   const running = new Set<string>();
-  const troubles = new Map<string, string>();
+  const lastErrors = new Map<string, string>();
   const run = async (name: string, work: () => Promise<void> | undefined): Promise<void> => {
     if (running.has(name)) return;
     running.add(name);
     try {
       await work();
-      troubles.delete(name);
+      lastErrors.delete(name);
     } catch (error) {
-      if (troubles.get(name) !== messageOf(error)) log.warn({}, `cannot ${name} yet: ${messageOf(error)}`);
-      troubles.set(name, messageOf(error));
+      if (lastErrors.get(name) !== messageOf(error)) log.warn({}, `cannot ${name} yet: ${messageOf(error)}`);
+      lastErrors.set(name, messageOf(error));
       await sleep(retryMs);
     }
     running.delete(name);

@@ -1,6 +1,6 @@
 /**
- * `kuorum machine find`: gets the new addresses of others from the user, and from the local network.
- * The link passes them on as any other news.
+ * `kuorum machine find`: gets the new addresses of other machines from the user and from the local network.
+ * The link passes them on like any other address change.
  */
 import { join } from 'node:path';
 import { hostPort } from '../../base/net/host-port.ts';
@@ -25,7 +25,7 @@ export function parseAddress(text: string): { readonly host: string; readonly po
   const host = bracketed ?? plain ?? text;
   const port = portText === undefined ? undefined : Number(portText);
   if (isHost(host) && (port === undefined || isPort(port))) return { host, port };
-  throw new UserError(`"${text}" is no address. Give a host name or an IP address, with or without a port`);
+  throw new UserError(`"${text}" is not an address. Give a host name or an IP address, with or without a port`);
 }
 
 export interface FoundMachine {
@@ -34,8 +34,8 @@ export interface FoundMachine {
 }
 
 /**
- * Resolves with the machines at these addresses, and the other missing ones of the local network.
- * A machine's key shows which one it is.
+ * Resolves with the machines at these addresses, and any other missing machines found on the local network.
+ * Each machine is identified by its key.
  */
 export async function findMachines(layout: Layout, texts: readonly string[]): Promise<FoundMachine[]> {
   const { machines } = layout.config;

@@ -47,7 +47,7 @@ export function machineName({ name }: MachineChoices, host = hostname()): string
       .slice(0, 40)
       .replace(/^-|-$/g, '');
   if (isMachineName(chosen)) return chosen;
-  throw new UserError(`"${name ?? host}" is no name for a machine. Give --name up to 40 letters, digits and -`);
+  throw new UserError(`"${name ?? host}" is not a name for a machine. Give --name up to 40 letters, digits and -`);
 }
 
 export function listeningOf({ port, address }: MachineChoices, apiPort: number, before?: Listening): Listening {
@@ -87,13 +87,13 @@ function beginTable(layout: Layout, key: string, name: string): Layout {
   return saveState(loadState(layout.dataDir).config);
 }
 
-/** Makes the cluster one of a single machine again. Its link must not run. */
+/** Turns the cluster back into a single-machine cluster. Its link must not be running. */
 export function endTable({ dataDir, config }: Layout): void {
   saveState({ ...config, machines: undefined });
   rmSync(join(dataDir, linkName), { recursive: true, force: true });
 }
 
-/** Starts the link with this port and these addresses. After a failure, all is as before. */
+/** Starts the link with this port and these addresses. On failure, restores the previous state. */
 async function ensureLink(before: Layout, key: string, listening: Listening, options: InviteOptions): Promise<Layout> {
   const path = addressFileOf(before.dataDir);
   const known = readAddressFile(path);
@@ -120,7 +120,7 @@ async function ensureLink(before: Layout, key: string, listening: Listening, opt
   }
 }
 
-/** Kubelets that start later do it themselves. */
+/** Adds the machine label to the existing nodes. Kubelets that start later set it themselves. */
 async function labelNodes(layout: Layout): Promise<void> {
   const client = adminClient(
     layout,

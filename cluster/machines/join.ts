@@ -1,6 +1,6 @@
 /**
- * The newcomer's side of a join. cluster.json is written last; before that, the same token and key continue the join,
- * and after it `kuorum up`:
+ * The newcomer's side of a join. cluster.json is written last.
+ * Until then, an interrupted join resumes with the same token and key. After that, `kuorum up` resumes it:
  *
  *     make a key ──▶ offer ──▶ check ──▶ admit ──▶ certificates ──▶ cluster.json
  */
@@ -55,7 +55,7 @@ export interface JoinOptions extends MachineChoices {
 }
 
 const dialMs = 10_000;
-/** Longer than the inviter tries to reach a majority. */
+/** Longer than the inviter's timeout for reaching a majority. */
 const answerMs = 90_000;
 
 const askInviter = <T>(identity: Identity, token: Token, request: Request): Promise<T> =>
@@ -63,11 +63,11 @@ const askInviter = <T>(identity: Identity, token: Token, request: Request): Prom
 
 async function callInviter<T>(identity: Identity, token: Token, request: Request): Promise<T> {
   const socket = await dialMachine(identity, token.key, token, dialMs).catch((error: unknown) => {
-    const cure =
+    const advice =
       systemClock.nowMs() > token.untilMs
         ? `The token expired at ${rfc3339(token.untilMs)}. Get a new one with \`kuorum invite\``
         : `Check that its cluster runs, and that its firewall lets TCP port ${token.port} in`;
-    throw new UserError(`cannot reach the machine that has invited this one (${messageOf(error)}). ${cure}`);
+    throw new UserError(`cannot reach the machine that has invited this one (${messageOf(error)}). ${advice}`);
   });
   sendMessage(socket, request);
   return readAnswer<T>(socket, answerMs).catch((error: unknown) => {
@@ -119,20 +119,22 @@ async function withPort<T>(identity: Identity, listening: Listening, ask: (place
   return ask({ hosts: hostsOf(listening), port }).finally(() => probed.stop());
 }
 
-/** This file shows that the cluster may know the folder's key, by the token whose hash it has. */
+/**
+ * If this file exists, the cluster may already know this folder's key. It contains the hash of the token that was used.
+ */
 const askedFileOf = (dataDir: string): string => linkFileOf(dataDir, 'asked');
 
 const hasAsked = (dataDir: string, { secret }: Token): boolean =>
   existsSync(askedFileOf(dataDir)) && readFileSync(askedFileOf(dataDir), 'utf8') === hashOf(secret);
 
-const wishOf = (options: JoinOptions): object => ({
+const joinRequestOf = (options: JoinOptions): object => ({
   secret: options.token.secret,
   version,
   name: machineName(options),
   nodeCount: options.own.config.nodes.count,
 });
 
-/** Makes all checks of a join, and returns the descriptions of its steps. Changes nothing. */
+/** Runs all checks of a join, and returns the descriptions of its steps. Changes nothing. */
 export async function describeJoin(options: JoinOptions, say: Say): Promise<string[]> {
   const { token, own } = options;
   const { dataDir } = own.config;
@@ -140,7 +142,7 @@ export async function describeJoin(options: JoinOptions, say: Say): Promise<stri
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-join-'));
   try {
     const identity = await ensureIdentity(hasAsked(dataDir, token) ? join(dataDir, linkName) : folder);
-    const request = { service: 'offer', ...wishOf(options) };
+    const request = { service: 'offer', ...joinRequestOf(options) };
     const { layout, listening, steps } = await checkOffer(identity, request, options, say);
     await withPort(identity, listening, (place) => askInviter(identity, token, { ...request, ...place }));
     const parts = [...layout.replicas, ...layout.nodes].map(({ name }) => name).join(', ') || 'no replica or node';
@@ -152,7 +154,7 @@ export async function describeJoin(options: JoinOptions, say: Say): Promise<stri
 
 async function enter(identity: Identity, options: JoinOptions, say: Say): Promise<Layout> {
   const { token, own } = options;
-  const wish = wishOf(options);
+  const wish = joinRequestOf(options);
   const { config, founders, listening } = await checkOffer(identity, { service: 'offer', ...wish }, options, say);
   const { dataDir } = config;
   const { table, addresses, pki } = await withPort(identity, listening, (place) => {
@@ -180,7 +182,7 @@ export async function joinCluster(options: JoinOptions, say: Say): Promise<Layou
   const folder = join(dataDir, linkName);
   const asked = askedFileOf(dataDir);
   const wasAsked = hasAsked(dataDir, options.token);
-  // the cluster may have removed the key of a join that broke off
+  // the cluster may have removed the key of an interrupted join
   if (existsSync(asked) && !wasAsked)
     for (const path of [layout.pkiDir, folder]) rmSync(path, { recursive: true, force: true });
   try {

@@ -1,7 +1,7 @@
 /**
  * With `network.vxlan`, the kernel carries the packets of pods between two machines that both ask for it and have no
- * NAT between them. Each pair has a VXLAN device at either end. It is made in the machine's own network, where its UDP
- * socket stays, and lives beside the nodes:
+ * NAT between them. Each pair has a VXLAN device at either end. The device is created in the machine's own network,
+ * where its UDP socket stays, and then belongs to the router's network:
  *
  *     node-1 ── router's network: kuorum-vx3 ┄┄ eth0 ══ UDP ══ eth0 ┄┄ kuorum-vx1 ── node-3
  *
@@ -19,27 +19,27 @@ export interface End {
   readonly node: number;
 }
 
-export interface KernelWay {
+export interface KernelTunnel {
   readonly own: End;
   readonly other: End;
   readonly ranges: readonly string[];
 }
 
-/** Marks the devices, so that one command removes those that an earlier link has left. */
+/** Marks the devices, so that one command removes those that an earlier link left behind. */
 const group = 0x6b;
 /** No interface has these addresses. They only select the hardware address of the other end. */
 const nextHop = '169.254.3.1';
 const nextHopV6 = 'fe80::1';
 
-const deviceOf = ({ other }: KernelWay): string => `kuorum-vx${other.node}`;
+const deviceOf = ({ other }: KernelTunnel): string => `kuorum-vx${other.node}`;
 const hardwareOf = ({ node }: End): string => `02:6b:00:00:01:${node.toString(16).padStart(2, '0')}`;
 
 const interfaceWith = (address: string): string | undefined =>
   Object.entries(networkInterfaces()).find(([, all]) => all?.some((each) => each.address === address))?.[0];
 
-async function open(outer: number, port: number, way: KernelWay): Promise<void> {
-  const { own, other, ranges } = way;
-  const device = deviceOf(way);
+async function open(outer: number, port: number, tunnel: KernelTunnel): Promise<void> {
+  const { own, other, ranges } = tunnel;
+  const device = deviceOf(tunnel);
   const id = Math.min(own.node, other.node) * (nodesApartMax + 1) + Math.max(own.node, other.node);
   const vxlan = `id ${id} dstport ${port} local ${own.address} remote ${other.address} dev ${interfaceWith(own.address)} nolearning`;
   await ip(process.pid, [
@@ -56,23 +56,24 @@ async function open(outer: number, port: number, way: KernelWay): Promise<void> 
 export class KernelNetwork {
   #outer: number | undefined;
   /** by the device's name */
-  readonly #ways = new Map<string, KernelWay>();
+  readonly #tunnels = new Map<string, KernelTunnel>();
 
-  /** Makes these ways exist in the network of the process `outer`, and no others. */
-  async follow(outer: number, port: number, ways: readonly KernelWay[]): Promise<void> {
+  /** Ensures that exactly these tunnels exist in the network namespace of the process `outer`. */
+  async follow(outer: number, port: number, tunnels: readonly KernelTunnel[]): Promise<void> {
     const remove = (what: string): Promise<void> => ip(outer, [`link delete ${what}`]).catch(() => {}); // there may be none
     if (outer !== this.#outer) {
       this.#outer = outer;
-      this.#ways.clear();
+      this.#tunnels.clear();
       await remove(`group ${group}`);
     }
-    for (const [device, old] of this.#ways) {
-      if (!ways.some((way) => isDeepStrictEqual(way, old)) && this.#ways.delete(device)) await remove(device);
+    for (const [device, old] of this.#tunnels) {
+      if (!tunnels.some((tunnel) => isDeepStrictEqual(tunnel, old)) && this.#tunnels.delete(device))
+        await remove(device);
     }
-    for (const way of ways.filter((each) => !this.#ways.has(deviceOf(each)))) {
-      await remove(deviceOf(way)); // of a try that has failed
-      await open(outer, port, way);
-      this.#ways.set(deviceOf(way), way);
+    for (const tunnel of tunnels.filter((each) => !this.#tunnels.has(deviceOf(each)))) {
+      await remove(deviceOf(tunnel)); // may be left over from a failed attempt
+      await open(outer, port, tunnel);
+      this.#tunnels.set(deviceOf(tunnel), tunnel);
     }
   }
 }

@@ -9,7 +9,7 @@ const serve = (names: string): string =>
     .map((name) => `${name}:serves`)
     .join(' ');
 
-void t.test('the status says which losses the cluster survives, and no more than it has observed', (t) => {
+void t.test('the status says which losses the cluster survives, and claims no more than it has observed', (t) => {
   const cases = [
     ['AAA -w', serve('a'), /^The cluster does not survive the loss of a\. Add two more machines/],
     ['A b', serve('ab'), /^The cluster does not survive the loss of a\. Add one more machine/],
@@ -36,7 +36,7 @@ void t.test('the status says which losses the cluster survives, and no more than
   t.end();
 });
 
-void t.test('a recovery is refused unless the other machines were asked, and have nothing better', (t) => {
+void t.test('a recovery is refused unless the other machines were asked, and have no better data', (t) => {
   const recover = (text: string, answers: string, lastIndex = 10): string => {
     const table = tableOf(text);
     return checkOthersAreLost({ ...table, own: 'a' }, reportsOf(table, answers), { votes: 1, lastIndex }).join('\n');

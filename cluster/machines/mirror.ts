@@ -1,6 +1,6 @@
 /**
- * Makes the replicas and nodes of other machines appear on this one, at the ports and sockets that they have at home.
- * So no other component knows a machine's address:
+ * Makes the replicas and nodes of other machines appear on this one, at the same ports and sockets as on their own
+ * machine. So no other component needs a machine's address:
  *
  *     replica-1 ──▶ 127.0.0.1:6485 ──▶ link ═══▶ link ──▶ 127.0.0.1:6485, replica-4
  */
@@ -21,18 +21,18 @@ import { StreamPool } from '../link/stream-pool.ts';
 export interface Mirrored {
   /** the same on all machines: `replica-4 peer`, `node-3` */
   readonly name: string;
-  /** a port of loopback, or the path of a unix socket */
+  /** a loopback port, or the path of a unix socket */
   readonly at: number | string;
   /**
    * true for the store's ports.
-   * Their streams end as soon as the machine is silent, so that members and their clients turn to others
+   * Their streams end as soon as the machine is silent, so that members and their clients fail over to other members
    */
   readonly isOfStore?: true;
 }
 
 const connectionsMax = 5000;
 
-/** Returns what `user` may reach of `owner`. Workers do not reach the store. */
+/** Returns the endpoints of `owner` that the machine `user` may reach. Workers do not reach the store. */
 export function mirroredOf(layout: Layout, owner: Machine, user: Machine): Mirrored[] {
   const replicas = everyPlace(layout).filter((_, i) => owner.replicas.includes(i + 1));
   const all = replicas.flatMap((replica): Mirrored[] => [
@@ -113,7 +113,7 @@ export class Mirror {
   }
 
   async #listen(machine: Machine, { name, at, isOfStore }: Mirrored): Promise<() => void> {
-    // a client of a port that ends its side has given up, and its connection to the other machine is free at once
+    // a TCP client that half-closes has given up, so its connection to the other machine is freed at once
     const server = createServer({ noDelay: true, allowHalfOpen: typeof at === 'string' }, (client) => {
       client.on('error', () => client.destroy());
       if (isOfStore) this.#storeStreams.set(client, machine);

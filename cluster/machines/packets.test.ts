@@ -43,7 +43,7 @@ void t.test('a packet goes to the machine with its pod or node', (t) => {
   t.end();
 });
 
-void t.test('packets survive any cuts of their stream, and noise does no harm', (t) => {
+void t.test('packets arrive whole however their stream is split, and random bytes do no harm', (t) => {
   const random = seededRandom(3);
   const noise = (length: number) => Buffer.from(Array.from({ length }, () => random.below(256)));
   for (let round = 0; round < 30; round++) {

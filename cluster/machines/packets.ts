@@ -11,13 +11,13 @@ const destinations: ReadonlyMap<number, readonly [at: number, bytes: number]> = 
   [0x86dd, [ipAt + 24, 16]],
 ]);
 
-/** Returns the ranges behind a node: its pods', and its own addresses. */
+/** Returns the address ranges routed to a node: its pod CIDRs and its own addresses. */
 export const rangesOf = ({ podCidr, addresses }: Pick<NodePlace, 'podCidr' | 'addresses'>): string[] => [
   ...familyItems(podCidr),
   ...addresses.map((address) => `${address}/${address.includes(':') ? 128 : 32}`),
 ];
 
-/** Finds the owner of a packet's destination. All ranges end at whole bytes. */
+/** Finds the owner of a packet's destination. All prefix lengths are multiples of 8. */
 export class PacketRoutes<T> {
   /** by the length of the address and the bytes of the prefix */
   readonly #owners = new Map<string, T>();
@@ -44,22 +44,22 @@ export class PacketRoutes<T> {
   }
 }
 
-/** On a stream, each packet follows its length in two bytes. */
+/** On a stream, each packet has a two-byte length prefix. */
 export function framed(packet: Buffer): [Buffer, Buffer] {
   const length = Buffer.allocUnsafe(2);
   length.writeUInt16BE(packet.length);
   return [length, packet];
 }
 
-/** Cuts a stream into packets. It holds at most one, and copies each byte at most once. */
+/** Splits a stream into packets. It buffers at most one packet, and copies each byte at most once. */
 export class PacketSplitter {
-  readonly #take: (packet: Buffer) => void;
+  readonly #onPacket: (packet: Buffer) => void;
   #parts: Buffer[] = [];
   #missing = 2;
   #isLength = true;
 
-  constructor(take: (packet: Buffer) => void) {
-    this.#take = take;
+  constructor(onPacket: (packet: Buffer) => void) {
+    this.#onPacket = onPacket;
   }
 
   push(chunk: Buffer): void {
@@ -71,7 +71,7 @@ export class PacketSplitter {
       if (this.#missing > 0) return;
       const whole = this.#parts.length === 1 ? part : Buffer.concat(this.#parts);
       const length = this.#isLength ? whole.readUInt16BE() : 0;
-      if (!this.#isLength) this.#take(whole);
+      if (!this.#isLength) this.#onPacket(whole);
       this.#parts = [];
       this.#missing = length || 2;
       this.#isLength = length === 0;

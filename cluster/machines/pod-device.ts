@@ -11,13 +11,16 @@ const socketAddress = '169.254.2.2';
 const port = 4789;
 /** All machines' devices have this address, so they need no ARP. */
 const hardwareAddress = '02:6b:00:00:00:01';
-/** The last byte of the sender's hardware address. A device drops packets that bear its own. */
+/** The last byte of the sender's hardware address. A device drops packets that come from its own address. */
 const senderByteAt = 19;
 /** The kernel lowers it to net.core.rmem_max. */
 const bufferBytes = 4 * 1024 * 1024;
 const sendsMax = 1000;
 
-/** Sends a socket of its network to its parent. The socket keeps that network alive. */
+/**
+ * A script that opens a UDP socket in its network namespace and sends it to its parent process.
+ * The socket keeps that namespace alive.
+ */
 const handSocketOver = `const socket = require('node:dgram').createSocket('udp4');
 socket.bind(${port}, () => process.send('', socket, () => socket.close()));
 process.on('message', () => {});`;
@@ -30,20 +33,20 @@ const asRootOf = (pid: number): string[] =>
     ? []
     : [`--user=/proc/${pid}/ns/user`, '--preserve-credentials'];
 
-/** Runs commands of `ip` in the network of a process. */
+/** Runs `ip` commands in the network namespace of a process. */
 export const ip = (pid: number, lines: readonly string[]): Promise<void> =>
   new Promise((resolve, reject) => {
-    const words = [...asRootOf(pid), `--net=/proc/${pid}/ns/net`, 'ip', '-batch', '-'];
-    const child = execFile('nsenter', words, { env: env() }, (error, _, stderr) => {
+    const args = [...asRootOf(pid), `--net=/proc/${pid}/ns/net`, 'ip', '-batch', '-'];
+    const child = execFile('nsenter', args, { env: env() }, (error, _, stderr) => {
       if (error === null) resolve();
       else reject(new Error(`ip failed: ${stderr.trim().replaceAll('\n', '; ') || error.message}`));
     });
     child.stdin?.on('error', () => {}).end(lines.join('\n'));
   });
 
-/** Starts a program in a new network. It ends with this process. */
-const inNewNetwork = (outer: number, words: readonly string[], stdio: 'ipc' | 'ignore'): ChildProcess =>
-  spawn('nsenter', [...asRootOf(outer), `--net=/proc/${outer}/ns/net`, 'unshare', '--net', ...words], {
+/** Starts a program in a new network namespace. It exits with this process. */
+const inNewNetwork = (outer: number, args: readonly string[], stdio: 'ipc' | 'ignore'): ChildProcess =>
+  spawn('nsenter', [...asRootOf(outer), `--net=/proc/${outer}/ns/net`, 'unshare', '--net', ...args], {
     env: env(),
     stdio: ['pipe', 'pipe', 'inherit', stdio],
   });
@@ -67,8 +70,8 @@ export class PodDevice {
     this.#socket = socket;
   }
 
-  /** `outer` is a process in that network. `take` gets the packets that leave it. */
-  static async create(outer: number, take: (packet: Buffer) => void): Promise<PodDevice> {
+  /** `outer` is a process in that network. `onPacket` gets the packets that leave it. */
+  static async create(outer: number, onPacket: (packet: Buffer) => void): Promise<PodDevice> {
     const holder = inNewNetwork(outer, ['sh', '-c', 'echo; exec cat'], 'ignore');
     const sender = inNewNetwork(outer, [process.execPath, '-e', handSocketOver], 'ipc');
     const handed = unlessEnds<Socket>(sender, (resolve) =>
@@ -79,8 +82,8 @@ export class PodDevice {
         handed,
         unlessEnds(holder, (resolve) => holder.stdout?.once('data', resolve)),
       ]);
-      await ip(outer, [`link delete ${device}`]).catch(() => {}); // the kernel removes that of the last link a little later
-      // without these options for checksums, packets arrive with unfinished ones
+      await ip(outer, [`link delete ${device}`]).catch(() => {}); // the kernel removes the previous link's device with a delay
+      // without these checksum options, packets arrive with partial checksums
       const vxlan = `id 1 dstport ${port} remote ${socketAddress} nolearning udpcsum remcsumtx remcsumrx`;
       await ip(holder.pid!, [
         `link add way mtu 65535 type veth peer name way mtu 65535 netns ${sender.pid}`,
@@ -93,7 +96,7 @@ export class PodDevice {
       await ip(outer, [`link set ${device} arp off up`]);
       socket.setRecvBufferSize(bufferBytes);
       socket.setSendBufferSize(bufferBytes);
-      socket.on('message', take).on('error', () => {}); // a lost packet is no fault
+      socket.on('message', onPacket).on('error', () => {}); // a lost packet is not an error
       return new PodDevice(outer, holder, socket);
     } catch (error) {
       holder.kill();
@@ -109,7 +112,7 @@ export class PodDevice {
     return outer === this.#outer && this.#holder.exitCode === null && this.#holder.signalCode === null;
   }
 
-  /** Leads these ranges to the device, and no others. */
+  /** Routes exactly these ranges to the device. */
   async route(ranges: readonly string[]): Promise<void> {
     const route = (range: string): string => `${range} dev ${device} metric 1024`;
     const lines = [

@@ -1,7 +1,7 @@
 /**
  * Carries the packets of pods and nodes between machines. A VXLAN device beside the nodes hands them to a UDP socket of
- * this process, which sends them over the link. The kernel would drop VXLAN packets for its own network, so both ends
- * of that short way have their own:
+ * this process, which sends them over the link. The kernel would drop VXLAN packets for its own network, so the device
+ * and the socket each have their own network namespace:
  *
  *     node-1 ── router's network: kuorum-link ┄┄ device's network ── socket's network ┄┄ this process ═══▶ other machine
  */
@@ -13,16 +13,16 @@ import { nodePlace } from '../state/layout/layout.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { namespacesOf } from '../processes/real-nodes.ts';
 import type { Host } from './admission.ts';
-import { type End, KernelNetwork, type KernelWay } from './kernel-network.ts';
+import { type End, KernelNetwork, type KernelTunnel } from './kernel-network.ts';
 import { PacketRoutes, PacketSplitter, framed, rangesOf } from './packets.ts';
 import { PodDevice } from './pod-device.ts';
 
 /** Beyond this backlog, packets are dropped, as by a router with a full queue. */
 const queueBytesMax = 2 * 1024 * 1024;
-/** The most packets that wait for a stream to open. */
+/** The maximum number of packets that wait for a stream to open. */
 const waitingMax = 64;
 
-interface Way {
+interface Outbound {
   stream?: Socket;
   readonly waiting: Buffer[];
 }
@@ -31,7 +31,7 @@ export class PodLink {
   readonly #host: Host;
   readonly #log: Log;
   /** by the machine's key */
-  readonly #ways = new Map<string, Way>();
+  readonly #outbound = new Map<string, Outbound>();
   readonly #kernel = new KernelNetwork();
   #routes = new PacketRoutes<Machine>([]);
   #version = 0;
@@ -42,7 +42,10 @@ export class PodLink {
     this.#log = log;
   }
 
-  /** Follows the table, and the network of this machine's nodes, which ends with the last of them. */
+  /**
+   * Reconciles the device and its routes with the table and with the network of this machine's nodes, which ends when
+   * the last node stops.
+   */
   async follow(): Promise<void> {
     const layout = this.#host.layout();
     const { table } = this.#host.link;
@@ -56,11 +59,11 @@ export class PodLink {
       this.#log.info({}, 'pods reach those of other machines');
     }
     await this.#device.route(others.flatMap(({ ranges }) => ranges));
-    const ways = others.flatMap(({ to, ranges }) => this.#kernelWay(to, ranges) ?? []);
-    await this.#kernel.follow(pid, layout.config.port + linkPortOffset, ways);
+    const tunnels = others.flatMap(({ to, ranges }) => this.#kernelTunnel(to, ranges) ?? []);
+    await this.#kernel.follow(pid, layout.config.port + linkPortOffset, tunnels);
   }
 
-  /** Takes the packets of another machine. */
+  /** Receives packets from another machine. */
   receive(stream: Socket): void {
     const splitter = new PacketSplitter((packet) => {
       if (this.#routes.find(packet) === undefined) this.#device?.deliver(packet);
@@ -78,8 +81,8 @@ export class PodLink {
     return nodes.flatMap((number) => rangesOf(nodePlace(config, number)));
   }
 
-  /** Both machines come to the same result, because they look at the same records and connection. */
-  #kernelWay(machine: Machine, ranges: readonly string[]): KernelWay | undefined {
+  /** Both machines reach the same result, because they use the same address records and connection. */
+  #kernelTunnel(machine: Machine, ranges: readonly string[]): KernelTunnel | undefined {
     const { link } = this.#host;
     const endOf = ({ key, nodes: [node] }: Machine, address = ''): End | undefined => {
       const record = link.addresses.find((each) => each.key === key);
@@ -102,7 +105,7 @@ export class PodLink {
     const isDetour = (machine: Machine): boolean => mayDetour && machine.replicas.length > 0 && link.isUp(machine);
     const next = link.isUp(target) ? target : otherMachines(link.table).find(isDetour);
     if (next === undefined) return;
-    const { stream, waiting } = this.#ways.get(next.key) ?? this.#open(next);
+    const { stream, waiting } = this.#outbound.get(next.key) ?? this.#open(next);
     if (stream === undefined) {
       if (waiting.length < waitingMax) waiting.push(packet);
     } else if (stream.writableLength < queueBytesMax) {
@@ -114,18 +117,18 @@ export class PodLink {
     }
   }
 
-  #open(machine: Machine): Way {
-    const way: Way = { waiting: [] };
-    const forget = (): void => void this.#ways.delete(machine.key);
-    this.#ways.set(machine.key, way);
+  #open(machine: Machine): Outbound {
+    const outbound: Outbound = { waiting: [] };
+    const forget = (): void => void this.#outbound.delete(machine.key);
+    this.#outbound.set(machine.key, outbound);
     this.#host.link.open(machine, { service: 'packets' }).then((stream) => {
       if (stream.destroyed) return forget();
-      way.stream = stream
+      outbound.stream = stream
         .once('close', forget)
         .once('end', () => stream.destroy())
         .resume();
-      return void stream.write(Buffer.concat(way.waiting.splice(0).flatMap(framed)));
+      return void stream.write(Buffer.concat(outbound.waiting.splice(0).flatMap(framed)));
     }, forget);
-    return way;
+    return outbound;
   }
 }

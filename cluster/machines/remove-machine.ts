@@ -5,7 +5,7 @@ import type { Machine } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { askLink } from '../link/ask-link.ts';
 import { removerOf } from '../plan/plan-members.ts';
-import { changeMembers, planWish } from '../plan/run.ts';
+import { changeMembers, planMemberRequest } from '../plan/run.ts';
 import type { RunOptions } from '../plan/steps/step-kind.ts';
 import { type Step, stepText } from '../plan/steps/steps.ts';
 import { answeringMachines } from '../processes/other-machines.ts';
@@ -36,7 +36,7 @@ export async function removeMachine(host: Host, key: string): Promise<void> {
 
 /** Returns the steps of `removeMachine`, or its refusal. */
 export const describeRemoval = async (host: Host, key: string): Promise<string[]> =>
-  (await planWish(host.layout(), { do: 'remove-machine', key }, removalOptions(host, key))).map(stepText);
+  (await planMemberRequest(host.layout(), { do: 'remove-machine', key }, removalOptions(host, key))).map(stepText);
 
 async function askingStep(layout: Layout, gone: Machine): Promise<Step> {
   const remover = removerOf(layout.config.machines!, gone, answeringMachines(layout));

@@ -1,4 +1,4 @@
-/** Finds machines that a recovery took for lost, and that continue as a cluster of their own. */
+/** Finds machines that a recovery assumed lost, but that continue as a separate cluster. */
 import { hostPort } from '../../base/net/host-port.ts';
 import { dayMs, systemClock } from '../../base/clock.ts';
 import { readAddressFile } from '../link/addresses.ts';

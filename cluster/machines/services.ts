@@ -34,7 +34,8 @@ export type Service = (socket: Socket, from: Machine, opening: Opening) => void;
 const simulatedSocket = ({ runDir }: Layout): string => socketIn(runDir, 'simulated');
 
 /**
- * Returns the socket through which a node's pods are reached. Pods may outlive their kubelet; then it is the router's.
+ * Returns the socket through which a node's pods are reached.
+ * Pods may outlive their kubelet; then this is the router's socket.
  */
 function socketOfNode(layout: Layout, name: string): string | undefined {
   const node = layout.nodes.find((each) => each.name === name);

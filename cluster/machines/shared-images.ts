@@ -26,7 +26,7 @@ import { askLink } from '../link/ask-link.ts';
 
 export interface Archive {
   readonly id: string;
-  /** of its images; the id of one without a name */
+  /** the names of its images, or the id of an image that has no name */
   readonly names: readonly string[];
   /** the name that the user gave, if the archive has another one; else '' */
   readonly alias: string;
@@ -48,7 +48,7 @@ const loadMs = 1_800_000;
 const folderOf = ({ dataDir }: Layout): string => linkFileOf(dataDir, 'images');
 const fileOf = (layout: Layout, id: string, ending: 'tar' | 'json'): string =>
   join(folderOf(layout), `${id}.${ending}`);
-/** Has the time of the last load of each name. */
+/** This file records when each name was last loaded. */
 const loadedFileOf = ({ dataDir }: Layout): string => linkFileOf(dataDir, 'loaded-images.json');
 const loadedAt = (layout: Layout): Map<string, number> =>
   new Map(readLinkFile<[string, number][]>(loadedFileOf(layout)));
@@ -113,13 +113,13 @@ async function load(stream: Socket, { alias }: Archive): Promise<void> {
   const child = spawn(process.execPath, [...flags, file, 'image', 'load-shared', alias], {
     stdio: ['pipe', 'ignore', 'pipe'],
   });
-  let complaint = '';
-  child.stderr.on('data', (chunk: Buffer) => (complaint = `${complaint}${chunk.toString()}`.slice(-2000)));
+  let stderrTail = '';
+  child.stderr.on('data', (chunk: Buffer) => (stderrTail = `${stderrTail}${chunk.toString()}`.slice(-2000)));
   pipeline(stream, child.stdin).catch(() => {}); // the program reports a short archive
   const [code] = await once(child, 'close').finally(() => stream.destroy());
   if (code !== 0)
     throw new Error(
-      complaint
+      stderrTail
         .trim()
         .split('\n')
         .pop()
@@ -138,7 +138,7 @@ export class ImageFetcher {
     this.#host = host;
   }
 
-  /** Asks each machine once for each time that it connects. */
+  /** Asks each machine once every time it connects. */
   async follow(): Promise<void> {
     const { link } = this.#host;
     for (const machine of otherMachines(link.table)) {

@@ -1,4 +1,4 @@
-/** The table's original is one key of the store, so that two machines never give away the same name or number. */
+/** The authoritative table is one key in the store, so that two machines never assign the same name or number. */
 import { isDeepStrictEqual } from 'node:util';
 import type { RangeResponse, TxnResponse } from '../../wire/proto/etcd-types.ts';
 import type { MachineTable } from '../state/config/machine-table.ts';
@@ -8,7 +8,7 @@ import { isTable } from '../link/shapes.ts';
 import { StoreAdmin } from '../members/store-admin.ts';
 
 const key = Buffer.from('/kuorum/machines');
-/** etcd's numbers for "the revision of the last change is equal" */
+/** etcd's enum values for the comparison "mod revision equals" */
 const unchanged = { key, target: 2, result: 0 };
 
 /** Applies `change` to the newest table, and tells all machines. Needs a majority. `change` may run several times. */

@@ -1,5 +1,5 @@
 /**
- * A worker makes its keys itself, and a machine with a replica signs them.
+ * A worker generates its own keys, and a machine with a replica signs them.
  * That machine alone decides what the certificates say.
  */
 import { generateKeyPairSync } from 'node:crypto';
@@ -11,18 +11,18 @@ import type { Opening, Request } from '../link/link.ts';
 import { checked, list, machinesMax, object, text } from '../link/shapes.ts';
 import { dueLeaves, leavesOf, readPair, writePair } from '../state/pki/cluster-pki.ts';
 
-interface Wish {
+interface SigningRequest {
   readonly name: string;
   /** SPKI in base64 */
   readonly publicKey: string;
 }
 
-const isWishes = list(
-  object<Wish>({ name: text(/^[\w-]{1,40}$/), publicKey: text(/^[\w+/=]{1,200}$/) }),
+const isSigningRequests = list(
+  object<SigningRequest>({ name: text(/^[\w-]{1,40}$/), publicKey: text(/^[\w+/=]{1,200}$/) }),
   2 * machinesMax + 10,
 );
 
-/** Resolves with the certificates in the order of the wishes. */
+/** Resolves with the certificates in the order of the requests. */
 export async function signForWorker(
   { config, pkiDir, replicas }: Layout,
   from: Machine,
@@ -35,11 +35,11 @@ export async function signForWorker(
   const leaves = leavesOf(layoutOf({ ...config, machines }));
   const { signCertificate } = await import('../state/pki/certificate.ts');
   const ca = readPair(pkiDir, 'ca');
-  const sign = ({ name, publicKey }: Wish): Promise<string> => {
+  const sign = ({ name, publicKey }: SigningRequest): Promise<string> => {
     if (!Object.hasOwn(leaves, name)) throw new UserError(`${from.name} has no certificate ${name}`);
     return signCertificate(ca, leaves[name]!.subject, config.tls.certificateDays, Buffer.from(publicKey, 'base64'));
   };
-  return Promise.all(checked(isWishes, opening['wishes']).map(async (wish) => sign(wish)));
+  return Promise.all(checked(isSigningRequests, opening['wishes']).map(async (wish) => sign(wish)));
 }
 
 /** Gets the certificates that are missing or old. Resolves with their names; none on a machine with a replica. */

@@ -22,7 +22,10 @@ export function memberEndpoint(layout: Layout, { clientPort }: ReplicaPlace): [u
   return [`https://127.0.0.1:${clientPort}`, pemTls({ ca, ...readPair(pkiDir, 'apiserver-etcd-client') })];
 }
 
-/** Calls a replica's store member with our own client, which `up` and `status` load fast. Rejects with a GrpcError. */
+/**
+ * Calls a replica's store member with our own client, which loads quickly enough for `up` and `status`.
+ * Rejects with a GrpcError.
+ */
 export async function callMember<T>(
   layout: Layout,
   replica: ReplicaPlace,

@@ -1,6 +1,6 @@
 /**
- * Lets one change of members or versions run at a time on all machines. The holder keeps its name in a key of the
- * store, under a lease of etcd's kind, so the key vanishes after a crash. On a single machine, the cluster's lock does
+ * Allows only one membership or version change at a time across all machines. The holder keeps its name in a key of the
+ * store, attached to an etcd lease, so the key vanishes after a crash. On a single machine, the cluster's lock does
  * this job.
  */
 import { sleep, systemClock } from '../../base/clock.ts';
@@ -22,7 +22,7 @@ const pollMs = 500;
 const releaseMs = 5000;
 /** Enough for six other machines that upgrade first. */
 export const turnTimeoutMs = 900_000;
-/** etcd's numbers for the targets of a comparison */
+/** etcd's enum values for the targets of a comparison */
 const targets = { createRevision: 1, value: 3 };
 
 interface Holder {
@@ -36,7 +36,8 @@ interface Holder {
 }
 
 /**
- * Repeats `attempt` while the lease is taken, and says for whom it waits. The refusal may come from another machine.
+ * Repeats `attempt` while the lease is taken, and reports which holder it waits for.
+ * The refusal may come from another machine.
  */
 export async function inTurn<T>(attempt: () => Promise<T>, say: Say, timeoutMs = turnTimeoutMs): Promise<T> {
   const endMs = systemClock.monotonicMs() + timeoutMs;
@@ -53,7 +54,7 @@ export async function inTurn<T>(attempt: () => Promise<T>, say: Say, timeoutMs =
 }
 
 export interface LeaseOptions {
-  /** names the change for those who wait */
+  /** describes the change to other commands that wait for it */
   readonly what: string;
   readonly say: Say;
   /** 0 refuses at once if another change is under way */
@@ -65,7 +66,7 @@ export class ChangeLease {
   readonly #options: LeaseOptions;
   readonly #own: Holder;
   readonly #value: Buffer;
-  /** set while this change has the key, as far as it knows */
+  /** set while this change believes that it holds the key */
   #stopRenewals: (() => void) | undefined;
 
   constructor(layout: Layout, options: LeaseOptions) {
@@ -85,7 +86,7 @@ export class ChangeLease {
       await inTurn(() => this.#take(), this.#options.say, this.#options.timeoutMs);
       this.#stopRenewals = this.#renewRegularly();
     } else if (!(await this.#replace(this.#value))) {
-      // the plan may be out of date, because another change could run meanwhile
+      // the plan may be out of date, because another change may have run meanwhile
       throw new UserError(
         `this machine was out of reach for ${ttlSeconds} s, so the change stopped. Run the command again`,
       );

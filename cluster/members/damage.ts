@@ -14,9 +14,9 @@ interface StoreError extends Error {
 }
 
 /**
- * Describes the damage if this error of a member proves that its data is damaged. A full disk, missing rights, a newer
- * format and the data of another cluster are no damage: a new member would not fix their cause. `isInTable` means that
- * the table of machines wants this replica as a member.
+ * Describes the damage if this error of a member proves that its data is damaged. A full disk, missing permissions, a
+ * newer format and the data of another cluster do not count as damage: a new member would not fix their cause.
+ * `isInTable` means that the table of machines wants this replica as a member.
  */
 export function damageIn(error: unknown, isInTable = false): string | undefined {
   if (!(error instanceof Error)) return undefined;
@@ -59,11 +59,11 @@ export function noteHealing(layout: Layout, replica: string, healing: Healing | 
   if (healing !== all[replica]) writeWholeSync(fileOf(layout), JSON.stringify({ ...all, [replica]: healing }, null, 2));
 }
 
-/** Two replicas are no majority without each other, so only three or more can heal. */
+/** One of two replicas is not a majority, so healing needs at least three. */
 export const canHeal = (layout: Layout): boolean =>
   layout.config.healReplicas && hasOwnStore(layout.config) && allReplicas(layout).length >= 3;
 
-/** Returns the damage that has ended a voting replica, if the cluster heals its replicas. */
+/** Returns the damage that stopped a voting replica, if the cluster heals its replicas. */
 export const damageToHeal = (layout: Layout, replica: string): string | undefined =>
   canHeal(layout) && replicaRoles(layout)[replica] === undefined ? notedDamageOf(layout, replica) : undefined;
 

@@ -9,8 +9,8 @@ import { canHeal, damageToHeal, isRejoining } from './damage.ts';
 import { replicaRoles, votersElsewhere, votersOf } from './replica-roles.ts';
 
 /**
- * True if the replica has a log. `holdsMember` also checks the store, which a member can rebuild from its log, and
- * which a restored one has before its log.
+ * True if the replica has a log. `holdsMember` also checks the store, but a member can rebuild the store from its log,
+ * and a restored member has a store before it has a log.
  */
 export const hasLog = ({ dir }: ReplicaPlace): boolean => existsSync(join(dir, 'raft'));
 
@@ -53,14 +53,14 @@ export const lossText = ({ name, dir }: ReplicaPlace): string =>
   `${name} was not started, because it has lost its data (expected in ${dir}). Bring the data back, or replace the ` +
   `member with \`kuorum replace ${name}\``;
 
-/** True if the voters without the broken ones are no majority. Then no member can be replaced. */
+/** True if the intact voters are not a majority. Then no member can be replaced. */
 const costsMajority = (broken: readonly string[], voters: readonly string[]): boolean =>
   broken.length > 0 && broken.length >= voters.length / 2;
 
 const recoveryAdvice =
   'Bring the data back, recover what survives (`kuorum recover`), restore a backup (`kuorum restore FILE`), or delete the cluster (`kuorum reset`)';
 
-/** Throws if the remaining replicas are no majority. */
+/** Throws if the remaining replicas are not a majority. */
 export function checkMajorityLeft(layout: Layout, lost: readonly string[], voters: readonly string[]): void {
   if (!costsMajority(lost, voters)) return;
   // an interrupted removal has taken the member out of the store, but not yet out of the table
@@ -72,7 +72,7 @@ export function checkMajorityLeft(layout: Layout, lost: readonly string[], voter
   );
 }
 
-/** Returns the causes by which voters cannot start with their data. Writes nothing. */
+/** For each voter that cannot start with its data, returns the cause. Writes nothing. */
 export function damagesOf(layout: Layout): Record<string, string> {
   const lost = lostReplicas(layout, everStarted(layout)).map(({ name }) => name);
   const causeOf = (name: string) => (lost.includes(name) ? 'its data was lost' : notedDamageOf(layout, name));
@@ -97,7 +97,7 @@ export function checkDamage(layout: Layout): void {
   );
 }
 
-/** Returns the causes, by the names of the stopped replicas that need a new member. */
+/** For each stopped replica that needs a new member, returns the cause. */
 export function damagedReplicas(layout: Layout): Record<string, string> {
   const damaged = new Map(canHeal(layout) ? lostReplicas(layout).map(({ name }) => [name, 'its data was lost']) : []);
   for (const { name } of layout.replicas) {

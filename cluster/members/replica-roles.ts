@@ -23,7 +23,10 @@ export function replicaRoles(layout: Layout): ReplicaRoles {
   }
 }
 
-/** True on a machine whose replica gets its vote from the link, when the number of voters stays odd. */
+/**
+ * True on a machine whose replica is a learner until the link promotes it.
+ * The link does that only if the number of voters stays odd.
+ */
 export const staysLearner = ({ config: { machines } }: Layout): boolean =>
   machines !== undefined && ownMachine(machines)?.isLearner === true;
 

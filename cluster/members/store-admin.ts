@@ -12,7 +12,7 @@ import type { ReachedMember, StoreReach } from './store-reach.ts';
 
 const callTimeoutMs = 8000;
 const pauseMs = 200;
-/** Long enough for a learner, and for a member, which counts as healthy only after a connection of 5 s. */
+/** Long enough for a learner, and for a member to count as healthy, which requires being connected for 5 s. */
 const defaultTimeoutMs = 30_000;
 /** A learner shows no progress while it receives a snapshot. */
 const catchUpTimeoutMs = 600_000;
@@ -34,15 +34,17 @@ export const memberOf = (members: readonly Member[], { peerUrl }: Placed): Membe
 const call = <Res>(member: ReachedMember, method: string, request: object): Promise<Res> =>
   member.call((client) => callEtcd<Res>(client, method, request, callTimeoutMs));
 
-const later = (why: string): GrpcError => new GrpcError(grpcCode.unavailable, why);
+const unavailable = (why: string): GrpcError => new GrpcError(grpcCode.unavailable, why);
 
 /** True for errors after which a later call or another replica may succeed. */
-const passing = ({ code, message }: GrpcError): boolean =>
+const isTransient = ({ code, message }: GrpcError): boolean =>
   code === grpcCode.unavailable ||
   code === grpcCode.deadlineExceeded ||
   /not supported for learner|in sync with leader|not leader/.test(message);
 
-/** Manages the members of a store through any member that answers. Each method can repeat after an interruption. */
+/**
+ * Manages the members of a store through any member that answers. Each method is safe to repeat after an interruption.
+ */
 export class StoreAdmin {
   readonly #reach: StoreReach;
   readonly #timeoutMs: number;
@@ -89,7 +91,7 @@ export class StoreAdmin {
     }
   }
 
-  /** Promotes the learners with these peer URLs when all have caught up. The reach must include them. */
+  /** Promotes the learners with these peer URLs when all have caught up. The `StoreReach` must include them. */
   async promoteTogether(peerUrls: readonly string[]): Promise<void> {
     const learners = (await this.list()).filter((member) => member.isLearner && isAt(member, peerUrls));
     const { raftIndex } = (await this.#repeat(() => this.#leader())).status;
@@ -109,14 +111,14 @@ export class StoreAdmin {
       const [next] = all
         .filter(({ member, status }) => toPeerUrls.includes(member.peerUrl) && !status.isLearner)
         .sort((a, b) => b.status.raftIndex - a.status.raftIndex);
-      if (next === undefined) throw later('no other voter answers');
+      if (next === undefined) throw unavailable('no other voter answers');
       hasMoved = true;
       await call(leader, 'Maintenance/MoveLeader', { targetID: next.status.header?.memberId });
       return true;
     });
   }
 
-  /** Waits until the member has applied the log up to `index`. The time limit begins anew while it makes progress. */
+  /** Waits until the member has applied the log up to `index`. The timeout resets whenever it makes progress. */
   async #untilApplied(learner: Member, index: number): Promise<void> {
     const name = learner.name || learner.peerURLs.join();
     for (let applied = -1; applied < index;) {
@@ -125,7 +127,7 @@ export class StoreAdmin {
         const reached = this.#reach.members().find(({ peerUrl }) => isAt(learner, [peerUrl]));
         if (reached === undefined) throw new UserError(`${name} is not running`);
         const { raftAppliedIndex } = await call<StatusResponse>(reached, 'Maintenance/Status', {});
-        if (raftAppliedIndex <= before) throw later(`${name} does not catch up with the leader`);
+        if (raftAppliedIndex <= before) throw unavailable(`${name} does not catch up with the leader`);
         return raftAppliedIndex;
       }, catchUpTimeoutMs);
     }
@@ -140,7 +142,7 @@ export class StoreAdmin {
     const [leader] = all
       .filter(({ status }) => status.leader === status.header?.memberId)
       .sort((a, b) => b.status.raftTerm - a.status.raftTerm);
-    if (leader === undefined) throw later('the store has no leader');
+    if (leader === undefined) throw unavailable('the store has no leader');
     return { ...leader, all };
   }
 
@@ -152,23 +154,23 @@ export class StoreAdmin {
   call<Res>(method: string, request: object, last?: Placed): Promise<Res> {
     const isLast = ({ peerUrl }: ReachedMember): number => Number(peerUrl === last?.peerUrl);
     return this.#repeat(async () => {
-      let trouble: Error = new UserError('no replica is running; start them with `kuorum up`');
+      let lastError: Error = new UserError('no replica is running; start them with `kuorum up`');
       for (const member of this.#reach.members().toSorted((a, b) => isLast(a) - isLast(b))) {
         try {
           return await call<Res>(member, method, request);
         } catch (error) {
-          if (!(error instanceof GrpcError && passing(error))) throw error;
-          trouble = error;
+          if (!(error instanceof GrpcError && isTransient(error))) throw error;
+          lastError = error;
         }
       }
-      throw trouble;
+      throw lastError;
     });
   }
 
-  /** Repeats `attempt` while its errors may pass. */
+  /** Retries `attempt` while its errors are transient. */
   #repeat<T>(attempt: () => Promise<T>, limitMs = this.#timeoutMs): Promise<T> {
     const deadlineMs = systemClock.monotonicMs() + limitMs;
-    let trouble = '';
+    let lastError = '';
     const repeat = async (): Promise<T> => {
       for (; ; await sleep(pauseMs)) {
         try {
@@ -176,14 +178,14 @@ export class StoreAdmin {
         } catch (error) {
           if (!(error instanceof GrpcError)) throw error;
           const explained = explainRefusal(error.message);
-          const reason = passing(error) ? this.#reach.obstacle() : explained;
+          const reason = isTransient(error) ? this.#reach.obstacle() : explained;
           if (reason !== undefined) throw new UserError(reason, 1, { cause: error });
           if (systemClock.monotonicMs() >= deadlineMs) throw new UserError(`after ${limitMs / 1000} s, ${explained}`);
-          trouble = ` (${error.message.replace('etcdserver: ', '')})`;
+          lastError = ` (${error.message.replace('etcdserver: ', '')})`;
         }
       }
     };
     // calls with a shorter limit run in the background
-    return limitMs < defaultTimeoutMs ? repeat() : longWaits.during(() => `the store${trouble}`, repeat());
+    return limitMs < defaultTimeoutMs ? repeat() : longWaits.during(() => `the store${lastError}`, repeat());
   }
 }

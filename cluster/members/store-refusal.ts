@@ -26,7 +26,7 @@ const explanations: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** Turns an error of etcd's API into a cause and a cure. */
+/** Turns an error of etcd's API into a cause and a suggested fix. */
 export function explainRefusal(message: string): string {
   const known = explanations.find(([pattern]) => pattern.test(message));
   return known?.[1] ?? `the store did not complete the request (${message.replace('etcdserver: ', '')}). ${status}`;

@@ -42,7 +42,7 @@ void t.test('a newcomer gets the lowest free numbers, once', (t) => {
   t.end();
 });
 
-void t.test('refusals name cause and cure', (t) => {
+void t.test('refusals name the cause and the fix', (t) => {
   const join =
     (table: string, change: object, podCidr = network.podCidr) =>
     () =>

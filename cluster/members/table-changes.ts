@@ -17,7 +17,10 @@ export interface Newcomer {
 const freeNumbers = (taken: readonly number[], max: number): number[] =>
   Array.from({ length: max }, (_, i) => i + 1).filter((number) => !taken.includes(number));
 
-/** Gives the newcomer the lowest free numbers. A key that the table has keeps its place, so that a join can repeat. */
+/**
+ * Gives the newcomer the lowest free numbers.
+ * A key that is already in the table keeps its entry, so that a join can be retried.
+ */
 export function withMachine(table: MachineTable, newcomer: Newcomer, network: ClusterConfig['network']): MachineTable {
   const { name, key, isReplica, nodeCount } = newcomer;
   const { machines } = table;

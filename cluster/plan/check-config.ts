@@ -28,7 +28,8 @@ async function checkApiAddress({ apiServer: { address }, nodes }: ClusterConfig)
     );
   }
   const code = await listenError(0, address);
-  if (code !== undefined) throw new UserError(`apiServer.address ${address} is no address of this machine (${code})`);
+  if (code !== undefined)
+    throw new UserError(`apiServer.address ${address} is not an address of this machine (${code})`);
 }
 
 /** Refuses settings that tie a cluster, or a machine's nodes, to one machine. */
@@ -51,7 +52,7 @@ export function checkCanLink({ config, fleet }: Layout): void {
 
 /**
  * Refuses settings that do not fit the machine or the existing cluster. It runs before the first write, so that a
- * failed try does not fix the ports. It does not check an existing cluster's settings again.
+ * failed attempt does not pin the ports. It does not check an existing cluster's settings again.
  */
 export async function checkConfig(layout: Layout, existing: Layout | undefined, say: Say): Promise<void> {
   const { config } = layout;
@@ -93,7 +94,7 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
     );
   }
   if (config.cloud !== 'local' && config.cloud !== 'external') {
-    // without a working provider, new nodes would never take pods
+    // without a working provider, new nodes would never accept pods
     const { loadProvider } = await import('../../controllers/cloud/load-provider.ts');
     await loadProvider(config.cloud).catch((error: unknown) => {
       throw new UserError(messageOf(error), 1, { cause: error });

@@ -16,7 +16,8 @@ import {
 } from '../members/status/shared-settings.ts';
 
 /**
- * Throws if the keys of `layout` do not fit those of the other machines. It asks them only if the keys have changed.
+ * Throws if the keys of `layout` are incompatible with those of the other machines.
+ * It asks them only if the keys have changed.
  */
 export async function checkKeys(layout: Layout, existing = layout): Promise<KeyHashes | undefined> {
   const others = otherMachines(layout.config.machines).filter(({ replicas }) => replicas.length > 0);
@@ -38,15 +39,15 @@ export async function adoptKeys(layout: Layout): Promise<void> {
   if (keys !== undefined && !isDeepStrictEqual(keys, noted)) noteKeysInUse(layout, keys);
 }
 
-/** In this time, the other replicas of a machine look at the file twice. */
+/** Long enough for the machine's other replicas to poll the file twice. */
 const siblingsMs = 10_000;
 /** Short, because a replica that waits here does not notice that another one has admitted the keys. */
 const turnMs = 2000;
 
 /**
- * Runs in a replica before its API server reloads the keys, and rejects while they do not fit those of the other
- * machines. Two edits can each fit the other machine's former keys and not its new ones, so the deciding check runs
- * under the lease.
+ * Runs in a replica before its API server reloads the keys, and rejects while they are incompatible with those of the
+ * other machines. Two concurrent edits can each be compatible with the other machine's old keys but not with its new
+ * ones, so the deciding check runs under the lease.
  */
 export async function admitReloadedKeys(layout: Layout, text: string): Promise<void> {
   const wanted = await keysInText(text);
@@ -58,7 +59,7 @@ export async function admitReloadedKeys(layout: Layout, text: string): Promise<v
     const obstacle = keyChangeObstacle(before, wanted, others, await askMachines(layout, others), true);
     if (obstacle !== undefined) throw new UserError(`${obstacle}. ${keyAdvice}`);
   };
-  await check(); // an edit that must wait does not keep the lease from others
+  await check(); // check before taking the lease, so that an edit that must wait does not block others
   const lease = new ChangeLease(layout, { what: 'a change of encryption keys', say: () => {}, timeoutMs: turnMs });
   try {
     await lease.hold();

@@ -6,14 +6,14 @@ const idOf = (name: string): string => name.repeat(16).slice(0, 16);
 const writtenAtMs = Date.UTC(2026, 0, 2, 3, 4, 5);
 
 interface Given {
-  /** letters of the members; voters, but for those in `learners` */
+  /** one letter per member; all are voters except those in `learners` */
   readonly members: string;
   readonly learners?: string;
   readonly last: [index: number, term: number];
   readonly commit: number;
   readonly revisions: [commit: number, last: number];
   readonly cluster?: string;
-  /** of the configuration that is committed, where that is another */
+  /** the members of the committed configuration, if it differs */
   readonly committed?: string;
 }
 

@@ -39,8 +39,8 @@ export const survivorsOf = (findings: readonly Finding[]): Survivor[] =>
   findings.flatMap(({ found }) => (typeof found === 'string' ? [] : [found]));
 
 /**
- * True if the remaining members have no quorum, either in the configuration at their start or in the last one of their
- * logs.
+ * True if the remaining members have no quorum, either in the committed configuration or in the last configuration in
+ * their logs.
  */
 function quorumLost({ commitConfState, confState }: Survivor, left: ReadonlySet<string>): boolean {
   return [commitConfState, confState]
@@ -82,7 +82,7 @@ function workingCluster(all: readonly Survivor[]): Survivor | undefined {
   return bestSurvivor(members.find((group) => !quorumLost(bestSurvivor(group)!, left(group))) ?? []);
 }
 
-const strangersTo = ({ clusterId }: Survivor, findings: readonly Finding[]): string[] =>
+const foreignMemberLines = ({ clusterId }: Survivor, findings: readonly Finding[]): string[] =>
   findings.flatMap(({ name, found }) =>
     typeof found === 'string' || found.clusterId === clusterId
       ? []
@@ -99,7 +99,7 @@ export function chooseSurvivor(findings: readonly Finding[]): SurvivorChoice {
   if (working !== undefined) {
     const voters = plural(working.confState.voters.length, 'voter');
     const text = `A quorum of the ${voters} survives, so no data is lost and no recovery is needed. Start these members.`;
-    return { base: undefined, report: [...found, text, ...strangersTo(working, findings)] };
+    return { base: undefined, report: [...found, text, ...foreignMemberLines(working, findings)] };
   }
   const foreign = all.find(({ clusterId }) => clusterId !== base.clusterId);
   if (foreign !== undefined) {

@@ -26,14 +26,14 @@ export type Membership = ReplicaRole | 'lost' | 'heals' | 'left';
 export interface Observed {
   /** the configuration of the last start; undefined if there is no cluster */
   readonly stored: ClusterConfig | undefined;
-  /** the number of replicas, with those that leave; 0 if there is no cluster */
+  /** the number of replicas, including those that are leaving; 0 if there is no cluster */
   readonly places: number;
   readonly unfinished: Work | undefined;
   /** by component, also for former nodes. Absent components are stopped */
   readonly processes: Readonly<Record<string, RunState>>;
   /** the running components that an older version has started, and that cannot follow a change of the replicas */
   readonly older: readonly string[];
-  /** the running components of another installation than this program's */
+  /** the running components that were started from a different installation of Kuorum */
   readonly outdated: readonly string[];
   /** by replica. Absent replicas are ordinary voters */
   readonly members: Readonly<Record<string, Membership>>;

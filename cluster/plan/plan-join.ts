@@ -18,18 +18,18 @@ import { plan } from './plan.ts';
 import type { Step } from './steps/steps.ts';
 
 export interface ObservedByInviter {
-  /** that of the newcomer's secret */
+  /** the invitation that matches the newcomer's secret */
   readonly invitation: Invitation | undefined;
   readonly nowMs: number;
   readonly table: MachineTable;
   readonly network: ClusterConfig['network'];
-  /** the first machine with a replica that has dialed the newcomer in vain */
+  /** the first machine with a replica that failed to dial the newcomer */
   readonly unreachedBy?: { readonly name: string; readonly why: string; readonly port: number } | undefined;
 }
 
-const isWish = object({ name: isMachineName, nodeCount: isCount });
+const isJoinRequest = object({ name: isMachineName, nodeCount: isCount });
 
-/** Returns the table with the newcomer, and its invitation as used. Throws if it may not join. */
+/** Returns the table with the newcomer, and its invitation marked as used. Throws if it may not join. */
 export function planAdmission(
   key: string,
   wish: Opening,
@@ -47,9 +47,9 @@ export function planAdmission(
       `the cluster runs Kuorum ${version}, and this machine has ${theirs}. Install the same version on both`,
     );
   }
-  const { name, nodeCount } = checked(isWish, wish);
+  const { name, nodeCount } = checked(isJoinRequest, wish);
   const entered = withMachine(table, { name, nodeCount, key, isReplica }, network);
-  // a replica that only some machines reach would be cut off when these are gone
+  // a replica that only some machines reach would be cut off when those machines are gone
   if (unreachedBy !== undefined) {
     throw new UserError(
       `${unreachedBy.name} cannot reach this machine (${unreachedBy.why}). Open TCP port ${unreachedBy.port} in its firewall, ` +
@@ -69,15 +69,15 @@ export function checkContinues(token: Pick<Token, 'key' | 'isReplica'>, existing
   }
   if (own?.key === token.key)
     throw new UserError('this machine has made the invitation. Run the command on the other machine');
-  const cure = 'Delete it with `kuorum reset`, or choose another folder with --data-dir';
+  const advice = 'Delete it with `kuorum reset`, or choose another folder with --data-dir';
   const what = table && !own ? 'the data of a removed machine' : `the cluster ${existing.name}`;
-  throw new UserError(`${folder} already has ${what}. ${cure}`);
+  throw new UserError(`${folder} already has ${what}. ${advice}`);
 }
 
-/** Certificates begin five minutes early, but tokens of service accounts and Leases allow less. */
+/** Certificates are backdated by five minutes, but service account tokens and Leases tolerate less clock skew. */
 const clockGapMsMax = 30_000;
 
-/** The keys of cluster.yaml that each machine has for itself. The others come from the cluster. */
+/** The keys of cluster.yaml that each machine sets for itself. The others come from the cluster. */
 export const isOwnKey = (key: string): boolean =>
   /^(nodes\.|otlp\.|flags\.kubelet$|network\.(sharedPorts|openOn|vxlan)$)/.test(key);
 
@@ -131,7 +131,7 @@ export interface ObservedByNewcomer {
   readonly times: Readonly<Parameters<typeof checkClock>>;
   /** the addresses of its network interfaces */
   readonly hosts: readonly string[];
-  /** the cluster's ports that are in use here, with the folder of the cluster that has one */
+  /** the cluster's ports that are in use here, each with the folder of the cluster that uses it, if any */
   readonly takenPorts: readonly { readonly port: number; readonly cluster: string | undefined }[];
   readonly ownKeys: KeyHashes | undefined;
   readonly invitersKeys: KeyHashes | undefined;

@@ -10,7 +10,7 @@ import type { ReplicaRoles } from '../members/replica-roles.ts';
 import { nextVoterChange, withoutMachine } from '../members/table-changes.ts';
 import type { Step } from './steps/steps.ts';
 
-export type MemberWish =
+export type MemberRequest =
   | { readonly do: 'add' | 'promote' | 'remove' | 'replace'; readonly replica: string }
   | { readonly do: 'remove-machine'; readonly key: string }
   /** `tidy` makes the members and the table agree, and `choose-voters` keeps the number of voting machines odd */
@@ -25,13 +25,13 @@ export interface StoreMember {
 
 /** The members of the store, as one machine sees them. */
 export interface ObservedMembers {
-  /** from a majority */
+  /** as reported by a majority */
   readonly members: readonly StoreMember[];
   /** by name. Members of other tools are not asked */
   readonly views: Readonly<Record<string, Asked<MemberView>>>;
-  /** of this machine's replicas, and of those that leave on other machines */
+  /** the roles of this machine's replicas, and of leaving replicas on other machines */
   readonly roles: ReplicaRoles;
-  /** the causes, by the names of this machine's replicas that must heal */
+  /** the cause of the damage for each of this machine's replicas that must heal */
   readonly damaged: Readonly<Record<string, string>>;
   /** this machine's replicas whose healing is unfinished */
   readonly healing: readonly string[];
@@ -47,7 +47,7 @@ const memberIn = ({ members }: ObservedMembers, name: string) => members.find((m
 const votersIn = ({ members }: ObservedMembers): string[] =>
   members.filter(({ isLearner }) => !isLearner).map(({ name }) => name);
 
-/** A member that nobody asked is not known to be down, so the store decides about it. */
+/** A member that was not asked does not count as down, which leaves the decision to the store. */
 function isDown({ views }: ObservedMembers, name: string): boolean {
   const view = answerOf(views[name]);
   if (view === undefined) return views[name]?.state === 'no answer';
@@ -74,7 +74,7 @@ function orderOfRemoval(observed: ObservedMembers, leaving: readonly string[]): 
       throw refusal(`without ${name}, the healthy replicas would be no majority. ${startAdvice(observed, down)}`);
     }
   }
-  // these run no API server, and only a removal gives them one again
+  // leaving replicas run no API server, and get one again only after their member is removed
   if (order.length > 0 && voters.every((name) => observed.roles[name] === 'leaves')) {
     throw refusal(
       `the replacement of ${voters.join(', ')} was interrupted. First finish it with \`kuorum up\` on its machine`,
@@ -83,7 +83,7 @@ function orderOfRemoval(observed: ObservedMembers, leaving: readonly string[]): 
   return order;
 }
 
-/** Returns the steps that make a replica without a vote a voter. Throws if the store would refuse a new member. */
+/** Returns the steps that turn a non-voting replica into a voter. Throws if the store would refuse a new member. */
 function admit(observed: ObservedMembers, replica: string, isNew: boolean): Step[] {
   const down = votersIn(observed).filter((name) => name !== replica && isDown(observed, name));
   if (isNew && down.length > 0) {
@@ -162,7 +162,7 @@ function heal(observed: ObservedMembers): Step[] {
 
 const removeElsewhere = (replica: string): Step => ({ do: 'remove', replica, data: 'elsewhere', next: 'gone' });
 
-/** The members go before the table, because the store may need their votes for that. */
+/** Removes the members before the table entry, because the store may need their votes for their removal. */
 function removeMachine(observed: ObservedMembers, table: Machines, key: string): Step[] {
   const gone = table.machines.find((machine) => machine.key === key);
   if (gone === undefined) return [{ do: 'remove-nodes' }];
@@ -224,8 +224,11 @@ function chooseVoters(observed: ObservedMembers, table: Machines): Step[] {
   ];
 }
 
-/** Returns the steps that fulfil the wish. Throws a UserError with cause and cure if they would harm the cluster. */
-export function planMembers(wish: MemberWish, observed: ObservedMembers): Step[] {
+/**
+ * Returns the steps that carry out the request.
+ * Throws a UserError with the cause and the fix if they would harm the cluster.
+ */
+export function planMembers(wish: MemberRequest, observed: ObservedMembers): Step[] {
   const { table } = observed;
   switch (wish.do) {
     case 'add':

@@ -63,7 +63,10 @@ export function checkOthersAreLost(table: Machines, reports: Reports, own: OwnDa
 }
 
 export interface ObservedForRecovery {
-  /** this machine's replicas and link that run. While there are any, nobody reads the data or asks other machines */
+  /**
+   * this machine's running replicas and link.
+   * While any of them runs, the data is not read and other machines are not asked
+   */
   readonly running: readonly string[];
   /** true if a replica has ever had data */
   readonly hasStarted: boolean;

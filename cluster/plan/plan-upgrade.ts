@@ -8,14 +8,14 @@ import type { Observed } from './observe.ts';
 import type { Plan } from './plan.ts';
 import type { Step } from './steps/steps.ts';
 
-export interface UpgradeWish {
+export interface UpgradePlanInput {
   /** the replica that leads now */
   readonly leader: string | undefined;
   /** the healthy replicas of other machines */
   readonly reached?: readonly string[];
   /** the replicas that vote according to the store. After an interrupted promotion, the table of machines lacks some */
   readonly voting?: readonly string[];
-  /** restarts replicas even if the others are no majority */
+  /** restarts replicas even if the others are not a majority */
   readonly allowsOutage: boolean;
 }
 
@@ -24,7 +24,7 @@ export interface UpgradeWish {
  * kubelets must not be newer than API servers, and their leader is the last of them, so that the leadership moves once.
  * Stopped components stay down.
  */
-export function planUpgrade(layout: Layout, observed: Observed, wish: UpgradeWish): Plan {
+export function planUpgrade(layout: Layout, observed: Observed, wish: UpgradePlanInput): Plan {
   const { leader, reached = [], voting = [], allowsOutage } = wish;
   const { processes, members, outdated, dueCertificates } = observed;
   const paused = Object.keys(processes).filter((name) => processes[name] === 'paused');

@@ -17,7 +17,7 @@ import type { Wanted } from './wanted.ts';
 export interface Plan {
   readonly wanted: Wanted;
   readonly steps: readonly Step[];
-  /** tells the user about wishes that the steps do not fulfil */
+  /** tells the user about requested changes that the steps do not make */
   readonly notes: readonly string[];
   /** the components that do not run yet. A failed run stops them again */
   readonly stopped: readonly string[];
@@ -25,7 +25,7 @@ export interface Plan {
   readonly ranBefore: boolean;
   /** the replicas of which a majority must start */
   readonly voters: readonly string[];
-  /** true for the first start, at which every failure counts, because there is no data to lose yet */
+  /** true for the first start, where every failure is fatal, because there is no data to lose yet */
   readonly isNew: boolean;
 }
 
@@ -48,7 +48,7 @@ function processSteps(layout: Layout, observed: Observed): Step[] {
   const starts = components.filter(({ was }) => was === 'stopped').map(({ component }) => component);
   const mayStartRouter = observed.mayNeedRouter && !observed.needsRouter && stateIn(observed, routerName) === 'stopped';
   const opener = mayStartRouter ? layout.nodes.find(({ name }) => starts.includes(name))?.name : undefined;
-  // the others may need their votes
+  // start replicas that are leaving or half joined too, because the others may need their votes
   const changing = [...replicasThat(layout, observed, 'leaves'), ...(observed.halfJoined ?? [])].filter(
     (name) => stateIn(observed, name) === 'stopped',
   );
@@ -70,7 +70,7 @@ function processSteps(layout: Layout, observed: Observed): Step[] {
   ];
 }
 
-/** Returns the layout while the plan runs, in which replicas that leave still have their places. */
+/** Returns the layout while the plan runs, which still includes the replicas that are leaving. */
 export const layoutDuring = (config: ClusterConfig, places = 0): Layout => layoutOf(config, placesOf(config, places));
 
 /** Returns the running components that must stop. A fleet reads its nodes only at its start. */
@@ -120,7 +120,7 @@ export function plan(wanted: Wanted, found: Observed): Plan {
   const layout = layoutDuring(config, found.places);
   const resize = resizeOf(layout, found);
   const surplus = surplusOf(layout, found);
-  /** the state that the steps after `save` find */
+  /** the state as the steps after `save` will see it */
   const observed: Observed = {
     ...found,
     members: { ...found.members, ...Object.fromEntries(resize.added.map((name) => [name, 'joins'])) },

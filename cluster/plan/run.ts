@@ -15,14 +15,14 @@ import { stopComponents } from '../processes/stop-components.ts';
 import { observeMembers } from './observe-members.ts';
 import { damagedReplicas, replicasToHeal } from '../members/lost-replicas.ts';
 import { observe } from './observe.ts';
-import { type MemberWish, planMembers } from './plan-members.ts';
+import { type MemberRequest, planMembers } from './plan-members.ts';
 import { type Plan, layoutDuring, plan } from './plan.ts';
 import { StartOutcome } from './start-outcome.ts';
 import { type Run, type RunOptions, skipTheRest } from './steps/step-kind.ts';
 import { type Step, kindOf, stepText } from './steps/steps.ts';
 
 const quiet = (): void => {};
-/** The name under which the outcome of a start has the fault of a change of members. */
+/** The key under which a start's outcome records a failed membership change. */
 const membersFault = 'members';
 
 /** Gives `work` the state of a new run, and releases the lease and the connection afterwards. */
@@ -73,19 +73,25 @@ export async function performSteps(steps: readonly Step[], run: Run): Promise<vo
   for (const step of steps) await performStep(step, run);
 }
 
-/** Observes the store, and returns the steps for a wish. Changes nothing. */
-export const planWish = async (layout: Layout, wish: MemberWish, { changeTable }: RunOptions = {}): Promise<Step[]> =>
-  planMembers(wish, await observeMembers(layout, changeTable));
+/** Observes the store, and returns the steps for a membership change. Changes nothing. */
+export const planMemberRequest = async (
+  layout: Layout,
+  wish: MemberRequest,
+  { changeTable }: RunOptions = {},
+): Promise<Step[]> => planMembers(wish, await observeMembers(layout, changeTable));
 
-/** Takes the lease, and then plans and performs a wish. Resolves with the folders of the data that it has set aside. */
+/**
+ * Takes the lease, and then plans and performs a membership change.
+ * Resolves with the folders of the data that it has set aside.
+ */
 export const changeMembers = (
   layout: Layout,
-  wish: MemberWish,
+  wish: MemberRequest,
   options: RunOptions,
 ): Promise<ReadonlyMap<string, string>> =>
   withRun(layout, options, async (run) => {
     await run.lease.hold();
-    await performSteps(await planWish(layout, wish, options), run);
+    await performSteps(await planMemberRequest(layout, wish, options), run);
     return run.oldData;
   });
 
@@ -96,11 +102,11 @@ export const changeMembers = (
 async function heal(run: Run): Promise<void> {
   const { layout, lease, options } = run;
   if (Object.keys(damagedReplicas(layout)).length > 0) checkDamage(layout);
-  if (options.withLock && replicasToHeal(layout).length > 0) await planWish(layout, { do: 'heal' }); // do not take the lock in vain
+  if (options.withLock && replicasToHeal(layout).length > 0) await planMemberRequest(layout, { do: 'heal' }); // throws early, so that the lock is not taken for nothing
   while (replicasToHeal(layout).length > 0) {
     const promotion = await run.withLock(async () => {
       await lease.hold();
-      const steps = await planWish(layout, { do: 'heal' });
+      const steps = await planMemberRequest(layout, { do: 'heal' });
       const at = steps.findIndex((step) => step.do === 'promote');
       await performSteps(steps.slice(0, at), run);
       return steps[at];
@@ -115,7 +121,7 @@ export const healReplicas = (layout: Layout, options: RunOptions): Promise<void>
 
 /**
  * Performs the steps of a start.
- * After a failed change of members it skips the other such steps, and the cluster keeps running as it is.
+ * After a membership step fails, it skips the remaining membership steps, and the cluster keeps running as it is.
  */
 async function performStart({ steps, stopped, voters }: Plan, run: Run): Promise<readonly string[]> {
   const { layout } = run;
@@ -124,7 +130,7 @@ async function performStart({ steps, stopped, voters }: Plan, run: Run): Promise
   try {
     for (const step of steps) {
       if (kindOf(step).changesMembers !== true) {
-        await run.lease.release(); // the changes of members stand together
+        await run.lease.release(); // membership steps are consecutive, so the lease is not needed here
         if ((await performStep(step, run)) === skipTheRest) break;
       } else if (!faults.has(membersFault)) {
         run.options.signal?.throwIfAborted();
@@ -134,7 +140,7 @@ async function performStart({ steps, stopped, voters }: Plan, run: Run): Promise
       }
     }
   } catch (error) {
-    // do not stop components that have ended by themselves, so that the status still shows why
+    // do not stop components that have exited on their own, so that the status still shows why
     const started = stopped.filter((name) => stateOf(layout, name).pid !== undefined);
     if (started.length > 0) await stopComponents(layout, started);
     refuseRemoved(findState(layout.dataDir)?.config ?? layout.config);

@@ -7,15 +7,15 @@ import type { Layout } from '../state/layout/layout.ts';
 import type { Observed } from './observe.ts';
 import type { Step } from './steps/steps.ts';
 
-/** How the replicas change. All lists have names. */
+/** How the replicas change. Both lists contain replica names. */
 export interface Resize {
-  /** get a new, empty member */
+  /** the replicas that get a new, empty member */
   readonly added: readonly string[];
   /** the last one first */
   readonly leaving: readonly string[];
 }
 
-/** Compares the replicas that have a place with those that `layout.config` wants. */
+/** Compares the existing replicas with those that `layout.config` wants. */
 export function resizeOf({ config, replicas }: Layout, { stored, places, members }: Observed): Resize {
   if (config.machines !== undefined) return { added: [], leaving: [] }; // the links decide
   const names = replicas.map(({ name }) => name);
@@ -38,7 +38,7 @@ export function resizeOf({ config, replicas }: Layout, { stored, places, members
 export function memberSteps(layout: Layout, { members }: Observed, { leaving }: Resize): Step[] {
   const { machines, replicas } = layout.config;
   const kept = layout.replicas.slice(0, machines ? undefined : replicas).map(({ name }) => name);
-  // a link finishes the removals with which a machine keeps only one replica
+  // a link finishes the removals that reduce a machine to one replica
   const isLinksWork = machines !== undefined && kept.length > 1 && machines.machines.filter(isVoting).length >= 3;
   // the member of an interrupted removal may be gone, so the removal must finish before the replica joins again
   const again = kept.filter((name) => !isLinksWork && (members[name] === 'leaves' || members[name] === 'left'));

@@ -8,7 +8,7 @@ interface StartOutcomeOptions {
   readonly members: readonly string[];
   /** how many of them must work */
   readonly quorum: number;
-  /** true for the first start, at which every failure counts, because there is no data to lose yet */
+  /** true for the first start, where every failure is fatal, because there is no data to lose yet */
   readonly isNew: boolean;
   readonly progress: Progress;
 }

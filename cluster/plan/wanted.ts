@@ -37,13 +37,16 @@ export interface Wanted {
 
 interface WantedByUser extends Wanted {
   readonly origin: Origin;
-  /** tells the user which settings of files count */
+  /** tells the user which file and settings are in effect */
   readonly notes: readonly string[];
 }
 
 type Described = Pick<FoundFolder, 'file' | 'description'>;
 
-/** Returns the file of `-f`. Else an existing cluster keeps to the file of its last start. It reads no file twice. */
+/**
+ * Returns the file of `-f`. Without `-f`, an existing cluster keeps using the file of its last start.
+ * It reads no file twice.
+ */
 function fileOf(options: UpOptions, place: FoundFolder, last: string | undefined, isNew: boolean): Described {
   const lastPath = last === undefined ? undefined : resolve(place.folder, last);
   const named = options.file ?? (lastPath && existsSync(lastPath) ? relative('.', lastPath) : undefined);

@@ -8,14 +8,15 @@ export const componentEnvironment = {
 };
 
 /**
- * With NODE_EXTRA_CA_CERTS, Node.js parses all authorities at its start, which takes longer than the rest of it. Nodes
- * need them only for pulls, which read the variable themselves. So their processes start with it under another name.
+ * With NODE_EXTRA_CA_CERTS, Node.js parses all CA certificates at startup, which takes longer than the rest of its
+ * startup. Nodes need them only for image pulls, which read the variable themselves. So their processes start with it
+ * under another name.
  */
-export const postponedAuthorities = (): Record<string, string | undefined> => ({
+export const postponedCaCerts = (): Record<string, string | undefined> => ({
   NODE_EXTRA_CA_CERTS: undefined,
   KUORUM_EXTRA_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'],
 });
 
-export function restoreAuthorities({ env } = process): void {
+export function restoreCaCerts({ env } = process): void {
   if (env['KUORUM_EXTRA_CA_CERTS'] !== undefined) env['NODE_EXTRA_CA_CERTS'] = env['KUORUM_EXTRA_CA_CERTS'];
 }

@@ -7,8 +7,8 @@ import { namespacesOf } from './real-nodes.ts';
 /** Sends signals to components. For a node with real containers, they go to all its processes. */
 
 /**
- * Kills a component, and a node like a power cut. `kubeletOnly` keeps the containers running.
- * Resolves with the process number when all processes have ended.
+ * Kills a component. For a node, this is like a power cut. `kubeletOnly` keeps the containers running.
+ * Resolves with the PID when all processes have ended.
  */
 export async function killComponent(layout: Layout, component: string, kubeletOnly = false): Promise<number> {
   const node = namespacesOf(layout).initOf(component);
@@ -40,7 +40,7 @@ export const pauseComponent = (layout: Layout, component: string): Promise<numbe
 export const resumeComponent = (layout: Layout, component: string): Promise<number> =>
   signalAll(layout, component, 'SIGCONT');
 
-/** As for nginx. Processes that do not know it yet ignore it. */
+/** The same signal as in nginx. Processes that do not handle it yet ignore it. */
 const endClientsSignal = 'SIGWINCH';
 const endClientsTimeoutMs = 30_000;
 const pollMs = 50;

@@ -4,7 +4,7 @@ import { exitMessage } from './exit-message.ts';
 const line = (fields: object): string => JSON.stringify({ level: 30, component: 'replica-1', ...fields });
 const ready = line({ msg: 'ready' });
 
-void t.test('exitMessage finds a component’s reason for its end', (t) => {
+void t.test('exitMessage finds the reason why a component exited', (t) => {
   t.equal(
     exitMessage([ready, 'kuorum: replica-1 could not start: port 7010 is in use']),
     'replica-1 could not start: port 7010 is in use',

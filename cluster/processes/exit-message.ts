@@ -19,7 +19,7 @@ function parsed(line: string): LogLine | undefined {
 }
 
 /** Returns the message, with the first line of the error if that adds information. */
-function wordsOf({ msg = '', error = '' }: LogLine): string {
+function summaryOf({ msg = '', error = '' }: LogLine): string {
   const [first = ''] = error.split('\n');
   return first === '' || msg.includes(first) ? msg : `${msg}: ${first}`;
 }
@@ -37,7 +37,7 @@ export function exitMessage(lines: readonly string[]): string | undefined {
     if (isLast && entry.msg === 'stopping' && entry.signal !== undefined)
       return `another program sent it ${entry.signal}`;
     if ((entry.level ?? 0) >= errorLevel)
-      return `${wordsOf(entry)}${entry.time === undefined ? '' : ` (${entry.time})`}`;
+      return `${summaryOf(entry)}${entry.time === undefined ? '' : ` (${entry.time})`}`;
     isLast = false;
   }
   return undefined;

@@ -9,7 +9,7 @@ import type { Layout } from '../state/layout/layout.ts';
 import { clustersFolder } from '../state/project/state-home.ts';
 
 /**
- * Returns the path at each place at which this machine has mounted it.
+ * Returns every path under which this machine has mounted `path`.
  * WSL2, for example, shows all files below /mnt/wslg/distro again.
  */
 function everywhere(path: string): string[] {
@@ -32,7 +32,7 @@ function homes(): string[] {
   return found.filter((home) => home.startsWith('/') && home !== '/').flatMap(everywhere);
 }
 
-/** Returns what the volumes of this cluster's pods must not show. */
+/** Returns the host paths that the volumes of this cluster's pods must not expose. */
 export function hiddenPathsOf({ dataDir, config }: Layout): HiddenPaths {
   const { hideHome, readablePaths, writablePaths } = config.nodes;
   const ofKuorum = [dataDir, imagesFolder(), dirname(clustersFolder()), config.store.keyFile]

@@ -15,7 +15,7 @@ export function noteAnswering(layout: Layout, machines: readonly Machine[]): voi
   writeWholeSync(fileOf(layout), JSON.stringify({ pid: process.pid, keys }), { isDurable: false });
 }
 
-/** Returns the keys of the machines that answer, with this one. None until the link is ready. */
+/** Returns the keys of the machines that answer, including this one. None until the link is ready. */
 export function answeringMachines(layout: Layout): string[] {
   try {
     const { pid, keys } = JSON.parse(readFileSync(fileOf(layout), 'utf8')) as { pid: number; keys: string[] };
@@ -45,7 +45,7 @@ export function mayAnswer(layout: Layout, replica: string): boolean {
   return machine ? answeringMachines(layout).includes(machine.key) : stateOf(layout, replica).state === 'running';
 }
 
-/** Returns the names of the voting machines that do not answer, if the others are no majority. */
+/** Returns the names of the voting machines that do not answer, if the others are not a majority. */
 export function awaitedMachines(layout: Layout): string[] {
   const { machines } = layout.config;
   if (machines === undefined) return [];

@@ -3,7 +3,7 @@ import { routerName, componentsOf } from '../state/layout/layout.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { hasNodeNetwork } from '../state/layout/node-network.ts';
 
-/** True if the cluster's pods need the process that connects them with the API, names and addresses outside. */
+/** True if the cluster's pods need the router, which connects them with the API, DNS and outside networks. */
 export const hasRouter = (layout: Layout): boolean =>
   hasNodeNetwork(layout) && layout.nodes.some((node) => runtimeOf(node)?.endpoint === 'oci');
 

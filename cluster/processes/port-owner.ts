@@ -70,7 +70,7 @@ function askLsof(port: number): PortOwner | undefined {
 
 /**
  * Returns the process that listens on a TCP port.
- * Undefined if that is unknown, for example because only root can see another user's.
+ * Undefined if that is unknown, for example because only root can inspect another user's processes.
  */
 export function portOwner(port: number): PortOwner | undefined {
   try {

@@ -9,7 +9,7 @@ import { routerName, componentsOf, fleetName } from '../state/layout/layout.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { childrenOf, processStartOf, processStateOf } from '../../base/system/process-table.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
-import { componentEnvironment, postponedAuthorities } from './component-environment.ts';
+import { componentEnvironment, postponedCaCerts } from './component-environment.ts';
 import { ownBuild, ownProgram } from '../state/layout/own-program.ts';
 
 /** The record of a component's process in <data-dir>/run. No other process has to supervise it. */
@@ -23,7 +23,7 @@ interface RunFile {
   readonly killed?: boolean;
   /** true once a command has begun to stop it */
   readonly isStopping?: boolean;
-  /** the damage of its data that has ended a replica */
+  /** the data damage that stopped a replica */
   readonly damage?: string;
   /** true if the process is a shell that restarts the component, which is its only child */
   readonly restarts?: boolean;
@@ -109,7 +109,7 @@ const smallHeap = ['--max-semi-space-size=1', '--optimize-for-size'];
  */
 const steadyHeap = ['--no-memory-reducer'];
 
-/** V8 would let the space for new objects grow to 48 MB, which only a replica's throughput needs. */
+/** V8 would let the young generation grow to 48 MB. Only a replica needs that much for its throughput. */
 const smallNursery = '--max-semi-space-size=1';
 
 function heapFlagsOf(component: string): readonly string[] {
@@ -133,7 +133,7 @@ export function programOf(layout: Layout, component: string): ComponentProgram {
     environment: {
       ...componentEnvironment,
       ...process.env,
-      ...(other === undefined && (component === routerName || component.startsWith('node-')) && postponedAuthorities()),
+      ...(other === undefined && (component === routerName || component.startsWith('node-')) && postponedCaCerts()),
       NOTIFY_SOCKET: undefined, // only `kuorum up` itself notifies systemd
       // components cannot start others whose environment they do not know
       KUORUM_FRONT_HEALS: layout.environment === undefined ? '1' : undefined,
@@ -204,7 +204,7 @@ export const buildOf = (layout: Layout, component: string): string | undefined =
 export const hasNoClients = (layout: Layout, replica: string): boolean =>
   readRun(layout, replica)?.hasNoClients === true;
 
-/** Returns the damage that has ended a replica's last run. */
+/** Returns the damage that ended a replica's last run. */
 export function notedDamageOf(layout: Layout, replica: string): string | undefined {
   const damage = readRun(layout, replica)?.damage;
   return damage !== undefined && stateOf(layout, replica).state === 'stopped' ? damage : undefined;
@@ -272,7 +272,7 @@ export async function stopProcesses(layout: Layout, components: readonly string[
   for (const component of components) forgetRun(layout, component);
 }
 
-/** Lets a component count as stopped by a command. */
+/** Deletes a component's run record, so that it counts as stopped by a command. */
 export const forgetRun = (layout: Layout, component: string): void =>
   rmSync(runFileOf(layout, component), { force: true });
 

@@ -42,17 +42,17 @@ async function chosenRuntime(layout: Layout, node: NodePlace): Promise<RuntimeCh
   return runtimeForNode(layout, node).catch(() => undefined);
 }
 
-/** Variables with folders of this machine, which a node does not have. */
-const ofMachine = ['TMPDIR', 'TMP', 'TEMP', 'XDG_RUNTIME_DIR'];
+/** Environment variables that name folders of this machine, which do not exist in a node. */
+const machineFolderVariables = ['TMPDIR', 'TMP', 'TEMP', 'XDG_RUNTIME_DIR'];
 
 /** Returns shell commands that replace the shell by the program, with this environment. */
 export function programText({ words, environment }: ComponentProgram, logFile: string): string {
   const exports = Object.entries(environment)
-    .filter(([name]) => !ofMachine.includes(name) && /^[A-Za-z_]\w*$/.test(name))
+    .filter(([name]) => !machineFolderVariables.includes(name) && /^[A-Za-z_]\w*$/.test(name))
     // the shell has the variables of the command that started its namespaces
     .map(([name, value]) => (value === undefined ? `unset ${name}` : `export ${name}=${shellQuote(value)}`));
   return [
-    `unset ${ofMachine.join(' ')} NODE_EXTRA_CA_CERTS`,
+    `unset ${machineFolderVariables.join(' ')} NODE_EXTRA_CA_CERTS`,
     ...exports,
     `exec ${words.map(shellQuote).join(' ')} >>${shellQuote(logFile)} 2>&1`,
   ].join('\n');
@@ -63,8 +63,8 @@ const pollsMax = 1000;
 const begunFileOf = ({ runDir }: Layout): string => join(runDir, `${routerName}.begun`);
 
 /**
- * Returns the shell program that runs the router process in the network around all nodes, and restarts it after each
- * end.
+ * Returns the shell program that runs the router process in the network around all nodes, and restarts it whenever it
+ * exits.
  */
 const routerText = (layout: Layout): string => `again=false
 while :; do
@@ -76,7 +76,7 @@ ${programText(programOf(layout, routerName), logFileOf(layout, routerName))}
 again=true
 done`;
 
-/** The current starts of router processes by the cluster's folder, because nodes that start together share one. */
+/** Router starts in progress, by cluster folder. Nodes that start together share one start. */
 const routerStarts = new Map<string, Promise<void>>();
 
 async function startRouter(layout: Layout): Promise<void> {

@@ -5,13 +5,13 @@ import { UserError } from '../../base/user-error.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { onFreePorts } from './free-port.ts';
 
-/** Below the range that the kernel gives to connections. */
+/** Below the kernel's ephemeral port range. */
 const firstPort = 20_000;
 const blockPorts = 100;
 const blocks = 120;
 const triesMax = 1000;
 
-/** Listens until this process ends. False: another one does. */
+/** Listens on the port until this process exits. Resolves with false if the port is already in use. */
 const holdPort = (port: number): Promise<boolean> =>
   new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy());
@@ -22,7 +22,7 @@ const holdPort = (port: number): Promise<boolean> =>
 
 /**
  * Reserves a hundred ports for a cluster, and returns the first. Test files start their clusters at the same moment,
- * when all ports are still free: the last port of a block tells whose it is.
+ * when all ports are still free, so a process claims a block by listening on its last port.
  */
 export async function reservePorts(random: Random): Promise<number> {
   for (let tries = 0; tries < triesMax; tries++) {

@@ -1,7 +1,7 @@
 import type { InitProcess } from '../../node/namespaces/init-process.ts';
 import { resumeComponent } from './component-signals.ts';
 import { linkName } from '../state/config/machine-table.ts';
-import { endOfPodsMs } from '../state/layout/kubelet-configuration.ts';
+import { podShutdownMs } from '../state/layout/kubelet-configuration.ts';
 import { routerName } from '../state/layout/layout.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { stateOf, stopProcesses, untilGone } from './processes.ts';
@@ -11,7 +11,7 @@ const defaultGraceMs = 10_000;
 
 /**
  * Stops components, and kills those that still run after `graceMs`.
- * Nodes end with all their processes, and the last node with the namespaces around all nodes.
+ * Stopping a node ends all its processes. Stopping the last node also removes the namespaces around all nodes.
  */
 export async function stopComponents(
   layout: Layout,
@@ -19,15 +19,15 @@ export async function stopComponents(
   graceMs = defaultGraceMs,
 ): Promise<void> {
   const namespaces = namespacesOf(layout);
-  // paused containers could not end
+  // resume first, because paused containers cannot exit
   const paused = components.filter((name) => namespaces.initOf(name).pid !== undefined && isPaused(layout, name));
   await Promise.all(paused.map((name) => resumeComponent(layout, name)));
   const withoutKubelet = components.filter(
     (name) => namespaces.initOf(name).pid !== undefined && stateOf(layout, name).pid === undefined,
   );
   const nodes = layout.nodes.filter(({ name }) => components.includes(name));
-  const podsMs = Math.max(0, ...nodes.map(endOfPodsMs));
-  // stop the nodes first, because they report the end of their pods to the API server
+  const podsMs = Math.max(0, ...nodes.map(podShutdownMs));
+  // stop the nodes first, because they report their pods' termination to the API server
   const names = nodes.map(({ name }) => name);
   await Promise.all([
     stopProcesses(layout, names, graceMs + podsMs),
@@ -58,7 +58,7 @@ for _ in $(seq 50); do
   sleep 0.1
 done`;
 
-/** Ends a node's containers, by its kubelet if that still runs. */
+/** Ends a node's containers, through its kubelet if that is still running. */
 async function endContainers(node: InitProcess): Promise<void> {
   const pid = await node.run('end', askToEnd);
   if (pid !== undefined) await untilGone(pid);

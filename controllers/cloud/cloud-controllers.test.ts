@@ -26,7 +26,7 @@ void t.test('the provider in the docs conforms, and is quoted correctly', async 
   for (const { title, run } of providerChecks(myProvider(context), { node: node1 })) await t.resolves(run(), title);
 });
 
-void t.test('a provider that forgets its load balancers does not conform', async (t) => {
+void t.test('a provider that does not delete its load balancers does not conform', async (t) => {
   const good = myProvider(context);
   const bad = { ...good, loadBalancers: good.loadBalancers && { ...good.loadBalancers, delete: async () => {} } };
   const results = await Promise.allSettled(providerChecks(bad).map(({ run }) => run()));

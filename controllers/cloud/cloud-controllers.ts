@@ -21,7 +21,10 @@ type CloudControllerFactory = (
   settings: CloudSettings,
 ) => Controller | undefined;
 
-/** Names as cloud-controller-manager's `--controllers`. undefined: the provider has no such part. */
+/**
+ * The names match cloud-controller-manager's `--controllers`.
+ * A factory returns undefined if the provider lacks that part.
+ */
 const makers: Readonly<Record<string, CloudControllerFactory>> = {
   'cloud-node-controller': (context, { instances }, settings) =>
     instances && cloudNodeController(context, instances, settings),

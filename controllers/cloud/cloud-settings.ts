@@ -1,14 +1,14 @@
 /** The defaults are cloud-controller-manager's. */
 export interface CloudSettings {
-  /** time between questions for the addresses and labels of a node; undefined: the controller asks once */
+  /** how often to poll the provider for a node's addresses and labels; undefined: only once */
   readonly nodeStatusPeriodMs: number | undefined;
-  /** time between questions for the machine of a node that is not ready */
+  /** how often to poll the provider for the machine of a node that is not ready */
   readonly nodeMonitorPeriodMs: number;
   /** time between checks of all routes; undefined: only when nodes change */
   readonly routePeriodMs: number | undefined;
   /** the controller changes routes in these ranges only */
   readonly clusterCidrs: readonly string[];
-  /** whether new nodes get the ranges for their pods that the provider names */
+  /** whether new nodes get their pod CIDRs from the provider */
   readonly takesNodeRanges: boolean;
 }
 

@@ -7,7 +7,9 @@ import type { CloudProvider, ProviderFactory } from './provider.ts';
 
 type ImportFile = (file: string) => Promise<{ default?: unknown }>;
 
-/** The bundle cannot import files by itself: a module in `bin` does it. Threads run from `dist`, beside that folder. */
+/**
+ * The bundle cannot import files by itself: a module in `bin` does it. Threads run from `dist`, which is next to `bin`.
+ */
 function importer(program = process.argv[1] ?? ''): ImportFile {
   const path = join(dirname(program), '..', 'bin', 'import-provider.cjs');
   if (existsSync(path)) return createRequire(path)(path) as ImportFile;

@@ -28,7 +28,7 @@ export interface InstanceMetadata {
   readonly providerId: string;
   /** These replace the kubelet's addresses of the same types. */
   readonly addresses: readonly NodeAddress[];
-  /** of the node's pods, one of each family; only asked for with `--cidr-allocator-type=CloudAllocator` */
+  /** the node's pod CIDRs, one per IP family; only used with `--cidr-allocator-type=CloudAllocator` */
   readonly podCidrs?: readonly string[];
   readonly instanceType?: string;
   readonly zone?: string;
@@ -66,7 +66,7 @@ export interface ProviderContext {
   readonly log: Log;
   /** all Services of the cluster, as they are known now */
   readonly services: () => readonly Service[];
-  /** Creates a Warning event of the Service, which `kubectl describe` shows. */
+  /** Creates a Warning event for the Service, which `kubectl describe` shows. */
   readonly warn: (service: Service, reason: string, message: string) => void;
 }
 

@@ -1,9 +1,9 @@
 import type { Controller } from './controller-context.ts';
 
-/** Something that controllers share and that must stop with them, or a controller. */
+/** A controller, or a shared helper that must stop together with the controllers. */
 type Part = Pick<Controller, 'stop'> & Partial<Controller>;
 
-/** Makes one controller of several tasks that Kubernetes gives to one. */
+/** Combines several parts into one controller, for tasks that Kubernetes assigns to a single controller. */
 export const combinedController = (...parts: readonly Part[]): Controller => ({
   start: () => parts.forEach((part) => part.start?.()),
   stop: async () => void (await Promise.all(parts.map((part) => part.stop()))),

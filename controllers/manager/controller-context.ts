@@ -14,7 +14,7 @@ export interface NodeRanges {
   readonly clusterCidrs: readonly string[];
   /** the prefix length of a node's range, for each of `clusterCidrs` */
   readonly maskSizes: readonly number[];
-  /** no node gets addresses of Services */
+  /** the Service CIDRs, which are never allocated to a node */
   readonly serviceCidrs: readonly string[];
 }
 
@@ -22,7 +22,7 @@ export interface NodeRanges {
 export interface ControllerSettings {
   /** the PEM of the CA that pods trust, published as kube-root-ca.crt */
   readonly rootCa?: string;
-  /** a node without a sign of life for this long becomes Unknown; default 40 s */
+  /** a node without a heartbeat for this long becomes Unknown; default 40 s */
   readonly nodeMonitorGraceMs: number;
   readonly nodeMonitorPeriodMs: number;
   /** the number of nodes per second in a zone whose pods may be evicted */
@@ -32,18 +32,18 @@ export interface ControllerSettings {
   readonly podGcPeriodMs: number;
   /** the limit of finished pods; the oldest are deleted first */
   readonly terminatedPodsMax: number;
-  /** the interval of the search for new resource types */
+  /** how often discovery runs to find new resource types */
   readonly discoveryPeriodMs: number;
-  /** the interval at which the use of quotas is counted again */
+  /** the interval at which quota usage is recalculated */
   readonly quotaSyncPeriodMs: number;
-  /** the PEM of the authority that signs CertificateSigningRequests; without it, none are signed */
+  /** the PEM of the CA that signs CertificateSigningRequests; without it, none are signed */
   readonly clusterSigning?: { readonly cert: string; readonly key: string };
   /** the longest lifetime of such certificates */
   readonly clusterSigningSeconds: number;
   readonly csrCleanerPeriodMs: number;
   /**
-   * automatically created tokens of service accounts that nobody uses for so long become invalid, and after another
-   * such time, they go
+   * auto-generated service account tokens that are unused for this long become invalid, and are deleted after the same
+   * time again
    */
   readonly legacyTokenCleanUpMs: number;
   /** the pod ranges for new nodes; without them, nodes get none */
@@ -68,7 +68,7 @@ export const defaultSettings: ControllerSettings = {
   autoscaling: autoscalerDefaults,
 };
 
-/** The services of every controller. A context lasts for one term of leadership. */
+/** The dependencies that every controller gets. A context lasts for one term of leadership. */
 export interface ControllerContext {
   readonly client: KubeClient;
   readonly informers: InformerFactory;
@@ -80,7 +80,9 @@ export interface ControllerContext {
   readonly recorder: (component: string) => EventRecorder;
 }
 
-/** A controller acts from `start`, when its caches are full, until `stop`. Before, it only notes what changes. */
+/**
+ * A controller acts from `start`, when its caches are synced, until `stop`. Before `start`, it only records changes.
+ */
 export interface Controller {
   start(): void;
   stop(): Promise<void>;

@@ -82,7 +82,7 @@ void t.test('a Deployment starts, scales, rolls out, rolls back and is deleted w
   await eventually('all gone', () => list(replicaSets).length + list(pods).length === 0);
 });
 
-void t.test('foreground deletion removes dependents first, orphaning lets them go', async (test) => {
+void t.test('foreground deletion removes dependents first, orphaning keeps them', async (test) => {
   const { store, list, create, runPods } = await startCluster(test);
   create(nodes, { metadata: { name: 'n1' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } });
   create(deployments, web(2));
@@ -144,7 +144,7 @@ void t.test('Endpoints and EndpointSlices follow the pods of a service', async (
   await eventually('gone', () => list(endpointSlices).length + list(endpoints).length === 0);
 });
 
-void t.test('a namespace gets its account and CA, and is emptied before it goes', async (test) => {
+void t.test('a namespace gets its service account and CA, and is emptied before it is removed', async (test) => {
   const { store, create, server } = await startCluster(test);
   create(namespaces, { metadata: { name: 'team' } });
   const map = (): ConfigMap | undefined => store.find(configMaps, 'team', 'kube-root-ca.crt');
@@ -177,7 +177,7 @@ void t.test(
     create(pods, { metadata: { name: 'p' }, spec: { nodeName: 'n1' }, status });
     const tolerations = [{ operator: 'Exists' }];
     create(pods, { metadata: { name: 'daemon' }, spec: { nodeName: 'n1', tolerations }, status });
-    // kubelets: also on a slow machine they report their nodes well again
+    // fake kubelets: they report their nodes Ready again if a slow machine has delayed a heartbeat
     const living = new Set(['n2']);
     let beats = 0;
     const beat = (name: string): void => {

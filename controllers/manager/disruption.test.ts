@@ -4,21 +4,24 @@ import type { Pod } from '../../api/types/core-v1.ts';
 import { disruptPod } from './disruption.ts';
 import { startCluster } from './testing/cluster.ts';
 
-void t.test('a pod that has changed meanwhile ends at the first try, but one that replaced it stays', async (test) => {
-  const { client, store, create, patch } = await startCluster(test, { controllers: [] });
-  const find = (): Pod => store.get(pods, 'default', 'a');
-  const known = create(pods, { metadata: { name: 'a', finalizers: ['test/keep'] }, status: { phase: 'Pending' } });
-  patch(pods, 'a', { status: { phase: 'Running' } });
-  const disruption = { reason: 'Test', message: 'ends', fail: false };
-  await disruptPod(client.resource(pods), known, disruption, '2026-01-01T00:00:00Z');
-  const { metadata, status } = find();
-  test.ok(metadata?.deletionTimestamp);
-  test.equal(status?.phase, 'Running');
-  test.hasStrict(status?.conditions, [{ type: 'DisruptionTarget', reason: 'Test' }]);
+void t.test(
+  'a pod that has changed meanwhile is deleted on the first try, but a replacement with its name is kept',
+  async (test) => {
+    const { client, store, create, patch } = await startCluster(test, { controllers: [] });
+    const find = (): Pod => store.get(pods, 'default', 'a');
+    const known = create(pods, { metadata: { name: 'a', finalizers: ['test/keep'] }, status: { phase: 'Pending' } });
+    patch(pods, 'a', { status: { phase: 'Running' } });
+    const disruption = { reason: 'Test', message: 'ends', fail: false };
+    await disruptPod(client.resource(pods), known, disruption, '2026-01-01T00:00:00Z');
+    const { metadata, status } = find();
+    test.ok(metadata?.deletionTimestamp);
+    test.equal(status?.phase, 'Running');
+    test.hasStrict(status?.conditions, [{ type: 'DisruptionTarget', reason: 'Test' }]);
 
-  patch(pods, 'a', { metadata: { finalizers: [] } });
-  create(pods, { metadata: { name: 'a' } });
-  await disruptPod(client.resource(pods), known, disruption, '2026-01-01T00:00:00Z');
-  test.notOk(find().metadata?.deletionTimestamp);
-  test.notOk(find().status?.conditions);
-});
+    patch(pods, 'a', { metadata: { finalizers: [] } });
+    create(pods, { metadata: { name: 'a' } });
+    await disruptPod(client.resource(pods), known, disruption, '2026-01-01T00:00:00Z');
+    test.notOk(find().metadata?.deletionTimestamp);
+    test.notOk(find().status?.conditions);
+  },
+);

@@ -4,10 +4,10 @@ import type { ResourceClient } from '../../client/types.ts';
 import { isPodFinished } from './pod-state.ts';
 
 export interface Disruption {
-  /** why a pod that could run must end, which Jobs read; absent for pods that have ended anyway */
+  /** The reason of the DisruptionTarget condition, which Jobs read. Absent for pods that have already finished. */
   readonly reason?: string;
   readonly message?: string;
-  /** sets the phase Failed, because no kubelet will report the pod's end */
+  /** sets the phase Failed, because no kubelet will report that the pod terminated */
   readonly fail: boolean;
   readonly gracePeriodSeconds?: number;
 }

@@ -1,4 +1,4 @@
 import type { Controller } from './controller-context.ts';
 
-/** Stands for a controller that the settings give nothing to do. */
+/** A no-op in place of a controller that has nothing to do with the current settings. */
 export const idleController: Controller = { start: () => {}, stop: () => Promise.resolve() };

@@ -10,7 +10,9 @@ import type { SlicePlan } from './endpointslice/plan.ts';
 import { Expectations } from './expectations.ts';
 import type { Enqueue, Source } from './watch.ts';
 
-/** The EndpointSlices of one controller, by their service (`namespace/name`), which their changes wake. */
+/**
+ * The EndpointSlices of one controller, by their service (`namespace/name`). A change of a slice enqueues its service.
+ */
 export class ManagedSlices implements Source {
   readonly #managedBy: string;
   readonly #informer: Informer<EndpointSlice>;

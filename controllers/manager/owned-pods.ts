@@ -13,16 +13,16 @@ import { Owners } from './owners.ts';
 import { slowStart } from './slow-start.ts';
 import type { Enqueue, Source } from './watch.ts';
 
-/** by namespace, the pods that nobody controls */
+/** the index of pods without a controller, by namespace */
 const orphans = 'orphans';
 
-/** Each run looks at all pods of an owner, so large ones wait for more changes: 1 ms for so many pods. */
+/** Each sync reads all pods of an owner, so large owners wait to batch changes: 1 ms for every `podsPerMs` pods. */
 const podsPerMs = 50;
 const sizeDelayMsMax = 100;
 
 /**
- * The most changes of pods at the same time, for all owners.
- * An API server refuses what its queues cannot take, and the controller would wait a second before each new try.
+ * The maximum number of concurrent pod writes, across all owners.
+ * An API server rejects requests when its queues are full, and the controller would wait a second before each retry.
  */
 const requestsMax = 150;
 const request = pLimit(requestsMax);
@@ -56,7 +56,7 @@ export class OwnedPods<O extends KubeObject> implements Source {
   readonly #ownerClient: ResourceClient<O>;
   readonly #podClient: ResourceClient<Pod>;
   readonly #expectations: Expectations;
-  /** by owner, the pods that its last run has found */
+  /** the number of pods that the last sync found, by owner */
   readonly #counts = new Map<string, number>();
 
   constructor(context: ControllerContext, options: OwnedPodsOptions<O>) {
@@ -140,8 +140,8 @@ export class OwnedPods<O extends KubeObject> implements Source {
         const pod = await request(() => this.#podClient.create(wanted[i] as Pod));
         this.#succeeded(owner, 'Create', pod);
       } catch (error) {
-        // Only an answer of the API is a failure to report.
-        // A cut connection may just mean that this replica lost the Lease.
+        // Report only errors that the API server returned.
+        // A closed connection may just mean that this replica lost the Lease.
         if (error instanceof ApiError && !isNamespaceTerminating(error))
           this.#failed(owner, 'Create', wanted[i] as Pod, error);
         throw error;

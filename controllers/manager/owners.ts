@@ -7,7 +7,7 @@ export class Owners<O extends KubeObject> {
   readonly #informer: Informer<O>;
   readonly #matcherOf: ((owner: O) => LabelMatcher) | undefined;
 
-  /** Without `matcherOf`, orphans concern nobody. */
+  /** Without `matcherOf`, orphans wake no owner. */
   constructor(informer: Informer<O>, matcherOf?: (owner: O) => LabelMatcher) {
     this.#informer = informer;
     this.#matcherOf = matcherOf;
@@ -21,8 +21,8 @@ export class Owners<O extends KubeObject> {
   }
 
   /**
-   * Returns the owners that must look at a new or changed object: its owner, the one that it had before, and for an
-   * orphan all that could adopt it.
+   * Returns the owners to wake for a new or changed object: its owner, its previous owner, and for an orphan all owners
+   * that could adopt it.
    */
   concernedBy(object: KubeObject, before?: KubeObject): O[] {
     const owner = this.of(object);

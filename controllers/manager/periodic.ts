@@ -8,7 +8,9 @@ export interface PeriodicController extends Controller {
   runSoon(): void;
 }
 
-/** Runs `action` now, again `periodMs` after each end, and when the clock is advanced. Logs failures and continues. */
+/**
+ * Runs `action` now, again `periodMs` after each run ends, and when the clock is advanced. Logs failures and continues.
+ */
 export function periodicController(
   { clock, log }: ControllerContext,
   periodMs: number,

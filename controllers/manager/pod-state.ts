@@ -34,7 +34,7 @@ export function untilAvailableMs(
   nowMs: number,
   correct?: CorrectTime,
 ): number | undefined {
-  // reading thousands of times takes long, and without `minReadySeconds` a ready pod is available
+  // parsing thousands of timestamps is slow, and without `minReadySeconds` a ready pod is available
   if (!minReadySeconds) return undefined;
   const waits = pods.map((pod) => (readySinceMs(pod, correct) ?? -Infinity) + minReadySeconds * 1000 - nowMs);
   const ahead = waits.filter((ms) => ms > 0);

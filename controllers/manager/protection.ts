@@ -9,16 +9,16 @@ export interface Protection<T extends KubeObject> {
   readonly name: string;
   readonly for: ResourceRef<T>;
   readonly finalizer: string;
-  /** the API server may not serve them, and users may remove the finalizer */
+  /** the API server may not serve this resource, and users may remove the finalizer */
   readonly isOptional?: boolean;
   readonly isUsed: (object: T) => boolean | Promise<boolean>;
-  /** Gets a function that returns the keys of the objects that need a check. */
+  /** Receives a function that returns the keys of the objects that need a check. */
   readonly watches?: (due: (namespace?: string) => string[]) => Source[];
 }
 
 /**
  * Removes the protection finalizer from deleted objects that are no longer used.
- * Admission adds it, and this controller to objects from before.
+ * Admission adds the finalizer to new objects, and this controller adds it to older ones.
  */
 export function protectionController<T extends KubeObject>(
   context: ControllerContext,

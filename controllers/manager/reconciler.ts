@@ -47,9 +47,9 @@ export interface ReconcilerOptions<T extends KubeObject> extends Omit<KeyReconci
    * Durations that begin at a stored time need `correct`.
    */
   readonly reconcile: (object: T, key: string, signal: AbortSignal, correct: CorrectTime) => Promise<Requeue>;
-  /** Drops what the controller remembers of a deleted object. */
+  /** Drops the controller's in-memory state for a deleted object. */
   readonly forget?: (key: string) => void;
-  /** Removes what a deleted object leaves in the cluster. */
+  /** Cleans up in the cluster after an object was deleted. */
   readonly gone?: (key: string) => Promise<void>;
 }
 
@@ -99,7 +99,7 @@ export function reconciler<T extends KubeObject>(
       try {
         return await reconcile(object, key, signal, times.of(key));
       } finally {
-        // The object was deleted during the run, which may have noted something since.
+        // The object was deleted during the run, and the run may have stored new state for it since.
         if (find(key)?.metadata?.uid !== object.metadata?.uid) forget(key);
       }
     },

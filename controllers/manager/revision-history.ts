@@ -10,7 +10,10 @@ import type { ControllerContext } from './controller-context.ts';
 import { deleteExactly } from './delete-exactly.ts';
 import { templateHash } from './deployment/template-hash.ts';
 
-/** On a revision, the label has the hash in its name; on a pod, the name of its revision. */
+/**
+ * On a revision, this label contains the hash from the revision's name.
+ * On a pod, it contains the name of the pod's revision.
+ */
 export const revisionLabel = 'controller-revision-hash';
 const nameMax = 223;
 

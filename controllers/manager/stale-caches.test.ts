@@ -1,5 +1,6 @@
 /**
- * Controllers that delete must not trust a cache that lags: what it shows as gone may only be new, or have a namesake.
+ * Controllers that delete must not trust a stale cache: a missing object may just be new, and a deleted one may have
+ * been recreated with the same name.
  */
 import { generateKeyPairSync } from 'node:crypto';
 import t from 'tap';
@@ -21,7 +22,7 @@ import type { ControllerManagerOptions } from './controller-manager.ts';
 async function start(test: Test, controller: string, settings?: ControllerManagerOptions['settings']) {
   const options = { controllers: [controller], leaderElect: false, ...(settings ? { settings } : {}) };
   const cluster = await startCluster(test, options);
-  /** From now on no cache learns of changes at this path. */
+  /** From now on no cache receives changes for this path. */
   const freeze = async (path: string): Promise<void> => {
     await eventually('the cache is filled', () =>
       cluster.server.requests.some((line) => line.startsWith(`GET ${path}?`) && line.includes('watch=true')),
@@ -43,7 +44,7 @@ void t.test('a namespace is not emptied because an earlier one of its name was d
     Boolean(store.get(configMaps, 'team', 'held').metadata?.deletionTimestamp),
   );
   await freeze('/api/v1/namespaces');
-  // another controller manager, or its user, has finished it
+  // another controller manager, or a user, has finalized the namespace
   store.patch(configMaps, 'team', 'held', { metadata: { finalizers: [] } }, '');
   store.patch(namespaces, '', 'team', { spec: { finalizers: [] } }, '');
   store.create(namespaces, '', { metadata: { name: 'team' } });

@@ -5,7 +5,7 @@ import type { KubeObject } from '../../client/types.ts';
 
 interface Seen {
   readonly service: string;
-  /** pod → since when it is ready, or no longer ready */
+  /** pod → the last transition time of its Ready condition */
   readonly pods: ReadonlyMap<string, string>;
 }
 
@@ -13,16 +13,16 @@ const readySince = ({ status }: Pod): string =>
   status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '';
 
 /**
- * Finds out when the change happened that Endpoints and EndpointSlices follow. Monitoring computes from it how long
- * Services take to follow their pods. The times are those of the API, such as `2026-12-24T07:33:40Z`, which sort as
- * text.
+ * Finds the time of the change that triggered an update of Endpoints or EndpointSlices. Monitoring uses it to measure
+ * how long pod changes take to reach Services. The times are those of the API, such as `2026-12-24T07:33:40Z`, which
+ * sort as text.
  */
 export class TriggerTimes {
   readonly #seen = new Map<string, Seen>();
 
   /**
    * Returns the time of the earliest change since the last call for this Service.
-   * Undefined if nothing that has a time changed.
+   * Undefined if no timestamp has changed.
    */
   next(service: Service, pods: readonly Pod[]): string | undefined {
     const key = keyOf(service);

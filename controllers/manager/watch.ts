@@ -13,7 +13,7 @@ export type Enqueue = (key: string, delayMs?: number) => void;
 
 /**
  * Changes that wake a reconciler.
- * Mostly `watch(…)`; some classes are one too, such as OwnedPods, which also keeps account of the changes.
+ * Most sources come from `watch(…)`. Some classes implement this too, such as OwnedPods, which also tracks the changes.
  */
 export interface Source {
   subscribe(enqueue: Enqueue, informers: InformerFactory): void;
@@ -27,24 +27,24 @@ export const keysIn = (keys: Keys): readonly string[] => (typeof keys === 'strin
 export interface Watch<T extends KubeObject> {
   /** the kinds of events that count; default all */
   readonly on?: readonly ('added' | 'updated' | 'deleted')[];
-  /** False for changes that wake nobody. `before` exists only for updates. */
+  /** False for changes that should enqueue nothing. `before` exists only for updates. */
   readonly when?: (object: T, before?: T) => boolean;
   readonly wakes: (object: T, before?: T) => Keys;
 }
 
-/** Wakes a reconciler by changes of objects that it neither reconciles nor owns. */
+/** Wakes a reconciler on changes to objects that it neither reconciles nor owns. */
 export const watch = <T extends KubeObject>(
   selection: Selection<T>,
   { on = ['added', 'updated', 'deleted'], when = () => true, wakes }: Watch<T>,
 ): Source => ({
   subscribe(enqueue, informers) {
-    const tell = (object: T, before?: T): void => {
+    const notify = (object: T, before?: T): void => {
       if (when(object, before)) for (const key of keysIn(wakes(object, before))) enqueue(key);
     };
     informerOf(informers, selection).addHandlers({
-      added: on.includes('added') ? (object) => tell(object) : undefined,
-      updated: on.includes('updated') ? (before, object) => tell(object, before) : undefined,
-      deleted: on.includes('deleted') ? (object) => tell(object) : undefined,
+      added: on.includes('added') ? (object) => notify(object) : undefined,
+      updated: on.includes('updated') ? (before, object) => notify(object, before) : undefined,
+      deleted: on.includes('deleted') ? (object) => notify(object) : undefined,
     });
   },
 });

@@ -1,4 +1,4 @@
-/** Work that continues while its starter does something else. */
+/** Work that continues while the caller does something else. */
 export class BackgroundWork {
   readonly #running = new Set<Promise<void>>();
 

@@ -9,7 +9,7 @@ export interface Chosen {
 }
 export interface Unschedulable {
   readonly node: undefined;
-  /** Kubernetes' sentence, e.g. `0/3 nodes are available: 3 Insufficient cpu.` */
+  /** Kubernetes' message, e.g. `0/3 nodes are available: 3 Insufficient cpu.` */
   readonly message: string;
   /** the plugins that refused nodes */
   readonly plugins: ReadonlySet<string>;
@@ -19,18 +19,18 @@ export interface ChooseOptions {
   readonly random: Random;
   /** the first node to check; it changes, so that no node is always preferred */
   readonly startAt?: number;
-  /** more important pods without a node yet, which count on their planned nodes */
+  /** higher-priority pods without a node yet, which count on their nominated nodes */
   readonly expected?: readonly Nomination[];
   readonly filters?: readonly FilterPlugin[];
   readonly scores?: readonly ScorePlugin[];
-  /** the share of nodes that are enough to choose among; 0 for Kubernetes' default */
+  /** the percentage of nodes to find feasible before scoring; 0 for Kubernetes' default */
   readonly percentageOfNodesToScore?: number;
 }
 
 const sampledMin = 100;
 const sampledPercentMin = 5;
 
-/** The scheduler stops after this many feasible nodes: all of 100, half of 1,000, a tenth of 5,000. */
+/** The scheduler stops after this many feasible nodes: all of 100, 420 of 1,000, a tenth of 5,000. */
 export function feasibleEnough(nodes: number, percentage = 0): number {
   if (nodes < sampledMin) return nodes;
   const percent = percentage || Math.max(sampledPercentMin, 50 - Math.floor(nodes / 125));
@@ -55,7 +55,7 @@ export interface Feasible {
   readonly general?: string;
 }
 
-/** Asks the filters about the nodes until enough have passed. */
+/** Runs the filters on the nodes until enough have passed. */
 export function feasibleNodes(pod: PodInfo, view: ClusterView, options: ChooseOptions): Feasible {
   const filter = new PodFilter(pod, view, options.expected, options.filters);
   const { general } = filter;

@@ -6,7 +6,7 @@ import type { Extender } from './extender.ts';
 import type { ClusterView, NodeInfo, PodInfo } from './framework.ts';
 import { extenderName } from './known-refusals.ts';
 
-/** Like `chooseNode`, but extenders take nodes away after the filters, and add their scores. */
+/** Like `chooseNode`, but extenders remove nodes after the filters, and add their scores. */
 export async function chooseWithExtenders(
   pod: PodInfo,
   view: ClusterView,

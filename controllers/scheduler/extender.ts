@@ -8,7 +8,7 @@ import { timeoutSignal } from '../../base/time/timeout.ts';
 import type { ExtenderSettings } from './configuration/extender-settings.ts';
 import type { NodeInfo, PodInfo } from './framework.ts';
 
-/** Nodes that an extender leaves, and its reasons against the others. */
+/** The nodes that an extender accepts, and why it rejected the others. */
 export interface ExtenderFilterResult {
   readonly nodes: readonly NodeInfo[];
   readonly failed: Readonly<Record<string, string>>;
@@ -38,7 +38,7 @@ const tooLong = (bytesMax: number): Error => new Error(`the answer of an extende
 const lowerKeys = (value: unknown): Record<string, unknown> =>
   Object.fromEntries(Object.entries(value ?? {}).map(([key, each]) => [key.toLowerCase(), each]));
 
-/** Asks a server that takes part in decisions, by the protocol of kube-scheduler's extenders. */
+/** An HTTP client for a scheduler extender. It speaks kube-scheduler's extender protocol. */
 export class Extender {
   readonly settings: ExtenderSettings;
   readonly #agent: HttpAgent | HttpsAgent;

@@ -73,7 +73,7 @@ export interface FilterPlugin<S = unknown> {
   refusesAll?(state: S): string | undefined;
   /** the names of the only nodes that can pass; undefined for all */
   onlyNodes?(state: S): ReadonlySet<string> | undefined;
-  /** the reasons in Kubernetes' words why the pod cannot run there; undefined if it can */
+  /** why the pod cannot run on the node, as Kubernetes' messages; undefined if it can */
   filter(state: S, node: NodeInfo): string | readonly string[] | undefined;
   /**
    * Updates the state when another pod comes to the node (1) or leaves it (-1).

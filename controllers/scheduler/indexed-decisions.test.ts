@@ -20,7 +20,7 @@ const host = 'kubernetes.io/hostname';
 const keys = ['zone', 'rack', host];
 const namespaceNames = ['one', 'two', 'three'];
 
-/** Objects in which most selectors meet something. */
+/** Generates random objects such that most selectors match something. */
 class Maker {
   readonly random: Random;
   #uids = 0;
@@ -139,7 +139,7 @@ class Both {
     return { nodes: [...this.nodes.values()], pods: [...this.pods.values()], namespaceLabels };
   }
 
-  /** Changes one object; returns what the scheduler is told of it. */
+  /** Changes one object; returns the resulting events for the scheduler. */
   step(): readonly ClusterEvent[] {
     const { maker } = this;
     const names = Array.from({ length: 6 }, (_, i) => `n${i}`);
@@ -152,7 +152,7 @@ class Both {
       () => (known ? this.#setPod({ ...known, metadata: { ...known.metadata, deletionTimestamp: 'now' } }) : []),
       () => this.#removePod(known?.metadata?.uid ?? ''),
     ];
-    // more come than go
+    // add more pods than are removed
     if (maker.random.next() < 0.5) return this.#setPod(maker.pod(maker.of(names)));
     return maker.of(steps)();
   }

@@ -9,7 +9,7 @@ export interface KnownRefusal {
   readonly wakenBy: WakenBy;
 }
 
-/** the name of all extenders among the plugins that refused a pod */
+/** the plugin name that stands for any extender that refused a pod */
 export const extenderName = 'Extender';
 
 /** Returns the filter for events that may help, from the plugins that refused the pod. A new node may always help. */
@@ -19,7 +19,7 @@ export function wakenByOf(
   view: ClusterView,
   filters: readonly FilterPlugin[] = filterPlugins,
 ): WakenBy {
-  // nobody knows what changes an extender's mind
+  // any event could change an extender's decision
   if (plugins.has(extenderName)) return () => true;
   const refusing = filters.filter(({ name }) => plugins.has(name));
   return ({ change, pod }) =>
@@ -33,10 +33,10 @@ export function wakenByOf(
 const plainVolumes = ['emptyDir', 'configMap', 'secret', 'projected', 'downwardAPI', 'hostPath'] as const;
 
 /**
- * Returns the same text for pods that all filters treat equally; undefined for pods with claims or disks, which are
+ * Returns the same string for pods that all filters treat equally; undefined for pods with claims or disks, which are
  * never equal.
  */
-function likenessOf({ pod: { spec }, traits, requests, hostPorts }: PodInfo): string | undefined {
+function equivalenceKeyOf({ pod: { spec }, traits, requests, hostPorts }: PodInfo): string | undefined {
   const isPlain = (volume: Volume): boolean => plainVolumes.some((source) => volume[source] !== undefined);
   if (spec?.resourceClaims?.length || spec?.volumes?.some((volume) => !isPlain(volume))) return undefined;
   return JSON.stringify([
@@ -61,19 +61,19 @@ function likenessOf({ pod: { spec }, traits, requests, hostPorts }: PodInfo): st
 export class KnownRefusals {
   #state = '';
   /** at most one per waiting pod */
-  readonly #byLikeness = new Map<string, KnownRefusal>();
+  readonly #byEquivalenceKey = new Map<string, KnownRefusal>();
 
   /** `state` is equal if nothing has changed */
   find(pod: PodInfo, state: string): KnownRefusal | undefined {
-    if (state !== this.#state || this.#byLikeness.size === 0) return undefined;
-    const likeness = likenessOf(pod);
-    return likeness === undefined ? undefined : this.#byLikeness.get(likeness);
+    if (state !== this.#state || this.#byEquivalenceKey.size === 0) return undefined;
+    const equivalenceKey = equivalenceKeyOf(pod);
+    return equivalenceKey === undefined ? undefined : this.#byEquivalenceKey.get(equivalenceKey);
   }
 
   keep(pod: PodInfo, state: string, refusal: KnownRefusal): void {
-    if (state !== this.#state) this.#byLikeness.clear();
+    if (state !== this.#state) this.#byEquivalenceKey.clear();
     this.#state = state;
-    const likeness = likenessOf(pod);
-    if (likeness !== undefined) this.#byLikeness.set(likeness, refusal);
+    const equivalenceKey = equivalenceKeyOf(pod);
+    if (equivalenceKey !== undefined) this.#byEquivalenceKey.set(equivalenceKey, refusal);
   }
 }

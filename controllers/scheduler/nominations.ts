@@ -8,7 +8,7 @@ export interface Nomination {
   readonly node: string;
 }
 
-/** Pods for which preemption frees room on a node. Less important pods may not take that room. */
+/** Pods for which preemption frees resources on a node. Lower-priority pods may not take these resources. */
 export class Nominations {
   readonly #byUid = new Map<string, Nomination>();
   #version = 0;
@@ -34,14 +34,14 @@ export class Nominations {
     return this.#byUid.get(metadata?.uid ?? '')?.node;
   }
 
-  /** Returns nominated pods that may lose their room if a pod with this priority goes to the node. */
+  /** Returns nominated pods that may lose their nomination if a pod with this priority goes to the node. */
   lowerOn(node: string, priority: number): Pod[] {
     return [...this.#byUid.values()]
       .filter((nomination) => nomination.node === node && priorityOf(nomination.info.pod) < priority)
       .map(({ info }) => info.pod);
   }
 
-  /** Returns nominations of more important pods, which count on their planned nodes. */
+  /** Returns nominations of pods with equal or higher priority, which count on their nominated nodes. */
   before(pod: Pod): Nomination[] {
     return [...this.#byUid.values()].filter(
       ({ info }) => info.pod.metadata?.uid !== pod.metadata?.uid && priorityOf(info.pod) >= priorityOf(pod),

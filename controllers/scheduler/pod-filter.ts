@@ -15,20 +15,20 @@ interface Judge {
 
 /** Runs the filter plugins for one pod on each node, with the cluster's pods or with an assumed set. */
 export class PodFilter {
-  readonly #judges: readonly Judge[];
+  readonly #prepared: readonly Judge[];
   /** why no node at all is possible */
   readonly general: Refusal | undefined;
   /** nodes with assumed changes of their pods, by name */
   readonly #changed = new Map<string, NodePods>();
 
-  /** `expected` pods count on their planned nodes */
+  /** `expected` pods count on their nominated nodes */
   constructor(
     pod: PodInfo,
     view: ClusterView,
     expected: readonly Nomination[] = [],
     plugins: readonly FilterPlugin[] = filterPlugins,
   ) {
-    this.#judges = plugins
+    this.#prepared = plugins
       .map((plugin) => ({ plugin, state: plugin.prepareFilter(pod, view) }))
       .filter(({ state }) => state !== undefined);
     this.general = this.#generalRefusal();
@@ -57,7 +57,7 @@ export class PodFilter {
   onlyNodes(): { readonly names: ReadonlySet<string>; readonly plugins: readonly string[] } | undefined {
     let names: ReadonlySet<string> | undefined;
     const plugins: string[] = [];
-    for (const { plugin, state } of this.#judges) {
+    for (const { plugin, state } of this.#prepared) {
       const own = plugin.onlyNodes?.(state);
       if (own === undefined) continue;
       names = names === undefined ? own : new Set([...names].filter((name) => own.has(name)));
@@ -70,7 +70,7 @@ export class PodFilter {
   refusal(node: NodeInfo, among?: (plugin: FilterPlugin) => boolean): Refusal | undefined {
     if (this.general && (among?.(this.general.plugin) ?? true)) return this.general;
     const found = this.changed(node);
-    for (const { plugin, state } of this.#judges) {
+    for (const { plugin, state } of this.#prepared) {
       if (among && !among(plugin)) continue;
       const reasons = plugin.filter(state, found);
       if (reasons !== undefined) return { plugin, reasons: typeof reasons === 'string' ? [reasons] : reasons };
@@ -79,7 +79,7 @@ export class PodFilter {
   }
 
   #generalRefusal(): Refusal | undefined {
-    for (const { plugin, state } of this.#judges) {
+    for (const { plugin, state } of this.#prepared) {
       const reason = plugin.refusesAll?.(state);
       if (reason !== undefined) return { plugin, reasons: [reason] };
     }
@@ -95,6 +95,6 @@ export class PodFilter {
   }
 
   #update(node: NodeInfo, other: PodInfo, sign: 1 | -1): void {
-    for (const { plugin, state } of this.#judges) plugin.update?.(state, node, other, sign);
+    for (const { plugin, state } of this.#prepared) plugin.update?.(state, node, other, sign);
   }
 }

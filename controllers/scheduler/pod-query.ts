@@ -68,7 +68,7 @@ function labelsAskedFor({ requirements }: LabelMatcher): readonly string[] {
 }
 
 /** Returns the index entries for a query. Each matching pod has exactly one of them. */
-function placesOf({ selections: [selection] }: PodQuery): string[] {
+function indexKeysOf({ selections: [selection] }: PodQuery): string[] {
   if (selection === undefined) return [];
   const { namespaces, namespaceSelector, selector } = selection;
   const scopes = namespaceSelector === undefined ? namespaces : [anyNamespace];
@@ -84,34 +84,35 @@ function placesOf({ selections: [selection] }: PodQuery): string[] {
  *     app             in namespaces with certain labels   →   * app
  */
 export class QueryIndex<T extends { readonly query: PodQuery }> {
-  readonly #places = new Map<string, Set<T>>();
+  readonly #byIndexKey = new Map<string, Set<T>>();
 
   add(item: T): void {
-    for (const place of placesOf(item.query)) {
-      const items = this.#places.get(place);
+    for (const indexKey of indexKeysOf(item.query)) {
+      const items = this.#byIndexKey.get(indexKey);
       if (items) items.add(item);
-      else this.#places.set(place, new Set([item]));
+      else this.#byIndexKey.set(indexKey, new Set([item]));
     }
   }
 
   delete(item: T): void {
-    for (const place of placesOf(item.query)) {
-      const items = this.#places.get(place);
+    for (const indexKey of indexKeysOf(item.query)) {
+      const items = this.#byIndexKey.get(indexKey);
       items?.delete(item);
-      if (items?.size === 0) this.#places.delete(place);
+      if (items?.size === 0) this.#byIndexKey.delete(indexKey);
     }
   }
 
   matching(pod: PodTraits, labelsOf: NamespaceLabels): T[] {
     const found: T[] = [];
-    const look = (place: string): void => {
-      for (const item of this.#places.get(place) ?? []) if (queryMatches(item.query, pod, labelsOf)) found.push(item);
+    const collect = (indexKey: string): void => {
+      for (const item of this.#byIndexKey.get(indexKey) ?? [])
+        if (queryMatches(item.query, pod, labelsOf)) found.push(item);
     };
     for (const scope of [pod.namespace, anyNamespace]) {
-      look(`${scope} `);
+      collect(`${scope} `);
       for (const [key, value] of Object.entries(pod.labels)) {
-        look(`${scope} ${key}`);
-        look(`${scope} ${key}=${value}`);
+        collect(`${scope} ${key}`);
+        collect(`${scope} ${key}=${value}`);
       }
     }
     return found;

@@ -38,7 +38,7 @@ export interface WaitingClaim {
   readonly storageClass: StorageClass;
   /** volumes of this class that are free, or reserved for the claim */
   readonly volumes: readonly PersistentVolume[];
-  /** where its driver could make a volume; undefined if it does not tell */
+  /** where its driver could provision a volume; undefined if the driver does not report capacity */
   readonly rooms: readonly Room[] | undefined;
 }
 
@@ -48,7 +48,7 @@ export interface Room {
   readonly reaches: LabelMatcher;
 }
 
-/** The demands of a pod's claims on its node. */
+/** The requirements that a pod's claims place on its node. */
 export interface PodVolumes {
   /** the reason why no node is possible */
   readonly refusal?: string;
@@ -127,7 +127,7 @@ function isInTopology({ metadata }: Node, { allowedTopologies = [] }: StorageCla
 const sizeOf = ({ spec }: PersistentVolumeClaim): Quantity =>
   parseQuantity(spec?.resources?.requests?.['storage'] ?? '0');
 
-/** Returns the capacities with enough room for the claim; undefined if the driver tells none. */
+/** Returns the capacities with enough room for the claim; undefined if the driver does not report capacity. */
 function roomsFor(
   claim: PersistentVolumeClaim,
   { metadata, provisioner }: StorageClass,
@@ -144,7 +144,9 @@ function roomsFor(
   });
 }
 
-/** Returns where the node has room for the claim; `unknown` if the driver does not tell. */
+/**
+ * Returns the storage capacity that the node can use for the claim; `unknown` if the driver does not report capacity.
+ */
 export const roomOn = (node: Node, { rooms }: WaitingClaim): Room | 'unknown' | undefined =>
   rooms === undefined ? 'unknown' : rooms.find(({ reaches }) => reaches.matches(node.metadata?.labels));
 

@@ -170,7 +170,7 @@ void t.test('ineligible finds pods that cannot preempt others', (t) => {
   t.end();
 });
 
-void t.test('a pod of a group that is disrupted as a whole takes the others with it', (t) => {
+void t.test('preempting a pod of a group that is disrupted as a whole evicts all its pods', (t) => {
   const stored = new StoredObjects();
   stored.add(podGroups, {
     metadata: { name: 'g', namespace: 'default' },
@@ -188,7 +188,7 @@ void t.test('a pod of a group that is disrupted as a whole takes the others with
   t.end();
 });
 
-void t.test('Nominations reserve room for a pod against less important ones', (t) => {
+void t.test('Nominations protect a pod’s resources from lower-priority pods', (t) => {
   const cache = cacheOf({ a: [pod('there')] });
   const nominations = new Nominations();
   nominations.set(important(), 'a');

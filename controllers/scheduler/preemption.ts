@@ -89,7 +89,7 @@ function isCheaper(a: readonly number[], b: readonly number[]): boolean {
   return at !== -1 && (a[at] ?? 0) < (b[at] ?? 0);
 }
 
-/** True if the pod makes room for another one. */
+/** True if the pod is terminating because it was preempted. */
 export const isBeingPreempted = ({ metadata, status }: Pod): boolean =>
   metadata?.deletionTimestamp !== undefined &&
   status?.conditions?.some(({ type, reason }) => type === 'DisruptionTarget' && reason === preemptionReason) === true;
@@ -105,13 +105,13 @@ export function ineligible({ pod }: PodInfo, view: ClusterView, nominated: strin
 
 export interface PreemptionOptions {
   readonly startAt?: number;
-  /** more important pods without a node yet, which count on their planned nodes */
+  /** higher-priority pods without a node yet, which count on their nominated nodes */
   readonly expected?: readonly Nomination[];
   readonly filters?: readonly FilterPlugin[];
   readonly bounds?: PreemptionBounds;
 }
 
-/** Nodes where evictions make room, and why there is none on the others. */
+/** Nodes where evictions make room, and why they do not help on the other nodes. */
 export interface Candidates {
   readonly found: readonly Candidate[];
   readonly message: string;

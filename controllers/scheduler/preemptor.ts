@@ -32,7 +32,7 @@ export interface PreemptorOptions {
 }
 
 export interface GroupPlan {
-  /** Kubernetes' words for the result */
+  /** Kubernetes' message for the result */
   readonly text: string;
   /** undefined if evictions do not help */
   readonly victims?: readonly Pod[];
@@ -46,7 +46,7 @@ export class Preemptor {
     this.#options = options;
   }
 
-  /** Returns the victims, and reserves their room for the pod. Returns a message if preemption is impossible. */
+  /** Returns the victims, and nominates the pod for their node. Returns a message if preemption is impossible. */
   plan(pod: PodInfo, view: ClusterView, profile: Profile, startAt: number): Preemption | string {
     const found = this.#candidates(pod, view, profile, startAt);
     return typeof found === 'string' ? found : this.#nominate(pod.pod, leastHarmful(found));
@@ -96,7 +96,7 @@ export class Preemptor {
     return plan;
   }
 
-  /** Finds victims, and reserves their room for the pods of the group. */
+  /** Finds victims, and nominates nodes for the pods of the group. */
   planForGroup({ spec }: PodGroup, members: readonly PodInfo[], cache: ClusterCache, probe: GroupProbe): GroupPlan {
     const { nominations, budgets } = this.#options;
     const priority = spec.priority ?? 0;

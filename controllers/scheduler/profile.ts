@@ -2,7 +2,7 @@ import type { Pod } from '../../api/types/core-v1.ts';
 import type { FilterPlugin, ScorePlugin } from './framework.ts';
 import { filterPlugins, scorePlugins } from './plugins/index.ts';
 
-/** How many nodes preemption compares: a share of those that may come into question, but at least some. */
+/** How many nodes preemption compares: a share of all nodes, but at least `candidatesMin`. */
 export interface PreemptionBounds {
   readonly candidatesMin: number;
   readonly candidatesShare: number;
@@ -15,7 +15,7 @@ export interface Profile {
   readonly scores: readonly ScorePlugin[];
   /** undefined if pods must not preempt others */
   readonly preemption: PreemptionBounds | undefined;
-  /** the share of nodes that are enough to choose among; 0 for Kubernetes' default */
+  /** the percentage of nodes to find feasible before scoring; 0 for Kubernetes' default */
   readonly percentageOfNodesToScore: number;
   /**
    * how long the pod's volumes may take to be bound, and its devices to be prepared; undefined for Kubernetes' default

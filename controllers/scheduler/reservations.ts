@@ -13,7 +13,7 @@ export interface Reservation {
   /** writes what the pod needs on its node */
   preBind?(): Promise<void>;
   bound?(): void;
-  /** gives everything back, because the pod will not be bound to the node */
+  /** releases the reservation, because the pod will not be bound to the node */
   unreserve?(): void | Promise<void>;
 }
 
@@ -24,11 +24,11 @@ export interface ReservePlugin {
    * Returns undefined if the pod needs nothing, and throws if the node can no longer serve it.
    */
   reserve(pod: PodInfo, node: NodeInfo): Reservation | undefined;
-  /** ends what it waits for, because the scheduler stops */
+  /** cancels the plugin's pending waits when the scheduler stops */
   stop?(): void;
 }
 
-/** kube-scheduler's limit for plugins that let a pod wait */
+/** kube-scheduler's maximum wait in the permit phase */
 const permitMsMax = 15 * 60_000;
 
 /** The reservations of all plugins for a pod on a node. */
@@ -90,7 +90,7 @@ export class Reservations {
     for (const each of this.#held) each.bound?.();
   }
 
-  /** Plugins give back what they hold in memory before this returns, and other things later. */
+  /** Plugins release their in-memory state synchronously, and everything else asynchronously. */
   async unreserve(): Promise<void> {
     const giveBack = async (each: Reservation): Promise<void> => {
       try {

@@ -63,7 +63,7 @@ void t.test('a pod that fits on no node reports why, and is bound when there is 
   t.equal(get('big').spec?.nodeName, 'n2');
 });
 
-void t.test('a failed binding is repeated, and its room is free in the meantime', async (t) => {
+void t.test('a failed binding is retried, and the pod’s resources are free in the meantime', async (t) => {
   const { create, isBound, server } = await cluster(t, ['n1']);
   let refusals = 1;
   server.intercept = (_, path) =>
@@ -73,7 +73,7 @@ void t.test('a failed binding is repeated, and its room is free in the meantime'
   t.ok(refusals < 0);
 });
 
-void t.test('a binding that finally fails wakes the pods that needed the room', async (t) => {
+void t.test('a binding that finally fails wakes the pods that needed its resources', async (t) => {
   const { create, get, isBound, server } = await cluster(t, ['n1']);
   server.intercept = (_, path) =>
     path.endsWith('/pods/gone/binding') ? new FakeStatus(404, 'NotFound', 'pods "gone" not found') : undefined;
@@ -107,13 +107,13 @@ void t.test('with leader election the holder of kube-system/kube-scheduler works
   t.hasStrict(server.store.get(leases, 'kube-system', 'kube-scheduler'), { spec: { holderIdentity: 'test' } });
 });
 
-void t.test('a pod of higher priority preempts others, and its room is reserved', async (t) => {
+void t.test('a pod of higher priority preempts others, and the freed resources are reserved for it', async (t) => {
   const { create, get, isBound, server } = await cluster(t, ['n1']);
   create('low', '3');
   await eventually('the pod is bound', () => isBound('low'));
   const setFinalizers = (finalizers: string[]): void =>
     void server.store.patch(pods, 'default', 'low', { metadata: { finalizers } }, '');
-  // it takes its time to go
+  // the victim is slow to terminate
   setFinalizers(['test/slow']);
   server.store.create(pods, 'default', {
     metadata: { name: 'high' },
@@ -152,7 +152,8 @@ void t.test('changes that may help wake an unschedulable pod', async (t) => {
   const isRefused = (name: string): boolean =>
     get(name).status?.conditions?.some(({ reason }) => reason === 'Unschedulable') ?? false;
   /**
-   * Pods and nodes come on watches of their own: a pod that overtakes a change is let in, and the next one is tried.
+   * Pods and nodes arrive on separate watches, so a pod may be bound before the scheduler sees a change.
+   * Then we try another pod.
    */
   const refused = async (why: string, labels: object, spec: object): Promise<string> => {
     for (let i = 0; ; i++) {

@@ -164,7 +164,7 @@ interface PodFollower {
   readonly isOurs: (pod: Pod) => boolean;
 }
 
-/** Pods with a node count on it, and our others wait in the queue. */
+/** Adds bound pods to the cache, and queues the unbound pods of our profiles. */
 function podHandlers({ cache, waiting, nominations, loop, isOurs }: PodFollower): InformerHandlers<Pod> {
   const put = (pod: Pod): void => {
     const uid = pod.metadata?.uid ?? '';
@@ -242,7 +242,7 @@ function followGroups(factory: InformerFactory, queue: SchedulingQueue, waiting:
   });
 }
 
-/** Older API servers do not know all resources of devices, and pod groups are served on request. */
+/** Older API servers do not know all resources of devices, and pod groups are served only if enabled. */
 const listersOf = (factory: InformerFactory): ClusterListers =>
   clusterListers((ref) => {
     const mayBeUnknown = ref.group === resourceClaims.group || ref.resource === podGroups.resource;

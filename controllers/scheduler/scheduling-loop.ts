@@ -153,7 +153,7 @@ export class SchedulingLoop {
     }
   }
 
-  /** Asks servers too. Meanwhile no other pod is decided, because it could take the room. */
+  /** Also calls extenders. No other pod is scheduled meanwhile, because it could take the same resources. */
   async #tryDecideWith(extenders: readonly Extender[], pod: Pod): Promise<void> {
     const done = this.#measure(pod);
     try {
@@ -239,7 +239,7 @@ export class SchedulingLoop {
     return true;
   }
 
-  /** Tells why the pod has no node, and makes room for it if that is possible. */
+  /** Reports why the pod is unschedulable, and preempts other pods for it if possible. */
   #conclude(
     info: PodInfo,
     profile: Profile,

@@ -118,7 +118,7 @@ void t.test('a plugin can let pods wait until all of a group have a node', async
   await eventually('both are bound', () => isBound('a') && isBound('b'));
 });
 
-void t.test('a waiting pod that is deleted gives its room back', async (t) => {
+void t.test('a waiting pod that is deleted releases its resources', async (t) => {
   const gang = new Gang(2);
   const { create, get, isBound, server } = await scheduledCluster(t, ['n1'], { reservePlugins: [gang] });
   create('a', '3');

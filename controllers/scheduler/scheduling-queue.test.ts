@@ -73,7 +73,7 @@ void t.test('a change during the attempt is not missed', (t) => {
   t.end();
 });
 
-void t.test('a removed pod does not leave the queue', (t) => {
+void t.test('pop never returns a removed pod', (t) => {
   const queue = new SchedulingQueue();
   queue.set(pod('a'), 0);
   queue.remove('a');

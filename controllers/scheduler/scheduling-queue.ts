@@ -21,7 +21,7 @@ export type Waiting = Pod | PodGroup;
 
 /** Says how a change affects an object that is already in the queue. */
 export interface QueueNews {
-  /** more has changed than its spec: it is tried again */
+  /** something other than its spec has changed, so it is tried again */
   readonly hasNews?: boolean;
   /** its last attempt has just failed: it waits for its backoff */
   readonly hasFailed?: boolean;
@@ -51,7 +51,7 @@ const isGated = ({ spec }: Waiting): boolean => ((spec as PodSpec | undefined)?.
 const priorityOf = ({ entry }: Ticket): number => entry.object.spec?.priority ?? 0;
 
 /**
- * Pods and groups that wait for nodes, each in one of these places:
+ * Pods and groups that wait for nodes, each in one of these sub-queues:
  *
  *     active         tried next: highest priority first, then oldest
  *     backoff        failed; tried again after 1 s, 2 s, 4 s … 10 s
@@ -135,7 +135,7 @@ export class SchedulingQueue {
     return undefined;
   }
 
-  /** Returns a pod that fits on no node; it waits for an event that may help. */
+  /** Requeues a pod that fits on no node; it waits for an event that may help. */
   unschedulable(uid: string, wakenBy: WakenBy, nowMs: number): void {
     const entry = this.#entries.get(uid);
     if (entry?.place !== 'in-flight') return;
@@ -147,7 +147,7 @@ export class SchedulingQueue {
     if (entry.hasNews || missed.length > missedEventsMax || missed.some(wakenBy)) this.#wake(entry, nowMs);
   }
 
-  /** Returns a pod after another failure, such as a conflict, for a retry after its backoff. */
+  /** Requeues a pod after any other failure, such as a conflict, for a retry after its backoff. */
   retry(uid: string, nowMs: number): void {
     const entry = this.#entries.get(uid);
     if (entry?.place !== 'in-flight') return;

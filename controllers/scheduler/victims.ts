@@ -10,7 +10,7 @@ import { groupKeyOf } from './cache/pod-groups.ts';
 export interface Victim {
   /** one pod, or all scheduled pods of a group with the disruption mode `all` */
   readonly pods: readonly PodInfo[];
-  /** that of the group, if there is one */
+  /** the group's priority, or the pod's if it has no group */
   readonly priority: number;
   readonly isOfGroup: boolean;
 }
@@ -50,7 +50,9 @@ export function byImportance(a: Victim, b: Victim): number {
   return sinceA === sinceB ? 0 : sinceA - sinceB;
 }
 
-/** Returns how many pods of each victim violate a budget if all go. `victims` are sorted, most important first. */
+/**
+ * Returns how many pods of each victim violate a budget if all are evicted. `victims` are sorted, most important first.
+ */
 export function budgetViolations(
   victims: readonly Victim[],
   budgets: readonly PodDisruptionBudget[],
@@ -80,7 +82,7 @@ export function budgetViolations(
   return violations;
 }
 
-/** The order in which victims may stay after all: first those that budgets protect. */
+/** The order in which we try to spare victims: those that budgets protect come first. */
 export const protectedFirst = (
   victims: readonly Victim[],
   violations: ReadonlyMap<Victim, number>,

@@ -10,7 +10,7 @@ import type { Fact } from './object-view.ts';
 
 type Value = Partial<MetricTarget>;
 
-/** The parts of all kinds of metrics that count here. */
+/** The fields that we read from any type of metric. */
 interface Metric {
   readonly name?: string;
   readonly container?: string;
@@ -28,7 +28,7 @@ const partOf = (metric: MetricSpec | MetricStatus | undefined): Metric =>
 const nameOf = ({ name, container, metric }: Metric): string =>
   container === undefined ? (name ?? metric?.name ?? '') : `${name ?? ''} of ${container}`;
 
-/** Returns the field of both that the autoscaler compares, as a string and a number. */
+/** Returns the current and the target value that the autoscaler compares, each as a string and a number. */
 function comparedOf(target: Value, current: Value): readonly { readonly text: string; readonly amount: number }[] {
   if (target.averageUtilization !== undefined) {
     return [current, target].flatMap(({ averageUtilization: percent }) =>

@@ -9,9 +9,9 @@ export interface ObjectRef {
 export type Wish =
   | { readonly type: 'edit'; readonly yaml: string }
   | { readonly type: 'scale'; readonly replicas: number }
-  /** new pods, one after the other */
+  /** a rolling restart of the pods */
   | { readonly type: 'restart' }
-  /** the pods of the revision before */
+  /** a rollback to the previous revision */
   | { readonly type: 'rollback' };
 
 /** A change that the API server checks first. `isDryRun` writes nothing. */

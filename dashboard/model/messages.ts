@@ -32,7 +32,7 @@ export interface Welcome {
   readonly server: string;
   readonly version: string;
   readonly isReadOnly: boolean;
-  /** it runs on this machine, and Kuorum started it */
+  /** true if the cluster runs on this machine and Kuorum started it */
   readonly hasReplicas: boolean;
   /** the namespace of the kubeconfig's context */
   readonly namespace: string;

@@ -21,7 +21,7 @@ export interface Relative {
   readonly depth: number;
 }
 
-/** A fact worth a line, such as the address of a Service. `kind` makes the text a link. */
+/** A one-line fact, such as the address of a Service. `link` makes the text a link. */
 export interface Fact {
   readonly label: string;
   readonly text: string;
@@ -45,11 +45,11 @@ export interface RelatedRow {
   readonly texts: readonly string[];
 }
 
-/** Such as the endpoints of a Service. */
+/** A table of related items, such as the endpoints of a Service. */
 export interface RelatedTable {
   readonly title: string;
   readonly rows: readonly RelatedRow[];
-  /** stands below the rows */
+  /** shown below the rows */
   readonly remark: string;
 }
 
@@ -66,7 +66,7 @@ export interface ObjectView {
   readonly conditions: readonly Condition[];
   readonly events: readonly EventNote[];
   readonly owners: readonly Relative[];
-  /** the first ones of the objects below it, those that need attention before the others */
+  /** the first few of its descendants; those that need attention come first */
   readonly children: readonly Relative[];
   readonly childCount: number;
   /** it has pods, so it has logs */

@@ -9,13 +9,13 @@ export interface ProblemsRequest {
 
 export interface ProblemList {
   readonly problems: readonly Problem[];
-  /** how many objects were looked at so far */
+  /** how many objects were checked so far */
   readonly objects: number;
   /** how many pods the cluster has, as far as it is known */
   readonly pods: number;
   /** problems that are not in the list because there are too many */
   readonly more: number;
-  /** false until each pod, node and workload was looked at once */
+  /** false until each pod, node and workload was checked once */
   readonly isReady: boolean;
   /** the only namespace whose pods the user may see; undefined: all */
   readonly onlyNamespace?: string;
@@ -23,8 +23,8 @@ export interface ProblemList {
 
 /**
  * Returns the problems of `next` in the order in which the page shows them. While the first objects arrive, new
- * problems come last, so that nothing moves under the reader's eyes. Later the order changes only with a new problem,
- * or one that is over.
+ * problems come last, so that entries do not move while the user reads.
+ * Later the order changes only when a problem appears or is resolved.
  */
 export function orderShown(shown: ProblemList | undefined, { problems }: ProblemList): readonly Problem[] {
   if (shown === undefined) return problems;

@@ -1,7 +1,7 @@
 import { isSearching } from './searching.ts';
 import { go, href } from './route.ts';
 
-const ways: Readonly<Record<string, readonly string[]>> = {
+const shortcuts: Readonly<Record<string, readonly string[]>> = {
   w: [],
   c: ['changes'],
   r: ['replicas'],
@@ -24,9 +24,9 @@ export function listenToKeys(): void {
       return;
     }
     if (isTyping(event) || event.ctrlKey || event.metaKey || event.altKey) return;
-    const way = isGoing ? ways[event.key] : undefined;
+    const viewPath = isGoing ? shortcuts[event.key] : undefined;
     isGoing = event.key === 'g';
-    if (way !== undefined) go(href(way));
+    if (viewPath !== undefined) go(href(viewPath));
     else if (event.key === '/') {
       const filter = document.getElementById('filter');
       if (filter === null) isSearching.value = true;

@@ -38,7 +38,7 @@ export const groups: readonly { readonly title: string; readonly kinds: Readonly
 ];
 const clusterWide = new Set(['persistentvolumes', 'storageclasses.storage.k8s.io', 'nodes', 'namespaces']);
 
-/** Every cluster has these, so the page can show them before the server has named its kinds. */
+/** Every cluster has these, so the page can show them before discovery has finished. */
 const usualKinds = groups.flatMap((each) =>
   Object.entries(each.kinds).map(([id, kind]): KindInfo => {
     const [resource = '', ...group] = id.split('.');
@@ -60,7 +60,7 @@ function onlyOwnNamespace(): void {
   if (namespace.value === '') changeQuery({ in: own });
 }
 
-/** Reads them again, because the cluster may have new ones. */
+/** Reloads the kinds and namespaces, because the cluster may have new ones. */
 export async function readKinds(): Promise<void> {
   const reading = [
     ask('kinds', null).then((found) => (kinds.value = found)),

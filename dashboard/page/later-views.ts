@@ -1,6 +1,6 @@
 /**
  * The page loads these views together, when it shows one of them for the first time.
- * Each file of its own would cost the browser another request.
+ * A separate file for each view would cost the browser more requests.
  */
 export { EvidenceOf } from './parts/evidence.tsx';
 export { SearchDialog } from './search.tsx';

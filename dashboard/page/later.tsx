@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 
-/** A view whose code loads when it is shown first. */
+/** A view whose code loads when it is first shown. */
 export function later<P extends object>(load: () => Promise<ComponentType<P>>): ComponentType<P> {
   const loaded = signal<{ readonly View: ComponentType<P> } | undefined>(undefined);
   let isLoading = false;

@@ -56,7 +56,7 @@ function connect(secret: string): void {
   socket.addEventListener('close', ({ code }) => {
     isAdmitted = false;
     if (code === endedCode || code === notAdmittedCode) {
-      // nothing of the cluster stays behind
+      // keep no cluster data in the page
       key = '';
       exchanges.clear();
       connection.value = code === endedCode ? 'ended' : 'refused';

@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
 
-/** The time for ages. It stands still while nobody looks at the page. */
+/** The current time, for showing ages. It is not updated while the page is hidden. */
 export const nowMs = signal(Date.now());
 const tick = (): void => {
   if (!document.hidden) nowMs.value = Date.now();

@@ -86,7 +86,7 @@ const Past = () => (
   </p>
 );
 
-function Ways({ hasReplicas, isReadOnly }: Welcome) {
+function Navigation({ hasReplicas, isReadOnly }: Welcome) {
   const count = problems.value?.problems.filter(isFault).length ?? 0;
   return (
     <>
@@ -109,7 +109,7 @@ function Ways({ hasReplicas, isReadOnly }: Welcome) {
   );
 }
 
-/** The frame of all views: the cluster's name, the ways to the views, and the chosen namespace. */
+/** The frame of all views: the cluster's name, the navigation, and the chosen namespace. */
 export function Shell({ children }: { children: ComponentChildren }) {
   const isOpen = useSignal(false);
   return (
@@ -137,7 +137,7 @@ export function Shell({ children }: { children: ComponentChildren }) {
         <NamespaceChoice />
       </header>
       <nav id="ways" aria-label="Views" onClick={() => (isOpen.value = false)}>
-        {welcome.value && <Ways {...welcome.value} />}
+        {welcome.value && <Navigation {...welcome.value} />}
       </nav>
       <main id="main" tabIndex={-1}>
         {moment.value !== '' && <Past />}

@@ -1,7 +1,7 @@
 /**
  * The key that admits a tab lives in its memory. Cookies would go to every program on this machine's ports. So a
- * reload, or a link opened in a new tab, needs help: the first leaves the key in sessionStorage until the page is there
- * again, and the second asks the other tabs.
+ * reload, or a link opened in a new tab, needs help: a reload keeps the key in sessionStorage until the page has loaded
+ * again, and a new tab asks the other tabs.
  */
 const storageName = 'kuorum-key';
 const channelName = 'kuorum';

@@ -11,7 +11,7 @@ const colors = HighlightStyle.define([
   { tag: [tags.comment, tags.meta, tags.punctuation], color: 'var(--soft)' },
 ]);
 
-/** Light and dark follow the page, whose colours these are. */
+/** Uses the page's colours, so the editor follows its light or dark theme. */
 const theme = EditorView.theme({
   '&': { height: '100%', fontSize: '13px', backgroundColor: 'var(--paper)', color: 'var(--ink)' },
   '&.cm-focused': { outline: 'none' },

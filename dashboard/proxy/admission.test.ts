@@ -42,7 +42,7 @@ void t.test('socketRefusal needs the exact origin', (t) => {
   t.end();
 });
 
-void t.test('Admission accepts a link once, and its key until the end', (t) => {
+void t.test('Admission accepts a link once, and its key until the dashboard exits', (t) => {
   const admission = new Admission();
   const first = admission.newLink();
   const second = admission.newLink();
@@ -51,7 +51,7 @@ void t.test('Admission accepts a link once, and its key until the end', (t) => {
   const key = admission.useLink(second) ?? '';
   t.ok(admission.hasKey(key));
   t.equal(admission.useLink(second), undefined, 'used before');
-  t.notOk(admission.hasKey(second), 'a link is no key');
+  t.notOk(admission.hasKey(second), 'a link is not a key');
   t.notOk(new Admission().hasKey(key), 'another run');
   t.end();
 });

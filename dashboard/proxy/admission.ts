@@ -1,7 +1,10 @@
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 
-/** The only host name of the dashboard. A name that an attacker's nameserver points to this machine is another one. */
+/**
+ * The only host name that the dashboard accepts.
+ * This blocks DNS rebinding, where an attacker's name points to this machine.
+ */
 export const hostOf = (port: number): string => new URL(`http://127.0.0.1:${port}`).host;
 export const originOf = (port: number): string => `http://${hostOf(port)}`;
 
@@ -29,7 +32,7 @@ const digest = (secret: string): Buffer => createHash('sha256').update(secret).d
 
 /**
  * Links work once. Each gives its tab a key, which admits the tab again after a lost connection. Both live only in this
- * process, so they are worthless after its end.
+ * process, so they stop working when it exits.
  */
 export class Admission {
   #link: Buffer | undefined;

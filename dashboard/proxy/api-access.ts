@@ -10,7 +10,7 @@ import type { KindInfo } from '../../diagnosis/model/kinds.ts';
 
 /** Groups whose names end like this, and those without a dot, belong to Kubernetes. */
 const isBuiltIn = (group: string): boolean => !group.includes('.') || group.endsWith('.k8s.io');
-/** How long a list of kinds counts. A new CustomResourceDefinition appears after this time at the latest. */
+/** How long the list of kinds is cached. A new CustomResourceDefinition appears after this time at the latest. */
 const kindsMaxAgeMs = 10_000;
 
 const refOf = ({ group, version, resource, kind, isNamespaced }: KindInfo): ResourceRef => ({
@@ -52,7 +52,7 @@ export class ApiAccess {
   }
 
   /**
-   * Throws an ApiError with code 404 if the server has no such kind. A kind that was there before needs no new answer.
+   * Throws an ApiError with code 404 if the server has no such kind. A kind that is already known needs no new request.
    */
   async kind(id: string): Promise<KindInfo> {
     const isId = (kind: KindInfo): boolean => kind.id === id;

@@ -1,6 +1,6 @@
 import { systemClock } from '../../base/clock.ts';
 
-/** Lets one loop sleep until something has happened. Rings while it is busy count as one. */
+/** Lets one loop sleep until something has happened. Several rings while the loop is busy count as one. */
 export class Bell {
   #isRung = false;
   #wake = (): void => {};

@@ -26,7 +26,7 @@ export interface DashboardOptions {
   readonly onLoad?: () => void;
 }
 
-/** Scripts and styles come only from here. Text of the cluster can never run, even if the page had a fault. */
+/** Scripts and styles come only from here. Text from the cluster can never run as code, even if the page has a bug. */
 const policyFor = (port: number, nonce: string): string =>
   [
     "default-src 'none'",
@@ -49,7 +49,7 @@ const headersFor = (port: number, nonce: string): Record<string, string> => ({
   'referrer-policy': 'no-referrer',
   'x-content-type-options': 'nosniff',
   'x-frame-options': 'DENY',
-  // the browser keeps nothing after the end
+  // the browser keeps nothing after the dashboard exits
   'cache-control': 'no-store',
 });
 
@@ -82,7 +82,7 @@ export class DashboardServer {
       dashboard.#server.listen(options.port, '127.0.0.1', resolve);
     });
     dashboard.#port = (dashboard.#server.address() as AddressInfo).port;
-    // the first part of the page is ready before a browser asks for it
+    // compress the files that the page loads first, before a browser asks for them
     const page = String(dashboard.#files.get('/')?.content ?? '');
     for (const [path, file] of dashboard.#files) if (page.includes(`"${path.slice(1)}"`)) void file.gzipped();
     return dashboard;
@@ -97,7 +97,7 @@ export class DashboardServer {
     return `${originOf(this.#port)}/#${linkPrefix}${this.#admission.newLink()}`;
   }
 
-  /** Tells all tabs that this is the end, so that they forget what they show. */
+  /** Tells all tabs that the dashboard is exiting, so that they discard their data. */
   async close(): Promise<void> {
     for (const tab of this.#tabs) tab.close(endedCode, 'the dashboard has ended');
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));

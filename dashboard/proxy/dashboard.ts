@@ -27,7 +27,7 @@ export interface DashboardSettings {
   readonly port: number;
   readonly pageFolder: string;
   readonly isReadOnly: boolean;
-  /** its name for people */
+  /** the cluster's display name */
   readonly cluster: string;
   readonly namespace: string;
   readonly replicas?: ReplicaSource;

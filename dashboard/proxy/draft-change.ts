@@ -9,7 +9,7 @@ import type { AnyObject } from '../../diagnosis/model/object.ts';
 import type { ApiAccess } from './api-access.ts';
 import type { Handler } from './exchange.ts';
 
-/** managedFields name it, so that others see where a change comes from. */
+/** Appears in managedFields, so that others see where a change comes from. */
 const fieldManager = 'dashboard';
 const revisionKey = 'deployment.kubernetes.io/revision';
 const hashLabel = 'pod-template-hash';
@@ -23,7 +23,10 @@ interface Template {
   };
 }
 
-/** Returns the object with the pods of the newest ReplicaSet before the current one, like `kubectl rollout undo`. */
+/**
+ * Returns the object with the pod template of the newest ReplicaSet before the current one, like `kubectl rollout
+ * undo`.
+ */
 export function rolledBack(deployment: AnyObject, sets: readonly AnyObject[]): AnyObject {
   const own = sets.filter(({ metadata }) =>
     metadata?.ownerReferences?.some(({ uid }) => uid === deployment.metadata?.uid),
@@ -57,7 +60,7 @@ function edited(live: AnyObject, yaml: string): AnyObject {
   try {
     object = readYamlFile(yaml) as AnyObject | null;
   } catch (error) {
-    throw new UserError(`this is no YAML: ${(error as Error).message}`);
+    throw new UserError(`this is not YAML: ${(error as Error).message}`);
   }
   const { name, namespace } = object?.metadata ?? {};
   if (object === null || name !== live.metadata?.name || namespace !== live.metadata?.namespace) {
@@ -79,7 +82,7 @@ async function wanted(
   return rolledBack(live, items);
 }
 
-/** Tries a change with the API server, or makes it. Either way the answer is what it changes. */
+/** Dry-runs or applies a change. In both cases it responds with the resulting differences. */
 export const draftChange =
   (api: ApiAccess): Handler<'draft'> =>
   async (request, { send }) => {

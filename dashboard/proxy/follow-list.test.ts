@@ -44,7 +44,7 @@ void t.test('followList repeats no event after a connection breaks', async (t) =
   t.strictSame(seen, ['begin', '0 items', 'ADDED 1', 'MODIFIED 2', 'MODIFIED 3']);
 });
 
-void t.test('followList begins again without pages if a list expires between two pages', async (t) => {
+void t.test('followList restarts without pagination if a list expires between two pages', async (t) => {
   const { server, seen, follow } = await start(t);
   for (let i = 0; i < 201; i++) server.store.create(configMaps, 'default', { metadata: { name: `c${i}` } });
   server.intercept = () =>

@@ -38,7 +38,7 @@ export interface Verdicts {
 }
 
 /**
- * Asks the scheduler's own filters about each node.
+ * Runs the scheduler's own filters on each node.
  * The message of a pending pod only counts the reasons, so it does not say which node lacks what.
  */
 export async function nodeVerdicts(record: ClusterRecord, pod: Pod, atMs: number): Promise<Verdicts> {

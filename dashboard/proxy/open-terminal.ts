@@ -15,13 +15,13 @@ const protocols = ['v5.channel.k8s.io', 'v4.channel.k8s.io'];
 /** The first byte of each message names its stream. */
 const channels = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4 } as const;
 const handshakeMs = 20_000;
-/** Prefers bash, which knows arrow keys. */
+/** Prefers bash, which supports arrow keys. */
 const shell = ['/bin/sh', '-c', 'TERM=xterm-256color; export TERM; command -v bash >/dev/null && exec bash || exec sh'];
 
 const frame = (channel: number, text: string): Buffer => Buffer.concat([Buffer.from([channel]), Buffer.from(text)]);
 
 async function dial(config: ClientConfig, path: string, signal: AbortSignal): Promise<WebSocket> {
-  // a login program may also bring the certificate
+  // a credential plugin may also supply the client certificate
   const token = await config.credentials?.token();
   signal.throwIfAborted();
   const { ca, cert, key } = clientPemNow(config);

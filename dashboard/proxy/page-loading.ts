@@ -2,11 +2,11 @@ import { sleep, systemClock } from '../../base/clock.ts';
 
 /** On a busy machine, a browser needs this long. */
 const loadMsMax = 2000;
-/** The dashboard's start opens a browser. */
+/** The initial wait, because the dashboard opens a browser when it starts. */
 const startMsMax = 1000;
-const lookMs = 10;
+const pollMs = 10;
 
-/** Lets the first view of a page go ahead of the objects that are read at the same time. */
+/** Gives a page's first view priority over reading objects in the background. */
 export class PageLoading {
   #endMs = systemClock.monotonicMs() + startMsMax;
 
@@ -15,7 +15,7 @@ export class PageLoading {
     this.#endMs = systemClock.monotonicMs() + loadMsMax;
   }
 
-  /** Called when the first view has what it shows. */
+  /** Called when the first view has received its data. */
   ends(): void {
     this.#endMs = -Infinity;
   }
@@ -23,6 +23,6 @@ export class PageLoading {
   /** Resolves when no page loads, after a turn of the event loop. */
   async over(): Promise<void> {
     await new Promise<void>((resolve) => void setImmediate(resolve));
-    while (systemClock.monotonicMs() < this.#endMs) await sleep(lookMs);
+    while (systemClock.monotonicMs() < this.#endMs) await sleep(pollMs);
   }
 }

@@ -4,7 +4,7 @@ const numberDigits = 20;
 
 /**
  * Returns a string that sorts in natural order: `web-9` before `web-10`.
- * To compare 10,000 rows by Intl.Collator takes 0.1 s.
+ * Sorting 10,000 rows with Intl.Collator would take 0.1 s.
  */
 const orderKey = (text: string): string =>
   text.toLowerCase().replaceAll(/\d+/g, (digits) => digits.padStart(numberDigits, '0'));

@@ -5,14 +5,14 @@ import type { Handler } from './exchange.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 
 const quietMsMin = 300;
-/** Reading takes at most a part of the time. */
+/** The pause after a read is this many times as long as the read, which limits CPU use. */
 const quietFactor = 10;
-/** On a busy machine, a look takes long without much work. */
+/** Caps the pause, because on a busy machine even a cheap read is slow. */
 const quietMsMax = 3000;
 
 export interface View<T extends TopicName> {
   readonly read: (request: InputOf<T>) => ValueOf<T> | Promise<ValueOf<T>>;
-  /** the part whose change the page must know; by default all */
+  /** the part of the value whose changes are sent to the page; by default the whole value */
   readonly essence?: (value: ValueOf<T>) => unknown;
   /** reads again after this time, because some things change without the record */
   readonly againMs: number;

@@ -49,7 +49,7 @@ function fieldLines(record: ClusterRecord, { of, root, field = '' }: EvidenceReq
   return object === undefined ? {} : { excerpt: excerptOf(object, field), excerptOf: of };
 }
 
-/** Collects what proves a problem: the wrong field, events, the last log lines, and each node's reason. */
+/** Collects the evidence for a problem: the wrong field, events, the last log lines, and each node's reason. */
 export const showEvidence =
   (api: ApiAccess, record: ClusterRecord, knows: Knows): Handler<'evidence'> =>
   async (request, { send }) => {
@@ -63,7 +63,7 @@ export const showEvidence =
       await send(evidence);
     };
     await add(field === undefined ? {} : fieldLines(record, request, atMs));
-    // the log of the past is gone with its pod
+    // logs are available only for the present
     if (of.kind === 'pods' && object !== undefined && atMs === Infinity) {
       const read = log === undefined ? {} : await logOf(api, request);
       const cluster = new RecordView(record, knows, systemClock.nowMs());

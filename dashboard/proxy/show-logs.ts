@@ -11,7 +11,9 @@ import { podsBelow } from '../../diagnosis/record/pods-below.ts';
 const sourcesMax = 50;
 const tailLines = 500;
 const quietMs = 150;
-/** Lines that wait for the page. A reader that is full waits, so the server sends no more. */
+/**
+ * The maximum number of lines buffered for the page. A full reader pauses, which applies backpressure to the server.
+ */
 const waitingLinesMax = 5000;
 const lineCharactersMax = 20_000;
 const newPodsMs = 1000;
@@ -51,7 +53,7 @@ class LogReader {
     }
   }
 
-  /** New pods join while the page looks. */
+  /** Adds new pods while the page is open. */
   #findSources(): void {
     for (const recorded of podsBelow(this.#record, this.#request)) {
       const pod = this.#record.versionAt(recorded) as Pod | undefined;
@@ -102,7 +104,7 @@ class LogReader {
       for (const line of lines) {
         const space = line.indexOf(' ');
         const at = line.slice(0, space);
-        // `sinceTime` counts whole seconds, so some lines come again
+        // `sinceTime` has a resolution of one second, so some lines arrive twice
         if (at <= since) continue;
         last = at;
         this.#waiting.push({ ...source, at, text: line.slice(space + 1, space + lineCharactersMax) });

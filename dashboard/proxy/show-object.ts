@@ -20,7 +20,7 @@ import { yamlOf } from './yaml-lines.ts';
 const relativesMax = 100;
 const depthMax = 3;
 const quietMsMin = 200;
-/** Reading takes at most a part of the time. */
+/** The pause after a read is this many times as long as the read, which limits CPU use. */
 const quietFactor = 10;
 
 const relativeOf = ({ link, brief, createdMs }: Recorded, depth: number): Relative => ({
@@ -30,7 +30,7 @@ const relativeOf = ({ link, brief, createdMs }: Recorded, depth: number): Relati
   depth,
 });
 
-/** Old ReplicaSets without pods are only there for a way back. */
+/** Old ReplicaSets without pods are kept only for rollbacks. */
 const isWorthShowing = ({ link, brief }: Recorded): boolean => link.kind !== 'replicasets.apps' || brief.text !== '0/0';
 
 interface Below {
@@ -38,7 +38,7 @@ interface Below {
   childCount: number;
 }
 
-/** Adds what an object owns: what needs attention first, and then the newest. */
+/** Adds an object's descendants: first those that need attention, and then the newest. */
 function addBelow(record: ClusterRecord, uid: string, below: Below, depth = 1): Below {
   const owned = record.ownedBy(uid).filter((child) => !child.isDeleted && isWorthShowing(child));
   owned.sort((a, b) => levelRanks[a.brief.level] - levelRanks[b.brief.level] || b.createdMs - a.createdMs);
@@ -86,7 +86,7 @@ function ownView(object: AnyObject, { kind, namespace, name, reveals }: ObjectRe
 interface Others {
   readonly record: ClusterRecord;
   readonly knows: Knows;
-  /** those of a Service; unknown in the past */
+  /** a Service's EndpointSlices; unknown for past moments */
   readonly slices?: readonly EndpointSlice[];
 }
 

@@ -33,7 +33,7 @@ function replicaWatch(source: ReplicaSource | undefined): () => readonly Problem
   };
 }
 
-/** Sends what is wrong, and again when it changes. */
+/** Sends the list of problems, and again when it changes. */
 export function showProblems(
   record: ClusterRecord,
   feed: FeedState,

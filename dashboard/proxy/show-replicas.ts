@@ -24,7 +24,7 @@ export function rememberReplicas(source: ReplicaSource): KnownReplicas {
   };
 }
 
-/** Sends the state of the replicas each second while somebody looks. */
+/** Sends the state of the replicas each second while the view is open. */
 export const showReplicas =
   (source: KnownReplicas | undefined): Handler<'replicas'> =>
   async (_input, { signal, send }) => {

@@ -24,7 +24,7 @@ const orderIdOf = ({ filter, sortBy, isDescending }: TableRequest): string =>
 class TableView {
   /** rings when there may be something to send */
   readonly bell = new Bell();
-  /** rings when the user waits for it */
+  /** rings when the page sends a new request, which should be answered at once */
   readonly asked = new Bell();
   readonly #api: ApiAccess;
   #request: TableRequest;

@@ -61,21 +61,21 @@ function withPresent(view: UseView, usages: readonly Usage[]): UseView {
   };
 }
 
-/** Pods of a workload have it, so the answer leaves out most others. */
+/** The pods of a workload share a name prefix, so filtering by it excludes most other pods. */
 function commonPrefix([first = '', ...others]: readonly string[]): string {
   let length = first.length;
   for (const name of others) while (!name.startsWith(first.slice(0, length))) length--;
   return first.slice(0, length);
 }
 
-/** Asks the nodes, which remember what their containers used. Undefined if they do not. */
+/** Fetches the usage history from the nodes. Returns undefined if they keep none. */
 async function historyOf(api: ApiAccess, record: ClusterRecord, of: UseRequest): Promise<UseView | undefined> {
   const isNode = of.kind === 'nodes';
   const pods = isNode ? [] : podsBelow(record, of, true);
-  const places = new Set<string>();
+  const nodeNames = new Set<string>();
   const slices = new Slices();
   for (const pod of pods) {
-    places.add((JSON.parse(unpack(pod.newest)) as Pod).spec?.nodeName ?? '');
+    nodeNames.add((JSON.parse(unpack(pod.newest)) as Pod).spec?.nodeName ?? '');
     if (slices.isOver) await slices.next();
   }
   const names = new Set(pods.map(({ link }) => link.name));
@@ -83,7 +83,7 @@ async function historyOf(api: ApiAccess, record: ClusterRecord, of: UseRequest):
     range: of.range,
     namespace: of.namespace,
     podPrefix: commonPrefix([...names]),
-    nodes: isNode ? [of.name] : [...places].filter(Boolean),
+    nodes: isNode ? [of.name] : [...nodeNames].filter(Boolean),
   });
   const own = series.filter(({ pod }) => (isNode ? pod === '' : names.has(pod)));
   const cpuCores = sumOf(own.map((each) => each.cpuCores));
@@ -95,7 +95,7 @@ async function historyOf(api: ApiAccess, record: ClusterRecord, of: UseRequest):
   };
 }
 
-/** Sends the use of CPU and memory while somebody looks. Many clusters measure nothing, which is no failure. */
+/** Sends CPU and memory usage while the view is open. Many clusters have no metrics, which is not an error. */
 export const showUse =
   (api: ApiAccess, record: ClusterRecord): Handler<'use'> =>
   async (of, { signal, send }) => {

@@ -4,7 +4,7 @@ import type { KubeClient, ResourceRef } from '../../client/types.ts';
 import type { Cell, TableColumn, TableRow } from '../model/tables.ts';
 import { followList } from './follow-list.ts';
 
-/** Longer lists are cut: a namespace or a label shows the rest. */
+/** Longer lists are truncated. Users can filter by namespace or label to see the rest. */
 export const rowsMax = 50_000;
 
 interface ApiTable {
@@ -33,7 +33,7 @@ const cellOf = (value: unknown): Cell => {
   return typeof value === 'object' ? JSON.stringify(value) : (value as Cell);
 };
 
-/** The rows of a list, as far as they are there. */
+/** The rows of a list that have arrived so far. */
 export interface TableSource {
   readonly rows: ReadonlyMap<string, TableRow>;
   readonly columns: readonly TableColumn[];
@@ -55,7 +55,7 @@ export class TableList implements Follower<ApiTable>, TableSource {
   #isComplete = false;
   #isCut = false;
 
-  /** `changed` runs after each change. It should only note that. */
+  /** `changed` runs after each change. It should only record that something changed. */
   constructor(changed: () => void) {
     this.#changed = changed;
   }
@@ -114,7 +114,7 @@ export class TableList implements Follower<ApiTable>, TableSource {
   }
 
   #readColumns(definitions: NonNullable<ApiTable['columnDefinitions']>): void {
-    // the server's text would soon be wrong
+    // the server's formatted age would soon be stale
     this.#ageColumn = definitions.findIndex(({ name }) => name === 'Age');
     this.#columns = definitions.map(({ name, type, description = '', priority = 0 }, i) => ({
       name,

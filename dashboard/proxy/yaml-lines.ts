@@ -6,7 +6,7 @@ import type { AnyObject } from '../../diagnosis/model/object.ts';
 const linesBefore = 3;
 const linesMax = 14;
 
-/** Leaves out what is only for programs. A change without these fields leaves them as they are. */
+/** Omits managedFields. An update without them leaves them unchanged. */
 export function yamlOf({ apiVersion, kind, metadata = {}, ...rest }: AnyObject): string {
   const { managedFields: _, ...shown } = metadata;
   return writeYaml({ apiVersion, kind, metadata: shown, ...rest }, { lineWidth: 0 });
@@ -14,7 +14,7 @@ export function yamlOf({ apiVersion, kind, metadata = {}, ...rest }: AnyObject):
 
 /**
  * Returns the lines of a field, the first one counted from 1.
- * A field that is not there points to the part that lacks it.
+ * For a missing field, it returns the lines of the nearest existing parent.
  */
 export function linesOfField(
   yaml: string,

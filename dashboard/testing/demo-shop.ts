@@ -183,7 +183,7 @@ async function createNodes(admin: RestClient): Promise<void> {
         nodeInfo: { kubeletVersion: 'v1.37.2', containerRuntimeVersion: 'crun://1.21', osImage: 'Debian GNU/Linux 12' },
       },
     });
-    // the API server closes new nodes until the controllers have seen them
+    // the API server taints new nodes until the controllers have seen them
     const taints = i === 3 ? [{ key: 'disk', value: 'ssd', effect: 'NoSchedule' }] : [];
     await admin.request('PATCH', `/api/v1/nodes/node-${i}`, {
       body: { spec: { taints } },

@@ -7,7 +7,7 @@ const units = [
 
 /**
  * Returns `5s`, `3m`, `2h`, `2h10m` or `12d`: two units below ten hours or days.
- * After the first minute there are no seconds, so a page at rest is drawn once a minute.
+ * After the first minute there are no seconds, so an idle page is redrawn only once a minute.
  */
 export function ageText(ms: number): string {
   const seconds = Math.max(0, Math.floor(ms / 1000));

@@ -62,8 +62,8 @@ function nodeBrief(object: AnyObject): Brief {
   return good(object.spec?.['unschedulable'] === true ? 'Ready, cordoned' : 'Ready');
 }
 
-/** Conditions that say that an object works, in the order in which they count. */
-const wellConditions = [
+/** Conditions that indicate a healthy object, in order of precedence. */
+const healthyConditions = [
   'Ready',
   'Available',
   'Established',
@@ -75,26 +75,26 @@ const wellConditions = [
   'ScalingActive',
   'AbleToScale',
 ];
-/** Conditions that say that it does not. */
-const illConditions = ['Failed', 'Degraded', 'Stalled', 'Denied'];
+/** Conditions that indicate an unhealthy object. */
+const unhealthyConditions = ['Failed', 'Degraded', 'Stalled', 'Denied'];
 
 const firstOf = (object: AnyObject, types: readonly string[]): Condition | undefined =>
   types.map((type) => conditionOf(object, type)).find(Boolean);
 
 /** Returns the condition that says that an object does not work. */
 export function faultyCondition(object: AnyObject): Condition | undefined {
-  const well = firstOf(object, wellConditions);
+  const healthy = firstOf(object, healthyConditions);
   // an autoscaler is off while its target is scaled to 0
-  if (well !== undefined && well.status !== 'True' && well.reason !== 'ScalingDisabled') return well;
-  return illConditions.map((type) => conditionOf(object, type)).find((condition) => condition?.status === 'True');
+  if (healthy !== undefined && healthy.status !== 'True' && healthy.reason !== 'ScalingDisabled') return healthy;
+  return unhealthyConditions.map((type) => conditionOf(object, type)).find((condition) => condition?.status === 'True');
 }
 
 function otherBrief(object: AnyObject): Brief {
   const { type, status, reason } = faultyCondition(object) ?? {};
   if (type !== undefined)
     return { text: reason || (status === 'True' ? type : `not ${type}`), level: status === 'Unknown' ? 'wait' : 'bad' };
-  const well = firstOf(object, wellConditions);
-  if (well !== undefined) return good(well.status === 'True' ? well.type : (well.reason ?? ''));
+  const healthy = firstOf(object, healthyConditions);
+  if (healthy !== undefined) return good(healthy.status === 'True' ? healthy.type : (healthy.reason ?? ''));
   const phase = object.status?.['phase'];
   return typeof phase === 'string' ? { text: phase, level: levelOfWord('Status', phase) } : good('');
 }

@@ -3,9 +3,9 @@ import type { ObjectLink } from './object.ts';
 
 export interface ChangesRequest {
   readonly namespace: string;
-  /** the life of one object; '' for all */
+  /** selects the history of one object; '' for all */
   readonly uid: string;
-  /** also what the cluster did by itself: states, and objects that belong to others */
+  /** true to include the cluster's own changes: status updates, and objects that have an owner */
   readonly isWhole: boolean;
   readonly count: number;
 }
@@ -20,7 +20,7 @@ export interface ChangeView {
   readonly level: 'good' | 'wait' | 'bad';
 }
 
-/** Changes of a minute, for the strip of the last hour. */
+/** The number of changes in one minute, for the bar chart of the last hour. */
 export interface Minute {
   readonly at: string;
   readonly intended: number;
@@ -40,6 +40,6 @@ export interface ChangeList {
 /** Programs of the cluster itself. Their writes follow from what others have changed. */
 const ownPrograms = /^(kube-(controller-manager|scheduler)|kubelet|cloud-controller-manager|kuorum-.+)$/;
 
-/** True if somebody wanted the change, rather than the cluster reacting to another one. */
+/** True if a user or an external program made the change, rather than the cluster reacting to another change. */
 export const isIntended = (differences: readonly Difference[]): boolean =>
   differences.some(({ path, by }) => !path.startsWith('status') && !ownPrograms.test(by ?? ''));

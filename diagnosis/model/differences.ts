@@ -1,7 +1,7 @@
 import { stringify } from 'yaml';
 import type { AnyObject } from './object.ts';
 
-/** One step of a path: a field, or the item of a list that its name, type or position tells apart. */
+/** One step of a path: a field, or a list item that is identified by its name, type or position. */
 export interface Step {
   readonly field?: string;
   readonly item?: string;
@@ -21,7 +21,7 @@ export interface Difference {
 
 const differencesMax = 100;
 const textMax = 600;
-/** These change with every write, or say only that somebody looked. */
+/** These change with every write, or only record a heartbeat or a check. */
 const silentFields =
   /^(metadata\.(resourceVersion|managedFields|generation|uid|selfLink)|status\.observedGeneration)\b|\.(lastHeartbeatTime|lastProbeTime|lastUpdateTime|observedGeneration)$|last-applied-configuration/;
 
@@ -29,7 +29,7 @@ type Value = unknown;
 const isMap = (value: Value): value is Record<string, Value> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** Returns what tells the items of a list apart: containers have names, conditions types. */
+/** Returns the field that identifies the items of a list: `name` for containers, `type` for conditions. */
 function keyOf(items: readonly Value[]): string | undefined {
   const all = items.filter(isMap);
   if (all.length !== items.length || all.length === 0) return undefined;

@@ -6,7 +6,7 @@ import type { AnyObject, ObjectLink } from './object.ts';
 /** The details of a problem, which the page shows after a click. */
 export interface EvidenceRequest {
   readonly of: ObjectLink;
-  /** the object whose template makes the broken one */
+  /** the object from whose template the broken object was created */
   readonly root: ObjectLink;
   readonly field?: string;
   readonly log?: { readonly container: string; readonly previous: boolean };
@@ -21,7 +21,7 @@ export interface YamlLine {
   readonly isMarked: boolean;
 }
 
-/** Why a node does not take a pod. */
+/** Why a pod does not fit on a node. */
 export interface NodeVerdict {
   readonly node: string;
   /** the scheduler's filter, such as NodeResourcesFit */
@@ -58,7 +58,7 @@ export function fieldInTemplate(owner: AnyObject | undefined, field: string | un
 export function withMistake(cause: Cause, mistake: Mistake | undefined): Cause {
   if (mistake === undefined) return cause;
   if (cause.isAdviceFinal === true) return { ...cause, why: `${mistake.why} ${cause.why}`, isVague: false };
-  // the advice for a probe or a limit stays, because the mistake may be another matter
+  // the advice for a probe or a limit stays, because the mistake may be unrelated
   const isReplaced = cause.isVague === true || (cause.log === undefined && mistake.field !== undefined);
   const both = isGuess(mistake.advice) ? [cause.advice, mistake.advice] : [mistake.advice, cause.advice];
   return {

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { logSpans, plainText } from './log-colors.ts';
 
-void t.test('logSpans turns colour codes into looks', (t) => {
+void t.test('logSpans turns colour codes into styles', (t) => {
   t.strictSame(logSpans('a\x1b[1;31mb\x1b[mc'), [{ text: 'a' }, { text: 'b', isBold: true, color: 1 }, { text: 'c' }]);
   t.strictSame(
     logSpans('\x1b[38;5;46ma\x1b[38;2;0;0;200mb\x1b[48;5;1;93mc').map(({ color }) => color),

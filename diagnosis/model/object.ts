@@ -8,7 +8,7 @@ export interface Condition {
   readonly lastTransitionTime?: string;
 }
 
-/** Any object of the API, as far as every kind is alike. */
+/** Any object of the API, with only the fields that all kinds share. */
 export interface AnyObject {
   readonly apiVersion?: string;
   readonly kind?: string;

@@ -34,7 +34,7 @@ const unwellPods = [
   { ...running, ...conditions('Ready', 'False') },
 ];
 
-/** Makes a cluster, and notes each object that it has made unwell. */
+/** Generates a cluster, and lists each object that it made unhealthy. */
 function clusterOf(choose: Choose, isHealthy: boolean): { objects: AnyObject[]; unwell: string[] } {
   const objects: AnyObject[] = [];
   const unwell: string[] = [];
@@ -170,7 +170,7 @@ void t.test('an object without a known cause is broken after five minutes', asyn
   t.strictSame(await said(300), ['bad: has not been ready for 5m, cause unknown']);
 });
 
-void t.test('a problem ends as soon as another object corrects it, and stays in the past', async (t) => {
+void t.test('a problem ends as soon as another object corrects it, but remains in the history', async (t) => {
   const record = recordOf([objectOf('v1/Service', 'web', { spec: { selector: { app: 'web' } } })]);
   const finder = new ProblemFinder(record, () => true);
   const count = async (atMs?: number): Promise<number> => (await finder.find('', nowMs, atMs)).problems.length;

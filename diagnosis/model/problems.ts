@@ -58,7 +58,7 @@ function originFinder(all: readonly Broken[]): (broken: Broken) => Broken {
   };
   const origins = new Map<Broken, Broken>();
   return (start) => {
-    // all objects on a path get the same origin, also if it is a circle
+    // all objects on a path get the same origin, even if the path is a cycle
     const path = new Set<Broken>();
     let last = start;
     for (

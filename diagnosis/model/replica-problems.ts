@@ -3,7 +3,7 @@ import type { Problem } from './problems.ts';
 import { failuresLeft } from './replicas.ts';
 import type { ReplicaView } from './replicas.ts';
 
-/** The `kind` in links to replicas, which are no objects of the API. */
+/** The `kind` in links to replicas, which are not API objects. */
 export const replicaKind = 'replicas';
 
 function causeOf({ name, health, notes, isCutOff, machine }: ReplicaView): Cause | undefined {

@@ -13,7 +13,7 @@ export interface ReplicaView {
   readonly isCutOff: boolean;
   /** set if it is on another machine */
   readonly machine?: string | undefined;
-  /** why it does not run, or what it complains about */
+  /** why it does not run, or which problems it reports */
   readonly notes: readonly string[];
 }
 

@@ -74,7 +74,7 @@ interface Shown {
 function shownOf({ link, versions }: Life, { object }: Version): Shown | undefined {
   if (object === undefined) return undefined;
   if (link.kind !== 'pods') {
-    // StatefulSets and DaemonSets have their pods directly
+    // StatefulSets and DaemonSets own their pods directly
     const { spec, status } = object;
     const wanted = Number(spec?.['replicas'] ?? status?.['desiredNumberScheduled'] ?? 0);
     return { group: link.name, wanted };

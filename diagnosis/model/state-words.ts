@@ -1,4 +1,4 @@
-/** How an object is: `good` needs no colour, `wait` may get well by itself, `bad` does not. */
+/** An object's health: `good` needs no colour, `wait` may recover by itself, and `bad` will not. */
 export type Level = 'good' | 'wait' | 'bad';
 /** For sorting: what needs attention comes first. */
 export const levelRanks: Readonly<Record<Level, number>> = { bad: 0, wait: 1, good: 2 };

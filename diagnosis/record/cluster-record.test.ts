@@ -58,7 +58,7 @@ void t.test('versionAt finds each version of the last hour', (t) => {
   t.end();
 });
 
-void t.test('a write that changes nothing for people is no change, and the past stays readable', (t) => {
+void t.test('a write without a visible difference is not recorded as a change, and the past stays readable', (t) => {
   const { record, at } = recordAt();
   const kind = 'deployments.apps';
   record.putListed(kind, [deployment('web', 1)]);

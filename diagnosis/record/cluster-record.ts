@@ -15,20 +15,23 @@ import { pack, packBeside, packTogether, unpack, unpackBeside } from './packed.t
 import type { Packed, PackedTogether } from './packed.ts';
 
 export const changeAgeMsMax = 3_600_000;
-/** The limit for the past. The present takes at most about 1 KB an object. */
+/** The memory limit for the history. The current state takes at most about 1 KB per object. */
 export const changeBytesMax = 32 * 1024 * 1024;
 const changeBytesEach = 200;
 
 export interface Change {
   readonly id: number;
   atMs: number;
-  /** the object's resource version, which orders the changes of a second: the past is known no more exactly */
+  /**
+   * the object's resource version, which orders changes within one second, because past timestamps are no more precise
+   * than that
+   */
   readonly version: number;
   readonly type: 'created' | 'changed' | 'deleted';
   object: Recorded;
-  /** somebody wanted it: the cluster did not only react */
+  /** true if the change was intended, and not just a reaction of the cluster */
   readonly isIntended: boolean;
-  /** the version before it, packed beside the version after it; undefined for a new object */
+  /** the version before it, compressed with the version after it as the dictionary; undefined for a new object */
   before: Packed | undefined;
   /** the changes of the same object before and after this one */
   older: Change | undefined;
@@ -92,7 +95,7 @@ export class ClusterRecord {
   readonly #listeners = new Set<() => void>();
   /** the oldest first */
   #changes: Change[] = [];
-  /** the first ones of `#changes` that are forgotten */
+  /** the number of entries at the start of `#changes` that were dropped */
   #dropped = 0;
   #changeBytes = 0;
   #beginMs: number;
@@ -118,7 +121,7 @@ export class ClusterRecord {
     return this.#objects;
   }
 
-  /** Calls `listener` after each change. It should only note that. */
+  /** Calls `listener` after each change. It should only record that something changed. */
   listen(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -196,10 +199,10 @@ export class ClusterRecord {
     return { before, after };
   }
 
-  /** Takes objects over that may have existed for long. */
+  /** Imports listed objects, which may have existed for a long time. */
   putListed(kind: string, listed: readonly AnyObject[]): void {
     const isKnown = ({ metadata }: AnyObject): boolean => this.#objects.has(metadata?.uid ?? '');
-    // a list that broke off has brought these, and they may have changed since
+    // an interrupted list has already delivered these, and they may have changed since
     for (const object of listed.filter(isKnown)) this.put(kind, object);
     const objects = listed.filter((object) => !isKnown(object)).map(hideSecrets);
     const packed = packTogether(objects.map((object) => JSON.stringify(object)));
@@ -207,7 +210,7 @@ export class ClusterRecord {
     this.tell();
   }
 
-  /** Takes a version over. `atMs` is the time of the change. */
+  /** Records a new version of an object. `atMs` is the time of the change. */
   put(kind: string, whole: AnyObject, atMs = this.#clock.nowMs()): void {
     const object = hideSecrets(whole);
     const { uid = '', resourceVersion = '' } = object.metadata ?? {};
@@ -230,13 +233,13 @@ export class ClusterRecord {
     this.tell();
   }
 
-  /** Says that an event came, which may explain a state. */
+  /** Records an event, which may explain a state. */
   putEvent(event: AnyObject): void {
     this.events.put(event);
     this.tell();
   }
 
-  /** Says that something has changed, which may be outside of this record. */
+  /** Notifies the listeners that something has changed, which may be outside of this record. */
   tell(): void {
     for (const listener of this.#listeners) listener();
   }
@@ -272,12 +275,12 @@ export class ClusterRecord {
     this.#objects.set(link.uid, recorded);
     const ofKind = this.#byKind.get(link.kind) ?? new Map<string, Recorded>();
     const name = `${link.namespace}/${link.name}`;
-    // one that is deleted does not hide another one of its name
+    // a deleted object must not hide another one with the same name
     if (!recorded.isDeleted || !ofKind.has(name)) this.#byKind.set(link.kind, ofKind.set(name, recorded));
     for (const owner of owners) this.#owned.set(owner, (this.#owned.get(owner) ?? new Set()).add(recorded));
   }
 
-  /** Takes over what another record knows of the time before the first lists of this one. */
+  /** Imports another record's history of the time before the first lists of this one. */
   addPast(past: ClusterRecord): void {
     for (const object of past.#objects.values()) {
       const known = this.#objects.get(object.link.uid);
@@ -309,7 +312,7 @@ export class ClusterRecord {
       this.#note(known, 'changed', packBeside(old, text), isIntended(differences), atMs);
       return;
     }
-    // a heartbeat is no change, but the last change has to fit to the new text
+    // a heartbeat is not a change, but the last change must be recompressed against the new text
     const last = known.lastChange;
     if (last?.before !== undefined) last.before = packBeside(unpackBeside(last.before, old), text);
   }
@@ -324,7 +327,7 @@ export class ClusterRecord {
     const change: Change = { id, atMs: time, version, type, object, isIntended: isWanted, before, ...links };
     if (older !== undefined) older.newer = change;
     object.lastChange = change;
-    // kinds are read side by side, so their history does not come in order
+    // kinds are read concurrently, so their history does not come in order
     let place = this.#changes.length;
     while (place > this.#dropped && (this.#changes[place - 1]?.atMs ?? 0) > time) place--;
     if (place === this.#changes.length) this.#changes.push(change);

@@ -2,7 +2,7 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { lastAppliedAnnotation } from '../../api/meta/annotations.ts';
 import type { AnyObject } from '../model/object.ts';
 
-/** Differs in each run, so that nobody can look the digests up. */
+/** Differs in each run, so that the digests cannot be looked up in a table. */
 const salt = randomBytes(16);
 const digestCharacters = 6;
 

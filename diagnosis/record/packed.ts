@@ -1,7 +1,7 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 
 /**
- * Compressed strings, kept as strings of one byte a character, which V8 stores most compactly.
+ * Compressed strings, kept as strings with one byte per character, which V8 stores most compactly.
  *
  * An older version is compressed with the newer one as zlib's dictionary, so it takes about as much as the difference:
  *

@@ -14,7 +14,7 @@ export type Unpacked = Map<string, unknown>;
 
 /** The record at one moment, as causes read it. */
 export class RecordView implements ClusterView {
-  /** the kinds that were read through this view, and the uids whose events were */
+  /** the kinds that were read through this view, and the uids whose events were read */
   readonly read = new Set<string>();
   readonly nowMs: number;
   readonly #record: ClusterRecord;

@@ -11,7 +11,7 @@ export const nowMs = Date.parse('2026-01-01T12:00:00Z');
 export const ago = (seconds: number): string => new Date(nowMs - seconds * 1000).toISOString();
 
 /**
- * An object of the namespace `shop` that is an hour old. `type` is such as `apps/v1/Deployment`; the uid is
+ * An object of the namespace `shop` that is an hour old. `type` looks like `apps/v1/Deployment`; the uid is
  * `Deployment/NAME`.
  */
 export function objectOf(

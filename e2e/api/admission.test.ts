@@ -19,7 +19,7 @@ interface Outcome {
 }
 type Kubectl = (words: string, input?: object) => Promise<Outcome>;
 
-/** An API server with its store in memory, the controllers that admission counts on, and kubectl. */
+/** An API server with its store in memory, the controllers that admission depends on, and kubectl. */
 async function start(test: Test): Promise<Kubectl> {
   const served = await startTestServer();
   const { server, ca } = served;
@@ -61,7 +61,7 @@ const pod = (name: string, namespace: string, container: object = {}, metadata: 
   spec: { containers: [{ name: 'c', image: 'app', ...container }] },
 });
 
-/** Pods may be made there: the controllers have given it an account, which a busy machine may take a while for. */
+/** Creates a namespace and waits for its service account, which pods need. That can be slow on a busy machine. */
 async function createNamespace(kubectl: Kubectl, name: string): Promise<void> {
   await kubectl(`create namespace ${name}`);
   await eventually(`${name} has an account`, async () => (await kubectl(`get sa default -n ${name}`)).code === 0);
@@ -69,8 +69,8 @@ async function createNamespace(kubectl: Kubectl, name: string): Promise<void> {
 
 void t.test('admission by kubectl', { skip }, async (t) => {
   const kubectl = await start(t);
-  // A quota that is new is counted once more after two seconds, and what is charged at that moment and not yet made is
-  // not seen: this one is for the second test.
+  // A new quota is recounted after two seconds, and that count misses objects that are charged but not created yet.
+  // So create the quota for the second test early.
   await createNamespace(kubectl, 'many');
   await kubectl('create quota five -n many --hard=pods=5');
 

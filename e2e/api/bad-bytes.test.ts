@@ -20,13 +20,13 @@ import { startEtcd } from '../../testing/etcd-process.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
-t.jobs = 2; // much of it is waiting for those who say nothing to be hung up on
+t.jobs = 2; // most of the time is spent waiting for silent clients to be disconnected
 const host = '127.0.0.1';
 const timeoutMs = 60_000;
 const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 const emptySettings = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]);
 
-/** A connection, what came over it, and that it ended. */
+/** A connection that records the received bytes and whether it has closed. */
 class Caller {
   readonly socket: Socket;
   received = Buffer.alloc(0);
@@ -63,7 +63,7 @@ class Caller {
 
 const portOf = (url: string | undefined): number => Number(new URL(url ?? '').port);
 
-/** The member writes and reads. */
+/** Checks that the member still serves writes and reads. */
 async function answers(t: Test, client: WireClient, what: string): Promise<void> {
   const key = Buffer.from('k');
   t.match(await client.call('KV/Put', { key, value: Buffer.from(what) }), { message: Object }, `a write ${what}`);
@@ -110,19 +110,19 @@ void t.test('a plain member', async (t) => {
   const ports = [portOf(member?.url), portOf(member?.peerUrl)];
   const [clientPort = 0, peerPort = 0] = ports;
 
-  // they say nothing, or half a word: looked at last
+  // these clients send nothing, or an incomplete request; they are checked last
   const silent = ports.map((port) => new Caller(port));
-  const halfWords = ports.map((port) => new Caller(port));
-  for (const { socket } of halfWords) socket.write(preface.subarray(0, 10));
+  const incomplete = ports.map((port) => new Caller(port));
+  for (const { socket } of incomplete) socket.write(preface.subarray(0, 10));
 
   await t.test('random bytes on both ports', (t) => garbage(t, ports, client));
 
   await t.test('a frame above the size limit closes the connection', async (t) => {
     for (const port of ports) {
       const caller = new Caller(port);
-      // DATA on stream 1 of 16 MiB less one
+      // a DATA frame of 16 MiB minus one byte, on stream 1
       caller.socket.write(Buffer.concat([preface, emptySettings, Buffer.from([0xff, 0xff, 0xff, 0, 0, 0, 0, 0, 1])]));
-      // Node.js' HTTP/2 says so, and waits for the client to hang up
+      // Node.js' HTTP/2 server reports the error, and waits for the client to disconnect
       const isTold = port === clientPort && grpcServerFrom(process.env) === 'grpc-js';
       await eventually(
         'it is ended',
@@ -157,7 +157,7 @@ void t.test('a plain member', async (t) => {
 
   await t.test('silent clients and incomplete requests are disconnected', async (t) => {
     await eventually('the silent are hung up on', () => silent.every(({ ended }) => ended), timeoutMs);
-    await eventually('so are those who stop in the middle', () => halfWords.every(({ ended }) => ended), timeoutMs);
+    await eventually('so are those who stop in the middle', () => incomplete.every(({ ended }) => ended), timeoutMs);
     await answers(t, client, 'at the end');
     t.ok(peerPort > 0);
   });
@@ -195,7 +195,7 @@ void t.test('a member with mutual TLS', async (t) => {
   const ports = [portOf(member?.url), portOf(member?.peerUrl)];
 
   const halfHandshakes = ports.map((port) => new Caller(port));
-  // the head of a TLS record of 512 bytes that never comes
+  // the header of a 512-byte TLS record whose body never arrives
   for (const { socket } of halfHandshakes) socket.write(Buffer.from([0x16, 0x03, 0x01, 0x02, 0x00, 0x01]));
 
   await t.test('certificates', async (t) => {

@@ -26,7 +26,7 @@ const core = config.makeApiClient(CoreV1Api);
 const apps = config.makeApiClient(AppsV1Api);
 await core.createNamespace({ body: { metadata: { name: namespace } } });
 
-/** The Status with which the server refuses. */
+/** Returns the Status of a request that the server refuses. */
 async function refusal(request: Promise<unknown>): Promise<V1Status & { httpCode: number }> {
   try {
     await request;
@@ -195,7 +195,7 @@ void t.test('an informer sees the pods of a Deployment start and stop', async (t
   });
   await apps.deleteNamespacedDeployment({ name: 'web', namespace, propagationPolicy: 'Foreground' });
   await eventually('all are gone', async () => (await listPods()).items.length === 0);
-  // in the foreground, owners go after what they own
+  // with foreground deletion, owners are deleted after their dependents
   const hasSets = async (): Promise<boolean> => (await apps.listNamespacedReplicaSet({ namespace })).items.length > 0;
   await eventually('their ReplicaSets too', async () => !(await hasSets()));
   await eventually('the informer knows it', () => informer.list().length === 0 && left.size === came.size);

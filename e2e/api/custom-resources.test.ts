@@ -1,4 +1,6 @@
-/** Custom resources as kubectl and @kubernetes/client-node use them, each request at another of two API servers. */
+/**
+ * Custom resources as kubectl and @kubernetes/client-node use them, with requests alternating between two API servers.
+ */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -104,8 +106,8 @@ void t.test('@kubernetes/client-node', async (t) => {
   };
   t.match(listed.items, [{ kind: /^CronTab$/, apiVersion: `${group}/v1`, spec: { image: 'x' } }]);
   const events: string[] = [];
-  // a watch continues from a list of the same server: another may know the kind for a shorter time, and say that this
-  // is too old
+  // start the watch from a list of the same server: the other one may have cached the kind for a shorter time, and
+  // reject the version as too old
   const here = (await config.makeApiClient(CustomObjectsApi).listNamespacedCustomObject(place)) as typeof listed;
   const { resourceVersion } = here.metadata;
   const watch = await new Watch(config).watch(

@@ -1,4 +1,4 @@
-/** Every Helm at hand installs, upgrades, tests, rolls back and removes a chart on a cluster. */
+/** Every installed version of Helm installs, upgrades, tests, rolls back and removes a chart on a cluster. */
 import { join } from 'node:path';
 import t from 'tap';
 import { writeHelmChart } from '../testing/peers/helm-chart.ts';
@@ -15,10 +15,10 @@ const helms = ['helm', 'helm-3', 'helm-4'].flatMap((name) => {
 });
 const skip = (helms.length === 0 && 'helm not installed') || (kubectl === '' && 'kubectl not installed');
 
-/** Helm waits for ReplicaSets; Deployments count what is ready a moment later. */
+/** Helm waits for ReplicaSets; a Deployment's ready count follows a moment later. */
 const readyLike = (pattern: string): string => untilLike('kubectl get deploy shop -o wide', pattern);
 
-/** `chart` is where the chart lies */
+/** `chart` is the path of the chart */
 const steps = (chart: string): readonly Step[] => [
   [`helm lint ${chart}`, /1 chart\(s\) linted, 0 chart\(s\) failed/],
   [`helm install shop ${chart} --wait --timeout 150s`, /STATUS: deployed\nREVISION: 1[^]*Open shop\./],
@@ -28,7 +28,7 @@ const steps = (chart: string): readonly Step[] => [
   ['kubectl get pod shop-migration', /Completed/],
   ['helm list', /shop\s+\S+\s+1\s[^]*deployed\s+shop-0\.1\.0\s+1\.0/],
   ['helm status shop', /STATUS: deployed/],
-  // the status may still change between the two looks of a diff
+  // the status may still change between the two reads of a diff
   ['until helm get manifest shop | kubectl diff -f - > $HOME/diff; do sleep 0.5; done; echo the same', /^the same$/],
   [`helm upgrade shop ${chart} --set replicas=3,image=nginx:2 --wait --timeout 150s`, /REVISION: 2/],
   [readyLike('shop +3/3.*nginx:2'), /shop/],

@@ -1,6 +1,6 @@
 /**
- * The real kube-apiserver on three members of `kuorum etcd`, over mutual TLS: what it needs of a store, seen from its
- * own API.
+ * Runs the real kube-apiserver on three members of `kuorum etcd`, over mutual TLS.
+ * The tests check the store features that it needs, through its own API.
  */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -33,7 +33,7 @@ const [kubectl] = kubectlBinaries();
 const lacks = [...(program === undefined ? ['kube-apiserver'] : []), ...(kubectl === undefined ? ['kubectl'] : [])];
 const skip = lacks.length > 0 && `${lacks.join(' and ')} not installed`;
 
-/** it compacts to where the store was one interval before */
+/** kube-apiserver compacts to the store's revision of one interval earlier */
 const compactionInterval = '5s';
 const waitMsMax = 60_000;
 const mergePatch = 'application/merge-patch+json';
@@ -52,7 +52,7 @@ function killed(child: ChildProcess): Promise<void> {
   });
 }
 
-/** Asks one member of the store, past the API server. */
+/** Queries one member of the store directly, bypassing the API server. */
 class StoreView {
   readonly #urls: readonly string[];
   readonly #tls: ClientTls;
@@ -73,7 +73,7 @@ class StoreView {
     }
   }
 
-  /** the place of the member that leads, once there is one */
+  /** Resolves with the index of the leader, once there is one. */
   async leader(): Promise<number> {
     let found = -1;
     await eventually('somebody leads', async () => {
@@ -165,7 +165,7 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
     const query =
       'watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true&timeoutSeconds=8';
     const watching = rest.request('GET', `${configMaps}?${query}&labelSelector=piece`, { timeoutMs: waitMsMax });
-    // some change comes after the watch has begun
+    // ensures that a change happens after the watch has started
     const ended = new AbortController();
     const changing = (async () => {
       for (let i = 0; !ended.signal.aborted; i++) {
@@ -188,7 +188,7 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
   });
 
   await t.test(
-    'a list sees what was written before it, from the cache that asks the store how far it is',
+    'a list from the watch cache sees earlier writes, because the cache requests the store’s progress',
     async (t) => {
       for (let i = 0; i < 10; i++) {
         const body = { metadata: { labels: { seen: `v${i}` } } };
@@ -244,7 +244,7 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
     );
     const { kvs } = await view.ask<RangeResponse>('KV/Range', { key: Buffer.from('compact_rev_key') });
     t.ok((kvs[0]?.version ?? 0) >= 1);
-    // it may know the old state from its own cache until it hears of the compaction
+    // the API server may serve the old state from its cache until it learns of the compaction
     const old = `${configMaps}?resourceVersion=2&resourceVersionMatch=Exact&limit=1`;
     const isGone = async (): Promise<boolean> => {
       const { code, reason } = (await rest.request('GET', old)).json as { code?: number; reason?: string };

@@ -15,7 +15,7 @@ const address = Object.values(networkInterfaces())
   .flatMap((each) => each ?? [])
   .find(({ family, internal, address: own }) => family === 'IPv4' && !internal && !own.startsWith('169.254.'))?.address;
 
-/** for what hangs; busy machines are slow */
+/** only catches hangs; busy machines are slow */
 const answerMsMax = 120_000;
 
 interface Answer {
@@ -43,7 +43,7 @@ async function caller({ apiPort, ca, identity }: OneNode) {
     });
 }
 
-/** Says what it was asked; redirects from /from; speaks `echo` after an upgrade. */
+/** Starts a server that echoes each request, redirects /from, and speaks the `echo` protocol after an upgrade. */
 async function backend(test: Test): Promise<number> {
   const server = createServer((asked, answer) => {
     let body = '';

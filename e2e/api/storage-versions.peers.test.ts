@@ -1,4 +1,4 @@
-/** Both API servers report the same storage versions, but Kuorum reads no versions that Kubernetes has given up. */
+/** Both API servers report the same storage versions, but Kuorum reads no versions that Kubernetes has retired. */
 import t from 'tap';
 import type { StorageVersionList } from '../../api/types/apiserverinternal-v1alpha1.ts';
 import { eventually } from '../../testing/eventually.ts';

@@ -53,22 +53,25 @@ async function startAll(t: Test, features: readonly Feature[], ...others: string
   return { client, second, runSoon: () => runSoon() };
 }
 
-void t.test('two servers report their storage versions, and the reports of one end with it', async (t) => {
-  const { client, second, runSoon } = await startAll(t, ['StorageVersionAPI']);
-  const reportsOf = async (name: string): Promise<string[]> => {
-    const { status }: StorageVersion = await client.resource(storageVersions).get(name);
-    return (status?.storageVersions ?? []).map(({ apiServerID = '' }) => apiServerID);
-  };
-  const name = 'autoscaling.horizontalpodautoscalers';
-  await eventually('both have reported', async () => (await reportsOf(name)).length === 2);
-  const both = await reportsOf(name);
-  await second.stop();
-  await eventually('one report is left', async () => {
-    runSoon();
-    return (await reportsOf(name)).length === 1;
-  });
-  t.ok(both.includes((await reportsOf(name))[0] ?? ''));
-});
+void t.test(
+  'two servers report their storage versions, and a server’s reports are removed when it stops',
+  async (t) => {
+    const { client, second, runSoon } = await startAll(t, ['StorageVersionAPI']);
+    const reportsOf = async (name: string): Promise<string[]> => {
+      const { status }: StorageVersion = await client.resource(storageVersions).get(name);
+      return (status?.storageVersions ?? []).map(({ apiServerID = '' }) => apiServerID);
+    };
+    const name = 'autoscaling.horizontalpodautoscalers';
+    await eventually('both have reported', async () => (await reportsOf(name)).length === 2);
+    const both = await reportsOf(name);
+    await second.stop();
+    await eventually('one report is left', async () => {
+      runSoon();
+      return (await reportsOf(name)).length === 1;
+    });
+    t.ok(both.includes((await reportsOf(name))[0] ?? ''));
+  },
+);
 
 void t.test('without the feature, its controller does not hold up the others', async (t) => {
   const { client } = await startAll(t, [], 'serviceaccount-controller');

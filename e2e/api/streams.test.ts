@@ -1,5 +1,5 @@
 /**
- * exec, attach and port-forward through the API server and the kubelet, as kubectl asks for them in both of its ways.
+ * exec, attach and port-forward through the API server and the kubelet, with both protocols that kubectl uses.
  */
 import { spawn } from 'node:child_process';
 import { get } from 'node:http';
@@ -14,7 +14,7 @@ t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const noKubectl = kubectlBinaries().length === 0 && 'kubectl is not installed';
 
 /** kubectl speaks WebSocket since 1.31, and SPDY before. */
-const ways: readonly (readonly [name: string, env: Readonly<Record<string, string>>])[] = [
+const transports: readonly (readonly [name: string, env: Readonly<Record<string, string>>])[] = [
   ['WebSocket', { KUBECTL_REMOTE_COMMAND_WEBSOCKETS: 'true', KUBECTL_PORT_FORWARD_WEBSOCKETS: 'true' }],
   ['SPDY', { KUBECTL_REMOTE_COMMAND_WEBSOCKETS: 'false', KUBECTL_PORT_FORWARD_WEBSOCKETS: 'false' }],
 ];
@@ -25,7 +25,7 @@ void t.test('exec on the embedded runtime fails with the reason', { skip: noKube
   const node = await startOneNode(t);
   await node.run('web', {});
   await node.untilPhase('web', 'Running');
-  for (const [name, env] of ways) {
+  for (const [name, env] of transports) {
     const exec = await node.kubectl(['exec', 'web', '--', 'echo', longerThanNodesHeaders], '', env);
     t.match(
       exec,
@@ -35,8 +35,8 @@ void t.test('exec on the embedded runtime fails with the reason', { skip: noKube
     const missing = await node.kubectl(['exec', 'web', '-c', 'x', '--', 'ls'], '', env);
     t.match(missing, { code: 1, err: /container x is not valid for pod web/ }, name);
   }
-  for (const [name, env] of ways) {
-    // it continues to the logs where it cannot attach, and they end
+  for (const [name, env] of transports) {
+    // kubectl falls back to the logs if it cannot attach, and the log stream ends
     t.match(
       await node.kubectl(['debug', '-it', 'web', '--image=busybox'], '', env),
       { code: 0, out: /this container is simulated, no process runs/, err: /attach is not supported/ },
@@ -61,7 +61,7 @@ async function onlyGet(t: Test, node: OneNode): Promise<void> {
     roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'looker' },
     subjects: [{ kind: 'User', apiGroup: 'rbac.authorization.k8s.io', name: 'looker' }],
   });
-  const answer = await node.kubectl(['exec', 'web', '--as=looker', '--', 'ls'], '', ways[0]?.[1]);
+  const answer = await node.kubectl(['exec', 'web', '--as=looker', '--', 'ls'], '', transports[0]?.[1]);
   t.match(answer, { code: 1, err: /User "looker" cannot create resource "pods\/exec"/ });
 }
 
@@ -77,7 +77,7 @@ void t.test('exec, attach and port-forward work with containers of containerd', 
   await node.run('echo', { containers: [echo] });
   await node.untilPhase('web', 'Running');
   await node.untilPhase('echo', 'Running');
-  for (const [name, env] of ways) {
+  for (const [name, env] of transports) {
     await t.test(name, async (t) => {
       const { kubectl } = node;
       t.match(await kubectl(['exec', 'web', '--', 'sh', '-c', 'echo out; echo err >&2'], '', env), {
@@ -102,10 +102,10 @@ void t.test('exec, attach and port-forward work with containers of containerd', 
 const attached = (node: OneNode, env: Readonly<Record<string, string>>): Promise<string> =>
   typed(node, ['attach', '-i', 'echo'], env);
 
-/** for what hangs; busy machines are slow */
+/** only catches hangs; busy machines are slow */
 const endMsMax = 180_000;
 
-/** Types `hello`. The end of the input would detach at once: it comes after the answer. */
+/** Types `hello`. It closes the input only after the answer, because closing it would detach at once. */
 async function typed(
   { kubeconfig }: OneNode,
   args: readonly string[],

@@ -1,4 +1,4 @@
-/** The rule of the transports: a valid request gets its answer, and a finished or abandoned one leaves nothing. */
+/** The rule of the transports: a valid request gets its answer, and a finished or abandoned one leaks nothing. */
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { connect } from 'node:tls';

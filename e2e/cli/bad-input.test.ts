@@ -21,11 +21,11 @@ import type { Outcome } from '../../testing/local-cluster.ts';
 import { RestClient } from '../../client/rest-client.ts';
 import type { RestRequest } from '../../client/rest-client.ts';
 
-/** Each bad input gets one clear error, and what was there before is there after. */
+/** Each bad input gets one clear error, and existing data stays intact. */
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const path = '/api/v1/namespaces/default/configmaps';
-/** of one replica; started by the first test that needs it, and all leave it as they found it */
+/** A cluster of one replica. The first test that needs it starts it, and each test leaves it unchanged. */
 const cluster = await placeCluster(1);
 t.teardown(() => cluster.destroy());
 const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' }, data: { kept: 'yes' } };
@@ -170,7 +170,7 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
     const pair = await issueCertificate(foreign, { ...options, organizations: ['system:masters'] }, 1);
     for (const [name, identity, health] of [
       ['none', { cert: undefined, key: undefined }, 200],
-      // a bad certificate is not taken for none: as kube-apiserver
+      // as in kube-apiserver, a bad certificate is not treated as an anonymous request
       ['of a foreign authority', pair, 401],
     ] as const) {
       const stranger = RestClient.of(cluster.kubeconfig, identity);
@@ -194,7 +194,7 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
         /unknown component "replica-9"\. Choose one of leader, replica-1, balancer/,
       ],
       ['an unknown number', ['pause', '7'], /unknown component "7"/],
-      ['an unknown log', ['logs', 'nobody'], /no container that has run matches .*"nobody" is no component/],
+      ['an unknown log', ['logs', 'nobody'], /no container that has run matches .*"nobody" is not a component/],
       ['start of what runs', ['start', 'replica-1'], /replica-1 is already running \(pid \d+\)/],
       ['an output format', ['status', '-o', 'xml'], /-o xml is not supported/],
       ['an even number of replicas', ['scale', '--replicas', '2'], /--replicas must be one of 1, 3, 5, 7/],
@@ -238,7 +238,7 @@ void t.test('a damaged log', async (t) => {
         bytes[at] = (bytes[at] ?? 0) ^ 0x10;
         writeFileSync(segment, bytes);
       },
-      // the bit may be one of a record's header
+      // the flipped bit may be in a record's header
       /\.wal is corrupt at byte \d+: a record (does not match its checksum|header is damaged|is cut off)/,
     ],
     [
@@ -264,7 +264,7 @@ void t.test('a damaged log', async (t) => {
     });
   }
   await cluster.run('up', '--detach');
-  await keeps(t); // with the files brought back nothing is lost
+  await keeps(t); // nothing is lost once the files are restored
 });
 
 void t.test('a data directory of another cluster', async (t) => {

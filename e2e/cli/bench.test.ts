@@ -1,4 +1,7 @@
-/** `kuorum bench` with very short phases. The figures depend on the machine, so the tests only look for them. */
+/**
+ * `kuorum bench` with very short phases.
+ * The figures depend on the machine, so the tests only check that they are present.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
@@ -41,7 +44,7 @@ const warmStore = [
   'watch events of 1,000 keys',
 ];
 
-void t.test('a temporary store loses nothing with its leader, and only the report remains', async (t) => {
+void t.test('a temporary store loses no writes when its leader is killed, and only the report remains', async (t) => {
   const { result, folder } = await bench(t, '--only=store', '--kill-leader', '--report=out');
   t.strictSame(measured(result), ['first 3,000 puts', ...warmStore]);
   t.strictSame(
@@ -63,7 +66,7 @@ void t.test('an interrupted run prints the measurements so far', async (t) => {
   t.match(notes.at(-1), /^The run was interrupted/);
 });
 
-void t.test("somebody else's store and cluster keep their own data, and none of the benchmark's", async (t) => {
+void t.test('an existing store and cluster keep their own data, and none of the benchmark’s', async (t) => {
   buildOnce();
   const store = await StoreProcesses.start('kuorum', 1, { hasTls: true });
   t.teardown(() => store.stop());

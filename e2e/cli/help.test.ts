@@ -1,4 +1,4 @@
-/** Help texts come from a small part of the program. Commands that run must still find the whole program behind it. */
+/** Help texts come from a small part of the program. Other commands must still load the whole program. */
 import t from 'tap';
 import { etcdHelp } from '../../cli/etcd/help.ts';
 import { createProgram } from '../../cli/program.ts';
@@ -13,7 +13,7 @@ void t.test('the small program prints the help of the whole one', async (t) => {
   t.strictSame(await kuorum(['etcd', '--help']), { code: 0, stdout: etcdHelp(), stderr: '' });
 });
 
-void t.test('a command runs although one of its arguments looks like a question for help', async (t) => {
+void t.test('a command runs although one of its arguments looks like a request for help', async (t) => {
   const { code, stderr } = await kuorum(['url', 'help', '--data-dir', '/nonexistent']);
   t.equal(code, 1);
   t.match(stderr, /^kuorum: .*\/nonexistent/);

@@ -17,7 +17,7 @@ const nobody = '65534';
 const isRoot = process.getuid?.() === 0;
 const skip = lacking('npm', 'git', 'kubectl', ...(isRoot ? ['setpriv', 'unshare', 'ip'] : []));
 
-/** Settings of this test's own npm and of Kuorum's tests are not those of a user. */
+/** Drops the settings of this test's own npm and of Kuorum's tests, which a user would not have. */
 const usual = Object.entries(process.env).filter(([name]) => !/^(npm_|KUORUM_|NODE_OPTIONS|TMPDIR)/i.test(name));
 
 /** The computer of an ordinary user, whose npm cache was made by root, as `sudo npm` does. */
@@ -32,13 +32,13 @@ class Home {
     chmodSync(join(this.path, '.npm'), 0o555);
   }
 
-  /** Files that root has put there become the user's. */
+  /** Makes the user the owner of the files that root created. */
   async own(...names: string[]): Promise<void> {
     if (isRoot) await mustRun('chown', '-R', `${nobody}:${nobody}`, this.path, ...names);
     if (isRoot) await mustRun('chown', 'root', join(this.path, '.npm'));
   }
 
-  /** Runs a line in a folder as the user. It may print nothing but its result: no warning either. */
+  /** Runs a line in a folder as the user. It must print only its result, with no warnings. */
   async run(folder: string, line: string, first: readonly string[] = []): Promise<string> {
     const variables = { ...Object.fromEntries(usual), HOME: this.path, npm_config_update_notifier: 'false' };
     const environment = Object.entries(variables).map(([name, value]) => `${name}=${value}`);
@@ -54,7 +54,7 @@ class Home {
     return stdout;
   }
 
-  /** The main job, in an empty folder and, where root can arrange it, without a network. */
+  /** Runs the main use case, in an empty folder and, where root can arrange it, without a network. */
   async useCluster(program: string): Promise<void> {
     const ownNetwork = isRoot ? ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'] : [];
     const use =

@@ -27,7 +27,7 @@ void t.test('kubectl logs shows what containers of the embedded runtime print', 
     ],
   });
   await node.run('stuck', { containers: [{ name: 'c', image: 'x' }], nodeName: '' });
-  // on a busy machine it may be over before we look
+  // on a busy machine the pod may finish before we check
   await node.untilPhase('slow', 'Running', 'Succeeded');
 
   const followed = await kubectl(['logs', '-f', 'slow']);
@@ -65,7 +65,7 @@ void t.test('kubectl logs shows what containers of the embedded runtime print', 
       async () => (await logs('pod/slow', '-o', 'raw')).join() === 'begun,ended',
     );
   });
-  await t.test('missing pods and containers are reported in the words of Kubernetes', async (t) => {
+  await t.test('missing pods and containers are reported with Kubernetes’ messages', async (t) => {
     t.match(
       (await kubectl(['logs', 'mute', '--previous'])).err,
       /previous terminated container "c" in pod "mute" not found/,
@@ -79,10 +79,10 @@ void t.test('kubectl logs shows what containers of the embedded runtime print', 
   });
   await node.untilRestarted('again');
   t.equal((await kubectl(['logs', 'again', '--previous'])).out, 'first\n');
-  await t.test('the kubelet refuses clients without permission', (t) => strangers(t, node));
+  await t.test('the kubelet refuses clients without permission', (t) => unauthorizedClients(t, node));
 });
 
-/** The messages in which a log comes: the first is empty. */
+/** Returns the WebSocket messages of a log. The first one is empty. */
 async function overWebSocket({ apiPort, ca, identity }: OneNode, pod: string, protocol: string): Promise<string[]> {
   const url = `wss://127.0.0.1:${apiPort}/api/v1/namespaces/default/pods/${pod}/log`;
   const client = new WebSocket(url, protocol, { ca: ca.cert, ...(await identity('root', 'system:masters')) });
@@ -102,7 +102,7 @@ function ask(port: number, path: string, ca: string, identity?: KeyPair): Promis
   });
 }
 
-async function strangers(t: Test, { kubeletPort, ca, identity }: OneNode): Promise<void> {
+async function unauthorizedClients(t: Test, { kubeletPort, ca, identity }: OneNode): Promise<void> {
   t.equal(await ask(kubeletPort, '/pods', ca.cert), 401, 'no certificate');
   t.equal(await ask(kubeletPort, '/pods', ca.cert, await identity('nobody')), 403, 'no right');
   t.equal(await ask(kubeletPort, '/pods', ca.cert, await identity('root', 'system:masters')), 200);

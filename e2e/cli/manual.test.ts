@@ -1,4 +1,4 @@
-/** The pages of the manual: their links lead somewhere, the index lists them, and guides are short. */
+/** The pages of the manual: their links resolve, the index lists them, and guides are short. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import t from 'tap';

@@ -13,14 +13,14 @@ t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const dir = mkdtempSync(join(tmpdir(), 'kuorum-reset-'));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
 
-/** A cluster that never ran: what it needs to be deleted. */
+/** Creates a cluster that never ran, with just the files that are needed to delete it. */
 function place(name: string): string {
   const dataDir = join(dir, name);
   saveState({ ...parseClusterConfig('', 'c.yaml'), dataDir });
   return dataDir;
 }
 
-// script(1) gives a command a terminal; elsewhere than on Linux its flags are others
+// script(1) gives a command a terminal; its flags differ on systems other than Linux
 const skip = process.platform === 'linux' ? lacking('script') : 'needs script(1) of Linux';
 
 void t.test('reset asks on a terminal, and deletes only after a yes', { skip }, async (t) => {
@@ -38,7 +38,7 @@ void t.test('reset asks on a terminal, and deletes only after a yes', { skip }, 
   t.notOk(existsSync(dataDir));
 });
 
-void t.test('reset asks no script', async (t) => {
+void t.test('reset does not prompt in a script', async (t) => {
   const dataDir = place('script');
   t.match(await kuorum(['reset', '--data-dir', dataDir]), { code: 0 });
   t.notOk(existsSync(dataDir));

@@ -46,7 +46,7 @@ pages: 7
 `;
 
 void t.test('kuorum run gives a command a cluster of its own', async (t) => {
-  // short, because sockets with long paths are elsewhere
+  // a short path, because sockets whose paths are too long are placed elsewhere
   const temporary = mkdtempSync(join(tmpdir(), 'run-'));
   t.teardown(() => rmSync(temporary, { recursive: true, force: true }));
   const folders = (): string[] => readdirSync(temporary).filter((name) => name.startsWith('kuorum-'));
@@ -121,7 +121,7 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     t.strictSame(folders(), [name], 'only the recording is left');
   });
 
-  await t.test('an unknown command has the exit code of shells', async (t) => {
+  await t.test('an unknown command gives the same exit code as in a shell', async (t) => {
     const { command, args, env } = kuorumProgram(['run', 'no-such-command']);
     const result = await execute(command, args, { env: { ...env, TMPDIR: temporary } });
     t.match(result, { code: 127, stderr: 'kuorum: no-such-command: command not found\n' });

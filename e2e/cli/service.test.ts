@@ -1,4 +1,4 @@
-/** `kuorum service`, with a stand-in for systemctl that notes its arguments. */
+/** `kuorum service`, with a stand-in for systemctl that records its arguments. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';

@@ -13,12 +13,12 @@ t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 
 const skip = kubectlBinaries().length > 0 ? (ociMissing() ?? false) : 'needs kubectl';
 
-// no registry is asked for images in a network of its own
+// a separate network namespace ensures that no registry is contacted
 if (!hasOwnNetwork) void t.test('the tutorial without a network', { skip, timeout: 600_000 }, inOwnNetwork);
 else void t.test('the commands of the tutorial', { skip, timeout: 600_000 }, playTutorial);
 
 async function playTutorial(t: Test): Promise<void> {
-  // on a busy machine there may be an election more, for another reason
+  // on a busy machine there may be an extra election, with a different reason
   const page = readFileSync(tutorial, 'utf8').replace(/(leads term \.\.\.: )peer connection closed/, '$1...');
   const steps = sessionOf(page);
   t.ok(steps.length > 20, 'the tutorial shows commands');

@@ -17,7 +17,7 @@ const configMaps = '/api/v1/namespaces/default/configmaps';
 const pidsOf = (status: ClusterStatus): number[] =>
   [status.front, ...status.replicas, ...status.nodes].flatMap(({ pid }) => pid ?? []);
 
-/** those that still live */
+/** the processes that are still alive */
 const leftOf = (pids: readonly number[]): number[] => pids.filter((pid) => processStateOf(pid) !== 'gone');
 
 async function write(kubeconfig: string, name: string): Promise<number> {
@@ -86,7 +86,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
   const upArguments = ['up', ...size, '--port', `${cluster.port}`, '--data-dir', dataDir];
 
   await t.test(
-    'prints a line a component, the kubeconfig and three commands; Ctrl-C stops every process',
+    'prints one line per component, the kubeconfig and three commands; Ctrl-C stops every process',
     async (t) => {
       t.match(await dryRun(t, upArguments, dataDir), /1\. save the settings of a new cluster\n[^]* start replica-1\n/);
       const up = new Foreground(upArguments);
@@ -190,7 +190,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
     const pids = pidsOf(await cluster.status());
     t.match(await cluster.run('down'), /stopped; its data is kept/);
     t.strictSame(leftOf(pids), []);
-    t.match(await cluster.run('down'), /stopped/, 'down twice is no error');
+    t.match(await cluster.run('down'), /stopped/, 'down twice is not an error');
     await cluster.run('up', '--detach');
     t.ok(await exists(kubeconfig, 'before-ctrl-c'));
   });

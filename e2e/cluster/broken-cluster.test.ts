@@ -4,7 +4,7 @@ import t from 'tap';
 import type { ClusterStatus } from '../../cluster/cluster.ts';
 import { Foreground } from '../testing/foreground.ts';
 import { placeCluster } from '../../testing/local-cluster.ts';
-import { converged, strikeLeader } from '../testing/outage.ts';
+import { converged, faultLeader } from '../testing/outage.ts';
 import { RestClient } from '../../client/rest-client.ts';
 import { countingWriter } from '../testing/writers.ts';
 
@@ -21,7 +21,7 @@ async function exists(name: string): Promise<boolean> {
   return answer.status === 200;
 }
 
-/** `replica-1 front`: what runs */
+/** The running components, such as `replica-1 front`. */
 const runningOf = ({ replicas, front, nodes }: ClusterStatus): string =>
   [...replicas, front, ...nodes]
     .filter(({ state }) => state === 'running')
@@ -62,9 +62,9 @@ void t.test('two `up` at once start one cluster', async (t) => {
 void t.test('writes continue while the leader is killed or paused, and none is lost', async (t) => {
   const writer = countingWriter(cluster.kubeconfig, 'counter');
   t.teardown(() => Promise.allSettled([writer.stop()]));
-  await cluster.run('start', (await strikeLeader(cluster, 'kill', [writer])).replica);
+  await cluster.run('start', (await faultLeader(cluster, 'kill', [writer])).replica);
   await cluster.until('all is well', converged);
-  await cluster.run('resume', (await strikeLeader(cluster, 'pause', [writer])).replica);
+  await cluster.run('resume', (await faultLeader(cluster, 'pause', [writer])).replica);
   await cluster.until('all is well', converged);
   await writer.stop();
   t.strictSame(await writer.faults(), []);
@@ -84,7 +84,7 @@ async function damageLog(replicas = ['replica-2']): Promise<void> {
   }
 }
 
-void t.test('`up` heals a damaged replica, and the status and an event tell of it', async (t) => {
+void t.test('`up` heals a damaged replica, and the status and an event report it', async (t) => {
   await cluster.kubectl(['create', 'configmap', 'kept']);
   await damageLog();
   t.match(await cluster.run('up', '--detach'), /replica-2 +healed/);
@@ -122,7 +122,7 @@ void t.test('without healing, `up` does not start a replica that lost its data',
   t.match(up.output, /The cluster works, but some components failed:/);
   t.match(up.output, lost);
   t.match(await cluster.tryRun('start', 'replica-2'), { code: 1, stderr: lost });
-  await cluster.run('replace', 'replica-2'); // beside an `up` that continues
+  await cluster.run('replace', 'replica-2'); // while `up` is still running
   await cluster.until('all is well', converged);
   t.equal(await up.stop('SIGINT'), 0);
   t.equal(runningOf(await cluster.status()), '');

@@ -10,7 +10,7 @@ import { buildOnce } from '../../testing/local-cluster.ts';
  * Without the early election or the handover, an outage would exceed the election timeout of a second. On a busy
  * machine, the bound grows by the time of this many writes.
  */
-const writesBesides = 100;
+const extraWrites = 100;
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 
 const cases = [
@@ -43,7 +43,7 @@ void t.test(
       const { fault, tries, medianMs, reason } = one;
       const seen = [];
       for (let i = 0; i < tries; i++) seen.push(await outage(group, one));
-      const boundMs = Math.round(medianMs + writesBesides * median(seen.map(({ writeMs }) => writeMs)));
+      const boundMs = Math.round(medianMs + extraWrites * median(seen.map(({ writeMs }) => writeMs)));
       t.comment(`${fault}: ${seen.map(({ ms }) => Math.round(ms)).join(', ')} ms`);
       t.ok(median(seen.map(({ ms }) => ms)) <= boundMs, `${fault}: median at most ${boundMs} ms`, { seen });
       t.equal(Math.max(...seen.map(({ lost }) => lost)), 0, `${fault}: no acknowledged write is lost`);

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { startCluster } from '../../testing/local-cluster.ts';
-import { converged, strikeLeader } from '../testing/outage.ts';
+import { converged, faultLeader } from '../testing/outage.ts';
 import { RestClient } from '../../client/rest-client.ts';
 import type { RestAnswer as Answer } from '../../client/rest-client.ts';
 import { countingWriter } from '../testing/writers.ts';
@@ -8,10 +8,10 @@ import { countingWriter } from '../testing/writers.ts';
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const path = '/api/v1/namespaces/default/configmaps';
 
-/** servers give up waiting for a quorum long before; busy machines are slow */
+/** much longer than servers wait for a quorum; busy machines are slow */
 const timeoutMs = 60_000;
 
-/** The connection of a replica that was just killed may break under the first request. */
+/** The connection of a replica that was just killed may break during the first request. */
 async function answered(ask: () => Promise<Answer>): Promise<Answer> {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -37,7 +37,7 @@ void t.test('five replicas', async (t) => {
     const { replicas } = await cluster.until('all are healthy', converged);
     const follower = replicas.find((replica) => replica.role === 'follower');
     process.kill(follower?.pid ?? 0, 'SIGKILL');
-    const outage = await strikeLeader(cluster, 'kill', [counting]);
+    const outage = await faultLeader(cluster, 'kill', [counting]);
     t.comment(`kill of ${follower?.name} and ${outage.replica}: ${Math.round(outage.outagesMs[0] ?? NaN)} ms`);
     t.equal((await running()).length, 3);
   });

@@ -1,15 +1,15 @@
 import t from 'tap';
 import type { ClusterStatus } from '../../cluster/cluster.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
-import { converged, strikeLeader, usualWriteMs } from '../testing/outage.ts';
+import { converged, faultLeader, usualWriteMs } from '../testing/outage.ts';
 import { countingWriter, creatingWriter } from '../testing/writers.ts';
 import { median } from '../../bench/report/summary.ts';
 
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const kills = 3;
 const electionTimeoutMs = 1000;
-/** connections and elections take as long as so many writes, on any machine */
-const writesBesides = 30;
+/** reconnects and elections take about as long as this many writes, on any machine */
+const extraWrites = 30;
 const rounded = (values: readonly number[]): string => values.map((ms) => `${Math.round(ms)} ms`).join(', ');
 
 void t.test('a cluster of three survives kill -9, pauses and the end of all processes', async (t) => {
@@ -23,20 +23,20 @@ void t.test('a cluster of three survives kill -9, pauses and the end of all proc
   await t.test(`kill leader ${kills} times, each followed by start: writes continue`, async (t) => {
     const outagesMs: number[] = [];
     for (let kill = 1; kill <= kills; kill++) {
-      const outage = await strikeLeader(cluster, 'kill', writers);
+      const outage = await faultLeader(cluster, 'kill', writers);
       outagesMs.push(...outage.outagesMs);
       t.comment(`measured: outage of kill ${kill}, ${outage.replica}: ${rounded(outage.outagesMs)} (two writers)`);
       await cluster.run('start', outage.replica);
     }
     t.comment(`measured: outage: median ${rounded([median(outagesMs)])}, worst ${rounded([Math.max(...outagesMs)])}`);
-    const boundMs = Math.round(electionTimeoutMs + writesBesides * usualWriteMs(writers));
-    // a busy machine makes some outages long, a slow election all of them
+    const boundMs = Math.round(electionTimeoutMs + extraWrites * usualWriteMs(writers));
+    // a busy machine makes some outages long, but a slow election makes all of them long
     t.ok(Math.min(...outagesMs) <= boundMs, `the shortest outage takes at most ${boundMs} ms`, { outagesMs });
     await cluster.until('all replicas hold the same', converged);
   });
 
   await t.test('pause leader: another one leads; after resume the old one follows', async (t) => {
-    const outage = await strikeLeader(cluster, 'pause', writers);
+    const outage = await faultLeader(cluster, 'pause', writers);
     t.comment(`measured: outage of the pause of ${outage.replica}: ${rounded(outage.outagesMs)}`);
     const leaderOf = ({ replicas }: ClusterStatus) => replicas.find(({ role }) => role === 'leader');
     const isAnother = (status: ClusterStatus): boolean =>
@@ -44,9 +44,9 @@ void t.test('a cluster of three survives kill -9, pauses and the end of all proc
     const next = leaderOf(await cluster.until('another replica leads', isAnother));
     await cluster.run('resume', outage.replica);
     const last = leaderOf(await cluster.until('all replicas hold the same', converged));
-    // a busy machine may have elections of its own
+    // a busy machine may cause extra elections
     t.ok(last?.name !== outage.replica || (last.term ?? 0) > (next?.term ?? 0), 'it does not lead on', { next, last });
-    const boundMs = Math.round(5 * electionTimeoutMs + writesBesides * usualWriteMs(writers));
+    const boundMs = Math.round(5 * electionTimeoutMs + extraWrites * usualWriteMs(writers));
     t.ok(Math.min(...outage.outagesMs) < boundMs, `writes continue within a few election timeouts: ${boundMs} ms`);
   });
 

@@ -1,6 +1,6 @@
 /**
  * Follows docs/guides/kubeadm-nodes.md.
- * The test's own network is the node's; the control plane has another one, behind a veth pair.
+ * The node uses the test's network namespace; the control plane has another one, behind a veth pair.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,7 +14,7 @@ import { containerdMissing, podRanges, startContainerd, testImage } from '../../
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { playSession, sessionOf } from '../testing/documented-session.ts';
 import { buildOnce, execute } from '../../testing/local-cluster.ts';
-import { modestKubelet } from '../testing/modest-kubelet.ts';
+import { isolatedKubeletConfig } from '../testing/modest-kubelet.ts';
 import { findPeer, lacking } from '../../testing/peers.ts';
 
 const timeout = 1_200_000;
@@ -56,7 +56,7 @@ const skip = containerdMissing() ?? lacking('kubelet', 'kubeadm', 'kubectl');
 if (!hasOwnNetwork) void t.test('a stock kubelet joins', { skip, timeout }, (t) => inOwnNetwork(t, timeout));
 else {
   void t.test(
-    'a stock kubelet joins by kubeadm, and its pod is scheduled, logged and reached',
+    'a stock kubelet joins with kubeadm, and its pod is scheduled, logged and reached',
     { timeout },
     async (t) => {
       const folder = mkdtempSync(join(tmpdir(), 'kuorum-kubeadm-'));
@@ -92,7 +92,7 @@ else {
       const [cluster = '', kubeadm = ''] = [...page.matchAll(/```yaml\n([^]*?)```/g)].map(([, text]) => text);
       const documents = kubeadm.split('---\n');
       // kubeadm drops an empty list
-      const modest = { ...modestKubelet, enforceNodeAllocatable: ['none'] };
+      const modest = { ...isolatedKubeletConfig, enforceNodeAllocatable: ['none'] };
       const forKubelet = stringify({ ...parse(documents.pop() ?? ''), ...modest });
       writeFileSync(join(folder, 'cluster.yaml'), `${cluster}replicas: 1\ntimeouts: { nodeGracePeriod: 5m }\n`);
       writeFileSync(join(folder, 'kubeadm.yaml'), [...documents, forKubelet].join('---\n'));

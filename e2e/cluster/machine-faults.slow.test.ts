@@ -1,5 +1,5 @@
 /**
- * What goes wrong for users of k3s, kubeadm and k0s with several machines. The titles name their reports.
+ * Failures that users of k3s, kubeadm and k0s have with several machines. The titles name their bug reports.
  * The tests build on each other.
  */
 import t, { type Test } from 'tap';
@@ -143,7 +143,7 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
   await step('a laptop that has slept needs no person', async (t) => {
     b.sleep();
     await write(d);
-    await new Promise((resolve) => setTimeout(resolve, 35_000)); // the others give its streams up
+    await new Promise((resolve) => setTimeout(resolve, 35_000)); // long enough for the others to time out its streams
     b.wake();
     await write(b);
     t.match(await b.until('kuorum status', survives), survives);

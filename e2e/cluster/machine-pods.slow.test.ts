@@ -1,5 +1,5 @@
 /**
- * Real containers on several machines: the guide's session, and what it promises beside it.
+ * Real containers on several machines: the guide's session, and the guide's other guarantees.
  * The tests build on each other.
  */
 import { execFileSync } from 'node:child_process';

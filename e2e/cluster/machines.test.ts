@@ -1,6 +1,6 @@
 /**
  * The README's commands for several machines, with simulated pods.
- * The other tests of this name have faults and real containers.
+ * The `machine-*` tests cover faults and real containers.
  */
 import t from 'tap';
 import { machinePlayer, machineSessionOf, patientTimeouts } from '../testing/machine-session.ts';

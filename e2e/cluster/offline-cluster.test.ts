@@ -1,5 +1,5 @@
 /**
- * `kuorum up` as a new user has it, on a machine without a network: pods are simulated until their images are there.
+ * `kuorum up` as a new user runs it, on a machine without a network: pods are simulated until their images are loaded.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -22,7 +22,7 @@ const guides = [
   'store-maintenance',
 ];
 
-/** The pages have the default ports: of the cluster 64xx, of the store's members x23xx. */
+/** The pages use the default ports: 64xx for the cluster, and x23xx for the store's members. */
 const withPorts = (text: string, cluster: number, store: number): string =>
   text
     .replaceAll(/(?<=127\.0\.0\.1:)64(\d\d)\b/g, (_, port) => String(cluster + Number(port) - 43))
@@ -36,7 +36,7 @@ void t.test('the commands of the guides on operations', { skip: lacking('kubectl
   t.ok(steps.length > 30, 'the pages show commands');
   const program = `${process.execPath} ${join(process.cwd(), 'bin', 'kuorum.cjs')}`;
   const run = (command: string) => {
-    // the reader's cluster is in ./.kuorum, as is this one's, in a folder and with a port of its own
+    // like the reader's cluster, this one is in ./.kuorum, but it has its own folder and port
     const own = command
       .replaceAll(/\bkuorum (?=[a-z])/g, `${program} `)
       .replace(/ up (?=--replicas)/, ` up --port ${port} --runtime simulated `)
@@ -47,7 +47,7 @@ void t.test('the commands of the guides on operations', { skip: lacking('kubectl
   t.teardown(async () => {
     await run('kuorum reset');
     await run('kill -KILL $(cat members.pid)');
-    rmSync(folder, { recursive: true, force: true, maxRetries: 20 }); // they may still be ending
+    rmSync(folder, { recursive: true, force: true, maxRetries: 20 }); // processes may still be exiting
   });
   await playSession(t, steps, run);
 });

@@ -75,7 +75,7 @@ void t.test('kube-prometheus-stack has data for its dashboards, and no alert fir
 
   await eventually('all targets answer', async () => {
     const { activeTargets } = await ask<{ activeTargets: readonly Target[] }>('targets');
-    // four parts of three replicas, and three paths of the kubelet
+    // four targets for each of three replicas, and three kubelet endpoints
     return activeTargets.length === 15 && activeTargets.every(({ health }) => health === 'up');
   });
   await cluster.kubectl(['create', 'deployment', 'web', '--image=kuorum.dev/hello', '--replicas=2']);

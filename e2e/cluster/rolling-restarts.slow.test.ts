@@ -1,4 +1,4 @@
-/** Pods that are replaced under load cost no request, whichever way clients take from this machine. */
+/** No request fails while pods are replaced under load, on any route from this machine. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { get } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -14,19 +14,19 @@ t.setTimeout(1_500_000); // for a file that hangs; busy machines are slow
 
 const restartsCount = Number(process.env['KUORUM_RESTARTS'] ?? 8);
 const options = { skip: ociMissing() ?? lacking('kubectl'), timeout: 1_400_000 };
-/** so much later a request counts as one that hangs */
+/** a request counts as hung after this time */
 const answerMsMax = 30_000;
 
-interface Way {
+interface Route {
   readonly name: string;
   readonly host: string;
   readonly port: number;
-  /** of the request's header */
+  /** the request's Host header */
   readonly authority?: string;
 }
 
-/** Over a connection of its own. Resolves with what went wrong. */
-const ask = ({ host, port, authority = host }: Way): Promise<string | undefined> =>
+/** Sends a request on a new connection. Resolves with the failure, if any. */
+const ask = ({ host, port, authority = host }: Route): Promise<string | undefined> =>
   new Promise((resolve) => {
     const options = { host, port, headers: { host: authority }, agent: false, timeout: answerMsMax };
     const request = get(options, (response) => {
@@ -79,7 +79,7 @@ const objects = [
 
 if (!hasOwnNetwork) void t.test('rolling restarts under load', options, (t) => inOwnNetwork(t, 1_400_000));
 else {
-  void t.test(`${restartsCount} rolling restarts cost no request`, options, async (t) => {
+  void t.test(`${restartsCount} rolling restarts fail no request`, options, async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'kuorum-restarts-'));
     t.teardown(() => rm(folder, { recursive: true }));
     process.env['KUORUM_IMAGES'] = join(folder, 'images');
@@ -99,7 +99,7 @@ else {
     const external = '{.status.addresses[?(@.type=="ExternalIP")].address}';
     const ofNode = await kubectl(`get node node-2 -o jsonpath=${external}`);
     const named = new URL((await cluster.run('url', 'service/inner')).trim());
-    const ways: Way[] = [
+    const ways: Route[] = [
       { name: 'load balancer', host: balancer, port: 8090 },
       { name: 'NodePort', host: '127.0.0.1', port: nodePort },
       { name: 'NodePort of a node', host: ofNode, port: nodePort },

@@ -126,7 +126,7 @@ export async function startContainerdCluster(parts: ContainerdClusterParts): Pro
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-real-'));
   const processes = new Processes(folder);
   const closers = [
-    // the kubelet's end does not unmount the volumes of running pods
+    // stopping the kubelet does not unmount the volumes of running pods
     () => unmountBelow(folder).then(() => rm(folder, { recursive: true, force: true })),
   ];
   const close = async (): Promise<void> => {

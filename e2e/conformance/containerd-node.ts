@@ -7,7 +7,7 @@ import { readPair } from '../../cluster/state/pki/cluster-pki.ts';
 import { kubeconfigFor } from '../../cluster/state/pki/kubeconfig-file.ts';
 import { kuorumProgram } from '../../testing/local-cluster.ts';
 import type { Maker } from '../testing/maker.ts';
-import { modestKubelet } from '../testing/modest-kubelet.ts';
+import { isolatedKubeletConfig } from '../testing/modest-kubelet.ts';
 import { findPeer } from '../../testing/peers.ts';
 
 export interface NodeSettings {
@@ -70,12 +70,12 @@ function ourKubelet({ name, ip, folder, endpoint, dnsIp, clusterDomain }: NodeSe
   ]);
 }
 
-/** It also writes to /var/lib/kubelet and /var/log, which no flag moves. */
+/** It also writes to /var/lib/kubelet and /var/log, which no flag can change. */
 async function realKubelet(settings: NodeSettings, identity: Identity): Promise<Command> {
   const { name, ip, endpoint, dnsIp, clusterDomain } = settings;
   const folder = join(settings.folder, name);
   const configuration = {
-    ...modestKubelet,
+    ...isolatedKubeletConfig,
     address: ip,
     healthzPort: 0,
     authentication: { x509: { clientCAFile: identity.ca }, anonymous: { enabled: false }, webhook: { enabled: true } },

@@ -1,4 +1,4 @@
-/** Hydrophone, by which distributions are certified, as its users run it: the suite runs in a pod. */
+/** Runs Hydrophone, the tool for certifying distributions, as its users do: the suite runs in a pod. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 /**
- * Runs the suite by Hydrophone, as those do who certify a distribution: it starts a pod, and e2e.test runs in there.
+ * Runs the suite with Hydrophone, as for certifying a distribution. Hydrophone starts a pod that runs e2e.test.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -22,7 +22,7 @@ const suiteImage = 'registry.k8s.io/conformance:v1.37.2';
 /** Hydrophone's default; the tests use another version. */
 const busybox = 'registry.k8s.io/e2e-test-images/busybox:1.36.1-1';
 
-/** The programs that a run by Hydrophone needs, besides those in the tests' images. */
+/** The programs that a Hydrophone run needs, besides those in the tests' images. */
 export const hydrophonePrograms = ['hydrophone', ...Object.keys(programs)];
 
 const layers = {
@@ -52,8 +52,8 @@ export interface HydrophoneRun {
 /** Resolves with Hydrophone's exit code when all tests have ended. */
 export async function runHydrophone({ kubeconfig, folder, focus, lanes = 1 }: HydrophoneRun): Promise<number | null> {
   const select = focus === undefined ? ['--conformance'] : ['--focus', focus];
-  const places = ['--kubeconfig', kubeconfig, '--output-dir', folder, '--conformance-image', suiteImage];
-  const args = [...places, '--parallel', `${lanes}`, ...select];
+  const pathFlags = ['--kubeconfig', kubeconfig, '--output-dir', folder, '--conformance-image', suiteImage];
+  const args = [...pathFlags, '--parallel', `${lanes}`, ...select];
   const log = openSync(join(folder, 'hydrophone.log'), 'w');
   const env = { ...process.env, HOME: folder };
   const child = spawn(findPeer('hydrophone') ?? 'hydrophone', args, { stdio: ['ignore', log, log], env });

@@ -10,7 +10,7 @@ import { findPeer } from '../../testing/peers.ts';
 const programs = ['agnhost', 'nonewprivs', 'resource-consumer', 'consume-cpu', 'sample-apiserver', 'etcd-3.7'] as const;
 /** This machine's tools, which need their libraries. Debian's busybox lacks them, or options that tests use. */
 const tools = ['bash', 'curl', 'dig', 'getent', 'nc', 'printenv', 'wget'] as const;
-/** Further tools in agnhost, by which tests look at nodes and the network. */
+/** Further tools in agnhost, which tests use to inspect nodes and the network. */
 const hostTools = ['ip', 'iperf', 'nsenter', 'socat', 'ss'] as const;
 
 /** Returns the names of missing programs. */

@@ -14,7 +14,7 @@ const webhook = 'the API server calls a container';
 
 /**
  * The conformance tests that need real containers. On simulated nodes, most would wait for minutes, and some would pass
- * without a meaning, because a simulated probe always succeeds.
+ * without testing anything, because a simulated probe always succeeds.
  */
 const obstacles: readonly Obstacle[] = [
   { tests: /^\[sig-api-machinery\] AdmissionWebhook /, why: webhook },

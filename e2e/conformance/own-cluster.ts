@@ -13,7 +13,7 @@ async function mustRun(...args: string[]): Promise<void> {
 }
 
 /**
- * Starts one replica and two nodes with real containers by `kuorum up`, with a separate image store. `addons` replace
+ * Starts one replica and two nodes with real containers, using `kuorum up` and a separate image store. `addons` replace
  * the proxy and the nameserver. `buildMore` makes further images in a folder.
  */
 export async function startOwnCluster(

@@ -57,7 +57,7 @@ void t.test('parseReport distinguishes tests that ran from filtered ones', async
   });
 });
 
-void t.test('parseReport leaves out nodes of the suite and tests that are not of the conformance suite', async (t) => {
+void t.test('parseReport leaves out suite-level Ginkgo nodes and tests outside the conformance suite', async (t) => {
   const other = { ...spec('x', 'passed'), LeafNodeText: 'x [Slow]' };
   t.strictSame(
     parseReport(reportOf(spec('BeforeSuite', 'passed', undefined, 'SynchronizedBeforeSuite'), other), isListed),

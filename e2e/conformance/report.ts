@@ -63,7 +63,7 @@ function reasonOf({ Failure }: SpecReport): string | undefined {
   return `${message.slice(0, reasonCharactersMax)}${at}`;
 }
 
-/** Returns the tests of a report that `isListed` takes, sorted by name. Throws if the text is no report. */
+/** Returns the tests of a report that `isListed` accepts, sorted by name. Throws if the text is not a report. */
 export function parseReport(text: string, isListed: (name: string) => boolean): TestOutcome[] {
   const suites = JSON.parse(text) as unknown;
   if (!Array.isArray(suites)) throw new Error('not a report of Ginkgo: an array of suites is expected');
@@ -129,7 +129,8 @@ export function summaryOf(outcomes: readonly TestOutcome[]): object {
 }
 
 /**
- * Returns the tests of `now`. Those that have not run get their result of an earlier run, unless they are unsupported.
+ * Returns the tests of `now`.
+ * Those that have not run keep their result from an earlier run, unless they are unsupported.
  */
 export function mergeOutcomes(earlier: readonly TestOutcome[], now: readonly TestOutcome[]): TestOutcome[] {
   const known = new Map(earlier.map((each) => [each.name, each]));

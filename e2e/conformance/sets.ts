@@ -6,7 +6,7 @@ const isLong = (name: string): boolean => /\[(Slow|Serial)\]/.test(name);
 /** Tests of these drivers skip themselves unless the cluster is in that cloud. */
 const ofCloudDriver = /\[Driver: (aws|azure-|cinder|gce|pd\.csi|vsphere|windows-)/;
 
-/** A test belongs to the first set that takes it. The names of tests contain their labels. */
+/** A test belongs to the first set that matches it. The names of tests contain their labels. */
 const sets: Readonly<Record<string, (name: string) => boolean>> = {
   /** the specs that kind's own CI runs */
   kind: (name) => isUsual(name) && !isLong(name),
@@ -18,7 +18,7 @@ const sets: Readonly<Record<string, (name: string) => boolean>> = {
 
 export const setNames = Object.keys(sets);
 
-/** Returns the set of a test; undefined for conformance tests, and for tests of no set. */
+/** Returns the set of a test; undefined for conformance tests, and for tests in no set. */
 export const setOf = (name: string): string | undefined =>
   name.includes('[Conformance]') || ofCloudDriver.test(name) ? undefined : setNames.find((set) => sets[set]?.(name));
 

@@ -67,7 +67,7 @@ const addons = (['kube-proxy', 'coredns'] as const).filter((name) => name === pr
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const date = new Date(systemClock.nowMs()).toISOString().slice(0, 10);
 const resultName = `${sets ? 'beyond-' : ''}conformance${process.getuid?.() === 0 ? '' : '-ordinary-user'}.json`;
-/** has each test, so that a run can resume; git ignores its folder */
+/** The result file lists each test, so that a run can resume; git ignores its folder */
 const out = flags.out ?? join(root, 'bench', 'runs', resultName);
 const timeoutMs = goDurationMs(flags.timeout);
 const endMs = systemClock.monotonicMs() + (timeoutMs ?? 0);
@@ -179,7 +179,7 @@ async function startWanted(): Promise<RunningCluster> {
   return { kubeconfig: cluster.kubeconfig, close: () => cluster.destroy() };
 }
 
-/** Runs the tests, and hands over the results of each process of e2e.test. */
+/** Runs the tests, and passes the results of each e2e.test process to `record`. */
 async function runOn(
   program: string,
   kubeconfig: string,
@@ -199,7 +199,7 @@ async function runOn(
   process.off('SIGINT', interrupt);
 }
 
-/** Runs the whole suite as those do who certify a distribution. */
+/** Runs the whole suite with Hydrophone, as for certifying a distribution. */
 async function runByHydrophone(): Promise<TestOutcome[]> {
   const folder = logs;
   const cluster = await startOwnCluster(addons, buildHydrophoneImages);

@@ -58,7 +58,7 @@ void t.test('autoscalers follow the load of simulated pods', async (t) => {
   const scaleOf = async (): Promise<number | undefined> =>
     (await admin.resource(deployments).get('web', 'default')).spec?.replicas;
 
-  await t.test('a Deployment goes up, and down again', async (t) => {
+  await t.test('a Deployment scales up, and down again', async (t) => {
     await admin.resource(deployments).create(web, 'default');
     await admin.request('POST', '/apis/autoscaling/v1/namespaces/default/horizontalpodautoscalers', {
       metadata: { name: 'web' },
@@ -80,7 +80,7 @@ void t.test('autoscalers follow the load of simulated pods', async (t) => {
     t.pass();
   });
 
-  await t.test('a custom resource with a scale goes up', async (t) => {
+  await t.test('a custom resource with a scale subresource scales up', async (t) => {
     await admin.request('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', definition);
     const path = '/apis/example.com/v1/namespaces/default/shops';
     await eventually('the resource is served', () =>

@@ -9,7 +9,7 @@ import { startControlledApi } from '../testing/controlled-api.ts';
 const containers = [{ name: 'c', image: 'app' }];
 const driver = 'gpus.example.com';
 
-/** A kind with a scale, as operators define it. */
+/** Defines a custom kind with a scale subresource, as operators do. */
 async function defineRollouts(admin: KubeClient): Promise<ResourceRef> {
   const replicas = { type: 'object', properties: { replicas: { type: 'integer' } } };
   await admin.resource(refs.customResourceDefinitions).create({
@@ -53,30 +53,33 @@ void t.test('a disruption budget knows how many pods a custom resource wants', a
   t.match(await status(), { desiredHealthy: 2, currentHealthy: 0, disruptionsAllowed: 0 });
 });
 
-void t.test('a pod gets its claim for a device from a template, and leaves a device that breaks', async (t) => {
-  const { admin, list, exists } = await startControlledApi(t);
-  const claims = admin.resource<ResourceClaim>(refs.resourceClaims);
-  const devices = { requests: [{ name: 'r', exactly: { deviceClassName: 'gpus' } }] };
-  const template = { metadata: { name: 'gpu' }, spec: { spec: { devices } } };
-  await admin.resource(refs.resourceClaimTemplates).create(template, 'default');
-  const resourceClaims = [{ name: 'gpu', resourceClaimTemplateName: 'gpu' }];
-  const pod = { metadata: { name: 'p' }, spec: { nodeName: 'n1', containers, resourceClaims } };
-  await admin.resource(refs.pods).create(pod, 'default');
-  await eventually('the claim is there', async () => (await list(refs.resourceClaims)).length === 1);
-  const [{ metadata: { name = '' } = {} } = {}] = await list(refs.resourceClaims);
+void t.test(
+  'a pod gets its claim for a device from a template, and is evicted from a device that breaks',
+  async (t) => {
+    const { admin, list, exists } = await startControlledApi(t);
+    const claims = admin.resource<ResourceClaim>(refs.resourceClaims);
+    const devices = { requests: [{ name: 'r', exactly: { deviceClassName: 'gpus' } }] };
+    const template = { metadata: { name: 'gpu' }, spec: { spec: { devices } } };
+    await admin.resource(refs.resourceClaimTemplates).create(template, 'default');
+    const resourceClaims = [{ name: 'gpu', resourceClaimTemplateName: 'gpu' }];
+    const pod = { metadata: { name: 'p' }, spec: { nodeName: 'n1', containers, resourceClaims } };
+    await admin.resource(refs.pods).create(pod, 'default');
+    await eventually('the claim is there', async () => (await list(refs.resourceClaims)).length === 1);
+    const [{ metadata: { name = '' } = {} } = {}] = await list(refs.resourceClaims);
 
-  // as the scheduler does
-  const results = [{ request: 'r', driver, pool: 'n1', device: 'gpu-1' }];
-  await claims.patch(name, 'merge', { status: { allocation: { devices: { results } } } }, 'default', 'status');
-  const reserved = async () => (await claims.get(name, 'default')).status?.reservedFor?.[0]?.name;
-  await eventually('the claim is reserved for the pod', async () => (await reserved()) === 'p');
+    // as the scheduler does
+    const results = [{ request: 'r', driver, pool: 'n1', device: 'gpu-1' }];
+    await claims.patch(name, 'merge', { status: { allocation: { devices: { results } } } }, 'default', 'status');
+    const reserved = async () => (await claims.get(name, 'default')).status?.reservedFor?.[0]?.name;
+    await eventually('the claim is reserved for the pod', async () => (await reserved()) === 'p');
 
-  const taint = { key: 'broken', effect: 'NoExecute' };
-  const rule = { metadata: { name: 'broken' }, spec: { deviceSelector: { driver, device: 'gpu-1' }, taint } };
-  await admin.resource(refs.deviceTaintRules).create(rule);
-  const evicted = async (): Promise<boolean> =>
-    (await admin.resource(refs.pods).get('p', 'default')).metadata?.deletionTimestamp !== undefined;
-  await eventually('the pod must leave', evicted);
-  await admin.resource(refs.pods).delete('p', 'default', { gracePeriodSeconds: 0 });
-  await eventually('its claim goes, too', async () => !(await exists(refs.resourceClaims, name)));
-});
+    const taint = { key: 'broken', effect: 'NoExecute' };
+    const rule = { metadata: { name: 'broken' }, spec: { deviceSelector: { driver, device: 'gpu-1' }, taint } };
+    await admin.resource(refs.deviceTaintRules).create(rule);
+    const evicted = async (): Promise<boolean> =>
+      (await admin.resource(refs.pods).get('p', 'default')).metadata?.deletionTimestamp !== undefined;
+    await eventually('the pod must leave', evicted);
+    await admin.resource(refs.pods).delete('p', 'default', { gracePeriodSeconds: 0 });
+    await eventually('its claim goes, too', async () => !(await exists(refs.resourceClaims, name)));
+  },
+);

@@ -11,7 +11,7 @@ import { lacking } from '../../testing/peers.ts';
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 
 void t.test(
-  'a cloud controller manager of its own serves the cluster',
+  'an external cloud controller manager serves the cluster',
   { skip: lacking('kubectl'), timeout: 600_000 },
   async (t) => {
     const settings = { cloud: 'external', timeouts: { nodeGracePeriod: '20s' } };

@@ -24,7 +24,7 @@ void t.test('the example of docs/guides/gang-scheduling.md', { skip: lacking('ku
   };
   t.teardown(async () => {
     await run('kuorum reset');
-    rmSync(folder, { recursive: true, force: true, maxRetries: 20 }); // its processes may still be ending
+    rmSync(folder, { recursive: true, force: true, maxRetries: 20 }); // its processes may still be exiting
   });
   const steps = sessionOf(page);
   t.ok(steps.length > 8, 'the page shows commands');

@@ -12,9 +12,9 @@ const run = promisify(execFile);
 const timeout = 1_800_000;
 const skip = ociMissing() ?? lacking('crictl', 'critest', 'effective-uid');
 
-/** They cannot pass with images that are made on the spot. */
+/** These tests cannot pass with locally built images. */
 const expectedFailures = [
-  // asks for an image by its digest, so for the very same one
+  // pulls an image by digest, which only the original image has
   'public image with digest should be pulled and removed [Conformance]',
   // Debian's busybox runs its own `ls`, and not the file that is masked
   'runtime should support MaskedPaths',
@@ -71,7 +71,7 @@ else {
     const report = join(t.testdir(), 'report.json');
     const where = ['-runtime-endpoint', endpoint, '-image-endpoint', endpoint];
     const ginkgo = ['--ginkgo.skip=benchmark', `--ginkgo.json-report=${report}`, '--ginkgo.timeout=25m'];
-    await run(findPeer('critest') ?? '', [...where, ...ginkgo], { maxBuffer: 2 ** 28 }).catch(() => {}); // the report tells
+    await run(findPeer('critest') ?? '', [...where, ...ginkgo], { maxBuffer: 2 ** 28 }).catch(() => {}); // failures are read from the report
     const [suite] = JSON.parse(await readFile(report, 'utf8')) as [{ SpecReports: Spec[] }];
     const specs = suite.SpecReports.filter(({ LeafNodeType }) => LeafNodeType === 'It');
     const inState = (...states: Spec['State'][]): Spec[] => specs.filter(({ State }) => states.includes(State));

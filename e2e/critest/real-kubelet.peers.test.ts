@@ -12,7 +12,7 @@ import { containerState } from '../../node/cri/types.ts';
 import type { CriContainer } from '../../node/cri/types.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { modestKubelet } from '../testing/modest-kubelet.ts';
+import { isolatedKubeletConfig } from '../testing/modest-kubelet.ts';
 import { findPeer, lacking } from '../../testing/peers.ts';
 import { serveRuntime } from './served-runtime.ts';
 
@@ -21,7 +21,7 @@ const timeout = 600_000;
 const port = 10_255;
 
 const configuration = (folder: string): object => ({
-  ...modestKubelet,
+  ...isolatedKubeletConfig,
   staticPodPath: join(folder, 'manifests'),
   podLogsDir: join(folder, 'logs'),
   address: '127.0.0.1',
@@ -59,7 +59,7 @@ if (!hasOwnNetwork)
   void t.test("Kubernetes' kubelet with kuorum cri", { skip, timeout }, (t) => inOwnNetwork(t, timeout));
 else {
   void t.test("Kubernetes' kubelet runs a pod, probes it and removes it", { timeout }, async (t) => {
-    // the kubelet has folders there that no flag moves
+    // the kubelet uses folders there that no flag can change
     for (const path of ['/var/lib', '/var/log']) await run('mount', ['-t', 'tmpfs', 'tmpfs', path]);
     const endpoint = await serveRuntime(t);
     const folder = await mkdtemp(join(tmpdir(), 'kuorum-kubelet-'));
@@ -79,7 +79,7 @@ else {
       const ended = once(kubelet, 'exit');
       kubelet.kill('SIGKILL');
       await ended;
-      // which the kubelet makes a mount of its own
+      // the kubelet turns its root folder into a mount point
       await run('umount', ['--lazy', join(folder, 'root')]);
       await rm(folder, { recursive: true, force: true });
     });

@@ -1,4 +1,4 @@
-/** A CSI driver in a pod mounts real disks for the kubelet, as drivers do that users install. */
+/** A CSI driver in a pod mounts real disks for the kubelet, like the drivers that users install. */
 import { readFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -86,46 +86,51 @@ const app = {
 
 if (!hasOwnNetwork) void t.test('a CSI driver', options, (t) => inOwnNetwork(t, 800_000));
 else {
-  void t.test('a CSI driver in a pod gives others file systems and devices, and they grow', options, async (t) => {
-    const folder = await mkdtemp(join(tmpdir(), 'kuorum-csi-'));
-    t.teardown(() => rm(folder, { recursive: true }));
-    process.env['KUORUM_IMAGES'] = join(folder, 'images');
-    const busybox = await busyboxImage();
-    await writeLayout(join(folder, 'layout'), [pointerTo(busybox, named(image))], [busybox]);
-    t.match(await kuorum(['image', 'load', join(folder, 'layout')]), { code: 0 });
-    const cluster = await startCluster({ replicas: 1, nodes: 1, runtime: 'oci' });
-    t.teardown(() => cluster.destroy());
-    const apply = (...items: object[]): Promise<string> =>
-      cluster.kubectl(['apply', '-f', '-'], { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) });
-    const read = async (what: string, path: string): Promise<string> =>
-      (await cluster.tryKubectl(['get', ...what.split(' '), '-o', `jsonpath={${path}}`])).stdout;
+  void t.test(
+    'a CSI driver in a pod provides file systems and block devices to other pods, and expands them',
+    options,
+    async (t) => {
+      const folder = await mkdtemp(join(tmpdir(), 'kuorum-csi-'));
+      t.teardown(() => rm(folder, { recursive: true }));
+      process.env['KUORUM_IMAGES'] = join(folder, 'images');
+      const busybox = await busyboxImage();
+      await writeLayout(join(folder, 'layout'), [pointerTo(busybox, named(image))], [busybox]);
+      t.match(await kuorum(['image', 'load', join(folder, 'layout')]), { code: 0 });
+      const cluster = await startCluster({ replicas: 1, nodes: 1, runtime: 'oci' });
+      t.teardown(() => cluster.destroy());
+      const apply = (...items: object[]): Promise<string> =>
+        cluster.kubectl(['apply', '-f', '-'], { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) });
+      const read = async (what: string, path: string): Promise<string> =>
+        (await cluster.tryKubectl(['get', ...what.split(' '), '-o', `jsonpath={${path}}`])).stdout;
 
-    await eventually('there is a service account', async () => (await read('sa default', '.kind')) !== '');
-    const spec = { attachRequired: false };
-    await apply({ apiVersion: 'storage.k8s.io/v1', kind: 'CSIDriver', metadata: { name: driver }, spec }, driverPod);
-    await apply(...disk('files', 'Filesystem'), ...disk('raw', 'Block'), app);
-    await eventually('runs', async () => (await read('pod app', '.status.phase')) === 'Running', timeoutMs);
-    const run = (command: string): Promise<string> =>
-      cluster.kubectl(['exec', 'app', '--', 'busybox', 'sh', '-c', command]);
-    t.equal(
-      await run('cat /data/file; busybox stat -c %g /data; busybox blockdev --getsize64 /dev/raw'),
-      'kept\n2000\n16777216\n',
-    );
-    const sizeOf = async (): Promise<number> => Number(await run("busybox df -k /data | busybox awk 'END {print $2}'"));
-    const before = await sizeOf();
+      await eventually('there is a service account', async () => (await read('sa default', '.kind')) !== '');
+      const spec = { attachRequired: false };
+      await apply({ apiVersion: 'storage.k8s.io/v1', kind: 'CSIDriver', metadata: { name: driver }, spec }, driverPod);
+      await apply(...disk('files', 'Filesystem'), ...disk('raw', 'Block'), app);
+      await eventually('runs', async () => (await read('pod app', '.status.phase')) === 'Running', timeoutMs);
+      const run = (command: string): Promise<string> =>
+        cluster.kubectl(['exec', 'app', '--', 'busybox', 'sh', '-c', command]);
+      t.equal(
+        await run('cat /data/file; busybox stat -c %g /data; busybox blockdev --getsize64 /dev/raw'),
+        'kept\n2000\n16777216\n',
+      );
+      const sizeOf = async (): Promise<number> =>
+        Number(await run("busybox df -k /data | busybox awk 'END {print $2}'"));
+      const before = await sizeOf();
 
-    // the part of a driver's controller
-    const larger = JSON.stringify({ spec: { capacity: { storage: '64Mi' } } });
-    for (const name of growing) await cluster.kubectl(['patch', 'pv', name, '-p', larger]);
-    for (const name of growing) {
-      const grown = async () => (await read(`pvc ${name}`, '.status.capacity.storage')) === '64Mi';
-      await eventually(`${name} has grown`, grown, timeoutMs);
-    }
-    if (growing.includes('files')) t.ok((await sizeOf()) > 2 * before, 'a container sees the larger file system');
-    t.equal(await run('busybox blockdev --getsize64 /dev/raw'), '67108864\n');
+      // act as the driver's controller
+      const larger = JSON.stringify({ spec: { capacity: { storage: '64Mi' } } });
+      for (const name of growing) await cluster.kubectl(['patch', 'pv', name, '-p', larger]);
+      for (const name of growing) {
+        const grown = async () => (await read(`pvc ${name}`, '.status.capacity.storage')) === '64Mi';
+        await eventually(`${name} has grown`, grown, timeoutMs);
+      }
+      if (growing.includes('files')) t.ok((await sizeOf()) > 2 * before, 'a container sees the larger file system');
+      t.equal(await run('busybox blockdev --getsize64 /dev/raw'), '67108864\n');
 
-    await cluster.kubectl(['delete', 'pod', 'app', '--now']);
-    t.notMatch(await cluster.kubectl(['exec', 'driver', '--', 'busybox', 'cat', '/proc/mounts']), /globalmount/);
-    t.notMatch(readFileSync('/proc/self/mountinfo', 'utf8'), driver);
-  });
+      await cluster.kubectl(['delete', 'pod', 'app', '--now']);
+      t.notMatch(await cluster.kubectl(['exec', 'driver', '--', 'busybox', 'cat', '/proc/mounts']), /globalmount/);
+      t.notMatch(readFileSync('/proc/self/mountinfo', 'utf8'), driver);
+    },
+  );
 }

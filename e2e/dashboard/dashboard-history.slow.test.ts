@@ -52,7 +52,7 @@ void t.test("the dashboard's history equals the store's while replicas die, free
     }
   })();
   const someWrites = (wanted = count + 10) => eventually('writes succeed', () => count >= wanted, timeoutMs);
-  // the dashboard's connection is at one of the replicas, so each of them dies
+  // the dashboard is connected to one of the replicas, so kill each of them
   const faults = [
     ...['replica-1', 'replica-2', 'replica-3'].map((name) => async () => {
       await Cluster.open(cluster.dataDir).kill(name);
@@ -72,7 +72,7 @@ void t.test("the dashboard's history equals the store's while replicas die, free
   await writing;
   await cluster.apply(mapOf('last', -1));
 
-  // the store's history, without any watch: the difference between its lists at each two revisions
+  // the store's history, without any watch: the differences between its lists at consecutive revisions
   const stored: string[] = [];
   let before = new Map<string | undefined, string | undefined>();
   for (let revision = Number(resourceVersion); !before.has('last'); revision++) {

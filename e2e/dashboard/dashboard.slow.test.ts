@@ -11,7 +11,7 @@ t.setTimeout(900_000); // busy machines are slow
 
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
-/** Returns what keeps people with a screen reader, a keyboard or weak eyes from using the page. */
+/** Returns the page's accessibility violations, which affect users with a screen reader, a keyboard or low vision. */
 async function barriersOf(page: Page): Promise<string[]> {
   const found = await page.evaluate(`(() => { ${axe}; return axe.run({ resultTypes: ['violations'] }); })()`);
   const { violations } = found as { violations: { id: string; nodes: { html: string }[] }[] };
@@ -109,7 +109,7 @@ void t.test('the dashboard of a running cluster', { skip: lacking('chromium', 'k
 
   await t.test('every view works with a screen reader, in light and dark', async (t) => {
     for (const colorScheme of ['light', 'dark'] as const) {
-      // colours that are still changing would be measured
+      // reduce motion, because axe would otherwise measure colours during a transition
       await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
       for (const view of views) {
         await page.evaluate(`location.hash = '#/${view}'`);

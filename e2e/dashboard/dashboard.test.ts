@@ -47,11 +47,11 @@ void t.test('a page of the dashboard', { skip: lacking('chromium') }, async (t) 
     });
     await page.getByRole('link', { name: 'What changed' }).click();
     await page.locator('.change', { hasText: 'by dashboard' }).first().waitFor();
-    // the API server remembers it
+    // this change comes from the API server's history
     await page.locator('.change', { hasText: 'web was created' }).first().waitFor();
   });
 
-  await t.test('other sites, other names and used links get nothing', async (t) => {
+  await t.test('other sites, other host names and used links get nothing', async (t) => {
     const other = createServer((_request, response) => response.setHeader('content-type', 'text/html').end('<p>other'));
     await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
     t.teardown(() => other.close());

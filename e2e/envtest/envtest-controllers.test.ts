@@ -61,7 +61,7 @@ void t.test('envtest with controllers collects garbage and deletes namespaces', 
   t.strictSame((await client.resource(pods).list()).items, []);
 });
 
-void t.test("its kubectl is the user's, also if the folder is in PATH", { skip: lacking('kubectl') }, async (t) => {
+void t.test("its kubectl is the user's, even if the folder is in PATH", { skip: lacking('kubectl') }, async (t) => {
   const env = { PATH: `${assets}:${process.env['PATH']}` };
   t.match((await execute(join(assets, 'kubectl'), ['version', '--client'], { env })).stdout, /^Client Version/);
 });

@@ -1,4 +1,4 @@
-/** Backups of ours restored by real etcd, and those of real etcd by us, through the commands that people type. */
+/** Real etcd restores our backups, and we restore those of real etcd, with the commands that users run. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,8 +25,8 @@ async function succeed(outcome: Promise<{ code: number; stdout: string; stderr: 
   return stdout;
 }
 
-/** alice may read what begins with a/, and root everything. */
-async function mayWhatSheMay(t: Test, url: string): Promise<void> {
+/** Checks that alice may read keys with the prefix a/, and that root may read everything. */
+async function checkPermissions(t: Test, url: string): Promise<void> {
   const client = new TestClient(url);
   t.teardown(() => client.close());
   const alice = await tokenOf(client, 'alice', 'pw');
@@ -105,7 +105,7 @@ for (const release of etcdReleases) {
     await addUser(client, 'alice', 'a/', read);
     await client.call('KV/Put', { key: bytes('a/1'), value: bytes('1') });
     await enableAuth(client);
-    await mayWhatSheMay(t, cluster.clientUrl(0));
+    await checkPermissions(t, cluster.clientUrl(0));
 
     const ours = join(directory, 'ours.db');
     const run = (program: string, ...args: string[]): Promise<string> =>
@@ -121,7 +121,7 @@ for (const release of etcdReleases) {
       existing: { dataDir: join(directory, 'etcd'), name: 'r', peerUrl },
     });
     t.teardown(() => etcd.stop());
-    await mayWhatSheMay(t, etcd.urls[0]!);
+    await checkPermissions(t, etcd.urls[0]!);
 
     const theirs = join(directory, 'theirs.db');
     const save = ['snapshot', 'save', theirs, '--endpoints', etcd.urls[0]!];
@@ -140,7 +140,7 @@ for (const release of etcdReleases) {
       log: silentLog,
     });
     t.teardown(() => member.stop());
-    await mayWhatSheMay(t, url);
+    await checkPermissions(t, url);
   });
 
   void t.test(

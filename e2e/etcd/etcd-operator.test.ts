@@ -1,5 +1,5 @@
 /**
- * `kuorum etcd` as an operator meets it: certificates that are replaced, and etcdctl's commands for the whole cluster.
+ * `kuorum etcd` from an operator's view: certificate rotation, and etcdctl's commands for the whole cluster.
  */
 import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -19,7 +19,7 @@ import { findPeer, lacking } from '../../testing/peers.ts';
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 type Teardown = { teardown(fn: () => unknown): unknown };
 
-/** etcdctl of each release line that is here */
+/** etcdctl of each release line that is installed */
 const programs = ['etcdctl', 'etcdctl-3.6', 'etcdctl-3.7'].flatMap((name) => findPeer(name) ?? []);
 const skip = lacking('etcdctl');
 
@@ -89,7 +89,7 @@ void t.test('etcdctl on the whole cluster, by http:// URLs', { skip }, async (t)
   }
 });
 
-/** common name of the certificate that a port shows */
+/** common name of the certificate that a port presents */
 function shown(url: string, certificates: { cert?: string; key?: string }): Promise<string> {
   const { hostname: host, port } = new URL(url);
   return new Promise((resolve, reject) => {
@@ -131,7 +131,7 @@ void t.test('a running cluster takes new certificates, including those of a new 
       ETCDCTL_CERT: folder.at(`${name}.crt`),
       ETCDCTL_KEY: folder.at(`${name}.key`),
     })(programs[0]!, '--dial-timeout=2s', '--command-timeout=4s', ...args);
-  // within these times a busy machine may have no leader yet
+  // retry, because on a busy machine there may be no leader yet
   const succeeds = (what: string, ...args: readonly [string, ...string[]]): Promise<void> =>
     eventually(what, async () => (await run(...args)).code === 0);
   await succeeds('it writes', 'client', 'put', 'k', '1');
@@ -143,7 +143,7 @@ void t.test('a running cluster takes new certificates, including those of a new 
   const refusals = /rejected connection on client endpoint[^]*CERT_HAS_EXPIRED|CERT_HAS_EXPIRED[^]*rejected connection/;
   await eventually('the log tells of them', () => refusals.test(cluster.members[0]!.log()));
 
-  // first all members trust both authorities, then they use the new certificate, then they drop the old authority
+  // first all members trust both CAs, then they use the new certificate, then they drop the old CA
   folder.write('ca.crt', `${old.cert}\n${next.cert}`);
   await succeeds('the new authority counts', 'foreign', 'get', 'k');
   folder.pair('server', await next.tlsFor('server-2'));
@@ -162,7 +162,7 @@ void t.test('a running cluster takes new certificates, including those of a new 
   await eventually('the log tells', () => /changed certificates are invalid/.test(cluster.members[0]!.log()));
 });
 
-void t.test("every flag of a real etcd's --help is known: it works, is taken, or is refused by name", async (t) => {
+void t.test("every flag of a real etcd's --help is known: it works, is accepted, or is refused by name", async (t) => {
   for (const name of ['etcd', 'etcd-3.6', 'etcd-3.7']) {
     await t.test(name, { skip: lacking(name) }, async (t) => {
       const { stdout, stderr } = await execute(findPeer(name)!, ['--help']);
@@ -211,7 +211,7 @@ void t.test('mistakes in flags and files are reported in one line', async (t) =>
 });
 
 void t.test(
-  'a member from a file, with a log in a place of its own and a certificate of its own making',
+  'a member starts from a config file, with a separate log location and a self-signed certificate',
   { skip },
   async (t) => {
     const folder = new Folder(t);

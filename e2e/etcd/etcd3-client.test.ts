@@ -1,4 +1,4 @@
-/** A client that others wrote, with all that it can do: etcd3 from npm on three members, one of which is killed. */
+/** Tests all features of a third-party client, etcd3 from npm, on three members, one of which is killed. */
 import { Etcd3 } from 'etcd3';
 import type { IKeyValue, Watcher } from 'etcd3';
 import t from 'tap';
@@ -8,11 +8,11 @@ import { within } from '../../testing/within.ts';
 
 t.setTimeout(300_000); // for a file that hangs; busy machines are slow
 const timeoutMs = 60_000;
-/** etcd3's Isolation.SerializableSnapshot, which is there for its own compiler only */
+/** etcd3's Isolation.SerializableSnapshot, which exists only at compile time */
 const serializableSnapshot = 0;
 
 /** Records a watcher's events as `put k=v` and `delete k`. */
-function told(watcher: Watcher): string[] {
+function eventsOf(watcher: Watcher): string[] {
   const lines: string[] = [];
   watcher.on('put', ({ key, value }: IKeyValue) => lines.push(`put ${key.toString()}=${value.toString()}`));
   watcher.on('delete', ({ key }: IKeyValue) => lines.push(`delete ${key.toString()}`));
@@ -86,7 +86,7 @@ void t.test('etcd3 on a store of three', async (t) => {
     await kept.put('leased').value('x');
     let renewals = 0;
     kept.on('keepaliveSucceeded', () => renewals++);
-    await eventually('it is kept alive beyond its time', () => renewals >= 4, timeoutMs); // one each third of it
+    await eventually('it is kept alive beyond its time', () => renewals >= 4, timeoutMs); // one renewal per third of the TTL
     t.equal(await etcd.get('leased').string(), 'x');
     await kept.revoke();
     t.equal(await etcd.get('leased').exists(), false);
@@ -102,7 +102,7 @@ void t.test('etcd3 on a store of three', async (t) => {
     t.match(await within(loss, 'the loss is told'), { message: /is expired or revoked/ });
   });
 
-  await t.test('locks: one holds, the other is refused, then has it', async (t) => {
+  await t.test('locks: one client holds the lock, and another is refused and gets it later', async (t) => {
     const lock = etcd.lock('door');
     await lock.acquire();
     await t.rejects(etcd.lock('door').acquire(), { message: /Failed to acquire a lock on door/ });
@@ -114,19 +114,19 @@ void t.test('etcd3 on a store of three', async (t) => {
     const all = await etcd.watch().prefix('w/').create();
     // etcd3's `ignore` passes only the events that it is given
     const one = await etcd.watch().key('w/a').ignore('delete').create();
-    const allTold = told(all);
-    const oneTold = told(one);
+    const allEvents = eventsOf(all);
+    const oneTold = eventsOf(one);
     const { header } = await etcd.put('w/a').value('1');
     await etcd.put('w/b').value('2');
     await etcd.delete().key('w/a');
-    await eventually('all is told', () => allTold.length === 3 && oneTold.length === 1, timeoutMs);
-    t.strictSame(allTold, ['put w/a=1', 'put w/b=2', 'delete w/a']);
+    await eventually('all is told', () => allEvents.length === 3 && oneTold.length === 1, timeoutMs);
+    t.strictSame(allEvents, ['put w/a=1', 'put w/b=2', 'delete w/a']);
     t.strictSame(oneTold, ['delete w/a']);
     // past events may come with the first answer, before the result of `create` has a listener
     const again = etcd.watch().prefix('w/').startRevision(header.revision).watcher();
-    const againTold = told(again);
-    await eventually('the past is told', () => againTold.length === 3, timeoutMs);
-    t.strictSame(againTold, allTold);
+    const replayedEvents = eventsOf(again);
+    await eventually('the past is told', () => replayedEvents.length === 3, timeoutMs);
+    t.strictSame(replayedEvents, allEvents);
     await Promise.all([all.cancel(), one.cancel(), again.cancel()]);
   });
 
@@ -151,7 +151,7 @@ void t.test('etcd3 on a store of three', async (t) => {
     t.equal(await election.leader(), 'first');
     await first.proclaim('first, still');
     await eventually('the proclamation is seen', async () => (await election.leader()) === 'first, still', timeoutMs);
-    // etcd3 tells of it once, maybe before it answers the resignation
+    // etcd3 reports the election only once, possibly before `resign` resolves
     const elected = second.wait();
     await first.resign();
     await within(elected, 'the second is told that it leads');
@@ -171,7 +171,7 @@ void t.test('etcd3 on a store of three', async (t) => {
     'after a member dies, the client continues with the others and its watcher misses no event',
     async (t) => {
       const watcher = await etcd.watch().prefix('after/').create();
-      const lines = told(watcher);
+      const lines = eventsOf(watcher);
       store.members[0]?.kill('SIGKILL');
       let written = 0;
       await eventually(
@@ -215,7 +215,7 @@ void t.test('etcd3 on a store of three', async (t) => {
     const hosts = store.urls.slice(1);
     const strangers = hosts.map((host) => new Etcd3({ hosts: host }));
     t.teardown(() => strangers.forEach((stranger) => stranger.close()));
-    /** each member hears of it a moment later */
+    /** the change reaches each member a moment later */
     const untilAll = (what: string, refuse: boolean): Promise<void> =>
       eventually(what, async () => {
         const asked = strangers.map((stranger) => stranger.get('r/1').then(() => false, String));

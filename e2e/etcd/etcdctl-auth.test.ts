@@ -33,7 +33,7 @@ class Shell {
     return execute(this.#program, [this.#endpoints, ...this.#more, ...command.split(' ')], { env });
   }
 
-  /** One command after another. Those that are refused exit with another code than 0. */
+  /** Runs the commands in order. Refused commands must exit with a non-zero code. */
   async play(t: Pick<Test, 'equal' | 'match'>, steps: readonly Step[]): Promise<void> {
     for (const [command, says] of steps) {
       const { code, stdout, stderr } = await this.run(command);
@@ -116,8 +116,7 @@ const whileEnabled: readonly Step[] = [
 ];
 
 /**
- * Whether one says who he is, is each member's own affair, and one may hear a moment later that it is asked for, or no
- * more.
+ * Each member checks authentication itself, and may learn a moment later that it was enabled or disabled.
  */
 async function untilAllSay(program: string, urls: readonly string[], says: RegExp): Promise<void> {
   for (const url of urls) {

@@ -18,7 +18,7 @@ t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const timeoutMs = 60_000;
 const tarHeadBytes = 512;
 
-/** An etcdctl that stays: what it has printed, and how it ends. */
+/** A long-running etcdctl process, with its output and its exit. */
 class Running {
   output = '';
   readonly ended: Promise<number | null>;
@@ -63,7 +63,7 @@ async function commands(t: Test, program: string): Promise<void> {
       .join('\n')
       .trim();
   };
-  const stay = (text: string, input?: string): Running => new Running(program, text.split(' '), env, input);
+  const runInBackground = (text: string, input?: string): Running => new Running(program, text.split(' '), env, input);
   // a member that has just started and knows no leader yet refuses watches that need one
   const isHealthy = async (): Promise<boolean> => (await execute(program, ['endpoint', 'health'], { env })).code === 0;
   await eventually('all members know a leader', isHealthy, timeoutMs);
@@ -71,7 +71,7 @@ async function commands(t: Test, program: string): Promise<void> {
   await t.test('watch: interactive, with a command for each event', async (t) => {
     const { revision } = (JSON.parse(await etcdctl('put begin 1 -w json')) as { header: { revision: number } }).header;
     const from = `--rev=${revision + 1}`;
-    const interactive = stay('watch -i', `watch ${from} w1\nwatch ${from} --prev-kv w2 w3\nprogress\n`);
+    const interactive = runInBackground('watch -i', `watch ${from} w1\nwatch ${from} --prev-kv w2 w3\nprogress\n`);
     const executing = new Running(
       program,
       ['watch', 'w1', from, '--', 'sh', '-c', 'echo saw $ETCD_WATCH_KEY $ETCD_WATCH_EVENT_TYPE'],
@@ -90,9 +90,9 @@ async function commands(t: Test, program: string): Promise<void> {
 
   await t.test('lock: a second waits for the first; a command runs while it is held', async (t) => {
     t.match(await etcdctl('lock gate echo held'), /held/);
-    const first = stay('lock gate');
+    const first = runInBackground('lock gate');
     await first.prints(/^gate\/[0-9a-f]+\n/m);
-    const second = stay('lock gate');
+    const second = runInBackground('lock gate');
     await eventually(
       'the second is in line',
       async () => (await etcdctl('get --prefix gate/ --keys-only')).match(/gate\//g)?.length === 2,
@@ -105,11 +105,11 @@ async function commands(t: Test, program: string): Promise<void> {
   });
 
   await t.test('elect: listeners see the leader and its successor', async (t) => {
-    const listener = stay('elect --listen crown');
-    const first = stay('elect crown one');
+    const listener = runInBackground('elect --listen crown');
+    const first = runInBackground('elect crown one');
     await first.prints(/^crown\/[0-9a-f]+\none\n/m);
     await listener.prints(/one\n/);
-    const second = stay('elect crown two');
+    const second = runInBackground('elect crown two');
     await eventually(
       'the second is in line',
       async () => (await etcdctl('get --prefix crown/ --keys-only')).match(/crown\//g)?.length === 2,
@@ -126,7 +126,7 @@ async function commands(t: Test, program: string): Promise<void> {
   await t.test('lease keep-alive continues until the lease is revoked', async (t) => {
     const id = /lease ([0-9a-f]+) granted/.exec(await etcdctl('lease grant 12'))?.[1] ?? '';
     await etcdctl(`put leased 1 --lease=${id}`);
-    const keeping = stay(`lease keep-alive ${id}`);
+    const keeping = runInBackground(`lease keep-alive ${id}`);
     await keeping.prints(/(keepalived with TTL\(12\)[^]*){2}/);
     t.match(await etcdctl(`lease timetolive ${id} --keys`), /attached keys\(\[leased\]\)/);
     await etcdctl(`lease revoke ${id}`);
@@ -143,11 +143,11 @@ async function commands(t: Test, program: string): Promise<void> {
     await eventually('all have the same', async () => (await hashes()).size === 1, timeoutMs);
     type Status = { Endpoint: string; Status: { header: { member_id: bigint }; leader: bigint } };
     const statuses = async (): Promise<Status[]> => {
-      // ids are larger than numbers are exact
+      // ids are too large to be exact as JavaScript numbers
       const exact = (await etcdctl('endpoint status -w json')).replaceAll(/":(\d{15,})/g, '":"$1"');
       return JSON.parse(exact) as Status[];
     };
-    // on a busy machine another may lead by the time that the command arrives
+    // on a busy machine the leader may change before the command arrives
     const hasMoved = async (): Promise<boolean> => {
       const before = await statuses();
       const leader = before.find(({ Status }) => Status.leader === Status.header.member_id);
@@ -172,7 +172,7 @@ async function commands(t: Test, program: string): Promise<void> {
     const mirror = await startEtcd({ program: 'kuorum' });
     t.teardown(() => mirror.stop());
     await etcdctl('put m/1 one');
-    const copying = stay(
+    const copying = runInBackground(
       `make-mirror --prefix=m/ --dest-prefix=copy/ --no-dest-prefix=false ${new URL(mirror.urls[0] ?? '').host}`,
     );
     const there = { ...env, ETCDCTL_ENDPOINTS: new URL(mirror.urls[0] ?? '').host };
@@ -197,7 +197,7 @@ async function commands(t: Test, program: string): Promise<void> {
   });
 
   await t.test('member add, list and remove', async (t) => {
-    // always the same member: another may hear of a change a moment later
+    // always the same member: another may learn of a change a moment later
     const asked = { ...env, ETCDCTL_ENDPOINTS: hosts[0] ?? '' };
     const member = async (text: string): Promise<string> =>
       (await execute(program, ['member', ...text.split(' ')], { env: asked })).stdout;

@@ -8,7 +8,7 @@ import { etcdctlReleases, findPeer, lacking } from '../../testing/peers.ts';
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const timeoutMs = 60_000;
 
-/** etcdctl until it is told to stop; `lines` are those that it has printed whole */
+/** Runs etcdctl until it is stopped. `lines` has the complete lines that it has printed. */
 function start(program: string, port: number, ...args: string[]) {
   const env = { ...process.env, ...etcdctlTimeouts, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: `127.0.0.1:${port}` };
   const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'inherit'] });

@@ -23,7 +23,7 @@ function start(args: readonly string[]): Running {
   for (const stream of [child.stdout, child.stderr]) {
     stream?.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
   }
-  // with all that it has said
+  // `close` fires only after all output was read
   const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
   return { child, output: () => text, ended };
 }
@@ -75,7 +75,7 @@ void t.test('etcdctl adds, promotes and removes members as in its documentation'
   });
   t.match(await run('member', 'add', 'm2', `--peer-urls=${peer(2)}`), {
     code: 1,
-    // within the same second it is the same id, too
+    // within the same second, the member also gets the same id
     stderr: /etcdserver: (Peer URLs already exists|member ID already exist)/,
   });
 
@@ -84,7 +84,7 @@ void t.test('etcdctl adds, promotes and removes members as in its documentation'
     'm2 is promoted',
     async () => {
       const { code, stdout } = await run('member', 'promote', id);
-      // etcdctl pads the id with blanks where it begins with a zero: one in sixteen
+      // etcdctl pads the id with spaces if it begins with a zero, as one id in sixteen does
       return code === 0 && new RegExp(`^Member +${id} promoted in cluster`).test(stdout);
     },
     120_000,
@@ -92,7 +92,7 @@ void t.test('etcdctl adds, promotes and removes members as in its documentation'
     t.comment(`m1 said: ${first.output().slice(-4000)}\nm2 said: ${second.output()}`);
     throw error;
   });
-  // a member tells its name and its URLs once it is up
+  // a member publishes its name and its URLs once it is up
   const started = new RegExp(`${id}, started, m2, ${peer(2)}, http://${client(2)}, false`);
   await eventually('m2 is listed as a voter', async () => started.test(await etcdctl('member', 'list')));
   await eventually('m2 knows that it is a voter, and answers', async () => {
@@ -101,7 +101,7 @@ void t.test('etcdctl adds, promotes and removes members as in its documentation'
 
   t.match(await etcdctl('member', 'update', id, `--peer-urls=${peer(2)}`), /Member +[0-9a-f]+ updated in cluster/);
   t.match(await run('member', 'remove', '1234'), { code: 1, stderr: /etcdserver: member not found/ });
-  // one of two goes only when both have been connected for five seconds
+  // one of two members can be removed only when both have been connected for five seconds
   await eventually(
     'm2 is removed',
     async () => (await run('member', 'remove', id)).stdout.includes(`${id} removed from cluster`),

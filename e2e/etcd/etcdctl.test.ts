@@ -9,7 +9,7 @@ import type { LocalCluster, Outcome } from '../../testing/local-cluster.ts';
 t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const program = '/usr/bin/etcdctl';
 
-/** How etcdctl reaches the cluster's store: its client port, the authority, and a client certificate of its own. */
+/** How etcdctl reaches the cluster's store: its client port, the CA, and its own client certificate. */
 function connection(cluster: LocalCluster): Record<string, string> {
   return {
     ETCDCTL_API: '3',
@@ -80,7 +80,7 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
 
   await t.test('watch: new events, and earlier ones from a revision on', async (t) => {
     const watching = background(['watch', '--prefix', 'w/', '--prev-kv'], env);
-    // it says nothing when it is ready: the first event that it shows is the proof
+    // etcdctl prints nothing when the watch is ready, so wait for its first event
     await eventually('the watch has begun', async () => {
       await etcdctl('put', 'w/begin', 'x');
       return watching.lines().includes('w/begin');
@@ -119,7 +119,7 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
     const short = await grant('6');
     await etcdctl('put', 'l/b', '1', `--lease=${short}`);
     const keeping = background(['lease', 'keep-alive', short], env);
-    // one each third of its time
+    // one renewal per third of the TTL
     await eventually('it is kept alive beyond its time', () => keeping.lines().length >= 5);
     t.equal(await etcdctl('get', 'l/b', '--print-value-only'), '1');
     await keeping.stop();
@@ -164,7 +164,7 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
     t.not(admin.code, 0, 'who may talk to the API server may not therefore talk to the store');
   });
 
-  await t.test("authentication on a cluster's store: the API server is known by its certificate", async (t) => {
+  await t.test("authentication on a cluster's store: the API server is identified by its certificate", async (t) => {
     const server = 'kube-apiserver-etcd-client';
     await etcdctl('user', 'add', 'root:pw');
     await etcdctl('user', 'add', server, '--no-password');
@@ -177,7 +177,7 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
       ETCDCTL_CERT: join(cluster.dataDir, 'pki', 'replica-1-etcd.crt'),
       ETCDCTL_KEY: join(cluster.dataDir, 'pki', 'replica-1-etcd.key'),
     };
-    // each member hears of it a moment later
+    // the change reaches each member a moment later
     const isRefused = async (): Promise<boolean> =>
       (await execute(program, ['get', 'k/a'], { env: replica })).stderr.includes('etcdserver: permission denied');
     await eventually('who has a certificate is not therefore permitted', isRefused);

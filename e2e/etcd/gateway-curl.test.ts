@@ -17,7 +17,9 @@ function curl(url: string, body: object, ...more: string[]): Promise<Record<stri
   });
 }
 
-/** curl whose request is written while its answer is read: `-T .` does not wait for its input */
+/**
+ * Runs curl so that it sends the request while it reads the response: with `-T .`, curl does not block on its input.
+ */
 function conversation(url: string) {
   const child = spawn('curl', ['-skSN', '-X', 'POST', '-T', '.', url], { stdio: ['pipe', 'pipe', 'ignore'] });
   let text = '';

@@ -26,7 +26,7 @@ function ask(port: number, { path, body, method = 'POST', headers = {}, lines }:
         resolve({
           status: response.statusCode ?? 0,
           headers: Object.fromEntries(found) as Record<string, string | undefined>,
-          // more may have come with them
+          // further lines may have arrived in the same chunk
           text: lines === undefined ? text : text.split('\n').slice(0, lines).join('\n'),
         });
         request.destroy();
@@ -50,7 +50,10 @@ const different =
     ' ',
   );
 
-/** JSON without what differs from cluster to cluster, a value a line; what is no JSON as it is. */
+/**
+ * Parses one JSON value per line, without the fields that differ between clusters.
+ * Text that is not JSON stays unchanged.
+ */
 function comparable(text: string): unknown {
   const scrub = (name: string, value: unknown): unknown =>
     (different.includes(name) && typeof value !== 'object') || name === 'peerURLs' || name === 'clientURLs'
@@ -58,8 +61,8 @@ function comparable(text: string): unknown {
       : value;
   const member = (name: string, value: unknown): unknown =>
     name === 'members' ? (value as object[]).map((found) => ({ ...found, ID: '#' })) : scrub(name, value);
-  // Go's protojson puts one blank or the other into its errors, so that nobody relies on them.
-  // When a request's time is over, the message depends on which side of etcd notices it first.
+  // Go's protojson uses either a normal or a non-breaking space in its errors, so that clients do not rely on their
+  // text. When a request times out, the message depends on which side of etcd notices it first.
   return text
     .replaceAll('\u00a0', ' ')
     .replaceAll('stream terminated by RST_STREAM with error code: CANCEL', 'context deadline exceeded')
@@ -73,7 +76,7 @@ function comparable(text: string): unknown {
     });
 }
 
-/** Asks everything, in order; each answer by what was asked. */
+/** Sends all requests in order, and returns their answers in the same order. */
 async function askAll(port: number, cases: readonly GatewayCase[]): Promise<Answer[]> {
   const answers: Answer[] = [];
   let token = '';
@@ -108,7 +111,7 @@ void t.test('answers equal those of etcd 3.4 for requests that both support', { 
   const cases = gatewayCases.filter((one) => one.since === undefined);
   const [mine, etcds] = await Promise.all([askAll(ours, cases), askAll(theirs, cases)]);
   for (const [i, one] of cases.entries()) {
-    // its errors have one more field, and it says 405 for some
+    // its errors have one more field, and it returns 405 for some requests
     const code = (text: string): unknown => /"code":(\d+)/.exec(text)?.[1];
     const show = ({ status, text }: Answer) =>
       status === 200 ? { status, lines: comparable(text) } : { refused: true, code: code(text) };

@@ -1,4 +1,4 @@
-/** A member under all kinds of writes is killed with -9, again and again: what is on its disk is sound each time. */
+/** Repeatedly kills a member with SIGKILL during all kinds of writes. Its data on disk must be consistent each time. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 const writers = 8;
 const writesEach = 120;
 
-/** Puts, deletions, transactions, leases that run out or are revoked, compactions; ends when the member is gone. */
+/** Puts, deletions, transactions, leases that expire or are revoked, compactions; ends when the member is gone. */
 async function write(client: TestClient, writer: number, onWrite: () => void): Promise<void> {
   const put = (key: string, value: string, lease = 0n) =>
     client.call('KV/Put', { key: bytes(key), value: bytes(value), lease });
@@ -34,7 +34,7 @@ async function write(client: TestClient, writer: number, onWrite: () => void): P
         await put(`l${writer}`, String(i), ID);
         if (i % 2 === 0) await client.call('Lease/LeaseRevoke', { ID });
       } catch (error) {
-        // on a busy machine it may have run out
+        // on a busy machine the lease may have expired
         if (!String(error).includes('requested lease not found')) throw error;
       }
     },
@@ -81,7 +81,7 @@ async function runAndKill(t: Test, dataDir: string, snapshotCount: number): Prom
   };
   const ends = await Promise.allSettled(Array.from({ length: writers }, (_, writer) => write(client, writer, kill)));
   client.close();
-  child.kill('SIGKILL'); // also where the writers ended before it
+  child.kill('SIGKILL'); // in case the writers ended before the member was killed
   await ended;
   t.ok(written >= writers * writesEach, `${written} writes; ${String((ends[0] as PromiseRejectedResult).reason)}`);
 }

@@ -64,7 +64,7 @@ function toProtobuf(object: Json): Buffer | undefined {
     const gvk = { ...parseGroupVersion(String(object['apiVersion'])), kind: String(object['kind']) };
     return Buffer.from(encodeObject(object, gvk));
   } catch {
-    return undefined; // the corrupt object has no such form
+    return undefined; // the corrupt object cannot be encoded as protobuf
   }
 }
 

@@ -2,7 +2,7 @@ import t from 'tap';
 import { FuzzSession } from './session.ts';
 
 t.setTimeout(300_000);
-/** `npm run fuzz` continues for as long as it is told */
+/** A short run. `npm run fuzz` runs for any given time. */
 const requests = 200;
 
 void t.test('an API server survives fuzzed requests', async (t) => {

@@ -24,7 +24,7 @@ export function webSocketFrame(first: number, payload: Buffer, claimed = payload
   return Buffer.concat([Buffer.from([first, mask | short]), length, Buffer.alloc(masked ? 4 : 0), payload]);
 }
 
-/** Returns a message for exec: input, a terminal's size, an end, or data for an invalid channel. */
+/** Returns a message for exec: input, a terminal's size, a close signal, or data for an invalid channel. */
 function channelMessage(random: Random): Buffer {
   const channel = pick(random, [0, 0, 0, 1, 3, 4, 255, 255, random.below(256)]);
   return Buffer.concat([Buffer.from([channel]), bytesOf(random, sizeOf(random))]);
@@ -38,7 +38,7 @@ export function hostileWebSocket(random: Random, message: () => Buffer = () => c
       return webSocketFrame(0x82, bytesOf(random, 10), pick(random, [11, 70_000, 2 ** 32, Number.MAX_SAFE_INTEGER]));
     case 2:
       return webSocketFrame(0x82, message(), undefined, false);
-    case 3: // continues nothing
+    case 3: // a continuation frame without a first frame
       return webSocketFrame(pick(random, [0x00, 0x80]), message());
     case 4:
       return Buffer.concat(Array.from({ length: 200 }, () => webSocketFrame(0x89, bytesOf(random, 125))));

@@ -9,7 +9,7 @@ export interface HostileRuntime {
   readonly url: string;
   /** the open connections */
   readonly open: ReadonlySet<Duplex>;
-  /** Lets all connections read, so that they notice the end of the other side. */
+  /** Lets all connections read, so that they notice when the other side closes. */
   resume(): void;
   close(): void;
 }

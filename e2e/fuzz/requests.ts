@@ -80,7 +80,7 @@ function queryOf(random: Random): string {
 const inPath = (name: string): string =>
   encodeURIComponent(name.replaceAll('\ud800', '')).replaceAll(encodeURIComponent(protoKey), '__proto__');
 
-/** Returns a valid object with one of a few names, so that requests often meet the same objects. */
+/** Returns a valid object with one of a few names, so that requests often hit the same objects. */
 function named(target: Target, base: object, name: string): Json {
   const { group, version, kind } = target;
   const metadata = { ...(base as { metadata?: object }).metadata } as Json;
@@ -90,7 +90,7 @@ function named(target: Target, base: object, name: string): Json {
 }
 
 /** Kinds whose names follow from their content. */
-const speaksForItself = new Set(['apiservices', 'customresourcedefinitions', 'ipaddresses', 'csidrivers']);
+const namedByContent = new Set(['apiservices', 'customresourcedefinitions', 'ipaddresses', 'csidrivers']);
 
 /** Makes request `index` of a run. It is always the same, except for data from existing objects. */
 export class RequestSource {
@@ -113,7 +113,7 @@ export class RequestSource {
     const { group, version, kind } = target;
     const valid = pick(random, target.valid);
     const own = (valid as { metadata?: { name?: string } }).metadata?.name;
-    const usual = own !== undefined && speaksForItself.has(target.resource) ? own : `f${random.below(3)}`;
+    const usual = own !== undefined && namedByContent.has(target.resource) ? own : `f${random.below(3)}`;
     const name = random.below(25) === 0 ? pick(random, hostileNames) : usual;
     const schema = this.#schemas.ofKind(group, version, kind);
     const mutate = (object: Json): Json => {

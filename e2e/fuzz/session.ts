@@ -16,7 +16,8 @@ export interface Failure {
 }
 
 /**
- * The most CPU time of one request for client and server. On a slow CPU, the limit grows with the time of the start.
+ * The maximum CPU time per request, for client and server together.
+ * On a slow CPU, the limit scales with the startup time.
  */
 const cpuMsMax = 1_500;
 const shareOfStartMax = 0.5;

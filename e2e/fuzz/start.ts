@@ -1,7 +1,7 @@
 /**
  * Fuzzes an API server: `npm run fuzz -- --seed 7 --minutes 10`. Prints the command that replays each failure.
- * Requests, and broken connections of exec, attach and port-forward, take turns. `--only requests` or `--only streams`
- * chooses one.
+ * It alternates between requests and broken exec, attach and port-forward connections. `--only requests` or `--only
+ * streams` chooses one.
  */
 import { parseArgs } from 'node:util';
 import { print } from '../../base/print.ts';
@@ -22,7 +22,7 @@ const { values } = parseArgs({
 });
 
 const shownMax = 2_000;
-const connectionsPerLook = 500;
+const connectionsPerCheck = 500;
 const shown = (text: string): string =>
   text.length > shownMax ? `${text.slice(0, shownMax)}… (${text.length})` : text;
 
@@ -84,7 +84,7 @@ async function streams(): Promise<void> {
     });
     tried++;
     if (wasUpgraded) upgraded[way] = (upgraded[way] ?? 0) + 1;
-    if (current % connectionsPerLook === connectionsPerLook - 1) problems.push(...(await session.problems()));
+    if (current % connectionsPerCheck === connectionsPerCheck - 1) problems.push(...(await session.problems()));
   }
   conclude([...problems, ...(await session.problems())], upgraded);
   await session.stop();

@@ -60,7 +60,7 @@ export const ways: readonly Way[] = [
 ];
 
 const closedWithinMs = 20_000;
-/** The most memory that may remain after 100 connections, for caches and compiled code. */
+/** The maximum memory that may remain after 100 connections, for caches and compiled code. */
 const keptBytesMax = 64 * 1024 * 1024;
 
 export class StreamSession {

@@ -1,8 +1,8 @@
 import type { FuzzRequest } from './requests.ts';
 import type { RawAnswer } from './raw-client.ts';
 
-/** The start of unexpected errors. Other answers with status 500 have kube-apiserver's messages. */
-const accident = 'Internal error occurred: ';
+/** The prefix of unexpected errors. Other answers with status 500 have kube-apiserver's messages. */
+const internalErrorPrefix = 'Internal error occurred: ';
 
 const reasonOfCode: Readonly<Record<number, readonly string[]>> = {
   400: ['BadRequest'],
@@ -25,7 +25,7 @@ export function problemOf({ method }: FuzzRequest, { status, headers, body }: Ra
   if (method === 'HEAD') return undefined;
   const type = headers['content-type'] ?? '';
   const text = body.toString();
-  if (text.includes(accident)) return text;
+  if (text.includes(internalErrorPrefix)) return text;
   if (type.startsWith('text/plain')) return status === 404 && text === '404 page not found\n' ? undefined : text;
   if (!type.startsWith('application/json')) return undefined;
   const { kind, code, reason = '', message = '' } = JSON.parse(text) as Record<string, string | number | undefined>;

@@ -32,7 +32,7 @@ import { trustGroup } from './cases/trust-cases.ts';
 import { workloadGroup } from './cases/workload-cases.ts';
 import type { KindGroup, ServerSettings } from './kind-case.ts';
 
-/** Adding a kind adds a file of cases and a line. */
+/** To add a kind, write a file of cases and add a line here. */
 export const allGroups: readonly KindGroup[] = [
   admissionGroup,
   applyGroup,

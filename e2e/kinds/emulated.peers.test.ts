@@ -13,7 +13,7 @@ t.setTimeout(1_200_000);
 
 const groups = allGroups.filter(({ server }) => server === undefined);
 const settings = { minor: 36 } as const;
-/** Its error lists the values that 1.37 supports. */
+/** This case differs, because its error lists the values that 1.37 supports. */
 const unlike = 'unknown change policy';
 
 async function playAll(send: Send): Promise<Map<string, KindAnswer[]>> {

@@ -14,22 +14,26 @@ void t.test('titles are unique in their group', async (t) => {
   for (const { name, cases } of allGroups) t.equal(new Set(cases.map(({ title }) => title)).size, cases.length, name);
 });
 
-void t.test('kinds answer like in the real kube-apiserver', { timeout: 600_000 }, async (t) => {
-  const check = async (send: Send, groups: readonly KindGroup[]): Promise<void> => {
-    for (const group of groups) {
-      const expected = readAnswers(group.name);
-      await t.test(group.name, { timeout: 300_000 }, async (t) => {
-        for (const found of await play(send, group)) {
-          const why = knownDifference(group.name, found.title);
-          const real = expected.get(found.title);
-          const lines = differences(found, real).filter((line) => !isKnownLine(line));
-          if (why === undefined) t.strictSame(lines, [], found.title);
-          else t.not(lines.length, 0, `${found.title} differs: ${why}`);
-        }
-      });
+void t.test(
+  'requests for all kinds get the same answers as from the real kube-apiserver',
+  { timeout: 600_000 },
+  async (t) => {
+    const check = async (send: Send, groups: readonly KindGroup[]): Promise<void> => {
+      for (const group of groups) {
+        const expected = readAnswers(group.name);
+        await t.test(group.name, { timeout: 300_000 }, async (t) => {
+          for (const found of await play(send, group)) {
+            const why = knownDifference(group.name, found.title);
+            const real = expected.get(found.title);
+            const lines = differences(found, real).filter((line) => !isKnownLine(line));
+            if (why === undefined) t.strictSame(lines, [], found.title);
+            else t.not(lines.length, 0, `${found.title} differs: ${why}`);
+          }
+        });
+      }
+    };
+    for (const [settings, groups] of byServer(allGroups)) {
+      await withOwnServer((send) => check(send, groups), settings);
     }
-  };
-  for (const [settings, groups] of byServer(allGroups)) {
-    await withOwnServer((send) => check(send, groups), settings);
-  }
-});
+  },
+);

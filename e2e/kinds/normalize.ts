@@ -35,7 +35,10 @@ function valueEnd(text: string, from: number): number {
   return text.length;
 }
 
-/** How both versions of an object differ, line by line: named by us, printed by a real server. */
+/**
+ * The diff between two versions of an object in an error message.
+ * We only name the change, and a real server prints it line by line.
+ */
 const difference = /(immutable after creation[^\n"]*|pod updates may not change[^\n"]*)(\n|\\n)[^]*$/;
 
 function withoutStructs(text: string): string {

@@ -16,17 +16,17 @@ async function getJson<T>(send: Send, path: string): Promise<T> {
   return json as T;
 }
 
-/** Keeps each text once. */
+/** Deduplicates strings. */
 class Texts {
   readonly list: string[] = [];
-  readonly #places = new Map<string, number>();
+  readonly #indexes = new Map<string, number>();
 
-  /** The place of the text in the list; -1 for none. */
+  /** Returns the index of the string in the list; -1 for an empty or missing one. */
   place(text: string | undefined): number {
     if (!text) return -1;
-    const known = this.#places.get(text);
+    const known = this.#indexes.get(text);
     if (known !== undefined) return known;
-    this.#places.set(text, this.list.length);
+    this.#indexes.set(text, this.list.length);
     return this.list.push(text) - 1;
   }
 }

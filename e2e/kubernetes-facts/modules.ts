@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { readGoFile } from './go-declarations.ts';
 import { packageFacts, type TypeFact } from './type-facts.ts';
 
-/** Modules, and the folders in them that hold one folder a group or one package. */
+/** Modules, and the folders in them that hold one subfolder per group, or a single package. */
 const sources = [
   { module: 'k8s.io/api', folder: '' },
   { module: 'k8s.io/apiextensions-apiserver', folder: 'pkg/apis' },
@@ -87,7 +87,7 @@ export function ownTypes(
 
 const apiType = /io\.k8s\.api\.(\w+)\.(\w+)\.\w+$/;
 
-/** Stable types may have fields of unstable types, such as those of features that are off. Adds these types alone. */
+/** Stable types may have fields of unstable types, such as those of features that are off. Adds only those types. */
 function addReferenced(facts: Record<string, TypeFact>, top: string): void {
   const waiting = Object.values(facts);
   for (let fact = waiting.pop(); fact !== undefined; fact = waiting.pop()) {

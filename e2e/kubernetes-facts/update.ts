@@ -1,6 +1,6 @@
 /**
- * Writes api/data/*.json for a release of Kubernetes: types from its API modules (needs `go`), resources, first objects
- * and documentation from a real kube-apiserver of the same minor release. Then it runs the generators.
+ * Writes api/data/*.json for a release of Kubernetes: types from its API modules (needs `go`), resources, bootstrap
+ * objects and documentation from a real kube-apiserver of the same minor release. Then it runs the generators.
  *
  *     KUBERNETES_RELEASE=1.37.2 KUORUM_PEERS=/tmp/peers npm run peers -- kube-apiserver
  *     KUORUM_PEERS=/tmp/peers npx tsx e2e/kubernetes-facts/update.ts 1.37.2
@@ -17,7 +17,7 @@ import { descriptionModule, readDescriptionData } from './descriptions.ts';
 import { readTypes } from './modules.ts';
 import { readResources } from './resource-facts.ts';
 
-/** Kubernetes serves this version only on request, but Kuorum's clients may rely on it. */
+/** Kubernetes serves this version only if it is enabled, but Kuorum's clients may rely on it. */
 const alwaysServed = ({ group, version }: ResourceFacts): boolean =>
   group === 'authentication.k8s.io' && version === 'v1beta1';
 

@@ -25,7 +25,7 @@ const { startCluster } = createRequire(import.meta.url)(path) as typeof library;
 
 const apps = ['one', 'two', 'three'];
 const clustersInARow = 30;
-/** After these, the first use of each part no longer adds memory. */
+/** After this many clusters, one-time initialization no longer adds memory. */
 const clustersToWarmUp = 10;
 const heapBytesMax = 2 * 1024 * 1024;
 
@@ -44,7 +44,7 @@ const workload = (name: string, replicas: number): object[] => {
   ];
 };
 
-/** Changes something that a test might change, and does not wait for what follows. */
+/** Changes something that a test might change, and does not wait for the effects. */
 async function change(cluster: library.RunningCluster, client: KubeClient, random: Random): Promise<void> {
   const name = apps[random.below(apps.length)] ?? '';
   const inDefault = '/api/v1/namespaces/default';
@@ -64,7 +64,7 @@ async function change(cluster: library.RunningCluster, client: KubeClient, rando
   await actions[random.below(actions.length)]?.().catch(() => {});
 }
 
-/** Heartbeats and reports of what happens now do not return. */
+/** A restore does not bring back heartbeats and reports of the current state. */
 const notCompared = new Set(['events', 'leases', 'nodes', 'componentstatuses']);
 
 interface Condition {
@@ -80,7 +80,7 @@ const withoutTimes = (key: string, value: unknown): unknown =>
         .toSorted((a, b) => a.localeCompare(b))
     : value;
 
-/** Returns all objects as strings, without what a new write changes. */
+/** Returns all objects as strings, without the fields that a new write changes. */
 async function contentOf(client: KubeClient): Promise<string[]> {
   const { groups } = await client.request<{ groups: { preferredVersion: { groupVersion: string } }[] }>('GET', '/apis');
   const versions = ['/api/v1', ...groups.map(({ preferredVersion }) => `/apis/${preferredVersion.groupVersion}`)];
@@ -94,7 +94,7 @@ async function contentOf(client: KubeClient): Promise<string[]> {
       for (const { metadata, ...object } of items) {
         const kept = { ...metadata, resourceVersion: '', managedFields: [] };
         const text = JSON.stringify({ ...object, metadata: kept }, withoutTimes);
-        // controllers write down which version they have seen
+        // controllers record which version they have seen
         content.push(
           `${name} ${text.replaceAll(/"(resourceVersion|endpoints\.kubernetes\.io\/last-change-trigger-time)":"[^"]*"/g, '')}`,
         );

@@ -1,4 +1,4 @@
-/** Clusters of the library return to a snapshot, begin with one, and let time pass. */
+/** Clusters of the library restore a snapshot, start from one, and advance their clock. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -139,7 +139,9 @@ void t.test('a new cluster begins with a saved snapshot', async (t) => {
     const uids = [...items.filter(isReady), book].map(({ metadata }) => metadata?.uid);
     return saved.uids.every((uid) => uids.includes(uid));
   });
-  await t.test('clock.advance lets time pass, while nodes and tokens live', (t) => letTimePass(t, cluster, client));
+  await t.test('clock.advance lets time pass, while nodes stay ready and tokens stay valid', (t) =>
+    letTimePass(t, cluster, client),
+  );
 });
 
 async function letTimePass(t: Test, cluster: library.RunningCluster, client: KubeClient): Promise<void> {

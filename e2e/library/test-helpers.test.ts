@@ -75,7 +75,7 @@ void t.test('tests read, change and wait for objects', async (t) => {
   });
 });
 
-void t.test('tests learn of their mistakes', async (t) => {
+void t.test('the library reports mistakes in tests', async (t) => {
   const warnings: string[] = [];
   const listen = ({ message }: Error): void => void warnings.push(message);
   process.on('warning', listen);

@@ -1,5 +1,5 @@
 /**
- * The commands that chaos.ts types on machines with voters.
+ * The commands that chaos.ts runs on machines with voters.
  * Each throws if it breaks a rule of docs/internals/machines.md.
  */
 import type { Random } from '../../base/random.ts';
@@ -10,7 +10,7 @@ export interface Typing {
   readonly machine: TestMachine;
   /** the name of its replica */
   readonly replica: string;
-  /** all machines with voters, with `machine` */
+  /** all machines with voters, including `machine` */
   readonly voters: readonly TestMachine[];
   readonly random: Random;
 }
@@ -22,7 +22,7 @@ function check(holds: boolean, rule: number, text: string): void {
 const membersOn = (machine: TestMachine): Promise<string> =>
   machine.ok("kuorum member list | awk '{print $1, $2, $3}'");
 
-/** Types a line that is a dry run, or that must be refused. */
+/** Runs a command line that is a dry run, or that must be refused. */
 async function changesNothing({ machine, voters }: Typing, line: string, isRefused: boolean): Promise<void> {
   const witness = voters.find((each) => each !== machine)!;
   const before = await membersOn(witness);

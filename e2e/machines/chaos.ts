@@ -1,6 +1,6 @@
 /**
- * Gives three machines with voters one fault or command after another, while the clients of `kuorum chaos` work on a
- * fourth, and then checks their histories. The machines are namespaces of this one. Needs root.
+ * Applies a series of faults and commands to three machines with voters, while the clients of `kuorum chaos` run on a
+ * fourth. Then it checks the clients' histories. The machines are namespaces of this one. Needs root.
  *
  *     npm run chaos:machines -- [--minutes 30] [--seed 1] [--period 50] [--patient] [--only commands|faults]
  *
@@ -68,7 +68,7 @@ const faults: Record<string, (machine: TestMachine, restarts: () => void) => Pro
   },
 };
 
-/** Types a command. It may restart any replica at any moment, and `restarts` tells the load so. */
+/** Runs a random command. It may restart any replica at any moment, and `restarts` tells the load so. */
 async function typeCommand(at: number, restarts: (at: number) => void): Promise<void> {
   const [name, command] = Object.entries(commands)[random.below(Object.keys(commands).length)]!;
   print(`${voters[at]!.name}: ${name}`);
@@ -84,8 +84,8 @@ try {
   for (const machine of [b, c, d]) await joinBy(a, machine, '--replica', '--nodes 0');
   const dataDir = join(d.home, dirname(await d.ok('kuorum kubeconfig --path')).replace('/home/d', ''));
   const program = [...process.execArgv, fileURLToPath(new URL('chaos-load.ts', import.meta.url))];
-  const words = ['-t', String(d.pid), '-n', process.execPath, ...program, dataDir, flags.seed, flags.period];
-  const load = spawn('nsenter', words, { stdio: ['pipe', 'pipe', 'inherit'] });
+  const args = ['-t', String(d.pid), '-n', process.execPath, ...program, dataDir, flags.seed, flags.period];
+  const load = spawn('nsenter', args, { stdio: ['pipe', 'pipe', 'inherit'] });
   const exit = once(load, 'exit');
   load.stdout.pipe(process.stdout);
   await Promise.race([once(load.stdout, 'data'), exit]);

@@ -1,4 +1,4 @@
-/** A cluster whose node runs real containers: `nodes.runtime` names the socket of a containerd of the test's own. */
+/** A cluster whose node runs real containers: `nodes.runtime` names the socket of a containerd that the test starts. */
 import { createKubeClient } from '../../client/kube-client.ts';
 import { writeFileSync } from 'node:fs';
 import { get } from 'node:http';

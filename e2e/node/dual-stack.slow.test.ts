@@ -24,12 +24,12 @@ const options = { skip: ociMissing() ?? (ipv6Missing || lacking('kubectl')), tim
 const server = `require('node:http')
   .createServer(({ socket }, response) => response.end(socket.remoteAddress)).listen(8080, '::');`;
 
-/** Addresses of the machine around the nodes (for documentation), in which a server answers by UDP. */
+/** Addresses of the nodes' host machine, from the ranges reserved for documentation. A UDP server answers on them. */
 const outside = ['203.0.113.2', '2001:db8:99::2'];
 
 /**
- * Prints the answers of these servers to a datagram each.
- * Repeats it, because the way outward opens seconds after the nodes' start.
+ * Sends a datagram to each of these servers and prints the answers.
+ * It retries, because outbound traffic works only some seconds after the nodes start.
  */
 const datagrams = `
 const ask = (host) => new Promise((resolve) => {
@@ -44,7 +44,7 @@ const ask = (host) => new Promise((resolve) => {
 });
 (async () => { for (const host of process.argv.slice(1)) await ask(host); })();`;
 
-/** Answers datagrams at the addresses, which it gives to this network. */
+/** Answers datagrams at the addresses, which it adds to this network namespace. */
 async function answerOutside(t: Test): Promise<void> {
   for (const host of outside) {
     const isV6 = host.includes(':');

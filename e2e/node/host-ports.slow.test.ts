@@ -1,4 +1,4 @@
-/** People reach Services of real pods on this machine. */
+/** Users can reach the Services of real pods from this machine. */
 import { Resolver } from 'node:dns/promises';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { get } from 'node:http';
@@ -17,7 +17,7 @@ t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 
 const options = { skip: ociMissing() ?? lacking('kubectl'), timeout: 300_000 };
 
-/** Over a connection of its own: those that are open outlive their port. */
+/** Uses a new connection, because open connections survive the closing of their port. */
 const answers = (port: number, host = '127.0.0.1'): Promise<boolean> =>
   new Promise((resolve) => {
     const request = get({ host, port, agent: false, timeout: 5000 }, (response) => {
@@ -36,7 +36,7 @@ const request = require('node:http').get({ host, port, timeout: 20000 }, (respon
 request.on('timeout', () => request.destroy(new Error('silence')));
 request.on('error', (error) => console.log(error.code ?? error.message));`;
 
-/** Browsers know that names under .localhost are this machine; not every resolver does. */
+/** Browsers resolve names under .localhost to this machine; not every resolver does. */
 async function pageOf(url: string): Promise<string> {
   const { host, port } = new URL(url);
   const response = await new Promise<IncomingMessage>((resolve, reject) => {

@@ -8,7 +8,7 @@ t.setTimeout(300_000); // for a file that hangs; busy machines are slow
 
 const issuerAt = async (port: number): Promise<string> => String((await certificateAt(port)).issuer.CN);
 
-void t.test('a kubelet joins with bootstrap credentials, and gets certificates for both of its uses', async (t) => {
+void t.test('a kubelet joins with bootstrap credentials, and gets a client and a serving certificate', async (t) => {
   const { node, kubeconfig, clientCertificate, servingRequest, approve } = await startJoiningKubelet(
     t,
     await startOneNode(t),

@@ -5,7 +5,7 @@ import { startOneNode } from '../testing/one-node.ts';
 t.setTimeout(300_000); // for a file that hangs; busy machines are slow
 
 void t.test(
-  "the kubelet's port takes bearer tokens, and asks for the rights on subresources of the node",
+  "the kubelet's port accepts bearer tokens, and requires permissions on subresources of the node",
   async (t) => {
     const node = await startOneNode(t);
     const metrics = await tokenFor(node, 'metrics', ['nodes/metrics', 'nodes/stats']);

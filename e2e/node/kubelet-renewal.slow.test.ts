@@ -1,4 +1,4 @@
-/** Certificates that last two minutes: long enough for a busy machine, and short enough to see them end. */
+/** Certificates that last two minutes: long enough for a busy machine, and short enough to see them expire. */
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import t from 'tap';
@@ -13,7 +13,7 @@ t.setTimeout(600_000); // for a file that hangs; busy machines are slow
 const lifeSeconds = 120;
 const timeoutMs = 300_000;
 
-void t.test('a kubelet renews both of its certificates before they end', async (t) => {
+void t.test('a kubelet renews both of its certificates before they expire', async (t) => {
   const cluster = await startOneNode(t);
   const { node, clientCertificate, servingRequest, approve } = await startJoiningKubelet(t, cluster, lifeSeconds);
   await eventually('the node is there', async () => (await node())?.status?.daemonEndpoints !== undefined);

@@ -16,7 +16,7 @@ const valueIn = (text: string, series: string): number | undefined => {
 const skip = ociMissing() ?? false;
 
 void t.test(
-  "the kubelet's port tells what real pods use, and runs commands in them",
+  "the kubelet's port reports the resource usage of real pods, and runs commands in them",
   { skip, timeout: 300_000 },
   async (t) => {
     if (!hasOwnNetwork) {

@@ -1,4 +1,4 @@
-/** Real pods and the API server reach each other: as operators, webhooks and extension API servers need it. */
+/** Real pods and the API server reach each other, as operators, webhooks and extension API servers require. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,7 +26,7 @@ require('node:https').createServer({ cert: process.env.CERT, key: process.env.KE
   response.end(JSON.stringify(answer));
 }).listen(8443);`;
 
-/** Asks the API as its service account, at its address, and then the server above, by its name. */
+/** Calls the API by its address with the pod's service account, and then calls the server above by its name. */
 const client = `
 const { readFileSync } = require('node:fs');
 const account = '/var/run/secrets/kubernetes.io/serviceaccount/';

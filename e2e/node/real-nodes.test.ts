@@ -39,7 +39,7 @@ function ordinaryUser(): User | undefined {
 }
 
 const image = 'kuorum.test/busybox:1';
-/** It keeps a file that only its own user can delete, and runs a program that can be told from all others. */
+/** A script that creates a file that only its own user can delete, and runs a process with a unique command line. */
 const program = (seconds: number): string =>
   `mkdir /v/own; chmod 700 /v/own; touch /v/own/file; trap 'exit 0' TERM; sleep ${seconds} & wait`;
 
@@ -58,7 +58,7 @@ const textOf = (read: () => string): string => {
   try {
     return read();
   } catch {
-    return ''; // gone in between
+    return ''; // the process exited meanwhile
   }
 };
 

@@ -17,7 +17,7 @@ t.setTimeout(700_000); // for a file that hangs; busy machines are slow
 
 const options = { skip: ociMissing() ?? lacking('kubectl'), timeout: 300_000 };
 
-/** The first line of a page, over a connection of its own; else what went wrong. */
+/** Fetches a page on a new connection. Resolves with its first line, or with the error. */
 const greeting = (port: number, host = 'localhost'): Promise<string> =>
   new Promise((resolve) => {
     const request = get({ host: '127.0.0.1', port, headers: { host }, agent: false }, (response) => {
@@ -28,7 +28,7 @@ const greeting = (port: number, host = 'localhost'): Promise<string> =>
     request.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
   });
 
-/** Passes requests to the Services that Ingresses of its class name for the host, and tells their addresses. */
+/** Passes requests to the Services that Ingresses of its class name for the host, and reports their addresses. */
 const controller = `
 const { readFileSync } = require('node:fs');
 const http = require('node:http');

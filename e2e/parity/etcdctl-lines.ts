@@ -4,7 +4,7 @@ import { execute } from '../../testing/local-cluster.ts';
 export interface Line {
   readonly args: readonly string[];
   readonly input?: string;
-  /** the first etcdctl with this command */
+  /** the first etcdctl version that has this command */
   readonly since?: '3.7';
 }
 
@@ -182,7 +182,7 @@ export function withoutIds(output: string): string {
       .trimEnd()
       .replaceAll(/\b127\.0\.0\.1:\d+/g, '<endpoint>')
       .replaceAll(/("raft_term":|"RaftTerm" : )\d+/g, '$1<term>')
-      // a member's id stands first in its line, without leading zeros
+      // a member's id comes first in its line, without leading zeros
       .replaceAll(/\b\d{15,20}\b|\b[0-9a-f]{15,16}\b|^[0-9a-f]+(?=, (un)?started, )/gm, (id) => named(id))
   );
 }

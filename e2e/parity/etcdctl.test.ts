@@ -1,6 +1,6 @@
 /**
  * etcdctl must print the same on Kuorum as on the current etcd, whose output is recorded in answers/etcdctl-*.txt
- * (`KUORUM_REWRITE=1` writes them anew).
+ * (`KUORUM_REWRITE=1` regenerates these files).
  */
 import t from 'tap';
 import type { Test } from 'tap';
@@ -10,12 +10,12 @@ import { readAnswers, writeAnswers } from './answers.ts';
 import type { Transcripts } from './answers.ts';
 import { etcdctlLines, typeLines } from './etcdctl-lines.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches hangs; busy machines are slow
 const server = findPeer('etcd-3.7');
-/** the oldest and the newest that are spoken of */
+/** the oldest and the newest supported version */
 const clients = { '3.4': 'etcdctl', '3.7': 'etcdctl-3.7' } as const;
 
-async function typeOn(program: string, etcdctl: string, version: string): Promise<Transcripts> {
+async function runLinesOn(program: string, etcdctl: string, version: string): Promise<Transcripts> {
   const lines = etcdctlLines.filter(({ since }) => since === undefined || since <= version);
   const { urls, stop } = await startEtcd({ program, flags: ['--bcrypt-cost=4'] });
   try {
@@ -36,14 +36,15 @@ void t.test('output', { jobs: 2 }, async (t) => {
     const file = `etcdctl-${version}`;
     const skip = etcdctl === undefined && `${name} not installed`;
     void t.test(`by etcdctl ${version} on kuorum`, { skip }, async (t) => {
-      if (process.env['KUORUM_REWRITE'] === '1') writeAnswers(file, await typeOn(server ?? '', etcdctl ?? '', version));
-      compare(t, await typeOn('kuorum', etcdctl ?? '', version), readAnswers(file));
+      if (process.env['KUORUM_REWRITE'] === '1')
+        writeAnswers(file, await runLinesOn(server ?? '', etcdctl ?? '', version));
+      compare(t, await runLinesOn('kuorum', etcdctl ?? '', version), readAnswers(file));
     });
-    // once is enough to know that the answers are true
+    // one client version is enough to verify the recorded answers
     if (version !== '3.7') continue;
-    const lacks = skip || (server === undefined && 'etcd-3.7 not installed');
-    void t.test(`by etcdctl ${version} on etcd 3.7`, { skip: lacks }, async (t) => {
-      compare(t, await typeOn(server ?? '', etcdctl ?? '', version), readAnswers(file));
+    const skipReason = skip || (server === undefined && 'etcd-3.7 not installed');
+    void t.test(`by etcdctl ${version} on etcd 3.7`, { skip: skipReason }, async (t) => {
+      compare(t, await runLinesOn(server ?? '', etcdctl ?? '', version), readAnswers(file));
     });
   }
 });

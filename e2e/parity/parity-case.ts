@@ -9,7 +9,7 @@ export interface CaseOptions {
   readonly byLibrary?: true;
 }
 
-/** Some calls with the same answers from every server of the etcd API. */
+/** A sequence of calls that every server of the etcd API must answer the same way. */
 export interface ParityCase extends CaseOptions {
   /** the name, in the form `subject: case` */
   readonly name: string;

@@ -1,5 +1,6 @@
 /**
- * One list of cases, played on Kuorum. The answers of a real etcd are in answers/; real-etcd.peers.test.ts checks them.
+ * Runs the parity cases against Kuorum.
+ * The answers of a real etcd are in answers/; real-etcd.peers.test.ts checks them.
  */
 import { readFileSync } from 'node:fs';
 import t from 'tap';
@@ -11,12 +12,12 @@ import type { Transcripts } from './answers.ts';
 import type { ParityCase } from './parity-case.ts';
 import { compareAnswers, playCases } from './play-cases.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches hangs; busy machines are slow
 const cases = Object.values(allCases).flat();
 /** the program that gave the answers */
 const current = 'etcd-3.7';
 const rewrite = process.env['KUORUM_REWRITE'] === '1';
-/** of Kuorum, where it answers otherwise on purpose */
+/** the file with Kuorum's answers for the cases in which it differs on purpose */
 const differing = 'of-kuorum';
 
 const pick = (transcripts: Transcripts, picked: readonly ParityCase[]): Transcripts =>

@@ -1,4 +1,4 @@
-/** The cases of parity.test.ts on real etcds, and on Kuorum behind its other gRPC server. */
+/** Runs the cases of parity.test.ts against real etcd releases, and against Kuorum with the grpc-js server. */
 import t from 'tap';
 import { findPeer } from '../../testing/peers.ts';
 import { allCases } from './all-cases.ts';
@@ -6,11 +6,11 @@ import { readAnswers } from './answers.ts';
 import type { ParityCase } from './parity-case.ts';
 import { compareAnswers, playCases } from './play-cases.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches hangs; busy machines are slow
 const cases = Object.values(allCases).flat();
 const answers = new Map(Object.keys(allCases).flatMap((name) => [...readAnswers(name)]));
 
-/** An older etcd is asked only what it answers alike. */
+/** An older etcd runs only the cases that it answers like the current release. */
 const isOn = ({ since }: ParityCase, line: string): boolean => since === undefined || since <= line;
 
 for (const [line, name] of Object.entries({ '3.7': 'etcd-3.7', '3.6': 'etcd-3.6', '3.4': 'etcd' })) {

@@ -5,13 +5,13 @@ import { Session } from './session.ts';
 import type { Identity } from './transcript.ts';
 import { WireClient } from './wire-client.ts';
 
-/** The revisions before a case, so that its own ones differ clearly from other numbers in requests. */
+/** The number of writes before the first case, so that its revisions differ clearly from other numbers in requests. */
 const revisionsBefore = 100;
 const everything = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
-const nobody: Identity = { clusterId: 0n, memberId: 0n };
+const unknownIdentity: Identity = { clusterId: 0n, memberId: 0n };
 
 async function identityOf(client: WireClient): Promise<Identity> {
-  const session = new Session(client, 0, nobody);
+  const session = new Session(client, 0, unknownIdentity);
   const { header } = await session.quietly<MemberListResponse>('Cluster/MemberList', {});
   return { clusterId: header?.clusterId ?? 0n, memberId: header?.memberId ?? 0n };
 }
@@ -19,7 +19,7 @@ async function identityOf(client: WireClient): Promise<Identity> {
 /** Empties the store. Resolves with its revision. */
 async function empty(session: Session): Promise<number> {
   const { leases } = await session.quietly<LeaseLeasesResponse>('Lease/LeaseLeases', {});
-  // short leases may run out at any time
+  // short leases may expire at any time
   for (const { ID } of leases) await session.client.call('Lease/LeaseRevoke', { ID });
   await session.quietly('KV/DeleteRange', everything);
   const { header } = await session.quietly<RangeResponse>('KV/Range', { key: 'a' });

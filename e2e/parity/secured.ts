@@ -9,7 +9,7 @@ import type { Session } from './session.ts';
 type Fields = Readonly<Record<string, string>>;
 
 /**
- * A server with authentication during a case. Its users are `root`; `u`, who may read r…, write w… and
+ * A server with authentication enabled for one case. Its users are `root`; `u`, who may read r…, write w… and
  * do both with k…; and `n`, who has no rights.
  */
 export class Secured {
@@ -33,7 +33,7 @@ export class Secured {
     return fields;
   }
 
-  /** Makes a call and notes it with its answer in one line. */
+  /** Makes a call and records it with its answer in one line. */
   async as(user: string, method: string, request: object): Promise<object | undefined> {
     return this.session.call(method, request, await this.token(user), ` as ${user}`);
   }

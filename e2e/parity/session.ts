@@ -73,7 +73,7 @@ export class Session {
     return this.base + offset;
   }
 
-  /** Adds a line without a call. */
+  /** Adds a line to the transcript. */
   note(line: string): void {
     this.lines.push(line);
   }
@@ -82,7 +82,7 @@ export class Session {
     return this.#naming.answer(answer);
   }
 
-  /** Makes a preparatory call without a line. Throws if it fails. */
+  /** Makes a setup call that is not recorded. Throws if it fails. */
   async quietly<T extends object = object>(
     method: string,
     request: object,
@@ -111,7 +111,7 @@ export class Session {
     await this.call('KV/Put', { key, value, ...more });
   }
 
-  /** Puts keys without lines, each with its own name as the value. */
+  /** Puts keys without recording the calls, each with its own name as the value. */
   async putAll(...keys: readonly string[]): Promise<void> {
     for (const key of keys) await this.quietly('KV/Put', { key, value: key });
   }
@@ -156,7 +156,7 @@ export class Session {
     return shown;
   }
 
-  /** Sends a raw request, and notes the end of the answer. */
+  /** Sends a raw request, and records the status of the response. */
   async raw(what: string, request: RawRequest): Promise<void> {
     const { headers } = await this.client.raw(request);
     const shown = [':status', 'grpc-status', 'grpc-message', 'reset']
@@ -213,7 +213,7 @@ export class WatchSession {
     return 'message' in answer ? (answer.message as Watched) : undefined;
   }
 
-  /** Notes `count` events from any number of responses, with a line for each watcher and revision. */
+  /** Records `count` events from any number of responses, with a line for each watcher and revision. */
   async events(count: number): Promise<void> {
     const groups = new Map<string, { watchId: number; revision: number; events: Event[] }>();
     for (let seen = 0; seen < count;) {

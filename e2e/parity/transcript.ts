@@ -8,7 +8,7 @@
 import { status } from '@grpc/grpc-js';
 import type { Answer } from './wire-client.ts';
 
-/** Revisions this near to the case's first one are shown relative to it, and others unchanged. */
+/** Revisions within this distance of the case's first revision are shown relative to it. Others are shown unchanged. */
 const nearRevisions = 60;
 const okCode: number = status.OK;
 const textMax = 60;
@@ -27,7 +27,7 @@ const printable = (bytes: Uint8Array): string => {
 };
 
 /** Fields whose values differ between servers. Only their presence is shown. */
-const ownValues = new Set([
+const serverSpecificFields = new Set([
   'token',
   'hash',
   'dbSize',
@@ -60,7 +60,7 @@ export class Naming {
   answer(answer: Answer): string {
     if ('message' in answer) return this.message(answer.message);
     const { code, details } = answer.end;
-    // the text of OK means nothing
+    // the message of an OK status is irrelevant
     return code === okCode ? 'Ok' : `${camel(status[code] ?? String(code))}: ${details}`;
   }
 
@@ -68,7 +68,7 @@ export class Naming {
   #field(name: string, value: unknown): string {
     if (value === undefined || value === '' || value === 0 || value === 0n || value === false) return '';
     if (name === 'header') return this.#header(value as Record<string, unknown>);
-    if (ownValues.has(name)) return '…';
+    if (serverSpecificFields.has(name)) return '…';
     if (/^rev$|[rR]evision$/.test(name) && typeof value === 'number') return this.#revision(value);
     if (value instanceof Uint8Array) return value.length === 0 ? '' : printable(value);
     if (Array.isArray(value)) return this.#list(name, value);
@@ -99,7 +99,7 @@ export class Naming {
     return [at, ...odd].join(' ');
   }
 
-  /** Returns an id's name. The case itself chose small ids, so they stay. */
+  /** Returns a stable name for an id. Small ids were chosen by the case, so they are kept. */
   #id(name: string, id: bigint): string {
     if (id === this.#identity.memberId) return 'this member';
     if (id < 1_000_000n && id > -1_000_000n) return String(id);
@@ -110,7 +110,7 @@ export class Naming {
   }
 }
 
-/** Removes the remaining time of a lease, which depends on the speed. */
+/** Removes the remaining time of a lease, which depends on how fast the test runs. */
 function withoutTime(value: object): object {
   const { TTL = 0, grantedTTL = 0 } = value as { TTL?: number; grantedTTL?: number };
   return TTL > 0 && TTL <= grantedTTL ? { ...value, TTL: 'some of it' } : value;

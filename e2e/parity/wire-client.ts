@@ -5,11 +5,11 @@ import { EtcdCalls } from '../../store/etcd/client/etcd-calls.ts';
 import type { Fields } from '../../store/etcd/client/etcd-calls.ts';
 import { within } from '../../testing/within.ts';
 
-/** Long enough for a busy machine, because no case depends on this time. */
+/** Long enough for a busy machine. No case waits for this timeout. */
 const timeoutMs = 120_000;
 const answerBytesMax = 64 * 1024 * 1024;
 
-/** The end of a call, with grpc's code and text. */
+/** The final status of a call: gRPC's code and message. */
 export interface CallEnd {
   readonly code: number;
   readonly details: string;
@@ -75,13 +75,13 @@ export class WireClient {
     const call = this.#calls.stream<object>(method, metadata);
     const arrived: Answer[] = [];
     const waiting: ((answer: Answer) => void)[] = [];
-    const take = (answer: Answer): void => {
+    const deliver = (answer: Answer): void => {
       const first = waiting.shift();
       if (first === undefined) arrived.push(answer);
       else first(answer);
     };
-    call.on('data', (message: object) => take({ message }));
-    call.on('status', ({ code, details }: grpc.StatusObject) => take({ end: { code, details } }));
+    call.on('data', (message: object) => deliver({ message }));
+    call.on('status', ({ code, details }: grpc.StatusObject) => deliver({ end: { code, details } }));
     return {
       send: (request) => void call.write(request),
       next: () => {

@@ -1,6 +1,6 @@
 /**
- * Makes images for the manifests of public projects, with the names in these manifests and with programs of this
- * machine.
+ * Builds stand-in images for the manifests of public projects.
+ * They have the names that the manifests use, and contain programs from this machine.
  */
 import { chmod, mkdir, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -75,7 +75,7 @@ function imageOf(name: string): Omit<Image<typeof layers>, 'names'> {
   throw new Error(`no program stands for the image ${name}`);
 }
 
-/** Makes all images in the manifests. Resolves with their OCI layout. */
+/** Builds all images that the manifests name. Resolves with their OCI layout. */
 export function buildProjectImages(folder: string, manifests: readonly string[]): Promise<string> {
   const names = manifests.flatMap((text) =>
     [...text.matchAll(/^[\s-]*image: *"?([^\s"#]+)/gm)].map(([, name = '']) => name),

@@ -1,5 +1,5 @@
 /**
- * Public projects as they are published, on `kuorum up` with real containers.
+ * Runs the published manifests of public projects on `kuorum up` with real containers.
  * KUORUM_PROJECTS names a folder with these files:
  *
  *     guestbook.yaml   guestbook/all-in-one/guestbook-all-in-one.yaml of github.com/kubernetes/examples
@@ -32,7 +32,7 @@ interface Answer {
   readonly text: string;
 }
 
-/** Names below .localhost need no resolver: all of them are this machine. `ca` is for HTTPS. */
+/** Subdomains of .localhost need no resolver: they all point to this machine. `ca` is for HTTPS. */
 const fetchText = (url: string, host = new URL(url).host, ca?: string): Promise<Answer> =>
   new Promise((resolve, reject) => {
     const { protocol, hostname, port, pathname, search } = new URL(url);
@@ -62,7 +62,7 @@ void t.test('public projects run with their published manifests', { skip }, asyn
     rmSync(folder, { recursive: true, force: true });
   });
   const projects = projectsFolder ?? '';
-  // an image that was made here cannot have the digest of the original
+  // a locally built image cannot have the digest of the original
   const read = (...path: string[]): string => readFileSync(join(...path), 'utf8').replaceAll(/@sha256:\w+/g, '');
   const guestbook = read(projects, 'guestbook.yaml');
   const boutique = read(projects, 'boutique.yaml');
@@ -126,7 +126,7 @@ void t.test('public projects run with their published manifests', { skip }, asyn
     t.equal(text, `${services} shippingservice`);
   });
 
-  await t.test('an Ingress leads through Traefik, installed by Helm', async (t) => {
+  await t.test('Traefik, installed by Helm, serves an Ingress', async (t) => {
     const settings = ['--set', `image.tag=${traefikImage.split(':')[1]}`, '--wait', '--timeout', '4m'];
     const env = { KUBECONFIG: cluster.kubeconfig, HOME: folder };
     const args = ['install', 'traefik', join(projects, 'traefik'), ...settings];
@@ -152,7 +152,7 @@ void t.test('public projects run with their published manifests', { skip }, asyn
     t.equal(members.match(/is healthy/g)?.length, 3, members);
   });
 
-  await t.test('names below .localhost lead through ingress-nginx, also to hosts with TLS', async (t) => {
+  await t.test('subdomains of .localhost are routed through ingress-nginx, also to hosts with TLS', async (t) => {
     const [url = ''] = await nginxUrls();
     const addressOf = ['get', 'ingress', 'secure', '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}'];
     const isTold = async () => new URL(url).hostname === (await cluster.kubectl(addressOf));

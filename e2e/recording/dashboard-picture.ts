@@ -1,5 +1,5 @@
 /**
- * Draws the picture of the dashboard in its guide: `npx tsx e2e/recording/dashboard-picture.ts`.
+ * Takes the screenshot for the dashboard's guide: `npx tsx e2e/recording/dashboard-picture.ts`.
  * It shows a shop with problems, in docs/pictures/dashboard.png.
  */
 import { chromium } from 'playwright-core';
@@ -25,7 +25,7 @@ try {
   await page.getByRole('button', { name: /checkout cannot start/ }).click();
   await page.locator('.marked').waitFor();
   await page.getByRole('link', { name: 'Deployments' }).waitFor();
-  // without the pointer's colour on the row
+  // removes the hover colour from the row
   await page.mouse.move(0, 0);
   await page.screenshot({ path: picture });
 } finally {

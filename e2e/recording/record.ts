@@ -28,7 +28,7 @@ const dataDir = join(folder, '.kuorum');
 const env = { ...process.env, HOME: home, FORCE_COLOR: '1', KUBECONFIG: join(dataDir, 'kubeconfig') };
 const prompt = '\u001b[32m$\u001b[0m ';
 
-/** Replaces this machine's folder and port by the usual ones. */
+/** Replaces this machine's folder and port with the default ones. */
 const asReaderSees = (text: string): string => text.replaceAll(home, '~').replaceAll(`:${port}`, ':6443');
 
 /** Runs a command, and returns its lines with the time since its start. */

@@ -5,7 +5,7 @@ const withoutPreemption = { postFilter: { disabled: [{ name: '*' }] } };
 
 export const profileNames = ['default-scheduler', 'own', 'packing'] as const;
 
-/** A profile with most settings. */
+/** A profile that uses most of the settings. */
 const ownProfile = {
   schedulerName: profileNames[1],
   plugins: { ...withoutPreemption, multiPoint: { disabled: [{ name: 'TaintToleration' }] } },

@@ -16,12 +16,12 @@ import * as storage from './random-storage.ts';
 import { namespaceNames } from './random-terms.ts';
 import { ScratchApi } from './scratch-api.ts';
 
-t.setTimeout(3_000_000); // for a file that hangs; busy machines are slow
+t.setTimeout(3_000_000); // only catches hangs; busy machines are slow
 
 const clusters = Number(process.env['KUORUM_CLUSTERS'] ?? 500);
 const seed = Number(process.env['KUORUM_SEED'] ?? systemRandom.below(1_000_000));
 const podsPerCluster = 5;
-/** A scheduler may see a pod before the other objects, so a difference counts only if it stays. */
+/** A scheduler may see a pod before the other objects, so a difference counts only if it persists. */
 const attemptsMax = 3;
 
 async function createShared(api: ScratchApi): Promise<void> {
@@ -41,11 +41,11 @@ interface Judged {
   readonly real: Verdict;
 }
 
-/** kube-scheduler asks several nodes at once, and names the device of the one that fails first. */
-const essence = (verdict: Verdict): string =>
+/** kube-scheduler filters nodes in parallel, and its message names the device of the node that fails first. */
+const normalize = (verdict: Verdict): string =>
   JSON.stringify(verdict).replace(/cannot add device \S+/, 'cannot add a device');
 
-const isSame = ({ ours, real }: Judged): boolean => essence(ours) === essence(real);
+const isSame = ({ ours, real }: Judged): boolean => normalize(ours) === normalize(real);
 
 async function judge(api: ScratchApi, peer: PeerScheduler, waiting: readonly Pod[]): Promise<Judged[]> {
   const made = await Promise.all(waiting.map((pod) => api.createWaiting(pod)));
@@ -56,7 +56,9 @@ async function judge(api: ScratchApi, peer: PeerScheduler, waiting: readonly Pod
   return waiting.map((pod, i) => ({ pod, ours: ours[i]!, real: real[i]! }));
 }
 
-/** Some pods need nothing that a scheduler would write before the binding. */
+/**
+ * Drops volumes and claims, which a scheduler would write before the binding. Undefined if the pod requests devices.
+ */
 function choosingPod({ metadata, spec }: Pod): Pod | undefined {
   if (/accelerator|deviceclass/.test(JSON.stringify(spec))) return undefined;
   const { volumes: _, resourceClaims: __, ...rest } = spec!;
@@ -70,7 +72,7 @@ interface Choice {
   readonly scores: readonly string[];
 }
 
-/** Has the real scheduler choose nodes, one pod after the other. Returns choices that ours could not make. */
+/** Lets the real scheduler choose nodes, one pod at a time. Returns choices that ours could not make. */
 async function wrongChoices(api: ScratchApi, peer: PeerScheduler, waiting: readonly Pod[]): Promise<Choice[]> {
   const wrong: Choice[] = [];
   const own = new OurScheduler(api.stored, peer.profiles);

@@ -19,9 +19,9 @@ export const choosing = 'test/choose';
 
 export interface RecordingExtender {
   readonly url: string;
-  /** by the uid of a pod: the nodes that passed all plugins in the last attempt */
+  /** by pod uid: the nodes that passed all plugins in the last attempt */
   readonly passed: ReadonlyMap<string, readonly string[]>;
-  /** by the uid of a pod: the node that it would have got */
+  /** by pod uid: the node that the pod would have been bound to */
   readonly chosen: ReadonlyMap<string, string>;
   stop(): void;
 }

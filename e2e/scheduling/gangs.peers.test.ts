@@ -1,6 +1,6 @@
 /**
- * Gives random gangs to the real kube-scheduler and to ours, each with an API server of its own, until both clusters
- * are alike.
+ * Gives random gangs to the real kube-scheduler and to ours, each with its own API server, and waits until both
+ * clusters match.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,12 +18,12 @@ import { randomGangs } from './random-gangs.ts';
 import type { RandomGangs } from './random-gangs.ts';
 import { ScratchApi } from './scratch-api.ts';
 
-t.setTimeout(3_000_000); // for a file that hangs; busy machines are slow
+t.setTimeout(3_000_000); // only catches hangs; busy machines are slow
 
 const clusters = Number(process.env['KUORUM_CLUSTERS'] ?? 30);
 /**
- * A scheduler may try a group again before it sees all that has changed, so a difference counts only if it comes each
- * time.
+ * A scheduler may retry a group before it has seen all changes, so a difference counts only if it occurs in every
+ * attempt.
  */
 const attemptsMax = 3;
 const seed = Number(process.env['KUORUM_SEED'] ?? systemRandom.below(1_000_000));
@@ -32,7 +32,7 @@ async function startApi(t: Test, { nodes: hosts, placed, groups, waiting }: Rand
   const api = await ScratchApi.start(t, {
     featureGates: new Map([['GenericWorkload', true]] as const),
     runtimeConfig: new Map([['scheduling.k8s.io/v1beta1', true]]),
-    // priorities are those of the objects
+    // the objects set their priorities directly
     admission: { disable: ['ServiceAccount', 'Priority', 'PodGroupProtection'] },
   });
   for (const each of hosts) await api.create(nodes, each);
@@ -42,27 +42,29 @@ async function startApi(t: Test, { nodes: hosts, placed, groups, waiting }: Rand
   return api;
 }
 
-/** Leaves out what depends on the time, and what kube-scheduler says of groups without any claims, too. */
-const essence = (text: string): string =>
+/**
+ * Removes timing-dependent parts, and kube-scheduler's note about claims, which it adds even for groups without any.
+ */
+const normalize = (text: string): string =>
   text
     .replace('deallocation and deletion of ResourceClaims completed, ', '')
     .replace(/found a placement for podgroup.*|ongoing preemption.*/, 'there are victims');
 
-/** Returns what users see of each group and its pods, which are alike. */
+/** Returns the user-visible state of each group and its pods, which are interchangeable. */
 async function seen({ client }: ScratchApi): Promise<Record<string, string>> {
   const found: Record<string, string> = {};
   const texts = new Map<string, string[]>();
   for (const { metadata, spec, status } of (await client.resource<Pod>(pods).list()).items) {
     const { message = 'untried' } = status?.conditions?.find(({ type }) => type === 'PodScheduled') ?? {};
     const place = spec?.nodeName === undefined ? message : 'has a node';
-    const text = metadata?.deletionTimestamp === undefined ? essence(place) : 'makes room';
+    const text = metadata?.deletionTimestamp === undefined ? normalize(place) : 'makes room';
     const name = `pods of ${spec?.schedulingGroup?.podGroupName ?? metadata?.name}`;
     texts.set(name, [...(texts.get(name) ?? []), text]);
   }
   for (const [name, each] of texts) found[name] = each.sort().join(' | ');
   for (const { metadata, status } of (await client.resource<PodGroup>(podGroups).list()).items) {
     const { status: is, reason, message } = status?.conditions?.[0] ?? {};
-    found[`group ${metadata?.name}`] = essence(`${is} ${reason} ${message}`);
+    found[`group ${metadata?.name}`] = normalize(`${is} ${reason} ${message}`);
   }
   return found;
 }
@@ -88,7 +90,7 @@ const differences = (real: Seen, ours: Seen): string[] =>
     .filter((name) => real[name] !== ours[name])
     .map((name) => `${name}: ${ours[name]}; kube-scheduler: ${real[name]}`);
 
-/** Returns what users see of both schedulers' work, once that is alike or after some time. */
+/** Returns the user-visible results of both schedulers, once they match or after a timeout. */
 async function decisions(t: Test, gangs: RandomGangs): Promise<[real: Seen, ours: Seen]> {
   const theirs = await startApi(t, gangs);
   const own = await startApi(t, gangs);

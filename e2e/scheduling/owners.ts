@@ -6,7 +6,7 @@ const labels = { tier: 'a' };
 const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'i' }] } };
 const selector = { matchLabels: labels };
 
-/** Objects whose selectors count for default spreading. */
+/** Objects whose selectors are used by the default topology spread constraints. */
 export const owners: readonly (readonly [ResourceRef, (namespace: string) => KubeObject])[] = [
   [
     services,

@@ -12,7 +12,7 @@ import { configurationWith } from './configuration.ts';
 import { startRecordingExtender } from './extender.ts';
 import type { ScratchApi } from './scratch-api.ts';
 
-/** The release whose decisions ours equal. */
+/** The kube-scheduler release whose decisions our scheduler matches. */
 const minorMin = 37;
 
 /** Returns the option `skip` for tests that need a kube-scheduler of this release. */
@@ -32,7 +32,7 @@ export interface Verdict {
 }
 
 export interface PeerScheduler {
-  /** those of its configuration */
+  /** the profiles of its configuration */
   readonly profiles: readonly Profile[];
   verdictOn(pod: Pod): Promise<Verdict>;
   /**
@@ -42,7 +42,7 @@ export interface PeerScheduler {
   choiceFor(pod: Pod): Promise<string | undefined>;
 }
 
-/** Starts the real kube-scheduler, which gives no pod a node. */
+/** Starts the real kube-scheduler. Its extender prevents it from binding any pod. */
 export async function startPeerScheduler(test: Test, api: ScratchApi): Promise<PeerScheduler> {
   const extender = await startRecordingExtender();
   test.teardown(() => extender.stop());

@@ -29,7 +29,7 @@ export interface RandomCluster {
 const nodesMax = 8;
 const podsPerNodeMax = 3;
 
-/** Makes a cluster in which most rules meet something. The same seed gives the same cluster. */
+/** Makes a cluster that exercises most scheduling rules. The same seed gives the same cluster. */
 export function randomCluster(seed: number, waiting: number): RandomCluster {
   const dice = new Dice(seed);
   const id = String(seed);

@@ -45,7 +45,7 @@ function deviceOf(dice: Dice, name: string): Device {
   };
 }
 
-/** Devices that are parts of one, whose memory they share. */
+/** Partitions of one device, which share its memory. */
 function partitioned(dice: Dice, pool: string): ResourceSlice['spec'][] {
   const common = { driver, pool: { name: pool, generation: 1, resourceSliceCount: 2 } };
   const memory = (value: string) => ({ counterSet: 'gpu', counters: { memory: { value } } });

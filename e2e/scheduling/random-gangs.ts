@@ -21,7 +21,7 @@ const nodeOf = (name: string, cpu: number): Node => ({
   },
 });
 
-/** A pod that runs for the longer, the more important it is, so that the order of victims is certain. */
+/** A running pod. Pods with a higher priority started earlier, so that the order of victims is deterministic. */
 const placedPod = (name: string, nodeName: string, priority: number, group?: string): Pod => ({
   metadata: { name, namespace },
   spec: { containers, nodeName, priority, ...(group && { schedulingGroup: { podGroupName: group } }) },
@@ -29,8 +29,8 @@ const placedPod = (name: string, nodeName: string, priority: number, group?: str
 });
 
 /**
- * Makes gangs that compete for too little room. Each has its own priority, so that their order is certain.
- * Victims are certain on one node only, so with several the placed pods are the most important ones.
+ * Makes gangs that compete for scarce resources. Each has its own priority, so that their order is deterministic.
+ * Victims are deterministic only with a single node, so with several nodes the placed pods have the highest priority.
  */
 export function randomGangs(seed: number): RandomGangs {
   const dice = new Dice(seed);

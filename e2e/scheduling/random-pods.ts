@@ -67,7 +67,7 @@ const volumesOf = (dice: Dice, namespace: string, claims: readonly PersistentVol
   return [...claimed, ...missing, ...dice.some(1, () => inlineVolume(dice, 'inline'))];
 };
 
-export interface PodWishes {
+export interface RandomPodOptions {
   readonly hosts: readonly string[];
   readonly claims: readonly PersistentVolumeClaim[];
   readonly deviceClaims: readonly ResourceClaim[];
@@ -103,7 +103,7 @@ const placedStatus = (dice: Dice): PodStatus | undefined =>
 export function randomPod(
   dice: Dice,
   name: string,
-  { hosts, claims, deviceClaims, nodeName, withoutPorts }: PodWishes,
+  { hosts, claims, deviceClaims, nodeName, withoutPorts }: RandomPodOptions,
 ): Pod {
   const namespace = dice.of(...namespaceNames);
   const labels: Record<string, string> = {};

@@ -19,7 +19,7 @@ interface Made {
   readonly object: KubeObject;
 }
 
-/** An API server without controllers and nodes, whose objects come and go. */
+/** An API server without controllers and nodes, whose objects are replaced for each test cluster. */
 export class ScratchApi {
   readonly folder: string;
   readonly kubeconfig: string;
@@ -27,7 +27,7 @@ export class ScratchApi {
   readonly client: KubeClient;
   /** a scheduler's messages about pods that fit nowhere, by uid */
   readonly #refused = new Map<string, string>();
-  /** objects of the present cluster */
+  /** objects of the current cluster */
   #made: Made[] = [];
   /** objects that all clusters share */
   #shared: Made[] = [];
@@ -57,7 +57,7 @@ export class ScratchApi {
     return api;
   }
 
-  /** Returns what a scheduler has said about the pod; undefined until then. */
+  /** Returns a scheduler's message about why the pod is unschedulable, or undefined if there is none yet. */
   refusalOf(uid: string): string | undefined {
     return this.#refused.get(uid);
   }
@@ -84,7 +84,7 @@ export class ScratchApi {
     return this.client.resource(pods).create(pod, pod.metadata?.namespace);
   }
 
-  /** Starts the pod's end, which no kubelet finishes. */
+  /** Starts a graceful deletion of the pod. No kubelet finishes it. */
   async leave({ metadata: { name = '', namespace } = {} }: Pod): Promise<void> {
     await this.client.resource(pods).delete(name, namespace);
     this.stored.add(pods, await this.client.resource(pods).get(name, namespace));
@@ -94,7 +94,7 @@ export class ScratchApi {
     await this.client.resource(ref).delete(name, namespace, { gracePeriodSeconds: 0 });
   }
 
-  /** Keeps the present objects when others are cleared. */
+  /** Marks the current objects as shared, so that `clear` keeps them. */
   keep(): void {
     this.#shared = this.#made;
     this.#made = [];

@@ -12,7 +12,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { pause, startCluster } from '../../testing/local-cluster.ts';
 import { RestClient } from '../../client/rest-client.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches hangs; busy machines are slow
 const lifeMs = 60_000;
 const dayMs = 86_400_000;
 const names = [
@@ -28,7 +28,7 @@ const names = [
   'front-proxy-client',
 ];
 
-/** All certificates are new, and end soon. */
+/** Replaces all certificates with new ones that expire soon. */
 async function shorten(layout: Layout): Promise<void> {
   const { config, pkiDir } = layout;
   const short = { ...layout, config: { ...config, tls: { ...config.tls, certificateDays: lifeMs / dayMs } } };
@@ -36,7 +36,7 @@ async function shorten(layout: Layout): Promise<void> {
   t.equal((await ensurePki(short)).length, names.length);
 }
 
-/** how long the certificate that a port shows still lasts */
+/** the remaining validity of the certificate that a port presents */
 const leftMs = (url: string, layout: Layout): Promise<number> =>
   new Promise((resolve, reject) => {
     const { hostname: host, port } = new URL(url);

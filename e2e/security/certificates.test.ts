@@ -1,4 +1,4 @@
-import 'reflect-metadata'; // @peculiar/x509 needs it to be there first
+import 'reflect-metadata'; // @peculiar/x509 needs it to be loaded first
 import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import { X509Certificate, generateKeyPairSync, webcrypto } from 'node:crypto';
 import t from 'tap';
@@ -23,7 +23,7 @@ import { startControllerManager } from '../../controllers/manager/controller-man
 const keyPem = (): string =>
   generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
 
-/** An API server whose authority also signs, the controllers, and clients by name. */
+/** Starts an API server and the controllers, which sign with its CA. Also provides a client for any user name. */
 async function start(test: Test) {
   const served = await startTestServer();
   const { server, ca } = served;

@@ -16,11 +16,11 @@ import { findPeer } from '../../testing/peers.ts';
 import { RestClient } from '../../client/rest-client.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches hangs; busy machines are slow
 const program = findPeer('kube-apiserver');
 const secretBytes = Buffer.alloc(32, 7).toString('base64');
 const kinds = ['aesgcm', 'aescbc', 'secretbox'] as const;
-/** one resource a cipher: each of the three is tried in both directions */
+/** one resource per cipher: each of the three is tested in both directions */
 const encrypted = { aesgcm: 'secrets', aescbc: 'configmaps', secretbox: 'serviceaccounts' } as const;
 
 const configuration = {

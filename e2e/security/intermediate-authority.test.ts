@@ -1,4 +1,4 @@
-/** Servers and clients that trust an intermediate authority, and not its root: as in Go, that is enough. */
+/** Servers and clients that trust an intermediate CA but not its root. As in Go, that is enough. */
 import * as grpc from '@grpc/grpc-js';
 import { once } from 'node:events';
 import { createServer } from 'node:https';
@@ -28,7 +28,7 @@ const jane = await middle.issue('CN=jane');
 const stranger = await sibling.issue('CN=jane');
 const serving = await middle.issue('CN=server');
 
-void t.test('API server: --client-ca-file may hold an intermediate authority alone', async (t) => {
+void t.test('API server: --client-ca-file may contain only an intermediate CA', async (t) => {
   const server = await startTestServer({ ca: root, clientCa: middle.cert, waitReady: false });
   t.teardown(() => server.stop());
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
@@ -42,7 +42,7 @@ void t.test('API server: --client-ca-file may hold an intermediate authority alo
   t.equal(await statusFor(stranger), 401, 'another authority of the same root');
 });
 
-void t.test('store: --trusted-ca-file and a client’s CA may be an intermediate authority alone', async (t) => {
+void t.test('store: --trusted-ca-file and a client’s CA may be an intermediate CA without its root', async (t) => {
   const text = { decode: (bytes: Uint8Array) => Buffer.from(bytes).toString(), encode: (s: string) => Buffer.from(s) };
   const echo: Method = { kind: 'unary', path: '/t.T/Echo', request: text, response: text, handle: (s: string) => s };
   const tls = { ...serving, ca: middle.cert };
@@ -68,7 +68,7 @@ void t.test('store: --trusted-ca-file and a client’s CA may be an intermediate
   await t.rejects(once(socketFor(sibling.cert), 'secureConnect'), 'a client that trusts another authority');
 });
 
-void t.test('kuorum snapshot: --cacert may be an intermediate authority alone', async (t) => {
+void t.test('kuorum snapshot: --cacert may be an intermediate CA without its root', async (t) => {
   const tls = { ...serving, ca: middle.cert };
   const server = await serveGrpc({ urls: ['https://127.0.0.1:0'], methods: [], tls });
   t.teardown(() => server.close());
@@ -85,12 +85,12 @@ void t.test('kuorum snapshot: --cacert may be an intermediate authority alone', 
   await t.rejects(ask(sibling.cert), { code: 14, message: /issuer certificate/ }, 'another authority of the same root');
 });
 
-void t.test('kubelet: its client CA may be an intermediate authority alone', async (t) => {
+void t.test('kubelet: its client CA may be an intermediate CA without its root', async (t) => {
   const kubelet = new KubeletServer({
     ...serving,
     clientCa: middle.cert,
     port: 0,
-    client: {} as KubeClient, // administrators are not asked about
+    client: {} as KubeClient, // administrators need no access review
     clock: systemClock,
     log: silentLog,
     nodeAt: () => ({ nodeName: 'n', cri: {} as CriClient, podNamed: () => undefined, pods: () => [] }),
@@ -110,7 +110,7 @@ void t.test('kubelet: its client CA may be an intermediate authority alone', asy
   t.equal(await statusFor(sibling), 401, 'another authority of the same root');
 });
 
-void t.test('kubeconfig: certificate-authority may hold an intermediate authority alone', async (t) => {
+void t.test('kubeconfig: certificate-authority may contain only an intermediate CA', async (t) => {
   const server = createServer(serving, (_request, response) => response.end('{"kind":"Status"}'));
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');

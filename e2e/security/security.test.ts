@@ -1,6 +1,6 @@
 /**
- * Runs the commands that docs/reference/security.md shows, in order, and compares what is printed with what the page
- * says.
+ * Runs the commands that docs/reference/security.md shows, in order, and compares their output with the output on the
+ * page.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,9 +10,9 @@ import { playSession, sessionOf } from '../testing/documented-session.ts';
 import { execute, freePortBlock } from '../../testing/local-cluster.ts';
 import { lacking } from '../../testing/peers.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches hangs; busy machines are slow
 
-/** The page has ports of its own: 6450 of the API, 2379 and 2380 of the store. */
+/** Replaces the page's fixed ports: 6450 for the API, 2379 and 2380 for the store. */
 const withPorts = (text: string, first: number): string =>
   text
     .replaceAll('6450', String(first))
@@ -34,7 +34,7 @@ void t.test(
     };
     t.teardown(async () => {
       await run('kill -KILL $(cat pids)');
-      rmSync(folder, { recursive: true, force: true, maxRetries: 20 }); // they may still be ending
+      rmSync(folder, { recursive: true, force: true, maxRetries: 20 }); // the processes may still be exiting
     });
     await playSession(t, steps, run);
   },

@@ -1,6 +1,6 @@
 /**
- * Runs the commands that docs/guides/users-and-roles.md shows, in order, and compares what is printed with what the
- * page says.
+ * Runs the commands that docs/guides/users-and-roles.md shows, in order, and compares their output with the output on
+ * the page.
  */
 import { readFileSync } from 'node:fs';
 import t from 'tap';
@@ -9,12 +9,12 @@ import { startEtcd } from '../../testing/etcd-process.ts';
 import { execute } from '../../testing/local-cluster.ts';
 import { lacking } from '../../testing/peers.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches hangs; busy machines are slow
 
 void t.test('the commands of docs/guides/users-and-roles.md', { skip: lacking('etcdctl') }, async (t) => {
   const steps = sessionOf(readFileSync('docs/guides/users-and-roles.md', 'utf8'));
   t.ok(steps.length > 20, 'the page shows commands');
-  // of several members one may hear a moment later that users are asked for their names
+  // a single member: with several, one could learn a moment later that authentication is enabled
   const { urls, stop } = await startEtcd({ program: 'kuorum' });
   t.teardown(stop);
   const env = { ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: urls.map((url) => new URL(url).host).join(',') };

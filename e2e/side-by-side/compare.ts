@@ -11,12 +11,17 @@ export interface Comparison {
   readonly print: (line: string) => void;
 }
 
-const lookMs = 500;
-/** the same state for so long counts as settled; Jobs and controllers with a delay of a second are done by then */
+const pollMs = 500;
+/**
+ * a state that is unchanged for this long counts as settled; Jobs and controllers with a one-second delay are done by
+ * then
+ */
 const quietMs = 3_000;
 const timeoutMs = 60_000;
 
-/** Waits until both clusters are settled and equal, but for `known` differences. Returns those that stay. */
+/**
+ * Waits until both clusters are settled and equal, except for `known` differences. Returns the remaining differences.
+ */
 async function settle(clusters: readonly [MixedCluster, MixedCluster], known: readonly string[]): Promise<string[]> {
   const read = (): Promise<State[]> => Promise.all(clusters.map(({ admin }) => settledState(admin, namespace)));
   const endMs = systemClock.monotonicMs() + timeoutMs;
@@ -31,13 +36,13 @@ async function settle(clusters: readonly [MixedCluster, MixedCluster], known: re
     const isAsKnown = found.every((line) => known.includes(line));
     if (nowMs - sinceMs >= quietMs && (isAsKnown || nowMs >= endMs)) return found;
     if (nowMs >= endMs + timeoutMs) return ['they do not settle', ...found];
-    await sleep(lookMs);
+    await sleep(pollMs);
   }
 }
 
 /**
- * Gives a cluster of ours and one of Kubernetes' own parts the same random actions, and returns what differs after
- * each, with the action before it.
+ * Runs the same random actions on a Kuorum cluster and on a cluster of upstream components.
+ * Returns the differences, each with the action that preceded it.
  */
 export async function compareControllers({ seed, steps, nodes, print }: Comparison): Promise<string[]> {
   const ours = await startMixedCluster(allOf('kuorum'), nodes);

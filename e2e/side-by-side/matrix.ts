@@ -1,8 +1,8 @@
 /**
- * `npx tsx e2e/side-by-side/matrix.ts [--seed 1] [--steps 6]`: plays the same actions of users on all eight clusters
- * that one can put together from our store, API server and controllers and Kubernetes' own, and prints whether each
- * ends up like Kubernetes. Needs `npm run peers -- kubernetes` and etcd. With `--nodes`, it tries all four nodes from
- * our kubelet and proxy and Kubernetes' own instead.
+ * `npx tsx e2e/side-by-side/matrix.ts [--seed 1] [--steps 6]`: runs the same user actions on all eight combinations of
+ * our and upstream's store, API server and controllers, and prints whether each ends up like Kubernetes. Needs `npm run
+ * peers -- kubernetes` and etcd. With `--nodes`, it tests the four combinations of our and upstream's kubelet and proxy
+ * instead.
  */
 import { parseArgs } from 'node:util';
 import { sleep, systemClock } from '../../base/clock.ts';
@@ -25,7 +25,9 @@ const nodeCount = 2;
 const quietMs = 3_000;
 const timeoutMs = 60_000;
 
-/** Returns the state once it is as wanted, or, after some time, as it is then. */
+/**
+ * Returns the state once it has settled and `isWanted` accepts it. After the timeout, any settled state is returned.
+ */
 async function stateOf(read: () => Promise<State>, isWanted: (state: State) => boolean): Promise<State> {
   const endMs = systemClock.monotonicMs() + timeoutMs;
   let before = '';
@@ -39,7 +41,7 @@ async function stateOf(read: () => Promise<State>, isWanted: (state: State) => b
   }
 }
 
-/** Plays the actions. `wanted` has the states after each of them in another cluster. */
+/** Runs the actions. `wanted` contains another cluster's state after each action. */
 async function play(parts: Parts, wanted?: readonly State[]): Promise<State[]> {
   const cluster = await startMixedCluster(parts, nodeCount);
   try {

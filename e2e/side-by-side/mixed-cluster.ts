@@ -37,7 +37,7 @@ const timeoutMs = 240_000;
 const realEtcd = (): string | undefined =>
   ['etcd-3.7', 'etcd-3.6', 'etcd'].map(findPeer).find((path) => path !== undefined);
 
-/** The option `skip` for tests that need all of Kubernetes' own parts. */
+/** The option `skip` for tests that need all upstream components. */
 export const realPartsMissing: false | string =
   lacking('kube-apiserver', 'kube-controller-manager', 'kube-scheduler') ||
   (realEtcd() === undefined && 'etcd not installed');
@@ -60,7 +60,7 @@ function startTheirs(name: string, flags: readonly string[], folder: string): St
 }
 
 /**
- * Starts a cluster whose parts are ours or Kubernetes' own, in any mix. Its nodes are ours, and simulate their pods.
+ * Starts a cluster from any mix of our and upstream components. Its nodes are ours, and simulate their pods.
  */
 export async function startMixedCluster(parts: Parts, nodeCount: number): Promise<MixedCluster> {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-mixed-'));

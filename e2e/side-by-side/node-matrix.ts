@@ -9,13 +9,13 @@ import { nameOf, printRow } from './print-row.ts';
 import type { Maker } from '../testing/maker.ts';
 
 const program = fileURLToPath(new URL('node-session.ts', import.meta.url));
-// the real kubelet also writes to these folders, which no flag moves
+// the real kubelet also writes to these folders, and no flag changes their paths
 const script = 'ip link set lo up && mount -t tmpfs tmpfs /var/lib && mount -t tmpfs tmpfs /var/log && exec "$0" "$@"';
 
-/** Plays the session of node-session.ts in namespaces of its own. Returns what went wrong, or ''. */
+/** Runs the session of node-session.ts in its own namespaces. Returns the error output, or ''. */
 async function tryParts(kubelet: Maker, proxy: Maker): Promise<string> {
-  const words = [process.execPath, ...process.execArgv, program, kubelet, proxy];
-  const child = spawn('unshare', [...ownNamespaces, 'sh', '-c', script, ...words], {
+  const args = [process.execPath, ...process.execArgv, program, kubelet, proxy];
+  const child = spawn('unshare', [...ownNamespaces, 'sh', '-c', script, ...args], {
     stdio: ['ignore', 'inherit', 'pipe'],
   });
   let errors = '';
@@ -25,7 +25,7 @@ async function tryParts(kubelet: Maker, proxy: Maker): Promise<string> {
 }
 
 /**
- * Plays a session on clusters whose kubelets and Service proxies are ours or Kubernetes' own, on containerd, and prints
+ * Runs a session on clusters whose kubelets and Service proxies are ours or Kubernetes' own, on containerd, and prints
  * a line for each of the four mixes. Returns the number of those that failed.
  */
 export async function printNodeMatrix(): Promise<number> {

@@ -1,6 +1,6 @@
 /**
- * `tsx e2e/side-by-side/node-session.ts KUBELET PROXY`: plays a session on a cluster with these parts, each `kuorum` or
- * `kubernetes`.
+ * `tsx e2e/side-by-side/node-session.ts KUBELET PROXY`: runs a session on a cluster with these components, each
+ * `kuorum` or `kubernetes`.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -56,7 +56,7 @@ async function playSession(session: ShellSession): Promise<void> {
     return names.split(' ').filter(Boolean).sort();
   };
   const answering = async (): Promise<string[]> => {
-    // both nodes share the proxy of node-1, which lets only the pods of its own node reach themselves
+    // both nodes share the proxy of node-1, which supports hairpin traffic only for the pods of its own node
     const from = '$(kubectl get pods -l app=web --field-selector spec.nodeName=node-1 -o name | head -1)';
     const ask = 'for i in $(seq 20); do curl -s -m 2 http://web/hostname; echo; done';
     const { stdout } = await session.run(`kubectl exec ${from} -- sh -c '${ask}'`);

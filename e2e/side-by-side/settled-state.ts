@@ -1,6 +1,6 @@
 /**
- * The state of a namespace, as users see it once nothing changes any more, without names, times and addresses, which
- * differ between clusters.
+ * The user-visible state of a namespace once it has settled.
+ * It omits names, times and addresses, which differ between clusters.
  */
 import type { DaemonSet, Deployment, ReplicaSet, StatefulSet } from '../../api/types/apps-v1.ts';
 import type { Job } from '../../api/types/batch-v1.ts';
@@ -80,8 +80,8 @@ const jobState = ({ status, spec }: Job): object => ({
 });
 
 /**
- * Pods of StatefulSets keep their names; of the others, only the number counts. Those that nobody replaces are left
- * out: whether a drain has removed them depends on their nodes, which the schedulers choose at random.
+ * Pods of StatefulSets keep their names; other pods are only counted. Pods that no controller replaces are left out:
+ * whether a drain has removed them depends on their nodes, which the schedulers choose at random.
  */
 function podStates(all: readonly Pod[]): Record<string, number> {
   const counts: Record<string, number> = {};
@@ -108,7 +108,7 @@ function podStates(all: readonly Pod[]): Record<string, number> {
 const sortedObject = (entries: readonly (readonly [string, unknown])[]): State =>
   Object.fromEntries([...entries].sort(([a], [b]) => (a < b ? -1 : 1)));
 
-/** Reads the namespace. Two clusters that did the same have equal states. */
+/** Reads the namespace. Two clusters that ran the same actions have equal states. */
 export async function settledState(client: KubeClient, namespace: string): Promise<State> {
   const all = async <T extends KubeObject>(ref: ResourceRef<T>): Promise<T[]> =>
     (await client.resource(ref).list({ namespace })).items;
@@ -121,7 +121,7 @@ export async function settledState(client: KubeClient, namespace: string): Promi
   const reasons = new Set(
     told
       .filter(({ involvedObject }) => !['Pod', 'ReplicaSet', 'Node'].includes(involvedObject.kind ?? ''))
-      .filter(({ reason }) => reason !== 'NoPods') // whether a new budget finds pods is a matter of milliseconds
+      .filter(({ reason }) => reason !== 'NoPods') // whether a new budget finds pods depends on timing
       .map(({ involvedObject: { kind, name }, type, reason }) => `${kind}/${name}: ${type} ${reason}`),
   );
   return sortedObject([

@@ -2,9 +2,13 @@ import t from 'tap';
 import { compareControllers } from './compare.ts';
 import { realPartsMissing } from './mixed-cluster.ts';
 
-t.setTimeout(1_200_000); // for a file that hangs; busy machines are slow
+t.setTimeout(1_200_000); // only catches hangs; busy machines are slow
 
-void t.test('our controllers end up where Kubernetes’ own do', { skip: realPartsMissing }, async (t) => {
-  const found = await compareControllers({ seed: 11, steps: 10, nodes: 2, print: (line) => t.comment(line) });
-  t.strictSame(found, []);
-});
+void t.test(
+  'our controllers reach the same state as the upstream controllers',
+  { skip: realPartsMissing },
+  async (t) => {
+    const found = await compareControllers({ seed: 11, steps: 10, nodes: 2, print: (line) => t.comment(line) });
+    t.strictSame(found, []);
+  },
+);

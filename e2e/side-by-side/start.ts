@@ -1,6 +1,6 @@
 /**
  * `npm run side-by-side -- [--seed 1] [--runs 1] [--steps 20] [--nodes 3]`: gives our controllers and scheduler, and
- * Kubernetes' own, the same random actions of users, and prints where the clusters end up in different states. Needs
+ * Kubernetes' own, the same random user actions, and prints where the clusters end up in different states. Needs
  * `npm run peers -- kubernetes`.
  */
 import { parseArgs } from 'node:util';

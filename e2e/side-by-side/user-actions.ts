@@ -72,13 +72,13 @@ const imageOf = (image: string, annotations: object | null = null): object => ({
   spec: { template: { metadata: { annotations }, spec: { containers: [{ name: 'c', image }] } } },
 });
 
-/** Names differ between clusters, so users take the pods in the order of their names. */
+/** Names differ between clusters, so actions select a pod by its index in name order. */
 async function podsOf(client: KubeClient, labelSelector: string): Promise<Pod[]> {
   const { items } = await client.resource(pods).list({ namespace, labelSelector });
   return items.sort((a, b) => ((a.metadata?.name ?? '') < (b.metadata?.name ?? '') ? -1 : 1));
 }
 
-/** Evicts what may go; budgets may keep the rest, as `kubectl drain` with a short timeout. */
+/** Evicts the node's pods unless a disruption budget prevents it, like `kubectl drain` with a short timeout. */
 async function drain(client: KubeClient, node: string): Promise<void> {
   await client.resource(nodes).patch(node, 'merge', { spec: { unschedulable: true } });
   const { items } = await client.resource(pods).list({ namespace, fieldSelector: `spec.nodeName=${node}` });
@@ -100,7 +100,7 @@ const touchDaemons = (client: KubeClient): Promise<unknown> =>
 type Maker = (random: Random, nodeCount: number, step: number) => Action;
 const pick = <T>(random: Random, from: readonly T[]): T => from[random.below(from.length)] as T;
 
-/** Frequent ones stand twice. */
+/** Frequent actions are listed twice. */
 const makers: readonly Maker[] = [
   (random) => {
     const name = pick(random, deploymentNames);
@@ -167,22 +167,22 @@ const makers: readonly Maker[] = [
   },
   (random) => {
     const app = pick(random, [...deploymentNames, ...setNames, 'agent']);
-    const place = random.below(3);
+    const index = random.below(3);
     const run = async (client: KubeClient): Promise<void> => {
-      const name = (await podsOf(client, `app=${app}`))[place]?.metadata?.name;
+      const name = (await podsOf(client, `app=${app}`))[index]?.metadata?.name;
       if (name !== undefined) await client.resource(pods).delete(name, namespace);
     };
-    return { text: `delete pod ${place + 1} of ${app}`, run };
+    return { text: `delete pod ${index + 1} of ${app}`, run };
   },
   (random) => {
     const app = pick(random, deploymentNames);
-    const place = random.below(2);
+    const index = random.below(2);
     const run = async (client: KubeClient): Promise<void> => {
-      const name = (await podsOf(client, `app=${app}`))[place]?.metadata?.name;
+      const name = (await podsOf(client, `app=${app}`))[index]?.metadata?.name;
       if (name !== undefined)
         await client.resource(pods).patch(name, 'merge', { metadata: { labels: { app: 'debug' } } }, namespace);
     };
-    return { text: `take pod ${place + 1} of ${app} out by its label`, run };
+    return { text: `take pod ${index + 1} of ${app} out by its label`, run };
   },
   (random, nodeCount) => {
     const node = `n${random.below(nodeCount)}`;
@@ -202,7 +202,7 @@ const makers: readonly Maker[] = [
     const effect = pick(random, ['NoSchedule', 'NoExecute']);
     const run = async (client: KubeClient): Promise<void> => {
       await client.resource(nodes).patch(node, 'merge', { spec: { taints: [{ key: 'maintenance', effect }] } });
-      // Kubernetes counts misplaced daemons only when the set itself changes
+      // Kubernetes counts misscheduled pods only when the DaemonSet itself changes
       await touchDaemons(client);
     };
     return { text: `taint ${node} with ${effect}`, run };
@@ -220,7 +220,7 @@ const makers: readonly Maker[] = [
     const fails = random.below(3) === 0;
     const ending = template(`job-${step}`, { restartPolicy: 'Never' }) as { spec: { containers: object[] } };
     ending.spec.containers = [{ name: 'c', image: 'app:1', command: ['sh', '-c', `sleep 1; exit ${fails ? 1 : 0}`] }];
-    // of two pods that fail at once, the second may end by itself or be deleted
+    // if two pods fail at once, the second may either exit or be deleted
     const spec = { completions, parallelism: fails ? 1 : 2, backoffLimit: 0, template: ending };
     const run = (client: KubeClient): Promise<unknown> =>
       client.resource(jobs).create({ metadata: { name: `job-${step}` }, spec } as KubeObject, namespace);

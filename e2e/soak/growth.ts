@@ -15,7 +15,7 @@ export interface Trend extends Omit<Figure, 'value'> {
   readonly grows: boolean;
 }
 
-/** A level may rise by this much, or by a twentieth, because the work under way differs from sample to sample. */
+/** A level may rise by this much, or by 5%, because the work in progress differs from sample to sample. */
 const slack: Readonly<Record<Unit, number>> = {
   'MB of memory': 8,
   descriptors: 8,
@@ -27,7 +27,8 @@ const slack: Readonly<Record<Unit, number>> = {
 };
 
 /**
- * Returns the lower quartile. Collections and compactions make figures rise and fall, and a leak lifts their valleys.
+ * Returns the lower quartile.
+ * Garbage collections and compactions make figures rise and fall, and a leak raises their low points.
  */
 const levelOf = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 2] ?? 0;
 

@@ -1,6 +1,6 @@
 /**
- * The work of the soak.
- * Each round creates objects with new names, uses them and deletes them, so the live objects stay few.
+ * The workload of the soak test.
+ * Each round creates objects with new names, uses them and deletes them, so the number of live objects stays small.
  */
 import { http1Client, http2Client, perform, stages } from '../../apiserver/transport/testing/raw-calls.ts';
 import { sleep } from '../../base/clock.ts';
@@ -40,7 +40,7 @@ export class Load {
     this.#rest = RestClient.of(cluster.kubeconfig, { connections: 8 });
   }
 
-  /** A namespace with an application, whose pods are replaced once. */
+  /** Creates a namespace with an application, replaces its pods once, then deletes it. */
   async application(round: number): Promise<void> {
     const name = `app-${round}`;
     const core = `/api/v1/namespaces/${name}`;
@@ -57,12 +57,12 @@ export class Load {
     await this.#call('PATCH', `${deployments}/web`, { spec: { template: podTemplate('2') } });
     await this.#untilRolledOut(`${deployments}/web`);
     const { items } = (await this.#call('GET', `${core}/pods`)) as { items: { metadata: { name: string } }[] };
-    // a log that is followed until its client leaves
+    // follows a log, then disconnects
     await this.#abandon(`${core}/pods/${items[0]?.metadata.name}/log?follow=true`, round);
     await this.#delete(core);
   }
 
-  /** A definition in a new group, with objects and watches. */
+  /** Creates a CRD in a new group, with objects and watches, then deletes it. */
   async definition(round: number): Promise<void> {
     const group = `g${round}.soak.test`;
     const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
@@ -77,12 +77,12 @@ export class Load {
       await this.#abandon(`${books}?watch=1`, i);
     }
     await this.#call('GET', `/openapi/v3/apis/${group}/v1`);
-    // the garbage collector begins to watch it
+    // gives the garbage collector time to start watching it
     await sleep(10_000);
     await this.#delete(`${definitions}/books.${group}`);
   }
 
-  /** A watch on a new connection, whose client leaves. */
+  /** Opens a watch on a new connection, then disconnects. */
   watch(round: number): Promise<void> {
     return this.#abandon(`/api/v1/${round % 3 === 0 ? 'pods' : 'configmaps'}?watch=1`, round);
   }
@@ -120,7 +120,7 @@ export class Load {
     await eventually(`${path} is gone`, isGone, timeoutMs);
   }
 
-  /** Repeats a call that fails, as it may at a kill. The first attempt may have had its effect. */
+  /** Retries a call that fails, for example during a kill. A failed attempt may still have taken effect. */
   async #call(method: string, path: string, body?: object): Promise<object> {
     const contentType = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
     const repeatedCode = { POST: 409, DELETE: 404 }[method];

@@ -1,4 +1,4 @@
-/** Reads what the processes and folders of a cluster hold. Needs Linux. */
+/** Measures the resource usage of a cluster's processes and folders. Needs Linux. */
 import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { childrenOf } from '../../base/system/process-table.ts';
@@ -44,7 +44,7 @@ async function seriesAt(rest: RestClient, of: string, path: string): Promise<Fig
   return answer?.status === 200 ? [{ of, unit: 'series', value: answer.text.match(/^\w/gm)?.length ?? 0 }] : [];
 }
 
-/** Of the replicas it measures only `survivor`, because a kill would hide the growth of the others. */
+/** `survivor` is the only replica process that is measured, because a kill would hide the growth of the others. */
 export async function measure(cluster: LocalCluster, survivor: string): Promise<Figure[]> {
   const { front, boundary, replicas, nodes } = await cluster.status();
   const processes = [front, boundary, replicas.find(({ name }) => name === survivor), ...nodes];

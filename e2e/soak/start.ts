@@ -1,7 +1,7 @@
 /**
- * `npm run soak [-- --minutes 60]` uses a cluster with real containers, definitions, watches and kills of the leader.
- * It exits with 1 if work fails, or if memory, descriptors, mounts, processes, disk or series of metrics still grow in
- * the second half.
+ * `npm run soak [-- --minutes 60]` exercises a cluster with real containers, CRDs, watches and leader kills.
+ * It exits with 1 if the workload fails, or if memory, descriptors, mounts, processes, disk or metric series still grow
+ * in the second half.
  */
 import { parseArgs } from 'node:util';
 import { sleep, systemClock } from '../../base/clock.ts';

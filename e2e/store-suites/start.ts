@@ -52,17 +52,17 @@ function testsOf(suite: Suite): string[] {
   return source.match(/(?<=^func )Test\w+(?=\(t \*testing\.T\))/gm) ?? [];
 }
 
-/** Runs one test in a process of its own, because a panic ends all tests of a process. Returns its output. */
+/** Runs one test in its own process, because a panic ends all tests of a process. Returns its output. */
 function runTest(suite: Suite, test: string, subtests: readonly string[]): string {
   const bin = mkdtempSync(join(tmpdir(), 'kuorum-suite-'));
   try {
     linkPrograms(bin, suite);
     const only = [`^${test}$`, ...subtests].join('/');
     const args = ['-test.v', '-test.timeout=30m', `-test.run=${only}`, ...(suite.takesBinDir ? ['-bin-dir', bin] : [])];
-    const places = { PATH: `${bin}${delimiter}${process.env['PATH']}`, TMPDIR: bin, RESULTS_DIR: logs };
+    const pathEnv = { PATH: `${bin}${delimiter}${process.env['PATH']}`, TMPDIR: bin, RESULTS_DIR: logs };
     const { stdout, stderr } = spawnSync(findPeer(suite.program)!, args, {
       cwd: folderOf(suite),
-      env: { ...process.env, ...suite.env, ...places },
+      env: { ...process.env, ...suite.env, ...pathEnv },
       encoding: 'utf8',
       maxBuffer: outputBytesMax,
     });
@@ -77,7 +77,7 @@ function outcomeOf(suite: Suite, test: string, output: string): 'passed' | 'skip
   return suite.known.includes(test) ? 'known to fail' : 'failed';
 }
 
-/** Runs the tests that have no good result in the folder of logs yet. Returns false if one fails unexpectedly. */
+/** Runs the tests whose log is missing or shows an unexpected failure. Returns false if one fails unexpectedly. */
 function runSuite(name: string, suite: Suite): boolean {
   const [focus = '', ...subtests] = values.focus.split('/');
   const counts: Record<string, number> = {};

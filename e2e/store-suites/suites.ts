@@ -1,7 +1,7 @@
-/** A suite of Go tests that others wrote, as `npm run peers` builds it. */
+/** An upstream Go test suite, as `npm run peers` builds it. */
 export interface Suite {
   readonly program: string;
-  /** its package, from the parent of the programs' folder; tests read files relative to it */
+  /** its package, relative to the parent of the programs' folder; tests read files relative to it */
   readonly folder: string;
   /** the files of the tests to run */
   readonly files: RegExp;

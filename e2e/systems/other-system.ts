@@ -8,17 +8,17 @@ import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
-/** Returns the option `skip` for tests on another machine that need these further programs. */
+/** Returns the option `skip` for tests on another machine that need these additional programs. */
 export function otherSystemLacks(...programs: readonly string[]): false | string {
   const absent = ['kubectl', 'newuidmap', 'nft', ...programs].filter((name) => !isInstalled(name));
   if (absent.length > 0) return `${absent.join(' and ')} not installed`;
   return ociMissing() ?? (!existsSync('/etc/subuid') && 'needs /etc/subuid');
 }
 
-/** Runs a new user's first minutes on a machine with these differences, which other-system.sh lists. */
+/** Runs a new user's first commands on a machine with these differences, which other-system.sh lists. */
 export async function onOtherSystem(differences: readonly string[]): Promise<{ isRight: boolean; output: string }> {
-  const words = [here('other-system.sh'), here('../..'), ...differences];
-  const child = spawn('bash', words, { stdio: ['ignore', 'pipe', 'pipe'] });
+  const args = [here('other-system.sh'), here('../..'), ...differences];
+  const child = spawn('bash', args, { stdio: ['ignore', 'pipe', 'pipe'] });
   const [output, errors] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
   return { isRight: child.exitCode === 0 && output.includes('all is right'), output: output + errors };
 }

@@ -27,8 +27,8 @@ const { values } = parseArgs({
   },
 });
 const minuteMs = 60_000;
-const runScript = (name: string, ...words: string[]): void =>
-  void execFileSync('bash', [new URL(name, import.meta.url).pathname, ...words], { stdio: 'inherit' });
+const runScript = (name: string, ...args: string[]): void =>
+  void execFileSync('bash', [new URL(name, import.meta.url).pathname, ...args], { stdio: 'inherit' });
 
 const failures: string[] = [];
 
@@ -91,7 +91,7 @@ const limit = until('grep -r --include=memory.max 104857600 /sys/fs/cgroup/syste
 const replica = "pgrep -f '[k]uorum replica-1'";
 const unit = 'systemctl show kuorum -p ActiveState -p NRestarts | sort | xargs';
 
-/** Root types these. The user has no session, and the package that notifies systemd is missing. */
+/** These steps run as root. The user has no session, and the package that notifies systemd is missing. */
 const unitSession: readonly Step[] = [
   {
     command: 'cd /home/user && rm -rf kuorum/node_modules/node-unix-socket* served .local && install -d -o user served',
@@ -146,7 +146,7 @@ async function inEmulator(release: string, system: string): Promise<void> {
     const emulator = new Emulator(folder, values.accel);
     try {
       await emulator.logIn(user, 10 * minuteMs);
-      // the disk image rounds the times of files, so the command would build again, which takes very long there
+      // the disk image rounds file timestamps, so kuorum would rebuild itself, which is very slow in the emulator
       await emulator.run('export KUORUM_NO_BUILD=1', minuteMs);
       await play(emulator, steps, release);
     } finally {

@@ -10,7 +10,7 @@ import type { Dashboard, DashboardSettings } from '../../dashboard/proxy/dashboa
 import { buildOnce } from '../../testing/local-cluster.ts';
 import { findPeer } from '../../testing/peers.ts';
 
-/** A name that resolves to this machine, as an attacker's nameserver could make it. */
+/** A name that resolves to this machine, as in a DNS rebinding attack. */
 export const reboundName = 'rebound.example';
 const pageFolder = join(fileURLToPath(new URL('../..', import.meta.url)), 'dist', 'dashboard');
 
@@ -38,7 +38,7 @@ export async function openDashboard(
   return dashboard;
 }
 
-/** Opens a page that notes its own faults, such as what the content security policy has refused. */
+/** Opens a page and collects its errors, such as content security policy violations. */
 export async function openPage(browser: Browser, address: string): Promise<{ page: Page; faults: string[] }> {
   const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
   const faults: string[] = [];

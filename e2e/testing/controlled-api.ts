@@ -10,7 +10,7 @@ import { startMemoryApi, testLog } from './memory-api.ts';
 /** long, because no other controller takes over, and a busy machine is slow */
 const timing = { leaseDurationMs: 120_000, renewDeadlineMs: 90_000, retryPeriodMs: 500 };
 
-/** An API server with its store in memory, and the controllers on it with the identity that they have in a cluster. */
+/** Starts an API server with its store in memory, and the controllers, which use the same identity as in a cluster. */
 export async function startControlledApi(test: Test) {
   const { admin, ca, clientOf } = await startMemoryApi(test);
   const manager = startControllerManager({
@@ -54,7 +54,7 @@ async function runPod(admin: KubeClient, pod: Pod, podIP: string): Promise<void>
   await resource.patch(name, 'merge', { status }, namespace, 'status');
 }
 
-/** Plays the scheduler and the kubelet; a pod may be gone by the time that its turn comes. */
+/** Stands in for the scheduler and the kubelet. A pod may be deleted before it is processed. */
 async function runPods(admin: KubeClient): Promise<void> {
   const { items } = await admin.resource(pods).list({ namespace: 'default' });
   for (const [i, pod] of items.entries()) {

@@ -28,7 +28,7 @@ export const picturedSession = (): Step[] => sessionOf(readFileSync(tutorial, 'u
 
 /**
  * Returns a pattern for the output. A line `...` matches any lines, and `...` inside a line any text.
- * All runs of blanks match each other.
+ * Any run of whitespace matches any other.
  */
 export function patternOf(lines: readonly string[]): RegExp {
   const linePattern = (line: string): string =>
@@ -42,13 +42,13 @@ export function patternOf(lines: readonly string[]): RegExp {
 }
 
 /** Commands that change nothing. */
-const looks =
+const readOnlyCommand =
   /^(export [^;]*; *)?(kubectl (.* )?(get|wait|auth can-i)|(npx )?kuorum (status|why|member list)|curl|grep|etcdctl .*get) /;
 const timeoutMs = 120_000;
 
 /**
- * Runs the commands in order, and compares their output with the page. It repeats commands that change nothing for a
- * while, because a replica may see a change a moment later, and a reader would also try again.
+ * Runs the commands in order, and compares their output with the page. It retries read-only commands for a while,
+ * because a replica may see a change a moment later, and a reader would also try again.
  */
 export async function playSession(
   t: Test,
@@ -63,7 +63,7 @@ export async function playSession(
     };
     let found = await attempt();
     const isRight = (): boolean => found.code === 0 && pattern.test(found.printed);
-    const deadline = performance.now() + (looks.test(`${command} `) ? timeoutMs : 0);
+    const deadline = performance.now() + (readOnlyCommand.test(`${command} `) ? timeoutMs : 0);
     for (; !isRight() && performance.now() < deadline; await pause(200)) found = await attempt();
     t.equal(found.code, 0, `${command} exits with 0 ${found.stderr}`);
     t.match(found.printed, pattern, command);

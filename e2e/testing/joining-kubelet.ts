@@ -29,7 +29,7 @@ async function letNodesJoin({ admin }: OneNode): Promise<void> {
   }
 }
 
-/** Returns the certificate of a port. */
+/** Returns the certificate that the server on this port presents. */
 export function certificateAt(port: number): Promise<PeerCertificate> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host: '127.0.0.1', port, rejectUnauthorized: false }, () => {
@@ -90,7 +90,7 @@ export async function startJoiningKubelet(t: Test, cluster: OneNode, clusterSign
         .resource(nodes)
         .get('n2')
         .catch(() => undefined),
-    /** returns the open request for the certificate of its port */
+    /** returns the pending CSR for the kubelet's serving certificate */
     servingRequest: async (): Promise<CertificateSigningRequest | undefined> => {
       const { items } = await resource.list();
       return items.find(

@@ -6,7 +6,7 @@ import type { TestMachine } from './test-machines.ts';
 
 /**
  * Returns the steps of a page's `console` blocks whose prompts name a machine: `a$ kuorum status`.
- * The machine goes last.
+ * The machine's name is appended to each command.
  */
 export const machineSessionOf = (page: string): Step[] =>
   sessionOf(readFileSync(page, 'utf8').replace(/^(\w)\$ (.*?)(?: +#.*)?$/gm, '$ $2 # on $1')).filter(({ command }) =>
@@ -24,9 +24,9 @@ export function machinePlayer(machines: Readonly<Record<string, TestMachine>>) {
     });
 }
 
-/** Timeouts with which a busy machine holds no elections, for tests that measure no time. */
+/** Timeouts long enough to avoid spurious elections on a busy machine, for tests that do not measure time. */
 export const patientTimeouts = 'timeouts: {heartbeat: 1s, election: 6s, lease: 30s}';
 
-/** Lets `newcomer` join by an invitation of `inviter`, and resolves with what it prints. */
+/** Lets `newcomer` join with an invitation from `inviter`, and resolves with what it prints. */
 export const joinBy = async (inviter: TestMachine, newcomer: TestMachine, invite = '', join = ''): Promise<string> =>
   newcomer.ok(`${await inviter.ok(`kuorum invite ${invite}`)} ${join}`);

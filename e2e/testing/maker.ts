@@ -1,4 +1,4 @@
-/** The project whose program is a part of a cluster. */
+/** The project that a cluster's component comes from. */
 export type Maker = 'kuorum' | 'kubernetes';
 
 export const makers: readonly Maker[] = ['kuorum', 'kubernetes'];

@@ -23,7 +23,7 @@ export interface MemoryApi {
   readonly clientOf: (commonName: string, ...organizations: string[]) => Promise<KubeClient>;
 }
 
-/** Starts an API server with its store in memory. It ends after everything that the test starts later. */
+/** Starts an API server with its store in memory. It is stopped after everything that the test starts later. */
 export async function startMemoryApi(test: Test, options: Partial<ApiServerOptions> = {}): Promise<MemoryApi> {
   const ca = await createCa('test', 1);
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });

@@ -1,17 +1,18 @@
 /**
- * The configuration of a real kubelet that leaves the machine as it is, whatever its cgroups, and works on a full disk.
+ * The configuration of a real kubelet that does not modify the machine, and works with any cgroup version and on a full
+ * disk.
  */
-export const modestKubelet = {
+export const isolatedKubeletConfig = {
   apiVersion: 'kubelet.config.k8s.io/v1beta1',
   kind: 'KubeletConfiguration',
-  // it makes no cgroups of its own, which would stay behind
+  // it creates no cgroups, because they would be left behind
   cgroupsPerQOS: false,
   enforceNodeAllocatable: [],
   cgroupDriver: 'cgroupfs',
   failCgroupV1: false,
   failSwapOn: false,
   makeIPTablesUtilChains: false,
-  // however full the disk of this machine is
+  // no eviction or image GC, even if this machine's disk is full
   evictionHard: { 'memory.available': '1Mi' },
   imageGCHighThresholdPercent: 100,
 } as const;

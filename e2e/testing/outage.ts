@@ -41,7 +41,7 @@ async function nextAcknowledged(writer: Writer, sinceMs: number): Promise<number
 }
 
 /** Runs `kuorum kill leader` or `kuorum pause leader`, and measures how long each writer had to wait. */
-export async function strikeLeader(
+export async function faultLeader(
   cluster: LocalCluster,
   command: 'kill' | 'pause',
   writers: readonly Writer[],
@@ -51,8 +51,8 @@ export async function strikeLeader(
   const running = status.replicas.filter(({ pid }) => processStateOf(pid ?? 0) === 'running');
   const reached = (): ReplicaStatus | undefined => running.find(({ pid }) => processStateOf(pid ?? 0) !== 'running');
   // there may be no leader at that moment, so repeat the command
-  const hasStruck = async (): Promise<boolean> => (await cluster.tryRun(command, 'leader')).code === 0;
-  const struck = eventually(`kuorum ${command} leader succeeds`, hasStruck, recoveryTimeoutMs);
+  const commandSucceeds = async (): Promise<boolean> => (await cluster.tryRun(command, 'leader')).code === 0;
+  const struck = eventually(`kuorum ${command} leader succeeds`, commandSucceeds, recoveryTimeoutMs);
   struck.catch(() => {}); // awaited below
   const deadline = performance.now() + recoveryTimeoutMs;
   for (; reached() === undefined; await pause(pollMs)) {

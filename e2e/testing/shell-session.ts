@@ -12,7 +12,7 @@ export interface SessionOptions {
   readonly home: string;
   /** the path of the program that lines call `kubectl` */
   readonly kubectl: string;
-  /** other programs with kubectl's `-n`, by their names in the lines */
+  /** other programs that accept kubectl's `-n`, keyed by the name that the lines use */
   readonly programs?: Readonly<Record<string, string>>;
   /** the namespace of every command without -n */
   readonly namespace?: string;
@@ -111,7 +111,7 @@ export async function untilPrints(
     if (expected.test(stdout)) return stdout;
     if (Date.now() > deadline)
       throw new Error(`not within ${ms} ms: ${line} prints ${expected}, but ${stdout}${stderr}`);
-    // each try starts programs, which slow the cluster down
+    // each attempt starts processes, which slow the cluster down
     await new Promise((resolve) => setTimeout(resolve, 400));
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Machines for tests: each has namespaces of its own for network, mounts and processes, a folder and an ordinary user.
+ * Machines for tests: each has its own network, mount and PID namespaces, a folder and an ordinary user.
  * A switch in another namespace joins them, and nothing else is reachable from there. Needs root.
  */
 import { execFile, execFileSync, spawn } from 'node:child_process';
@@ -34,9 +34,9 @@ async function started(words: readonly string[]): Promise<ChildProcess> {
 
 export class TestMachine {
   readonly name: string;
-  /** its home, as the test sees it */
+  /** its home directory, as a path on the host */
   readonly home: string;
-  /** of a range for documentation (RFC 5737) */
+  /** from a range reserved for documentation (RFC 5737) */
   address: string;
   /** true runs the user's lines as root */
   isRoot = false;
@@ -61,7 +61,9 @@ export class TestMachine {
     return this.#init;
   }
 
-  /** The kernel removes the cable of the last boot only a little later. */
+  /**
+   * The name of the veth link. It differs for each boot, because the kernel removes the previous link asynchronously.
+   */
   get #cable(): string {
     return `${this.name}-${this.#boots}`;
   }
@@ -79,7 +81,7 @@ export class TestMachine {
     this.asRoot(`ip link set eth0 address ${hardware} up; ip address add ${this.address}/24 dev eth0`);
   }
 
-  /** Ends all processes at once. The others get no word of it. */
+  /** Kills all processes at once. The other machines are not notified. */
   async powerCut(): Promise<void> {
     const unshare = this.#unshare;
     if (unshare === undefined) return;
@@ -114,7 +116,7 @@ export class TestMachine {
     this.asRoot(`ip address flush dev eth0 scope global; ip address add ${address}/24 dev eth0`);
   }
 
-  /** Replaces the rules for arriving packets, in the words of nft. */
+  /** Replaces the rules for incoming packets. They use nft syntax. */
   firewall(...rules: readonly string[]): void {
     const chain = `chain arriving { type filter hook input priority 0; iif lo accept; ${rules.map((rule) => `${rule};`).join(' ')} }`;
     this.asRoot(`nft 'table inet test; delete table inet test; table inet test { ${chain}; }'`);
@@ -125,7 +127,7 @@ export class TestMachine {
     inNetwork(this.#init, line);
   }
 
-  /** The arguments of `nsenter` that run a shell line as the machine's user, in the home. */
+  /** The arguments of `nsenter` that run a shell line as the machine's user, in the home directory. */
   words(line: string): string[] {
     const id = String(this.isRoot ? 0 : this.#id);
     const home = `/home/${this.name}`;
@@ -170,11 +172,11 @@ export class TestMachine {
 
 export interface TestMachines<Name extends string> {
   readonly machines: Readonly<Record<Name, TestMachine>>;
-  /** has the machines' folders */
+  /** contains the machines' folders */
   readonly folder: string;
   /** ends all machines */
   readonly powerOff: () => Promise<void>;
-  /** ends all machines, and deletes their folders */
+  /** stops all machines, and deletes their folders */
   readonly stop: () => Promise<void>;
 }
 

@@ -8,7 +8,7 @@ import { RestClient } from '../../client/rest-client.ts';
 import type { RestAnswer } from '../../client/rest-client.ts';
 import { within } from '../../testing/within.ts';
 
-/** An acknowledged write with the times of its start and its answer by performance.now(). */
+/** An acknowledged write with its start and end times from performance.now(). */
 export interface Acknowledged {
   readonly startedMs: number;
   readonly endedMs: number;
@@ -66,8 +66,8 @@ async function attempt(ask: () => Promise<RestAnswer>): Promise<RestAnswer | und
 }
 
 /**
- * Counts in one object with optimistic concurrency, and adds a mark for each increment. If the outcome of an increment
- * is unknown, it looks for the mark before the next try, so the count must be exact at the end.
+ * Increments a counter in one object with optimistic concurrency, and adds a mark for each increment. If the outcome of
+ * an increment is unknown, it looks for the mark before the next try, so the count must be exact at the end.
  */
 export function countingWriter(kubeconfig: string, name: string, periodMs = 60): Writer {
   const rest = RestClient.of(kubeconfig, { connections: 1 });

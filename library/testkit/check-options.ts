@@ -1,9 +1,9 @@
 import { didYouMean } from '../../base/text/suggest.ts';
 
-/** Prints a warning of Node.js in the test's process, where `process.on('warning')` receives it too. */
+/** Emits a Node.js warning in the test's process, where `process.on('warning')` receives it too. */
 export const warn = (text: string): void => process.emitWarning(text, 'KuorumWarning');
 
-/** Warns of each option that `call` does not know, because JavaScript has no compiler that does. */
+/** Warns about each unknown option of `call`, because JavaScript callers have no compiler to catch it. */
 export function checkOptions(call: string, options: unknown, known: readonly string[]): void {
   if (typeof options !== 'object' || options === null) {
     return warn(`${call}() expects options such as { ${known[0]}: … }, not ${JSON.stringify(options)}`);

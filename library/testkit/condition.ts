@@ -24,7 +24,7 @@ function conditionText({ type, status, reason, message }: StatusCondition): stri
 
 /**
  * Reads `Ready` and `Ready=False` as `kubectl wait --for=condition=…` does.
- * A condition of an earlier generation does not count.
+ * A condition from an earlier generation does not match.
  */
 function missesCondition(object: Conditioned, wanted: string): string | undefined {
   const [type = '', status = 'True'] = wanted.split('=');

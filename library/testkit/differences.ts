@@ -13,13 +13,13 @@ const nameOf = (path: string, field: string): string => {
 };
 
 /**
- * Returns what keeps `actual` from containing `expected`, a line for each field.
+ * Returns one line for each field of `expected` that `actual` does not match.
  *
  *     actual    status: { replicas: 2, readyReplicas: 1 }
  *     expected  status: { readyReplicas: 2 }
  *     result    status.readyReplicas is 1, expected 2
  *
- * Lists contain their expected elements in any order, because conditions, containers and ports have no fixed one.
+ * Lists may contain the expected elements in any order, because conditions, containers and ports have no fixed order.
  */
 export function differences(actual: unknown, expected: unknown, path = ''): string[] {
   if (expected === undefined || expected === null) {

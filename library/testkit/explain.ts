@@ -10,7 +10,7 @@ import { readCluster } from '../../diagnosis/read-cluster.ts';
 import type { FoundTarget } from './find-target.ts';
 import { objectLines } from './report.ts';
 
-/** People read an explanation in the output of their tests. */
+/** Keeps the explanation short enough to read in a test's output. */
 const podsMax = 3;
 
 const eventsOf = (record: ClusterRecord, objects: readonly Recorded[]) =>
@@ -19,8 +19,8 @@ const eventsOf = (record: ClusterRecord, objects: readonly Recorded[]) =>
   );
 
 /**
- * Describes an object: the problems that `kuorum why` finds, its YAML, the events of all that it owns, and the logs of
- * its pods.
+ * Describes an object: the problems that `kuorum why` finds, its YAML, the events of the object and its dependents, and
+ * the logs of its pods.
  */
 export async function explainObject(
   client: KubeClient,

@@ -6,7 +6,7 @@ import { closest } from '../../base/text/suggest.ts';
 import { findResource } from '../apply-objects.ts';
 import type { Target } from './types.ts';
 
-/** The API may serve the resource later, for example when its CustomResourceDefinition is there. */
+/** The API may serve the resource later, for example once its CustomResourceDefinition exists. */
 export class UnknownResourceError extends UserError {
   override name = 'UnknownResourceError';
 }
@@ -19,12 +19,12 @@ export interface FoundTarget {
 }
 
 /** Matches `deployments`, `deployment`, `Deployment`, `deploy`, and each with its group: `deployment.apps`. */
-function isCalled({ resource, kind, group, aliases }: DiscoveredResource, text: string): boolean {
+function matchesName({ resource, kind, group, aliases }: DiscoveredResource, text: string): boolean {
   const called = text.toLowerCase();
   return [resource, kind.toLowerCase(), ...aliases].some((name) => called === name || called === `${name}.${group}`);
 }
 
-/** Finds resources by the names that people use. It asks the API again when it does not know a name. */
+/** Finds resources by the names that people use. An unknown name triggers API discovery again. */
 export class ResourceNames {
   readonly #client: KubeClient;
   #known: readonly DiscoveredResource[] = [];
@@ -34,11 +34,11 @@ export class ResourceNames {
   }
 
   async find(text: string): Promise<ResourceRef> {
-    const known = this.#known.find((resource) => isCalled(resource, text));
+    const known = this.#known.find((resource) => matchesName(resource, text));
     if (known !== undefined) return known;
     const { resources } = await discoverResources(this.#client);
     this.#known = resources;
-    const found = resources.find((resource) => isCalled(resource, text));
+    const found = resources.find((resource) => matchesName(resource, text));
     if (found !== undefined) return found;
     const near = closest(text, [...new Set(resources.flatMap(({ resource, aliases }) => [resource, ...aliases]))]);
     throw new UnknownResourceError(

@@ -5,20 +5,20 @@ import type { ListOptions, Target } from './types.ts';
 export interface Sighting {
   /** undefined: it does not exist */
   readonly object?: KubeObject | undefined;
-  /** changes with each state of the object; `absent` without one, `unknown` if the API cannot tell */
+  /** changes with each state of the object; `absent` if it does not exist, `unknown` if the API cannot answer */
   readonly version: string;
   /** why there is no object */
   readonly absence?: string;
 }
 
-/** A test's process asks the cluster's process for these. */
+/** The calls that a test's process sends to the cluster's process. */
 export interface ObjectCalls {
   get(target: Target, namespace?: string): Promise<KubeObject>;
   list(resource: string, options: ListOptions): Promise<KubeObject[]>;
   patch(target: Target, change: object, namespace?: string): Promise<KubeObject>;
   setStatus(target: Target, status: object, namespace?: string): Promise<KubeObject>;
   delete(target: Target, namespace?: string): Promise<void>;
-  /** Resolves when the object's version is another one than `known`, or after `withinMs`. */
+  /** Resolves when the object's version differs from `known`, or after `withinMs`. */
   observe(target: Target, namespace: string | undefined, known: string, withinMs: number): Promise<Sighting>;
   /** Describes the object, its events and the logs of its pods. */
   explain(target: Target, namespace?: string): Promise<string>;

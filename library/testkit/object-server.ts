@@ -15,7 +15,7 @@ import type { ListOptions, Target } from './types.ts';
 const retryMs = 50;
 const pageItems = 500;
 
-/** Items of lists lack these fields. */
+/** Adds `apiVersion` and `kind`, which list items lack. */
 const typed = (object: KubeObject, ref: ResourceRef): KubeObject => ({
   apiVersion: apiVersionOf(ref),
   kind: ref.kind,
@@ -31,7 +31,7 @@ const describe = ({ ref, name, namespace }: FoundTarget): string =>
   `${ref.kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 
 /**
- * Serves the calls of a test that runs in another process. It keeps nothing between calls but the names of resources.
+ * Serves the calls of a test that runs in another process. Its only state is a cache of resource names.
  */
 export class ObjectServer implements ObjectCalls {
   readonly #client: KubeClient;
@@ -52,8 +52,8 @@ export class ObjectServer implements ObjectCalls {
   }
 
   async get(target: Target, namespace?: string): Promise<KubeObject> {
-    const { ref, name, namespace: place } = await this.#names.target(target, namespace);
-    return typed(await this.#client.resource(ref).get(name, place), ref);
+    const { ref, name, namespace: targetNamespace } = await this.#names.target(target, namespace);
+    return typed(await this.#client.resource(ref).get(name, targetNamespace), ref);
   }
 
   async list(resource: string, options: ListOptions): Promise<KubeObject[]> {
@@ -70,25 +70,25 @@ export class ObjectServer implements ObjectCalls {
 
   async patch(target: Target, change: object, namespace?: string): Promise<KubeObject> {
     const found = await this.#names.target(target, namespace);
-    const { ref, name, namespace: place } = found;
+    const { ref, name, namespace: targetNamespace } = found;
     const type = Array.isArray(change) ? 'json' : 'merge';
-    const stored = await this.#client.resource(ref).patch(name, type, change, place);
+    const stored = await this.#client.resource(ref).patch(name, type, change, targetNamespace);
     if (lacksStatus(stored, change)) this.#warn(`${describe(found)}: ${statusAdvice}`);
     return typed(stored, ref);
   }
 
   async setStatus(target: Target, status: object, namespace?: string): Promise<KubeObject> {
-    const { ref, name, namespace: place } = await this.#names.target(target, namespace);
+    const { ref, name, namespace: targetNamespace } = await this.#names.target(target, namespace);
     const write = (subresource: string): Promise<KubeObject> =>
-      this.#client.resource(ref).patch(name, 'merge', { status }, place, subresource);
+      this.#client.resource(ref).patch(name, 'merge', { status }, targetNamespace, subresource);
     // a custom resource without the subresource has its status in the object
     return typed((await ifFound(write('status'))) ?? (await write('')), ref);
   }
 
   async delete(target: Target, namespace?: string): Promise<void> {
-    const { ref, name, namespace: place } = await this.#names.target(target, namespace);
+    const { ref, name, namespace: targetNamespace } = await this.#names.target(target, namespace);
     try {
-      await this.#client.resource(ref).delete(name, place, { propagationPolicy: 'Background' });
+      await this.#client.resource(ref).delete(name, targetNamespace, { propagationPolicy: 'Background' });
     } catch (error) {
       if (!isNotFound(error) || isPathNotFound(error)) throw error;
     }
@@ -98,7 +98,7 @@ export class ObjectServer implements ObjectCalls {
     const deadline = systemClock.monotonicMs() + withinMs;
     const left = (): number => deadline - systemClock.monotonicMs();
     for (;;) {
-      const sighting = await this.#look(target, namespace, known, left);
+      const sighting = await this.#observeOnce(target, namespace, known, left);
       if (sighting.version !== known || left() <= 0) return sighting;
       await sleep(Math.max(0, Math.min(retryMs, left())));
     }
@@ -122,8 +122,13 @@ export class ObjectServer implements ObjectCalls {
     }
   }
 
-  /** Lists the object, and if it is as known, watches it until its next change. */
-  async #look(target: Target, namespace: string | undefined, known: string, left: () => number): Promise<Sighting> {
+  /** Lists the object. If its version is still `known`, watches it until its next change. */
+  async #observeOnce(
+    target: Target,
+    namespace: string | undefined,
+    known: string,
+    left: () => number,
+  ): Promise<Sighting> {
     try {
       const found = await this.#names.target(target, namespace);
       const gone: Sighting = { version: 'absent', absence: `${describe(found)} does not exist` };
@@ -144,7 +149,7 @@ export class ObjectServer implements ObjectCalls {
     }
   }
 
-  /** A resource may not be served yet, and an API server may be restarting. Other errors would stay. */
+  /** A resource may not be served yet, and an API server may be restarting. Other errors are permanent. */
   #absence(error: unknown): Sighting {
     const isBusy = error instanceof ApiError && (error.code === 0 || error.code >= 500 || isPathNotFound(error));
     if (!isBusy && !(error instanceof UnknownResourceError)) throw error;

@@ -6,7 +6,7 @@ const objectLinesMax = 60;
 /** Metadata that a reader of a failed test needs. managedFields alone would be longer than the rest. */
 const metadataShown = ['name', 'namespace', 'generation', 'deletionTimestamp', 'finalizers', 'labels', 'annotations'];
 
-/** The object as YAML, with the status first, because the end may be left out. */
+/** The object as YAML, with the status first, because the output may be truncated. */
 export function objectLines(object: KubeObject): string[] {
   const { apiVersion, kind, metadata, status, ...rest } = object as KubeObject & { status?: unknown };
   const shown = Object.entries(metadata ?? {}).filter(([field]) => metadataShown.includes(field));

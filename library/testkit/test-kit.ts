@@ -17,12 +17,12 @@ import type {
 } from './types.ts';
 
 const timeoutMsDefault = 30_000;
-/** A function may look at more than the object, so it is called again even if the object stays the same. */
+/** A condition function may depend on more than the object, so it is called again even if the object stays the same. */
 const recheckMs = 500;
 const pollMs = 50;
 
 /**
- * The object without what the cluster's process does not need, which also leaves out a user's functions and proxies.
+ * Reduces an object to the fields that the cluster's process needs. This also drops a user's functions and proxies.
  */
 const named = (target: Target): Target => {
   if (typeof target === 'string') return target;
@@ -58,7 +58,7 @@ const withDetails = (text: string, details: string): Error =>
   new Error(details === '' ? text : `${text}\n\n${details}`);
 
 /**
- * The helpers of a running cluster. `ask` reaches the process of the cluster, and `missing` runs the test's functions
+ * The helpers of a running cluster. `ask` calls the cluster's process, and `missing` runs the test's functions
  * here.
  */
 export class TestKit implements ObjectHelpers {
@@ -99,14 +99,14 @@ export class TestKit implements ObjectHelpers {
       object === undefined ? absence : missing(object, condition);
     const { seen, why } = await this.#follow(target, options, judge);
     if (why === undefined) return seen.object as Fetched<T>;
-    throw await this.#lateError(target, options, why);
+    throw await this.#timeoutError(target, options, why);
   }
 
   async waitUntilGone(target: Target, options: WaitOptions = {}): Promise<void> {
     checkOptions('waitUntilGone', options, waitOptions);
     const judge = (sighting: Sighting): Promise<string | undefined> => Promise.resolve(presence(sighting));
     const { why } = await this.#follow(target, options, judge);
-    if (why !== undefined) throw await this.#lateError(target, options, why);
+    if (why !== undefined) throw await this.#timeoutError(target, options, why);
   }
 
   async record(file: string): Promise<void> {
@@ -132,7 +132,7 @@ export class TestKit implements ObjectHelpers {
     }
   }
 
-  /** Judges each state of the object until one is right (`why` is undefined) or the time is over. */
+  /** Checks each state of the object until one matches (`why` is undefined) or the timeout expires. */
   async #follow(
     target: Target,
     { namespace, timeoutMs = timeoutMsDefault }: WaitOptions,
@@ -149,7 +149,7 @@ export class TestKit implements ObjectHelpers {
     }
   }
 
-  async #lateError(target: Target, options: WaitOptions, why: string): Promise<Error> {
+  async #timeoutError(target: Target, options: WaitOptions, why: string): Promise<Error> {
     const { namespace, timeoutMs = timeoutMsDefault } = options;
     const details = await this.#call('explain', named(target), namespace).catch(nothing);
     const reason = why.includes('\n') ? `\n${why}` : ` ${why}`;

@@ -1,4 +1,4 @@
-// The compiler is the judge here: `npm run ok types` fails if code of a user that once compiled no longer does.
+// These are compile-time checks: `npm run ok types` fails if user code that once compiled no longer does.
 import type { V1Deployment, V1ObjectMeta } from '@kubernetes/client-node';
 import t from 'tap';
 import { TestKit } from './test-kit.ts';
@@ -29,7 +29,7 @@ void t.test('generic wrappers can return T or Stored<T>', async (t) => {
   t.strictSame([await plain('deployment/web'), await stored('deployment/web')], [sent(), sent()]);
 });
 
-void t.test('a result takes parts of either type, and keeps the types of its other fields', async (t) => {
+void t.test('a result accepts parts of either type, and keeps the types of its other fields', async (t) => {
   const found = await cluster.get<V1Deployment>('deployment/web');
   const plain: V1ObjectMeta = { creationTimestamp: new Date(time) };
   const stored: Stored<V1ObjectMeta> = { creationTimestamp: time };

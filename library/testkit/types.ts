@@ -1,6 +1,9 @@
 // The build adds this file to the package's types, so it imports nothing.
 
-/** An object of the Kubernetes API. For exact types, name them: `cluster.get<V1Deployment>('deployment/web')`. */
+/**
+ * An object of the Kubernetes API.
+ * For an exact type, pass a type argument: `cluster.get<V1Deployment>('deployment/web')`.
+ */
 export interface KubernetesObject {
   readonly apiVersion: string;
   readonly kind: string;
@@ -22,7 +25,7 @@ export interface KubernetesObject {
   readonly [field: string]: any;
 }
 
-/** `T` as the API sends it: times are strings, also where the types of a client library say `Date`. */
+/** `T` as the API sends it: times are strings, even where the types of a client library say `Date`. */
 export type Stored<T> = T extends Date ? string : T extends object ? { [Field in keyof T]: Stored<T[Field]> } : T;
 
 // oxlint-disable-next-line typescript/no-explicit-any
@@ -75,14 +78,15 @@ export interface WaitOptions extends TargetOptions {
 export type Condition<T = KubernetesObject> = string | object | ((object: T) => unknown);
 
 /**
- * A refusal by the API. `code` is its HTTP status, such as 404, and `reason` that of Kubernetes, such as `NotFound`.
+ * An error from the API. `code` is its HTTP status, such as 404, and `reason` is the Kubernetes reason, such as
+ * `NotFound`.
  */
 export interface ApiFailure extends Error {
   readonly code: number;
   readonly reason: string;
 }
 
-/** Reads and changes objects, and waits for them. Errors of the API are of the type `ApiFailure`. */
+/** Reads and changes objects, and waits for them. API errors have the type `ApiFailure`. */
 export interface ObjectHelpers {
   get<T = KubernetesObject>(target: Target, options?: TargetOptions): Promise<Fetched<T>>;
   /** `list('pods')`, `list('books.example.com', { namespace: 'shop' })` */
@@ -99,8 +103,8 @@ export interface ObjectHelpers {
    */
   setStatus<T = KubernetesObject>(target: Target, status: object, options?: TargetOptions): Promise<Fetched<T>>;
   /**
-   * Resolves when the API has accepted the deletion. `waitUntilGone` waits for its end.
-   * An object that does not exist is no error.
+   * Resolves when the API has accepted the deletion. `waitUntilGone` waits for it to finish.
+   * Deleting an object that does not exist is not an error.
    */
   delete(target: Target, options?: TargetOptions): Promise<void>;
   /**

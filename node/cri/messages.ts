@@ -37,11 +37,11 @@ export interface ContainerFacts {
   readonly startedAtMs: number;
   readonly finishedAtMs: number;
   readonly exitCode: number;
-  /** why the container ended, if the exit code does not tell */
+  /** why the container ended, if the exit code does not explain it */
   readonly reason?: string;
   readonly message?: string;
   readonly user?: { readonly uid: number; readonly gid: number; readonly additionalGids?: readonly number[] };
-  /** the signal in CRI's numbers */
+  /** the stop signal, in CRI's numbering */
   readonly stopSignalNumber?: number;
 }
 

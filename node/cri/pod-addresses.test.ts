@@ -19,7 +19,7 @@ void t.test('PodAddresses reuses a free address last', (t) => {
   t.end();
 });
 
-void t.test('a pod without an address of one family takes none of the other', (t) => {
+void t.test('if one family’s range is full, no address of the other family is allocated', (t) => {
   const addresses = new PodAddresses('10.244.1.0/30,fd00::/64');
   t.strictSame(addresses.take(), ['10.244.1.2', 'fd00::2']);
   t.equal(addresses.take(), undefined);

@@ -1,16 +1,16 @@
 import { familyItems, IpBlock } from '../../base/net/ip-block.ts';
 
 const prefixBitsMin = 8;
-/** Enough for the range's own address, the gateway and one pod. */
+/** Enough for the network address, the gateway and one pod. */
 const hostBitsMin = 2;
-/** The most addresses to use of an IPv6 range, which has more than any node needs. */
+/** The maximum number of addresses to use from an IPv6 range, which has more than any node needs. */
 const countMax = 2 ** 30;
 
 /** Allocates the addresses of one range: always the next free one after the last. */
 class RangeAddresses {
   readonly #block: IpBlock;
   readonly #count: number;
-  /** the used addresses, numbered from the second after the range's own, because the first is the gateway */
+  /** the used addresses, by index. Index 0 is the network address + 2, because + 1 is the gateway */
   readonly #used = new Set<number>();
   #next = 0;
 
@@ -27,33 +27,33 @@ class RangeAddresses {
 
   take(): string | undefined {
     for (let i = 0; i < this.#count; i++) {
-      const place = (this.#next + i) % this.#count;
-      if (this.#used.has(place)) continue;
-      this.#use(place);
-      return this.#block.at(place + 2);
+      const index = (this.#next + i) % this.#count;
+      if (this.#used.has(index)) continue;
+      this.#use(index);
+      return this.#block.at(index + 2);
     }
     return undefined;
   }
 
   reserve(address: string): void {
-    const place = this.#placeOf(address);
-    if (place !== undefined) this.#use(place);
+    const index = this.#indexOf(address);
+    if (index !== undefined) this.#use(index);
   }
 
   release(address: string): void {
-    const place = this.#placeOf(address);
-    if (place !== undefined) this.#used.delete(place);
+    const index = this.#indexOf(address);
+    if (index !== undefined) this.#used.delete(index);
   }
 
-  #use(place: number): void {
-    this.#used.add(place);
-    this.#next = (place + 1) % this.#count;
+  #use(index: number): void {
+    this.#used.add(index);
+    this.#next = (index + 1) % this.#count;
   }
 
-  /** Returns undefined if the address is not one for pods of this range. */
-  #placeOf(address: string): number | undefined {
-    const place = Number(this.#block.offsetOf(address) ?? 0n) - 2;
-    return place >= 0 && place < this.#count ? place : undefined;
+  /** Returns undefined if the address is not a pod address of this range. */
+  #indexOf(address: string): number | undefined {
+    const index = Number(this.#block.offsetOf(address) ?? 0n) - 2;
+    return index >= 0 && index < this.#count ? index : undefined;
   }
 }
 

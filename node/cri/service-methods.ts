@@ -4,7 +4,7 @@ import type { CallContext, Method, ServerStream } from '../../wire/grpc/server.t
 import { criMethods } from './codec.ts';
 import type { ContainerEvent, CriMethodName, CriMethods } from './types.ts';
 
-/** The most events that may wait for a subscriber. After that, its stream ends, and it lists again. */
+/** The maximum number of queued events per subscriber. Beyond that, its stream ends, and it must relist. */
 const eventsQueuedMax = 10_000;
 
 export type CriHandlers = {
@@ -47,7 +47,7 @@ const streamedLists: Readonly<Record<string, readonly [CriMethodName, string]>> 
   StreamPodSandboxMetrics: ['ListPodSandboxMetrics', 'podMetrics'],
   StreamImages: ['ListImages', 'images'],
 };
-/** The most items in a message, so that no client refuses it for its size. */
+/** The maximum number of items per message, so that no client refuses a message as too large. */
 const itemsMax = 500;
 
 async function streamList(list: Handler, field: string, stream: ServerStream<unknown, object>): Promise<void> {

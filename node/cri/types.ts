@@ -43,7 +43,7 @@ export interface StatusResponse {
   features?: { supplementalGroupsPolicy?: boolean };
 }
 
-/** Maps `length` ids from `containerId` on to the host's ids from `hostId` on. */
+/** Maps `length` ids, starting at `containerId`, to host ids starting at `hostId`. */
 export interface IdMapping {
   hostId: number;
   containerId: number;
@@ -175,7 +175,7 @@ export interface Mount {
 export interface Device {
   containerPath: string;
   hostPath: string;
-  /** a combination of r, w and m (make) */
+  /** a combination of r, w and m (mknod) */
   permissions: string;
 }
 export interface LinuxContainerSecurityContext {
@@ -267,9 +267,9 @@ export interface Image {
   repoTags: string[];
   repoDigests: string[];
   size: number;
-  /** the number of the process' user */
+  /** the uid that the process runs as */
   uid?: Int64Value | null;
-  /** the user's name, if there is no number */
+  /** the user's name, if there is no uid */
   username?: string;
   pinned?: boolean;
 }

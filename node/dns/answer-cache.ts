@@ -1,7 +1,7 @@
 import { questionEnd } from './dns-message.ts';
 
 const answersMax = 10_000;
-/** The bytes of a record whose name is a pointer, by the types A and AAAA. */
+/** The size of a record whose name is a compression pointer, by record type (A and AAAA). */
 const recordBytes: Readonly<Record<number, number>> = { 1: 16, 28: 28 };
 
 /**

@@ -105,7 +105,7 @@ for (const [type, name, answer] of cases) {
   void t.test(`the cluster's DNS: ${type} ${name}`, async (t) => t.equal(await ask(type, name), answer));
 }
 
-void t.test('the addresses of a headless Service take turns', async (t) => {
+void t.test('the addresses of a headless Service rotate between answers', async (t) => {
   const name = 'DB.shop.svc.cluster.local';
   const answers = [await ask('A', name), await ask('A', name), await ask('A', name)];
   t.strictSame(answers, ['10.244.1.5 10.244.2.6', '10.244.2.6 10.244.1.5', '10.244.1.5 10.244.2.6']);
@@ -161,6 +161,6 @@ void t.test('an ExternalName that refers to itself gets an answer', async (t) =>
   t.match(await ask('A', 'loop.shop.svc.cluster.local'), /^(loop\.shop\.svc\.cluster\.local ?)+$/);
 });
 
-void t.test('a message that is no query gets SERVFAIL', async (t) => {
+void t.test('a message that is not a query gets SERVFAIL', async (t) => {
   t.equal((await dns(Buffer.from('000100000001000000000000ff', 'hex'))).readUInt8(3) & 15, 2);
 });

@@ -11,11 +11,14 @@ export interface ClusterDnsOptions {
   /** the domain, such as `cluster.local` */
   readonly domain: string;
   readonly source: NameSource;
-  /** resolves with false if the cluster's names are not known in time */
+  /** resolves with false if the cluster's names are not loaded in time */
   readonly ready: () => Promise<boolean>;
   /** answers for names outside the cluster */
   readonly outside: AnswerQuery;
-  /** where pods reach the shared ports of this machine. Without them, its names are outside the cluster */
+  /**
+   * the addresses at which pods reach this machine's shared ports.
+   * If absent, the machine's names are resolved as external names
+   */
   readonly machineAddresses?: readonly string[];
 }
 

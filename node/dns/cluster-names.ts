@@ -1,4 +1,4 @@
-/** Finds the names of a cluster by Kubernetes' DNS specification 1.1.0, with CoreDNS' names for pods. */
+/** Resolves cluster names according to Kubernetes' DNS specification 1.1.0, with CoreDNS' names for pods. */
 import { isIPv4, isIPv6 } from 'node:net';
 import type { SoaAnswer, SrvAnswer, StringAnswer, TxtAnswer } from 'dns-packet';
 import { formatIp } from '../../api/meta/ip.ts';
@@ -30,7 +30,7 @@ const version = '1.1.0';
 /** The time in seconds after which clients see changes. */
 export const ttl = 5;
 
-/** Tells resolvers not to remember missing names, because they may exist a moment later. */
+/** The SOA record. It tells resolvers not to cache missing names, because they may exist a moment later. */
 export const authority = (domain: string, seconds = 0): SoaAnswer => ({
   type: 'SOA',
   name: domain,
@@ -62,8 +62,8 @@ interface Place {
   readonly ports: EndpointSlice['ports'];
 }
 
-/** publishNotReadyAddresses makes endpoints ready in their slices. */
-function placesOf(slices: readonly EndpointSlice[]): Place[] {
+/** Returns the ready endpoints. With publishNotReadyAddresses, the slices already mark endpoints as ready. */
+function readyEndpointsOf(slices: readonly EndpointSlice[]): Place[] {
   return slices
     .filter(({ addressType }) => addressType !== 'FQDN')
     .flatMap(({ endpoints, ports }) =>
@@ -75,7 +75,7 @@ function placesOf(slices: readonly EndpointSlice[]): Place[] {
     );
 }
 
-/** A pod can be in several slices, each with other ports. */
+/** A pod can be in several slices, each with different ports. */
 const addressRecords = (name: string, addresses: readonly string[]): NameRecord[] =>
   [...new Set(addresses)].map((address) => addressRecord(name, address));
 
@@ -100,14 +100,14 @@ function portRecords(
   asked: string,
   own: string,
   service: Service,
-  places: readonly Place[],
+  readyEndpoints: readonly Place[],
   matches: PortFilter,
 ): NameRecord[] {
   if (!isHeadless(service)) {
     const ports = (service.spec?.ports ?? []).filter((port: ServicePort) => matches(port));
     return ports.map(({ port }) => srv(asked, own, port, ports.length));
   }
-  const targets = places.flatMap(({ host, ports }) =>
+  const targets = readyEndpoints.flatMap(({ host, ports }) =>
     (ports ?? []).flatMap((port) => (port.port !== undefined && matches(port) ? [{ host, port: port.port }] : [])),
   );
   // CoreDNS counts a pod with two addresses twice
@@ -128,20 +128,24 @@ function serviceNames(
     const data = (service.spec.externalName ?? '').replace(/\.$/, '');
     return labels.length === 0 && data !== '' ? [{ type: 'CNAME', name: asked, ttl, data }] : 'missing';
   }
-  const places = isHeadless(service) || labels.length === 1 ? placesOf(source.slicesOf(namespace, name)) : [];
-  const addresses = isHeadless(service) ? places.map(({ address }) => address) : clusterIps(service);
+  const readyEndpoints =
+    isHeadless(service) || labels.length === 1 ? readyEndpointsOf(source.slicesOf(namespace, name)) : [];
+  const addresses = isHeadless(service) ? readyEndpoints.map(({ address }) => address) : clusterIps(service);
   if (labels.length === 0) {
-    const records = [...addressRecords(asked, addresses), ...portRecords(asked, own, service, places, portFilter([]))];
+    const records = [
+      ...addressRecords(asked, addresses),
+      ...portRecords(asked, own, service, readyEndpoints, portFilter([])),
+    ];
     // as in CoreDNS, a headless Service without endpoints has no name
     return records.length === 0 ? 'missing' : records;
   }
   if (labels.length === 2) {
-    const records = portRecords(asked, own, service, places, portFilter(labels));
+    const records = portRecords(asked, own, service, readyEndpoints, portFilter(labels));
     return records.length === 0 ? 'missing' : records;
   }
   const [label = ''] = labels;
   if (labels.length === 1 && (label === '_tcp' || label === '_udp')) return [];
-  const hosts = labels.length === 1 ? places.filter(({ host }) => host.toLowerCase() === label) : [];
+  const hosts = labels.length === 1 ? readyEndpoints.filter(({ host }) => host.toLowerCase() === label) : [];
   return hosts.length === 0
     ? 'missing'
     : addressRecords(
@@ -176,11 +180,11 @@ function reverseNames(asked: string, address: string, domain: string, source: Na
   if (service !== undefined) return [pointer(nameIn(service.namespace, service.name))];
   const names = source.slicesAt(address).flatMap((slice) => {
     const own = nameIn(slice.metadata?.namespace, slice.metadata?.labels?.['kubernetes.io/service-name']);
-    return placesOf([slice]).flatMap((place) => (place.address === address ? [`${place.host}.${own}`] : []));
+    return readyEndpointsOf([slice]).flatMap((entry) => (entry.address === address ? [`${entry.host}.${own}`] : []));
   });
-  // clients take the first name, so a pod's own host name comes before one made of its address
-  const isMade = (name: string): number => Number(name.startsWith(`${hostOf({ addresses: [] }, address)}.`));
-  return names.length === 0 ? 'outside' : [...new Set(names)].sort((a, b) => isMade(a) - isMade(b)).map(pointer);
+  // clients take the first name, so a pod's own host name comes before one derived from its address
+  const isDerived = (name: string): number => Number(name.startsWith(`${hostOf({ addresses: [] }, address)}.`));
+  return names.length === 0 ? 'outside' : [...new Set(names)].sort((a, b) => isDerived(a) - isDerived(b)).map(pointer);
 }
 
 /** `name` comes from the query, without the final dot. */
@@ -206,7 +210,10 @@ export function findName(name: string, domain: string, source: NameSource): Foun
 
 const machineNames = ['host.kuorum.internal', 'host.docker.internal'];
 
-/** Answers this machine's names. With a search domain they are missing, so that a lookup needs no resolver outside. */
+/**
+ * Answers this machine's names.
+ * With a search domain appended they are `missing`, so that a lookup needs no external resolver.
+ */
 export function findMachine(name: string, addresses: readonly string[]): FoundName | undefined {
   const lower = name.toLowerCase();
   if (machineNames.includes(lower)) return addresses.map((address) => addressRecord(name, address));
@@ -228,11 +235,11 @@ export function targetAddresses(records: readonly NameRecord[], domain: string, 
   const service = source.service(namespace, name);
   if (host === undefined) return service === undefined ? [] : clusterIps(service).map((ip) => addressRecord(first, ip));
   const own = first.slice(host.length);
-  const places = grouped(placesOf(source.slicesOf(namespace, name)), (place) => place.host + own);
+  const readyEndpoints = grouped(readyEndpointsOf(source.slicesOf(namespace, name)), (entry) => entry.host + own);
   return [...targets].flatMap((target) =>
     addressRecords(
       target,
-      (places.get(target) ?? []).map(({ address }) => address),
+      (readyEndpoints.get(target) ?? []).map(({ address }) => address),
     ),
   );
 }

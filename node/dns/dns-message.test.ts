@@ -43,7 +43,7 @@ void t.test('failureOf answers the same question with SERVFAIL', (t) => {
   t.end();
 });
 
-void t.test('messageReader finds messages in any chunks', (t) => {
+void t.test('messageReader reassembles messages from chunks of any size', (t) => {
   const stream = Buffer.concat([framed(query), framed(withOpt), framed(query)]);
   for (const size of [1, 3, 30, stream.length]) {
     const found: Buffer[] = [];

@@ -2,7 +2,7 @@
 
 export const headerBytes = 12;
 export const typeOpt = 41;
-/** The size that every client accepts by UDP. */
+/** The size that every client accepts over UDP. */
 const plainBytesMax = 512;
 const flagTruncated = 0x02;
 const flagIsAnswer = 0x80;
@@ -16,7 +16,7 @@ export function withId(message: Buffer, id: number): Buffer {
   return copy;
 }
 
-/** Returns the end of a query's only question. Undefined if the message is no query. */
+/** Returns the end of a query's only question. Undefined if the message is not a query. */
 export function questionEnd(message: Buffer): number | undefined {
   if (message.length < headerBytes || message.readUInt16BE(4) !== 1) return undefined;
   let at = headerBytes;
@@ -31,7 +31,7 @@ export function questionEnd(message: Buffer): number | undefined {
 export const isQuery = (message: Buffer): boolean =>
   questionEnd(message) !== undefined && ((message[2] ?? 0) & flagIsAnswer) === 0;
 
-/** Returns the longest answer by UDP. EDNS sets it in the record after the question. */
+/** Returns the maximum size of a UDP answer. EDNS sets it in the record after the question. */
 export function answerBytesMax(query: Buffer): number {
   const end = questionEnd(query);
   const hasOpt =
@@ -64,8 +64,8 @@ export function framed(message: Buffer): Buffer {
   return frame;
 }
 
-/** Collects the chunks of a stream, and calls `take` with each complete message. */
-export function messageReader(take: (message: Buffer) => void): (chunk: Buffer) => void {
+/** Collects the chunks of a stream, and calls `onMessage` with each complete message. */
+export function messageReader(onMessage: (message: Buffer) => void): (chunk: Buffer) => void {
   let rest: Buffer = Buffer.alloc(0);
   return (chunk) => {
     rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
@@ -73,7 +73,7 @@ export function messageReader(take: (message: Buffer) => void): (chunk: Buffer) 
       const end = 2 + rest.readUInt16BE(0);
       const message = rest.subarray(2, end);
       rest = rest.subarray(end);
-      take(message);
+      onMessage(message);
     }
   };
 }

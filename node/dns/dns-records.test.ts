@@ -44,7 +44,7 @@ void t.test('withShortNames keeps the content in fewer bytes', (t) => {
   t.end();
 });
 
-void t.test('an answer that is too long for UDP keeps the records that fit, and is marked', (t) => {
+void t.test('an answer that is too long for UDP keeps the records that fit, and is marked as truncated', (t) => {
   const cases = [
     { name: 'all fits', count: 2, query: query(), answers: 2, isCut: false },
     { name: 'without EDNS', count: 20, query: query(), answers: 8, isCut: true },

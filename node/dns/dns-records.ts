@@ -46,27 +46,27 @@ function* recordsFrom(message: Buffer, start: number): Generator<PlacedRecord> {
 }
 
 class NamePointers {
-  readonly #places = new Map<string, number>();
+  readonly #offsets = new Map<string, number>();
 
   /**
-   * Remembers the name at `from` in `message`, which is at `at` in the new message. `bytes` is the length before a
-   * pointer.
+   * Records that the name at offset `from` in `message` has the offset `at` in the new message. `bytes` is the name's
+   * length up to its pointer.
    */
   note(message: Buffer, from: number, at: number, bytes = Infinity): void {
     const end = nameEnd(message, from);
     for (let label = from; message[label] !== 0 && label - from < bytes; label += (message[label] ?? 0) + 1) {
-      const place = at + label - from;
+      const offset = at + label - from;
       const rest = message.toString('latin1', label, end);
-      if (place <= pointedMax && !this.#places.has(rest)) this.#places.set(rest, place);
+      if (offset <= pointedMax && !this.#offsets.has(rest)) this.#offsets.set(rest, offset);
     }
   }
 
   /** Returns the name's first labels, and a pointer if the rest is known. */
   short(message: Buffer, from: number, end: number): Buffer {
     for (let label = from; message[label] !== 0; label += (message[label] ?? 0) + 1) {
-      const place = this.#places.get(message.toString('latin1', label, end));
-      if (place === undefined) continue;
-      const pointer = Buffer.from([pointerBits | (place >> 8), place & 0xff]);
+      const offset = this.#offsets.get(message.toString('latin1', label, end));
+      if (offset === undefined) continue;
+      const pointer = Buffer.from([pointerBits | (offset >> 8), offset & 0xff]);
       return Buffer.concat([message.subarray(from, label), pointer]);
     }
     return message.subarray(from, end);
@@ -86,7 +86,7 @@ export function withShortNames(message: Buffer): Buffer {
     const isWhole = name.length === record.type - record.start;
     names.note(message, record.start, at, isWhole ? name.length : name.length - pointerBytes);
     const data = record.type + fixedBytes;
-    // additional records are about the targets of SRV records, which may not be short themselves
+    // additional records repeat the targets of SRV records; the targets themselves must not be compressed
     if (message.readUInt16BE(record.type) === typeSrv) {
       names.note(message, data + 6, at + name.length + fixedBytes + 6);
     }
@@ -119,7 +119,7 @@ export function fitted(answer: Buffer, query: Buffer): Buffer {
   try {
     return cut(answer, bytesMax);
   } catch {
-    const short = emptyAnswer(answer); // a nameserver outside sent unreadable records
+    const short = emptyAnswer(answer); // an external nameserver sent unreadable records
     short.writeUInt8(short.readUInt8(2) | flagTruncated, 2);
     return short;
   }

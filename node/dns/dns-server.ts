@@ -17,7 +17,7 @@ export interface DnsServer {
 export const dnsPort = 53;
 const connectionsMax = 1000;
 const idleMs = 30_000;
-/** The most unread bytes for a client. */
+/** The maximum number of bytes buffered for a client that does not read. */
 const unreadBytesMax = 1024 * 1024;
 
 /** Answers the queries of a connection, each as soon as its answer is ready. */
@@ -90,17 +90,17 @@ async function listenTcp({ host, port }: Target, answer: AnswerQuery): Promise<D
   return { stop };
 }
 
-/** Starts a nameserver at all `places`, for UDP and TCP. The error names the place that is in use. */
-export async function startDnsServer(places: readonly Target[], answer: AnswerQuery): Promise<DnsServer> {
+/** Starts a nameserver on all given addresses, for UDP and TCP. The error names the address that is in use. */
+export async function startDnsServer(targets: readonly Target[], answer: AnswerQuery): Promise<DnsServer> {
   const servers: DnsServer[] = [];
   const stop = async (): Promise<void> => void (await Promise.all(servers.map((server) => server.stop())));
-  for (const place of places) {
+  for (const target of targets) {
     for (const listen of [listenUdp, listenTcp]) {
       try {
-        servers.push(await listen(place, answer));
+        servers.push(await listen(target, answer));
       } catch (error) {
         await stop();
-        throw new Error(`cannot listen on ${targetText(place)}: ${messageOf(error)}`, { cause: error });
+        throw new Error(`cannot listen on ${targetText(target)}: ${messageOf(error)}`, { cause: error });
       }
     }
   }

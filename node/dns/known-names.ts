@@ -68,7 +68,7 @@ export class KnownNames implements NameSource {
   readonly #factory: InformerFactory;
   readonly services: Informer<Service>;
   readonly #slices: Informer<EndpointSlice>;
-  /** resolves when all names are known */
+  /** resolves when all names are loaded */
   readonly synced: Promise<void>;
   isSynced = false;
   revision = 1;
@@ -90,7 +90,7 @@ export class KnownNames implements NameSource {
     this.synced = this.#factory.synced().then(() => void (this.isSynced = true));
   }
 
-  /** Resolves with false if the names are not known in time. */
+  /** Resolves with false if the names are not loaded in time. */
   async ready(): Promise<boolean> {
     if (this.isSynced) return true;
     let cancel = (): void => {};

@@ -7,7 +7,7 @@ import type { KubeClient, KubeObject } from '../../client/types.ts';
 import { KnownNames } from './known-names.ts';
 
 const count = 5000;
-/** they took 10.9 MB before equal parts were shared */
+/** without sharing equal parts, the names take 10.9 MB */
 const usedMbMax = 8.5;
 
 const metadata = (i: number): object => ({
@@ -39,7 +39,7 @@ const sliceOf = (i: number): object => ({
   endpoints: [{ addresses: ['10.9.9.1'], conditions: { ready: true } }],
 });
 
-/** Answers lists as a server does: each object has strings of its own. */
+/** Answers lists as a server does: objects share no strings. */
 const client = {
   resource: (ref: { resource: string }) => ({
     ref,

@@ -32,7 +32,7 @@ const slots = 20;
 const readyOf = ({ status }: Node) => status?.conditions?.filter(({ type }) => type === 'Ready');
 const portOf = ({ status }: Node): number => status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0;
 
-/** Keeps only the fields that show whether the node needs work. */
+/** Keeps only the fields that show whether the node needs an update. */
 const slimmed = (node: Node): Node => {
   const { name, uid, resourceVersion } = node.metadata ?? {};
   const { apiVersion, kind } = node;

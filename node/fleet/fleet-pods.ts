@@ -27,7 +27,7 @@ export interface FleetPodsOptions {
   readonly hostIps: readonly string[];
 }
 
-/** The number of concurrent requests, which does not make other clients wait. */
+/** The number of concurrent requests. It is low enough not to delay other clients. */
 const workers = 16;
 const byNode = 'node';
 
@@ -43,7 +43,7 @@ function isSettled(pod: Pod): boolean {
 
 /**
  * Keeps only the identity and the node of a settled pod, so that ten thousand pods need little memory.
- * Others lose the largest part that is never read.
+ * Other pods lose only managedFields, the largest unused field.
  */
 function slimmed(pod: Pod): Pod {
   if (!isSettled(pod)) return { ...pod, metadata: { ...pod.metadata, managedFields: undefined } };
@@ -75,8 +75,8 @@ export class FleetPods {
     this.#informer = options.factory.informer(pods, { fieldSelector: 'spec.nodeName!=', transform: slimmed });
     this.#informer.addIndex(byNode, ({ spec }) => [spec?.nodeName ?? '']);
     this.#informer.addHandlers({
-      added: (pod) => this.#look(pod),
-      updated: (_, pod) => this.#look(pod),
+      added: (pod) => this.#onPod(pod),
+      updated: (_, pod) => this.#onPod(pod),
       deleted: (pod) => {
         this.#times.forget(pod.metadata?.uid ?? '');
         this.#release(pod);
@@ -88,24 +88,24 @@ export class FleetPods {
   /** Starts after the first list, when the pods' addresses are known. */
   async start(): Promise<void> {
     await this.#informer.synced();
-    this.#queue.start((key) => this.#play(key));
+    this.#queue.start((key) => this.#reconcile(key));
   }
 
-  /** Returns the pod from memory. A settled pod has no definition there. */
+  /** Returns the pod from memory. The spec of a settled pod is not kept. */
   kept(namespace: string, name: string): Pod | undefined {
     return this.#informer.lister.get(name, namespace);
   }
 
   /** Called when the node works again. */
   wake(node: string): void {
-    for (const pod of this.#informer.lister.byIndex(byNode, node)) this.#look(pod);
+    for (const pod of this.#informer.lister.byIndex(byNode, node)) this.#onPod(pod);
   }
 
   stop(): Promise<void> {
     return this.#queue.stop();
   }
 
-  #look(pod: Pod): void {
+  #onPod(pod: Pod): void {
     if (isSlim(pod)) this.#times.forget(pod.metadata?.uid ?? '');
     const ips = reportedIps(pod);
     if (!ips.some((ip) => this.#options.hostIps.includes(ip))) this.#addressesOf(pod)?.reserve(ips);
@@ -128,7 +128,7 @@ export class FleetPods {
     this.#addresses.get(pod.spec?.nodeName ?? '')?.release(ips);
   }
 
-  #take(pod: Pod, addresses: PodAddresses): readonly string[] {
+  #allocate(pod: Pod, addresses: PodAddresses): readonly string[] {
     if (pod.spec?.hostNetwork === true) return addresses.gateways;
     const uid = pod.metadata?.uid ?? '';
     const known = reportedIps(pod);
@@ -138,7 +138,7 @@ export class FleetPods {
     return ips;
   }
 
-  async #play(key: string): Promise<{ requeueAfterMs: number } | void> {
+  async #reconcile(key: string): Promise<{ requeueAfterMs: number } | void> {
     const [namespace = '', name = ''] = key.split('/');
     const pod = this.#informer.lister.get(name, namespace);
     if (pod === undefined || isSlim(pod)) return undefined;
@@ -148,7 +148,7 @@ export class FleetPods {
     const correct = this.#times.of(uid ?? '');
     const nowMs = this.#options.clock.nowMs();
     const startedMs = Math.min(nowMs, correct('start', Date.parse(pod.status?.startTime ?? '')) || nowMs);
-    const ips = this.#take(pod, addresses);
+    const ips = this.#allocate(pod, addresses);
     if (pod.metadata?.deletionTimestamp === undefined) {
       const moment = podAt(pod, startedMs, nowMs, ips);
       await this.#write(pod, moment, false);

@@ -45,7 +45,7 @@ export class FleetServer {
     return this.#ports.get(name) ?? 0;
   }
 
-  /** Opens the ports. If the machine refuses so many, the nodes still work, but without `kubectl logs`. */
+  /** Opens the ports. If the machine does not allow that many, the nodes still work, but without `kubectl logs`. */
   async listen(): Promise<void> {
     this.#server.followCertificate();
     for (const name of this.#names) {

@@ -34,8 +34,8 @@ export interface Fleet {
 }
 
 /**
- * Starts many nodes with simulated pods in one process, to test schedulers, controllers and dashboards with thousands.
- * Pods start, end, crash, print and stop as on other simulated nodes, but have no volumes.
+ * Starts many nodes with simulated pods in one process, to test schedulers, controllers and dashboards with thousands
+ * of them. Pods start, end, crash, print and stop as on other simulated nodes, but have no volumes.
  */
 export async function startFleet(options: FleetOptions): Promise<Fleet> {
   const { client, log, dataDir, leaseMs, clock = systemClock } = options;

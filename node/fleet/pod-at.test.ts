@@ -102,7 +102,7 @@ void t.test('podAt computes a simulated pod’s state from its definition and st
   t.end();
 });
 
-void t.test('podAfterStop ends a pod with SIGTERM, or with SIGKILL when its grace is over', (t) => {
+void t.test('podAfterStop ends a pod with SIGTERM, or with SIGKILL when its grace period is over', (t) => {
   const ends = (annotation: string): unknown[] => {
     const pod = podOf({ containers: [{ name: 'c', image: 'nginx' }] }, { 'kuorum.dev/simulate': annotation });
     const { endMs, ...observed } = podAfterStop(pod, podAt(pod, 0, 1000, []), 1000, 31_000);

@@ -13,7 +13,7 @@ import { exitCodeSigkill, ownCommandOf, simulatedProcess } from '../simulator/si
 import type { SimulatedProcess } from '../simulator/simulated-process.ts';
 
 /**
- * Computes a simulated pod's state from its definition, its start and the time, so it needs no memory:
+ * Computes a simulated pod's state from its definition, its start and the time, so no state needs to be stored:
  *
  *     sh -c "sleep 5; exit 1", started at 0 s    →  at 3 s it runs; at 5 s it has restarted once; at 12 s it waits until 20 s
  */
@@ -22,7 +22,7 @@ export interface PodMoment {
   /** by container name */
   readonly restarts: ReadonlyMap<string, BackoffEntry>;
   readonly waiting: ReadonlyMap<string, Waiting>;
-  /** when it changes by itself; undefined for never */
+  /** the time of its next state change; undefined if there is none */
   readonly nextMs: number | undefined;
 }
 
@@ -36,7 +36,7 @@ interface Run {
 interface Runs {
   readonly last: Run;
   readonly previous: Run | undefined;
-  /** set if the container waits for its next try */
+  /** set if the container waits for a restart */
   readonly backoff: BackoffEntry | undefined;
   readonly nextMs: number | undefined;
 }
@@ -117,8 +117,8 @@ export function podAt(pod: Pod, startedMs: number, nowMs: number, ips: readonly 
   const waiting = new Map<string, Waiting>();
   const next: number[] = [];
   let index = 0;
-  /** returns the time of a final, successful end */
-  const play = (container: Container, fromMs: number): number | undefined => {
+  /** returns the exit time if the container's last run succeeded */
+  const simulate = (container: Container, fromMs: number): number | undefined => {
     const obstacle = obstacleOf(pod, container);
     index++;
     if (obstacle !== undefined) {
@@ -135,12 +135,12 @@ export function podAt(pod: Pod, startedMs: number, nowMs: number, ips: readonly 
   };
   let fromMs: number | undefined = startedMs;
   for (const container of pod.spec?.initContainers ?? []) {
-    const endedMs: number | undefined = play(container, fromMs);
+    const endedMs: number | undefined = simulate(container, fromMs);
     if (isSidecar(container)) continue;
     fromMs = endedMs;
     if (fromMs === undefined) break;
   }
-  if (fromMs !== undefined) for (const container of pod.spec?.containers ?? []) play(container, fromMs);
+  if (fromMs !== undefined) for (const container of pod.spec?.containers ?? []) simulate(container, fromMs);
   const sandbox = {
     id: idOf(pod, 0, 0),
     metadata: { name: pod.metadata?.name ?? '', namespace: '', uid: pod.metadata?.uid ?? '', attempt: 0 },
@@ -166,7 +166,7 @@ export function stopTimes(
   return { toldMs: Math.min(nowMs, deletedMs), killedMs: deletedMs + graceMs };
 }
 
-/** Returns the pod after SIGTERM and SIGKILL have ended its containers. Undefined while one still runs. */
+/** Returns the pod after SIGTERM and SIGKILL have ended its containers. `endMs` is when the last one exits. */
 export function podAfterStop(
   pod: Pod,
   { observed }: PodMoment,

@@ -57,7 +57,7 @@ class Answer {
     return items;
   }
 
-  /** Returns the pod with the current times of its deletion. */
+  /** Returns the pod with its current deletion timestamp and grace period. */
   #latest(pod: Pod): Pod | undefined {
     const { namespace = '', name = '', uid } = pod.metadata ?? {};
     const kept = this.#options.keptPod(namespace, name);

@@ -27,7 +27,7 @@ const readBytes = 1024 * 1024;
 
 const clean = (path: string): string => join('/', path).slice(1);
 
-/** The place of a file's content. */
+/** The location of a file's content. */
 interface Extent {
   readonly file: string;
   readonly start: number;
@@ -85,7 +85,7 @@ class FolderFiles extends Files {
 
 /**
  * Writes the contents of a tar archive into one file.
- * So no name in it can refer to a file outside, and many entries cost little.
+ * This way no entry name can escape to another path, and many entries are cheap.
  */
 class UnpackedFiles extends Files {
   readonly #file: string;
@@ -143,7 +143,9 @@ class UnpackedFiles extends Files {
   }
 }
 
-/** Opens a folder or an archive. It unpacks an archive below `workFolder` until the caller closes it. */
+/**
+ * Opens a folder or an archive. An archive is unpacked below `workFolder`, and stays there until the caller closes it.
+ */
 export async function openArchive(source: string | Readable, workFolder: string): Promise<ArchiveFiles> {
   return typeof source === 'string' ? openPath(source, workFolder) : unpacked('image', source, workFolder);
 }

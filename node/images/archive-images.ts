@@ -99,7 +99,7 @@ async function imagesOfDocker(files: ArchiveFiles, images: readonly DockerImage[
   );
 }
 
-/** Groups descriptors by image. Several with one name are its platforms. */
+/** Groups descriptors by image. Descriptors with the same name are the platform variants of one image. */
 const byName = (manifests: readonly Descriptor[], baseName: string): Map<string, Descriptor[]> =>
   grouped(manifests, (each) => nameIn(each, baseName) ?? (each.platform === undefined ? each.digest : ''));
 
@@ -144,6 +144,6 @@ export async function imagesIn(files: ArchiveFiles, platform: Platform): Promise
   if (images !== undefined) return imagesOfDocker(files, images);
   throw new ImageError(
     'invalid',
-    `${files.baseName} is no image archive: it has neither an index.json nor a manifest.json`,
+    `${files.baseName} is not an image archive: it has neither an index.json nor a manifest.json`,
   );
 }

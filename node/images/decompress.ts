@@ -7,7 +7,7 @@ import { systemClock } from '../../base/clock.ts';
 import { ImageError } from './image-error.ts';
 import { ZstdFrames } from './zstd-frames.ts';
 
-/** Large chunks, because each one waits for its turn on a busy machine. */
+/** Large chunks, because each chunk adds a scheduling delay on a busy machine. */
 const chunkSize = 1024 * 1024;
 
 type Compression = 'gzip' | 'zstd' | 'none';
@@ -16,7 +16,7 @@ type Compression = 'gzip' | 'zstd' | 'none';
 function compressionOf(start: Buffer): Compression {
   if (start[0] === 0x1f && start[1] === 0x8b) return 'gzip';
   const magic = start.length < 4 ? 0 : start.readUInt32LE(0);
-  // a frame to skip may come first (RFC 8878, section 3.1.2)
+  // a skippable frame may come first (RFC 8878, section 3.1.2)
   return magic === 0xfd2fb528 || (magic & 0xfffffff0) >>> 0 === 0x184d2a50 ? 'zstd' : 'none';
 }
 
@@ -44,7 +44,7 @@ async function* zstdInJavaScript(source: AsyncIterable<Buffer>): AsyncGenerator<
       decompress.push(piece);
       yield* out.filter(({ length }) => length > 0);
       out = [];
-      // let the process do other work between
+      // yield to the event loop between chunks
       await new Promise<void>((resolve) => systemClock.soon(resolve));
     }
   }
@@ -61,7 +61,10 @@ async function* chained(first: readonly Buffer[], rest: AsyncIterator<Buffer>): 
   for (let next = await rest.next(); next.done !== true; next = await rest.next()) yield next.value;
 }
 
-/** The content of a stream that may be compressed with gzip or zstd. Errors of the source end up in the result. */
+/**
+ * The content of a stream that may be compressed with gzip or zstd.
+ * Errors of the source are forwarded to the returned stream.
+ */
 export async function decompressed(source: Readable): Promise<Readable> {
   const chunks = source[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
   const first: Buffer[] = [];
@@ -83,7 +86,7 @@ export async function decompressed(source: Readable): Promise<Readable> {
   return out;
 }
 
-/** Converts errors of damaged data to one that users understand. */
+/** Converts an error caused by damaged data to one that users understand. */
 export function asDecompressionError(error: unknown): unknown {
   const { code, message } = error as { code?: unknown; message: string };
   const isOfData = typeof code === 'number' || (typeof code === 'string' && /^(Z_|ZSTD_)/.test(code));

@@ -1,6 +1,6 @@
 /**
  * Works on `limit` items at a time.
- * After a failure it starts no further ones, and rejects when the current ones have ended.
+ * After a failure it starts no more items, and rejects once the running ones have finished.
  */
 export async function eachAtMost<T>(
   limit: number,

@@ -17,7 +17,7 @@ const cannotMount = await run('unshare', [...namespaces, 'sh', '-c', mount]).the
 );
 
 void t.test(
-  'a full disk is named, leaves nothing behind, and smaller images still load',
+  'a load onto a full disk reports the cause, leaves nothing behind, and smaller images still load',
   { skip: cannotMount },
   async (t) => {
     const root = t.testdir();

@@ -8,8 +8,8 @@ interface Change {
 
 /**
  * Lets simultaneous changes of one process share a lease. Otherwise a hundred containers that start at once would wait
- * for it one by one. Changes may find things to delete. `takeAway` gets all those of a group, and its deletions run
- * after the lease.
+ * for it one by one. A change may return items to delete. `takeAway` receives those of the whole group, and its
+ * deletions run after the lease is released.
  */
 export class GroupedChanges {
   readonly #lease: string;

@@ -1,7 +1,7 @@
 export type ImageErrorCode =
   /** no such image, tag, blob or file */
   | 'not-found'
-  /** the registry needs credentials, or others */
+  /** the credentials for the registry are missing or wrong */
   | 'unauthorized'
   /** a temporary failure, so the request may succeed later */
   | 'unavailable'
@@ -25,7 +25,7 @@ export class ImageError extends Error {
   }
 }
 
-/** Converts the error of a full disk, and returns others unchanged. */
+/** Converts a disk-full error, and returns others unchanged. */
 export function asImageError(error: unknown): unknown {
   const { code, message } = error as NodeJS.ErrnoException;
   if (code !== 'ENOSPC' && code !== 'EDQUOT') return error;

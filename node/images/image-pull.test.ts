@@ -36,7 +36,7 @@ async function setup(t: Test, hosts: Readonly<Record<string, string>> = {}): Pro
 const blobRequests = ({ requests }: TestRegistry, digest: string): string[] =>
   requests.filter((line) => line.includes(`/blobs/${digest}`));
 
-void t.test('pull chooses this machine’s image from an index, and only missing layers', async (t) => {
+void t.test('pull chooses this machine’s image from an index, and downloads only missing layers', async (t) => {
   const { registry, store, root } = await setup(t);
   const image = makeImage([['base'], ['app']], { config: { Cmd: ['app'] } });
   const other = makeImage([['other']], { platform: { os: 'linux', architecture: 's390x' } });
@@ -73,7 +73,7 @@ void t.test('pulls of one image, and images that share a layer, share the downlo
   const two = makeImage([['base'], ['two']]);
   registry.putImage('one', one);
   registry.putImage('two', two);
-  // as another process would have it
+  // stands in for another process
   const second = await ImageStore.open(join(root, 'store'));
   const pulls = [store, store, second].flatMap((from) =>
     ['one', 'two'].map((tag) => from.pull(`${registry.host}/app:${tag}`)),
@@ -102,7 +102,7 @@ void t.test('a download continues after a broken connection', async (t) => {
     return true;
   };
   await store.pull(`${registry.host}/app`);
-  // a client that is late may lose the end of what was sent
+  // a slow client may lose the last bytes that were sent
   const offsets = ranges.map((range) => Number(/\d+/.exec(range)?.[0] ?? 0));
   t.equal(offsets.length, 4);
   t.strictSame(
@@ -326,7 +326,7 @@ void t.test('other processes see the progress of a pull', async (t) => {
   t.strictSame(await pullsUnderWay(join(root, 'store')), []);
 });
 
-void t.test('invalid answers end a pull with a reason, and leave nothing', async (t) => {
+void t.test('invalid answers end a pull with a reason, and leave no files behind', async (t) => {
   const { registry, store, root } = await setup(t);
   const digest = `sha256:${'a'.repeat(64)}`;
   const cases: Readonly<Record<string, [string | Buffer, { code: string; message: RegExp }]>> = {

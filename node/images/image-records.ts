@@ -4,7 +4,7 @@ import { systemClock } from '../../base/clock.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
 import { digestOf, hexOf } from './digest.ts';
 
-/** Refers to an image by a name or a container. */
+/** A reference from a name or a container to an image. */
 export interface ImageRecord {
   readonly name: string;
   /** digest of the image's config */
@@ -15,14 +15,14 @@ export interface ImageRecord {
   readonly holder?: string;
 }
 
-/** Some file systems give all changes within this time the same time of modification. */
+/** Some file systems give all changes within this interval the same mtime. */
 const sameTimeMs = 2000;
 
 /** Keeps each record in its own file, so that processes can write at the same time. */
 export class ImageRecords {
   readonly #folder: string;
   readonly #isDurable: boolean;
-  /** the last result of `list`, until the folder changes. Kubelets list the images again and again */
+  /** the last result of `list`, until the folder changes. Kubelets list the images frequently */
   #known: { readonly records: ImageRecord[]; readonly changedNs: bigint } | undefined;
 
   /** `isDurable` means that records survive a power failure. */

@@ -252,7 +252,7 @@ void t.test('leftovers of killed processes are deleted after a day', async (t) =
   );
 });
 
-void t.test('load names the fault of other files', async (t) => {
+void t.test('load explains why a file is not an image archive', async (t) => {
   const root = t.testdir({ text: 'x'.repeat(2000), empty: '', folder: {} });
   const store = await ImageStore.open(join(root, 'store'));
   await writeFile(join(root, 'files.tar'), tarOf({ path: 'hello', content: 'x' }));
@@ -293,7 +293,7 @@ void t.test('pull keeps an image from a file, unless it is forced', async (t) =>
   t.equal((await store.pull(name)).id, digestOf(theirs.config));
 });
 
-void t.test('images of a deleted node’s containers are free again', async (t) => {
+void t.test('the images of a deleted node’s containers are released', async (t) => {
   const root = t.testdir({ 'node-1': {}, 'node-2': {} });
   const archive = join(root, 'images.tar');
   const images = ['one', 'two'].map((name) => ({ image: makeImage([['base'], [name]]), tags: [name] }));
@@ -327,7 +327,7 @@ void t.test('prune deletes the remains of interrupted pulls, but not those of cu
   t.strictSame(await readdir(incoming ?? ''), ['growing']);
 });
 
-void t.test('load refuses an archive with too many entries of any kind, and leaves nothing', async (t) => {
+void t.test('load refuses an archive with too many entries of any kind, and leaves no files behind', async (t) => {
   const root = t.testdir();
   const store = await ImageStore.open(root);
   for (const path of ['file', 'folder/']) {

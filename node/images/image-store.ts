@@ -68,9 +68,9 @@ export interface PullOptions {
 
 const layersAtOnce = 3;
 const defaultRules = { unpackedBytesMax: 64 * 1024 ** 3, entriesMax: 2_000_000 };
-/** The most tries if layers disappear because another image is removed at the same time. */
+/** The maximum number of attempts if layers disappear because another image is removed at the same time. */
 const attemptsMax = 5;
-/** An active download writes more often. */
+/** A download that has not written for this long is considered abandoned. */
 const silentMs = 60_000;
 
 function asId(reference: string): string | undefined {
@@ -86,7 +86,7 @@ export class ImageStore {
   readonly #names: ImageRecords;
   readonly #uses: ImageRecords;
   readonly #lease: string;
-  /** the changes of the records */
+  /** batches the changes to the records */
   readonly #changes: GroupedChanges;
   readonly #hostsFolders: readonly string[];
   readonly #holder: string | undefined;
@@ -110,7 +110,7 @@ export class ImageStore {
     this.#names = new ImageRecords(join(folder, 'names'), true);
     this.#uses = new ImageRecords(join(folder, 'uses'), false);
     this.#lease = join(folder, 'leases', 'records');
-    this.#changes = new GroupedChanges(this.#lease, (found) => this.#takeAwayUnneeded(found));
+    this.#changes = new GroupedChanges(this.#lease, (found) => this.#detachUnneeded(found));
   }
 
   static async open(folder: string, options: ImageStoreOptions = {}): Promise<ImageStore> {
@@ -153,7 +153,7 @@ export class ImageStore {
 
   /**
    * Loads all images from an archive of `docker save` or `podman save`, or from an OCI layout as an archive or folder.
-   * Archives may be compressed. `name` is a further name for an archive with one image.
+   * Archives may be compressed. `name` is an additional name for an archive with one image.
    */
   async load(source: string | Readable, name?: string): Promise<StoredImage[]> {
     const files = await openArchive(source, join(this.folder, 'incoming'));
@@ -214,7 +214,7 @@ export class ImageStore {
       for (const { name, image } of await this.#names.list()) if (ids.has(image)) await this.#names.remove(name);
       return [...ids];
     });
-    const orphans = await withLease(this.#lease, () => this.#takeAwayUnneeded(new Set(), 0));
+    const orphans = await withLease(this.#lease, () => this.#detachUnneeded(new Set(), 0));
     for (const deletion of orphans) await deletion();
     await this.#layers.removeInterrupted();
     const incoming = join(this.folder, 'incoming');
@@ -264,7 +264,7 @@ export class ImageStore {
     return new Set((await this.#uses.list()).map(({ image }) => image));
   }
 
-  /** Frees the images of nodes whose folder was deleted. */
+  /** Releases the images of nodes whose folder was deleted. */
   async #releaseAbandoned(): Promise<void> {
     const isGone = (error: NodeJS.ErrnoException): boolean => error.code === 'ENOENT';
     for (const { name, holder } of await this.#uses.list()) {
@@ -363,7 +363,7 @@ export class ImageStore {
     return diffIds;
   }
 
-  async #takeAwayUnneeded(candidates: ReadonlySet<string>, orphanAgeMs?: number): Promise<(() => Promise<void>)[]> {
+  async #detachUnneeded(candidates: ReadonlySet<string>, orphanAgeMs?: number): Promise<(() => Promise<void>)[]> {
     const records = [...(await this.#names.list()), ...(await this.#uses.list())];
     const needed = new Set(records.map(({ image }) => image));
     const unneeded = [...candidates].filter((id) => !needed.has(id));

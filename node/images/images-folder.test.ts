@@ -1,7 +1,7 @@
 import t from 'tap';
 import { imagesFolder } from './images-folder.ts';
 
-void t.test('imagesFolder is one for each user, unless KUORUM_IMAGES names another', (t) => {
+void t.test('imagesFolder returns a per-user folder, unless KUORUM_IMAGES overrides it', (t) => {
   const cases: [string, NodeJS.ProcessEnv, boolean][] = [
     ['/var/lib/kuorum/images', { HOME: '/root', XDG_DATA_HOME: '/data' }, true],
     ['/home/ann/.local/share/kuorum/images', { HOME: '/home/ann' }, false],

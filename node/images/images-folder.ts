@@ -3,7 +3,7 @@ import { chmod, mkdir, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 
-/** True for the machine's root. Ordinary users also have uid 0 in their own namespace. */
+/** True for the host's root user. Ordinary users also have uid 0 in their own namespace. */
 function isRoot(): boolean {
   if (process.getuid?.() !== 0) return false;
   try {
@@ -26,8 +26,8 @@ export function imagesFolder(
 const parts = ['blobs', 'layers', 'leases', 'names', 'uses', 'incoming'];
 
 /**
- * Creates a store's folders, or closes existing ones to other users, who could read private images and run their
- * set-uid programs. A folder that the user has chosen may hold other things, so it keeps its own mode.
+ * Creates a store's folders, or makes existing ones private, because other users could otherwise read private images
+ * and run their set-uid programs. A folder that the user has chosen may hold other things, so it keeps its own mode.
  */
 export async function makeStoreFolders(store: string): Promise<void> {
   const own = [...(store.endsWith('/kuorum/images') ? [store] : []), ...parts.map((name) => join(store, name))];

@@ -6,8 +6,8 @@ import { TarParser } from './tar-parser.ts';
 
 export interface LayerRules {
   /**
-   * The namespace of overlayfs's extended attributes: `user` for mounts without the rights of the machine's root, who
-   * alone can create device files.
+   * The namespace of overlayfs's extended attributes: `user` for mounts without root privileges on the host.
+   * Only the host's root can create device files.
    */
   readonly overlayAttributes: 'trusted' | 'user';
   /** If false, all files belong to the current user, and folders stay writable for their owner. */
@@ -27,11 +27,11 @@ export interface LowerLink {
 const whiteoutPrefix = '.wh.';
 const opaqueMark = '.wh..wh..opq';
 const noAttributes: ReadonlyMap<string, string> = new Map();
-/** The least disk space of a file. */
+/** The minimum disk space that a file uses. */
 const fileBytesMin = 4096;
-/** The most symbolic links in a path, as in Linux. */
+/** The maximum number of symbolic links in a path, as in Linux. */
 export const linksMax = 40;
-/** Each of them costs a process. */
+/** Each hard link to a lower layer costs one child process. */
 const lowerLinksMax = 10_000;
 const pathBytesMax = 4096;
 
@@ -95,7 +95,7 @@ export class LayerEntries {
     return [...this.#undeclared].map(asText);
   }
 
-  /** The hard links that the new archive lacks. Those whose folder was replaced later do not count. */
+  /** The hard links that the new archive lacks. Links whose folder was replaced later are excluded. */
   get lowerLinks(): LowerLink[] {
     return [...this.#lowerLinks]
       .filter(([path]) => parentsOf(path).every((parent) => this.#seen.get(parent) !== undefined))
@@ -203,7 +203,7 @@ export class LayerEntries {
     return true;
   }
 
-  /** Drops the attributes of overlayfs, by which a layer could refer to others. */
+  /** Drops overlayfs attributes, which a layer could use to refer to other layers. */
   #attributes({ type, attributes }: TarHeader): ReadonlyMap<string, string> {
     if (attributes.size === 0 || type !== '0' || !this.#rules.keepsOwnership) return noAttributes;
     const capability = attributes.get('security.capability');
@@ -221,7 +221,7 @@ export class LayerEntries {
       this.#makeOpaque(parent, out);
       return;
     }
-    // overlayfs does not need AUFS' other marks
+    // overlayfs does not need AUFS' other markers
     if (name.startsWith('.wh..wh.')) return;
     const hidden = name.slice(whiteoutPrefix.length);
     if (hidden === '' || hidden === '.' || hidden === '..')

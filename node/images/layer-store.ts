@@ -101,7 +101,7 @@ export class LayerStore {
     return stack;
   }
 
-  /** Adds the layers that stand for the hard links of an image's unpacked layers; see lower-links.ts. */
+  /** Adds the layers of copies that replace an image's hard links to lower layers; see lower-links.ts. */
   async ensureCopies(diffIds: readonly string[]): Promise<void> {
     for (const [i, id] of copiesIdsOf(diffIds).entries()) {
       const links = (await this.#factsOf(diffIds[i] ?? ''))?.lowerLinks;
@@ -200,7 +200,7 @@ export class LayerStore {
     }
   }
 
-  /** Returns the diff ids of layers that are older than a day. Without an image by now, they will never get one. */
+  /** Returns the diff ids of layers that are older than a day. If no image uses them by now, none ever will. */
   async old(ageMs?: number): Promise<string[]> {
     const names = await abandonedIn(this.#folder, ageMs);
     return names.filter((name) => !name.startsWith('.')).map((name) => `sha256:${name}`);

@@ -12,7 +12,7 @@ const retryMs = 50;
  */
 export const untouchedMs = (mtimeMs: number): number => Math.abs(machineTimeMs(systemClock) - mtimeMs);
 
-/** True if a living process holds the lease. */
+/** True if a running process holds the lease. */
 export async function isHeld(path: string): Promise<boolean> {
   const lease = await stat(path).catch(() => undefined);
   return lease !== undefined && untouchedMs(lease.mtimeMs) < staleMs;
@@ -36,8 +36,8 @@ async function take(path: string, owner: string): Promise<boolean> {
 
 /**
  * Runs `work` while no other process holds the same lease file. Processes in different pid and network namespaces share
- * the store, so the file's time shows whether its owner lives. After a long pause, an owner may continue at the same
- * time as its successor, which `work` must tolerate.
+ * the store, so the file's mtime shows whether its owner is alive.
+ * After a long pause, an owner may continue at the same time as its successor, which `work` must tolerate.
  */
 export async function withLease<T>(path: string, work: () => Promise<T>): Promise<T> {
   const owner = randomBytes(8).toString('hex');

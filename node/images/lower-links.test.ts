@@ -17,7 +17,7 @@ async function loader(root: string) {
   return { store, load };
 }
 
-void t.test('a hard link to a lower layer gets the file that its own image has there', async (t) => {
+void t.test('a hard link to a lower layer resolves to the file that its own image has at that path', async (t) => {
   const root = t.testdir();
   const { store, load } = await loader(root);
   const upper = [
@@ -41,7 +41,7 @@ void t.test('a hard link to a lower layer gets the file that its own image has t
     t.equal(await readFile(join(own, 'replaced'), 'utf8'), 'own');
   }
   await store.prune();
-  t.equal((await store.resolve('two:1'))?.layers.length, 4, 'the copies are no orphans');
+  t.equal((await store.resolve('two:1'))?.layers.length, 4, 'the copies are not orphans');
   for (const name of ['one', 'two']) await store.remove(`${name}:1`);
   const left = (await store.list()).map(({ layers }) => layers.length);
   t.equal(
@@ -65,7 +65,7 @@ void t.test('a hard link is refused unless it names a file of the image', async 
     loop: [[symlinkTo('a', 'a')]],
   };
   for (const [name, lower] of Object.entries(cases)) {
-    const wanted = { code: 'invalid', message: /^b is a hard link to a\/secret, which is no file of the image$/ };
+    const wanted = { code: 'invalid', message: /^b is a hard link to a\/secret, which is not a file of the image$/ };
     await t.rejects(load(name, [...lower, [hardLinkTo('b', 'a/secret')]]), wanted, name);
   }
 });

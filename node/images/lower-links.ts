@@ -1,7 +1,7 @@
 /**
- * A layer may have a hard link to a file of a lower layer. Images share their layers and put other ones below them, so
- * such a link cannot be a part of its layer. The layer lists it, and a small layer above it, which belongs to the whole
- * stack, has a copy of the file:
+ * A layer may have a hard link to a file of a lower layer. Images that share this layer may have different layers below
+ * it, so the link cannot be stored in the layer itself. The layer lists it, and a small layer above it, which belongs
+ * to the whole stack, has a copy of the file:
  *
  *     copies   bin/ls          named by the ids of all layers below it
  *     upper    (bin/ls → bin/busybox in layer.json)
@@ -19,7 +19,7 @@ import type { LayerRules, LowerLink } from './layer-entries.ts';
 
 const run = promisify(execFile);
 
-/** Returns the id that the layer of copies above each layer has, if it needs one. */
+/** For each layer, returns the id for the layer of copies above it, whether or not it needs one. */
 export function copiesIdsOf(diffIds: readonly string[]): string[] {
   let below = '';
   return diffIds.map((diffId) => (below = digestOf(Buffer.from(`copies ${below} ${diffId}`))));
@@ -93,7 +93,7 @@ export async function copyOriginals(
   for (const { path, original } of links) {
     const found = await findInLayers(original, lower.toReversed());
     if (found === undefined || !(found.stats.isFile() || found.stats.isSymbolicLink()))
-      throw new ImageError('invalid', `${path} is a hard link to ${original}, which is no file of the image`);
+      throw new ImageError('invalid', `${path} is a hard link to ${original}, which is not a file of the image`);
     const copy = copies.get(found.path);
     if (copy === undefined) sizeBytes += found.stats.size;
     if (sizeBytes > unpackedBytesMax)

@@ -42,7 +42,7 @@ export interface ImageDescription {
   readonly diffIds: readonly string[];
 }
 
-/** The most bytes of a manifest, index or image config. Registries refuse larger manifests, too. */
+/** The maximum size of a manifest, index or image config. Registries refuse larger manifests, too. */
 export const documentBytesMax = 4 * 1024 * 1024;
 const layersMax = 500;
 
@@ -102,7 +102,7 @@ const isOfImage = ({ platform }: Descriptor): boolean => platform === undefined 
 
 /**
  * Returns the images of an index that can run on this platform, the best first.
- * If there is none, the error names the existing platforms.
+ * If there is none, the error lists the available platforms.
  */
 export function choosePlatform(manifests: readonly Descriptor[], wanted: Platform, image: string): Descriptor[] {
   const images = manifests.filter(isOfImage);

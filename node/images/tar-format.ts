@@ -1,7 +1,7 @@
 import { ImageError } from './image-error.ts';
 
 export const blockBytes = 512;
-/** The most bytes for the names and attributes of one entry, far more than any file system accepts. */
+/** The maximum size of the names and attributes of one entry, far more than any file system accepts. */
 export const extensionBytesMax = 1024 * 1024;
 
 /** An entry's header with its extensions. Strings are latin1, so that names in any encoding keep their bytes. */

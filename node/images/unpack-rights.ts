@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { idsAsRoot, waysToRoot } from '../namespaces/as-root-of-user.ts';
+import { idsAsRoot, asRootMethods } from '../namespaces/as-root-of-user.ts';
 import type { LayerRules } from './layer-entries.ts';
 
 export type UnpackRights = Pick<LayerRules, 'keepsOwnership' | 'overlayAttributes' | 'asRoot'>;
@@ -27,11 +27,11 @@ export function rightsOf(
   };
 }
 
-async function lookForRights(): Promise<UnpackRights> {
+async function detectRights(): Promise<UnpackRights> {
   if (process.platform !== 'linux') return rightsOf(-1, '');
   const own = rightsOf();
   if (own.keepsOwnership || process.getuid?.() === 0) return own;
-  for (const asRoot of Object.values(waysToRoot())) {
+  for (const asRoot of Object.values(asRootMethods())) {
     const inside = rightsOf(0, await idsAsRoot(asRoot));
     if (inside.keepsOwnership) return { ...inside, asRoot };
   }
@@ -41,4 +41,4 @@ async function lookForRights(): Promise<UnpackRights> {
 let found: Promise<UnpackRights> | undefined;
 
 /** Returns the best rights for this process. Like nodes, ordinary users have subordinate ids in a user namespace. */
-export const findRights = (): Promise<UnpackRights> => (found ??= lookForRights());
+export const findRights = (): Promise<UnpackRights> => (found ??= detectRights());

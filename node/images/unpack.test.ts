@@ -18,7 +18,7 @@ const run = promisify(execFile);
 const isRoot = process.getuid?.() === 0;
 const rules: LayerRules = { ...rightsOf(), unpackedBytesMax: 10_000_000, entriesMax: 1000 };
 
-/** in pieces that end anywhere */
+/** splits the archive into chunks that ignore block boundaries */
 function* pieces(archive: Buffer, bytes = 700): Generator<Buffer> {
   for (let at = 0; at < archive.length; at += bytes) yield archive.subarray(at, at + bytes);
 }
@@ -32,7 +32,7 @@ async function folderIn(root: string, name: string): Promise<string> {
 }
 
 void t.test(
-  'unpackLayer keeps names, modes, times and links, and tells the digest of the uncompressed archive',
+  'unpackLayer keeps names, modes, times and links, and returns the digest of the uncompressed archive',
   async (t) => {
     const long = `${'deep/'.repeat(30)}${'name'.repeat(30)}`;
     const archive = tarOf(
@@ -70,7 +70,7 @@ void t.test(
 );
 
 void t.test(
-  'unpackLayer reads zstd archives, with frames to skip and several frames',
+  'unpackLayer reads zstd archives, with skippable frames and several frames',
   { skip: lacking('zstd') },
   async (t) => {
     const root = t.testdir();
@@ -180,7 +180,7 @@ void t.test('unpackLayer follows a layer’s own links, and adds missing folders
   t.strictSame(await Promise.all(modes), [0o755, 0o755, 0o755, 0o750]);
 });
 
-void t.test('unpackLayer skips devices, which only the machine’s root can create', async (t) => {
+void t.test('unpackLayer skips devices, which only the host’s root can create', async (t) => {
   const folder = t.testdir();
   const device = { path: 'null', type: '3', deviceMajor: 1, deviceMinor: 3 };
   await unpack(tarOf(device, hardLinkTo('same', 'null'), { path: 'file' }), folder, { overlayAttributes: 'user' });
@@ -219,7 +219,7 @@ void t.test('unpackLayer never writes outside its folder', async (t) => {
   t.notOk((await readdir(root)).includes('new'));
 });
 
-void t.test('unpackLayer refuses damaged and oversized layers by name', async (t) => {
+void t.test('unpackLayer refuses damaged and oversized layers with a specific error', async (t) => {
   const root = t.testdir();
   const archive = tarOf({ path: 'a', content: 'x'.repeat(5000) }, { path: 'b', content: 'y' });
   const cases: readonly [string, Buffer, Partial<LayerRules>, { code: string; message: RegExp }][] = [

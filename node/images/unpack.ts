@@ -9,12 +9,12 @@ import type { LayerRules, LowerLink } from './layer-entries.ts';
 
 const complaintBytesMax = 4096;
 
-/** The tar of BusyBox cannot set extended attributes, and that of BSD has other options. */
+/** BusyBox tar cannot set extended attributes, and BSD tar has different options. */
 const hasGnuTar = (): boolean => String(spawnSync('tar', ['--version']).stdout).includes('GNU tar');
 
 function tarError(complaint: string, code: unknown): ImageError {
   const [first = `tar ended with ${String(code)}`] = complaint.trim().split('\n');
-  // tar gives no reason if the disk accepted a part of a block
+  // tar gives no reason after a partial write of a block
   if (/No space left|quota exceeded|Wrote only/.test(complaint)) {
     return new ImageError('no-space', `no space left to unpack the layer: ${first}`);
   }
@@ -36,7 +36,7 @@ function tarError(complaint: string, code: unknown): ImageError {
 
 function startTar(
   folder: string,
-  { keepsOwnership, asRoot = (words) => words }: LayerRules,
+  { keepsOwnership, asRoot = (argv) => argv }: LayerRules,
 ): { stdin: NodeJS.WritableStream; failure: Promise<ImageError | undefined> } {
   const owner = keepsOwnership ? '--same-owner' : '--no-same-owner';
   const attributes = ['--xattrs', '--xattrs-include=*'];
@@ -78,7 +78,7 @@ export async function unpackLayer(source: Readable, folder: string, rules: Layer
     for await (const chunk of chunks) {
       hash.update(chunk);
       const blocks = entries.push(chunk);
-      // join the blocks of many small files to one write
+      // join the blocks of many small files into one write
       if (blocks.length > 0) yield Buffer.concat(blocks);
     }
     yield Buffer.concat(entries.end());

@@ -92,7 +92,7 @@ export class ZstdFrames {
     if (head.length < 3) return undefined;
     const block = head.readUIntLE(0, 3);
     const kind = (block >> 1) & 3;
-    // a run of any length stores one byte
+    // an RLE block stores one byte, whatever its length
     this.#skip = kind === 1 ? 1 : block >> 3;
     if ((block & 1) === 1) {
       this.#inFrame = false;

@@ -15,7 +15,7 @@ const mounting: Partial<PodSpec> = {
 };
 
 for (const seed of [1, 2, 3, 4]) {
-  void t.test(`a wall clock that is set neither shortens nor extends the waits of pods, seed ${seed}`, async (t) => {
+  void t.test(`a wall clock jump neither shortens nor extends the timers of pods, seed ${seed}`, async (t) => {
     const random = seededRandom(seed);
     const time = jumpingClock();
     const { server, create, get, phase, condition, reasons } = await startNode(t, { clock: time.clock });

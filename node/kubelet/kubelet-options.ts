@@ -38,7 +38,7 @@ export interface KubeletOptions {
   /** the folder for pods' volumes and logs, and the embedded runtime's state */
   readonly dataDir: string;
   /**
-   * `/var/log`, if the node shows the logs of its pods there in `pods`. The kubelet then keeps links in `containers`
+   * `/var/log`, if the node exposes the logs of its pods there in `pods`. The kubelet then keeps links in `containers`
    */
   readonly nodeLogs?: string;
   /**
@@ -48,9 +48,9 @@ export interface KubeletOptions {
   readonly sharedVolumesFolder?: string;
   /** names the nodes that share that folder, if other nodes of the cluster share another one */
   readonly sharedVolumesGroup?: string | undefined;
-  /** the range of this node's pods; by default the node's spec.podCIDR */
+  /** the IP range of this node's pods; by default the node's spec.podCIDR */
   readonly podCidr?: string;
-  /** replaces the machine's resources, by name */
+  /** overrides the machine's capacity, by resource name */
   readonly capacity?: Readonly<Record<string, string>>;
   /** returns the pod as this node runs it */
   readonly adaptPod?: (pod: Pod) => Pod;
@@ -60,7 +60,7 @@ export interface KubeletOptions {
   readonly untilUnused?: (pod: Pod) => Promise<void>;
   readonly clusterDns?: readonly string[];
   readonly clusterDomain?: string;
-  /** unsafe kernel settings that pods may change: names, or beginnings followed by `*` */
+  /** unsafe kernel settings that pods may change: names, or prefixes followed by `*` */
   readonly allowedUnsafeSysctls?: readonly string[];
   /** how often to check the status; default 10 s. It is written after changes, and every five minutes */
   readonly statusUpdateMs?: number;

@@ -52,7 +52,7 @@ void t.test('a pod becomes Running and Ready in well under a second', async (t) 
     return systemClock.monotonicMs() - startedMs;
   };
   let fastestMs = await readyAfterMs('a');
-  // a busy machine makes one pod slow, a slow kubelet all of them
+  // a busy machine may delay one pod, but a slow kubelet delays all of them
   for (let i = 0; i < 5 && fastestMs >= 1000; i++) fastestMs = Math.min(fastestMs, await readyAfterMs(`a${i}`));
   t.ok(fastestMs < 1000, `${Math.round(fastestMs)} ms`);
   const { status } = get('a') ?? {};
@@ -106,7 +106,7 @@ void t.test('a pod that is deleted ends its containers, reports it, and is gone'
   });
 });
 
-void t.test('a container that ignores SIGTERM is killed when the grace ends', async (t) => {
+void t.test('a container that ignores SIGTERM is killed when the grace period ends', async (t) => {
   const { create, client, get, phase } = await startNode(t);
   create('a', { terminationGracePeriodSeconds: 60 }, { 'kuorum.dev/simulate': 'term=ignore' });
   await eventually('the pod runs', () => phase('a') === 'Running');
@@ -149,7 +149,7 @@ void t.test('restart policies decide whether a finished container runs again', a
 void t.test('init containers run one after the other, before the containers', async (t) => {
   const { create, phase, get, kubelet } = await startNode(t);
   const initContainers = [
-    { name: 'one', image: 'app' }, // runs until it is told to end
+    { name: 'one', image: 'app' }, // runs until the test ends it
     { name: 'two', image: 'app', command: ['true'] },
     { name: 'side', image: 'app', restartPolicy: 'Always' },
   ];
@@ -190,7 +190,7 @@ void t.test('probes, hooks and scripts of the annotation decide readiness', asyn
   const paths = new Set(ofDown.map(({ involvedObject }) => involvedObject.fieldPath));
   t.strictSame([...paths], [`spec.containers{${container([]).name}}`], 'events name the container');
   t.equal(condition('down', 'Ready'), 'False');
-  // the second attempt has the second name
+  // from the second attempt on, the reason is ImagePullBackOff
   await eventually('the pull failed', () =>
     /^(ErrImagePull|ImagePullBackOff)$/.test(
       get('nopull')?.status?.containerStatuses?.[0]?.state?.waiting?.reason ?? '',
@@ -236,7 +236,7 @@ void t.test('a pod is accepted as soon as its node has lost a taint', async (t) 
   await kubelet.registered;
   const taint = { key: 'maintenance', effect: 'NoExecute' };
   server.store.patch(nodes, '', 'n1', { spec: { taints: [taint] } }, '');
-  create('strays', { nodeSelector: { disk: 'tape' } }); // makes the kubelet look at its node
+  create('strays', { nodeSelector: { disk: 'tape' } }); // makes the kubelet read its Node again
   await eventually('it is refused', () => phase('strays') === 'Failed');
   create('early');
   await eventually('the taint counts', () => phase('early') === 'Failed');

@@ -213,7 +213,7 @@ class NodeKubelet implements Kubelet {
   async #register(): Promise<void> {
     await this.#agent.start();
     const { node } = this.#agent;
-    if (node === undefined) return; // the kubelet was stopped before
+    if (node === undefined) return; // the kubelet was stopped before it registered
     this.#setRegistered();
     this.#services.staticPods.recheck();
     this.#recorder.event(nodes, node, 'Normal', 'Starting', 'Starting kubelet.');
@@ -239,7 +239,7 @@ class NodeKubelet implements Kubelet {
 
   #changedInRuntime(uid: string): void {
     if (this.#workers.has(uid)) this.#workers.wake(uid);
-    // A pod that the API server does not have is a leftover, but first its pods must be known here.
+    // A pod that the API server does not have is a leftover. That is certain only after the informer has synced.
     else if (this.#synced) this.#workers.gone(uid);
   }
 

@@ -23,9 +23,9 @@ export interface MissingImagesOptions {
 const timeoutMs = 10_000;
 const retryMs = 10_000;
 const answerPollMs = 100;
-/** How long a failure counts for other pods with the same image. */
-const failureCountsMs = 5000;
-/** The most images that a message names. */
+/** How long a pull failure is cached for other pods with the same image. */
+const failureCacheMs = 5000;
+/** The maximum number of images that a message lists. */
 const namedMax = 5;
 
 /** Returns undefined if pods must wait for their images. */
@@ -56,7 +56,7 @@ export function simulatedPodsText(pods: readonly Pod[]): string | undefined {
 }
 
 /**
- * Lets the first minutes of a cluster work without a network. Until a registry has answered, it finds pods with missing
+ * Lets a new cluster work without a network. Until a registry has answered, it finds pods with missing
  * images, which are simulated, and restarts them when the images arrive. After that, pods wait for images like in
  * Kubernetes.
  */
@@ -64,7 +64,7 @@ export class MissingImages {
   readonly #options: MissingImagesOptions;
   readonly #failures = new Map<string, { readonly atMs: number; readonly message: string }>();
   readonly #closing = new AbortController();
-  #looking = Promise.resolve();
+  #checking = Promise.resolve();
   #cancel = (): void => {};
 
   constructor(options: MissingImagesOptions) {
@@ -94,25 +94,25 @@ export class MissingImages {
 
   /** Restarts simulated pods as soon as they can run for real. */
   start(workers: { simulated(): Iterable<Pod>; startAnew(uid: string): void }): void {
-    const look = async (): Promise<void> => {
+    const check = async (): Promise<void> => {
       for (const pod of workers.simulated()) {
         if ((await this.reasonFor(pod)) === undefined) workers.startAnew(pod.metadata?.uid ?? '');
       }
     };
-    let isLooking = false;
+    let isChecking = false;
     this.#cancel = this.#options.clock.every(retryMs, () => {
-      if (isLooking) return;
-      isLooking = true;
-      this.#looking = look()
+      if (isChecking) return;
+      isChecking = true;
+      this.#checking = check()
         .catch(() => {}) // the runtime does not answer, and the next check comes soon
-        .finally(() => (isLooking = false));
+        .finally(() => (isChecking = false));
     });
   }
 
   async stop(): Promise<void> {
     this.#cancel();
     this.#closing.abort();
-    await this.#looking;
+    await this.#checking;
   }
 
   async #failureOf(pod: Pod, container: Container): Promise<string | undefined> {
@@ -122,7 +122,7 @@ export class MissingImages {
     if (!referencePattern.test(image) || image.startsWith(`${builtInRegistry}/`)) return undefined;
     if ((await cri.call('ImageStatus', { image: { image } })).image) return undefined;
     const known = this.#failures.get(image);
-    if (known !== undefined && clock.monotonicMs() - known.atMs < failureCountsMs) return known.message;
+    if (known !== undefined && clock.monotonicMs() - known.atMs < failureCacheMs) return known.message;
     const context = {
       cri,
       pod,

@@ -62,21 +62,21 @@ export class PodFiles {
     await chmod(message, 0o666); // every user of the container must be able to write it
     const containerPath = container.terminationMessagePath || '/dev/termination-log';
     // only root can add a file to the machine's /dev, which storage drivers mount
-    const takesDev = container.volumeMounts?.some(
+    const mountsDev = container.volumeMounts?.some(
       ({ name, mountPath }) =>
         resolve('/', mountPath) === '/dev' &&
         pod.spec?.volumes?.some((volume) => volume.name === name && volume.hostPath),
     );
-    const hasPlace =
-      !takesDev ||
+    const canMountMessage =
+      !mountsDev ||
       !containerPath.startsWith('/dev/') ||
       (await access('/dev', constants.W_OK).then(
         () => true,
         () => false,
       ));
-    const mounts: Mount[] = hasPlace ? [{ containerPath, hostPath: message }] : [];
-    const takesHosts = container.volumeMounts?.some(({ mountPath }) => mountPath === '/etc/hosts');
-    if (takesHosts || podIps.length === 0) return mounts;
+    const mounts: Mount[] = canMountMessage ? [{ containerPath, hostPath: message }] : [];
+    const mountsHosts = container.volumeMounts?.some(({ mountPath }) => mountPath === '/etc/hosts');
+    if (mountsHosts || podIps.length === 0) return mounts;
     const hosts = join(this.podDir(uid), 'etc-hosts');
     await writeFile(hosts, await hostsFile(pod, podIps, this.#clusterDomain));
     return [...mounts, { containerPath: '/etc/hosts', hostPath: hosts }];
@@ -149,7 +149,7 @@ export class PodFiles {
     await this.logLinks?.prune();
   }
 
-  /** Returns what the log folder of a pod tells, for pods that were deleted while no kubelet ran. */
+  /** Derives a pod's metadata from its log folder's name, for pods that were deleted while the kubelet was down. */
   async #podOfLogs(uid: string): Promise<Pod | undefined> {
     const names = await readdir(join(this.#dataDir, 'logs', 'pods')).catch(() => []);
     const [namespace, name] = names.find((each) => each.endsWith(`_${uid}`))?.split('_') ?? [];

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { idsAsRoot, waysToRoot } from './as-root-of-user.ts';
+import { idsAsRoot, asRootMethods } from './as-root-of-user.ts';
 import { ownIds } from './subordinate-ids.ts';
 
 const { uid, uids } = ownIds();
@@ -13,13 +13,13 @@ const skip =
     : false;
 
 void t.test(
-  'each way to root keeps the standard streams and the exit code, and may give files away',
+  'each method of becoming root keeps the standard streams and the exit code, and can chown files',
   { skip },
   async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'kuorum-ways-'));
     t.teardown(() => rmSync(folder, { recursive: true, force: true }));
     let working = 0;
-    for (const [name, asRoot] of Object.entries(waysToRoot())) {
+    for (const [name, asRoot] of Object.entries(asRootMethods())) {
       if ((await idsAsRoot(asRoot)) === '') continue; // crun refuses some machines
       working++;
       const file = join(folder, String(working));

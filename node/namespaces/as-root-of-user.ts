@@ -12,19 +12,19 @@ import type { OwnIds } from './subordinate-ids.ts';
 const run = promisify(execFile);
 
 /** Wraps a command, so that it runs as root of a user namespace, with the same files and standard streams. */
-export type AsRoot = (words: readonly string[]) => readonly string[];
+export type AsRoot = (command: readonly string[]) => readonly string[];
 
-const byUnshare: AsRoot = (words) => ['unshare', '--user', '--map-root-user', '--map-auto', '--', ...words];
+const byUnshare: AsRoot = (command) => ['unshare', '--user', '--map-root-user', '--map-auto', '--', ...command];
 
-/** Maps the ids from outside. The program inside starts when it has a user, so the groups come first. */
+/** Maps the ids from outside. The program inside starts once its user is mapped, so the groups are mapped first. */
 const mapFromOutside = readFileSync(new URL('./map-from-outside.sh', import.meta.url), 'utf8');
 
 /** `unshare` can do this itself since util-linux 2.38. */
-const byNewuidmap: AsRoot = (words) => {
+const byNewuidmap: AsRoot = (command) => {
   const { uid, gid, uids, gids } = ownIds();
   if (uids === undefined || gids === undefined) return ['false'];
   const [uidText, gidText] = [idMap(uid, uids), idMap(gid, gids)].map((ranges) => ranges.flat().join(' '));
-  return ['sh', '-c', mapFromOutside, 'sh', uidText ?? '', gidText ?? '', ...words];
+  return ['sh', '-c', mapFromOutside, 'sh', uidText ?? '', gidText ?? '', ...command];
 };
 
 const runAndRemove = '"$1" --root "$2/state" run --bundle "$2" "${2##*/}"; code=$?; rm -rf "$2"; exit $code';
@@ -32,14 +32,14 @@ const runAndRemove = '"$1" --root "$2/state" run --bundle "$2" "${2##*/}"; code=
 /** For systems on which only certain programs may create user namespaces. */
 const byOciRuntime =
   (program: string): AsRoot =>
-  (words) => {
+  (command) => {
     const bundle = mkdtempSync(join(tmpdir(), 'kuorum-as-root-'));
     mkdirSync(join(bundle, 'rootfs'));
     const { config, links } = containerOfMachine(machineEntries(), ownIds(), '/');
     for (const { name, link } of links) symlinkSync(link, join(bundle, 'rootfs', name));
     writeFileSync(
       join(bundle, 'config.json'),
-      JSON.stringify({ ...config, process: { ...config.process, args: words } }),
+      JSON.stringify({ ...config, process: { ...config.process, args: command } }),
     );
     return ['sh', '-c', runAndRemove, 'sh', program, bundle];
   };
@@ -47,14 +47,14 @@ const byOciRuntime =
 /** `unshare` maps only the first range. */
 const hasMoreRanges = ({ uids = [], gids = [] }: OwnIds): boolean => uids.length > 1 || gids.length > 1;
 
-/** Returns all ways in the order in which to try them. */
-export const waysToRoot = (): Readonly<Record<string, AsRoot>> => ({
+/** Returns all methods of becoming root, in the order in which to try them. */
+export const asRootMethods = (): Readonly<Record<string, AsRoot>> => ({
   ...(!hasMoreRanges(ownIds()) && { unshare: byUnshare }),
   newuidmap: byNewuidmap,
   ...Object.fromEntries(ociRuntimePaths().map((program) => [program, byOciRuntime(program)])),
 });
 
-/** Returns the ids in a user namespace that one of the ways gives to an ordinary user. Empty if the way fails. */
+/** Returns the uid map that this method gives an ordinary user. Empty if the method fails. */
 export async function idsAsRoot(asRoot: AsRoot): Promise<string> {
   const [program = '', ...args] = asRoot(['cat', '/proc/self/uid_map']);
   return run(program, args).then(

@@ -54,7 +54,7 @@ ls ${shown}
 touch ${shown}/file 2>&1 | grep -o 'Read-only'
 `;
 
-/** In each cgroup of the node, where there is one for each controller. */
+/** Runs a command in each of the node's cgroups, on version 1, which has one for each controller. */
 const inCgroups = (command: string): string =>
   `[ -f /sys/fs/cgroup/cgroup.controllers ] || for each in /sys/fs/cgroup/*; do [ ! -f "$each/cgroup.procs" ] || ${command}; done 2>/dev/null`;
 
@@ -86,7 +86,7 @@ void t.test(
       'via 169.254.1.1',
       ...(hasIpv6 ? ['via fe80::1'] : []),
       'cgroups',
-      'shared', // with containers whose mounts the node is to see
+      'shared', // so that the node sees mounts that containers make
       'seen',
       'Read-only',
     ]);

@@ -25,7 +25,7 @@ export interface ClusterNamespacesOptions {
   readonly visible: readonly string[];
   /** the addresses at which nodes and pods reach the API servers and nameservers. Nodes use the first one */
   readonly apiAddresses: readonly string[];
-  /** the nodes end after this time, also if this process is killed */
+  /** the nodes end after this time, even if this process is killed */
   readonly secondsMax?: number;
 }
 
@@ -81,15 +81,15 @@ export class ClusterNamespaces {
       const watcher = (await outer.run(node.name, nodeScript(namespaces))) ?? 0;
       await init.begun({ watcher, pid: () => childOf(watcher, 1) });
     } catch (error) {
-      const words = this.#logEnd() || (error as Error).message;
-      throw new Error(`the namespaces of ${node.name} could not be made: ${words}`, { cause: error });
+      const detail = this.#logEnd() || (error as Error).message;
+      throw new Error(`the namespaces of ${node.name} could not be made: ${detail}`, { cause: error });
     }
     return init;
   }
 
   /**
    * Runs a shell program in the outer namespaces, unless it already runs.
-   * Resolves with its process number in our namespace.
+   * Resolves with its PID in our namespace.
    */
   async ensureService(name: string, program: string): Promise<number | undefined> {
     const outer = await this.#ensureOuter();
@@ -162,10 +162,10 @@ export class ClusterNamespaces {
     return join(this.#options.folder, 'log');
   }
 
-  /** Programs such as mount name the cause before their last line. */
+  /** Returns several lines, because programs such as mount print the cause before their last line. */
   #logEnd(): string {
     const lines = existsSync(this.#logFile) ? readFileSync(this.#logFile, 'utf8').split('\n') : [];
-    const telling = lines.map((line) => line.trim()).filter((line) => line !== '' && !line.startsWith('dmesg(1)'));
-    return telling.slice(-logLinesMax).join(' ');
+    const relevant = lines.map((line) => line.trim()).filter((line) => line !== '' && !line.startsWith('dmesg(1)'));
+    return relevant.slice(-logLinesMax).join(' ');
   }
 }

@@ -1,24 +1,24 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { waysToRoot } from './as-root-of-user.ts';
+import { asRootMethods } from './as-root-of-user.ts';
 
 const run = promisify(execFile);
 
 /**
- * Runs a command on files of containers' users. An ordinary user needs to be root in a user namespace for that.
- * Without a way to become root, no container had another user.
+ * Runs a command on files that containers' users own. An ordinary user needs to be root in a user namespace for that.
+ * If that is impossible, no container can have run as another user.
  */
-async function runAsRoot(words: readonly string[]): Promise<void> {
-  const ways = process.getuid?.() === 0 || process.platform !== 'linux' ? [] : Object.values(waysToRoot());
+async function runAsRoot(command: readonly string[]): Promise<void> {
+  const ways = process.getuid?.() === 0 || process.platform !== 'linux' ? [] : Object.values(asRootMethods());
   for (const asRoot of ways) {
-    const [program = '', ...args] = asRoot(words);
+    const [program = '', ...args] = asRoot(command);
     const isDone = await run(program, args).then(
       () => true,
-      () => false, // the next way may work
+      () => false, // the next method may work
     );
     if (isDone) return;
   }
-  await run(words[0] ?? '', words.slice(1));
+  await run(command[0] ?? '', command.slice(1));
 }
 
 /** Deletes as much as the user may. */

@@ -9,9 +9,9 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 import { childOf } from './process-numbers.ts';
 
 export interface Launched {
-  /** a process that ends if the init process cannot start, or after it */
+  /** a process that exits when the init process exits or fails to start */
   readonly watcher: number;
-  /** returns the init process when it exists */
+  /** returns the init process' PID once it exists */
   readonly pid: () => number | undefined;
 }
 
@@ -21,7 +21,7 @@ export const withArguments = (program: string, args: readonly string[]): string 
 
 /**
  * The start of the script of the outermost init process.
- * All processes in the namespaces inherit its mask and variables.
+ * All processes in the namespaces inherit its umask and variables.
  */
 export const begin = (): string => `
 set -e
@@ -40,7 +40,7 @@ export const serve = readFileSync(new URL('./serve-commands.sh', import.meta.url
 
 interface Known {
   readonly pid: number;
-  /** distinguishes it from a later process with the same number */
+  /** distinguishes it from a later process with the same PID */
   readonly started: string;
 }
 
@@ -87,7 +87,7 @@ export class InitProcess {
   }
 
   /**
-   * Returns the process number of a program that `run` started, in this process' namespace. Undefined if it has ended.
+   * Returns the PID of a program that `run` started, in this process' namespace. Undefined if it has ended.
    */
   runningOf(name: string): number | undefined {
     const { pid } = this;
@@ -96,7 +96,7 @@ export class InitProcess {
   }
 
   /**
-   * Starts a shell program as a child, and resolves with its process number in our namespace.
+   * Starts a shell program as a child, and resolves with its PID in our namespace.
    * Undefined if it has already ended.
    */
   async run(name: string, program: string): Promise<number | undefined> {

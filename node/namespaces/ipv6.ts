@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 
 /**
- * Returns the prefix for a single address. `nodad` skips IPv6's search for another owner, which our own network does
+ * Returns the prefix for a single address. `nodad` skips IPv6 duplicate address detection, which our own network does
  * not need.
  */
 export const single = (address: string): string => (address.includes(':') ? `${address}/128 nodad` : `${address}/32`);

@@ -33,9 +33,9 @@ export interface Launcher {
 
 const pollMs = 5;
 
-function start(words: readonly string[], folder: string, logFile: string): Promise<{ pid: number; go: () => void }> {
+function start(argv: readonly string[], folder: string, logFile: string): Promise<{ pid: number; go: () => void }> {
   const log = openSync(logFile, 'a', 0o600);
-  const [program = '', ...args] = words;
+  const [program = '', ...args] = argv;
   const child = spawn(program, args, { cwd: folder, detached: true, stdio: ['pipe', log, log] });
   closeSync(log);
   child.unref();
@@ -72,13 +72,13 @@ const userNamespaceOf = (pid: number): string => {
   }
 };
 
-/** The shell waits until its namespace has users, and becomes root when it starts another program. */
+/** The shell waits until its namespace has id mappings, and becomes root when it starts another program. */
 const asUser = (prefix: readonly string[]): Launcher => ({
   name: 'unshare',
   mountsEach: false,
   async launch(folder, logFile) {
-    const words = [...prefix, 'unshare', '--user', ...namespaces, 'sh', '-c', 'read -r _; exec sh ./first.sh'];
-    const { pid: watcher, go } = await start(words, folder, logFile);
+    const argv = [...prefix, 'unshare', '--user', ...namespaces, 'sh', '-c', 'read -r _; exec sh ./first.sh'];
+    const { pid: watcher, go } = await start(argv, folder, logFile);
     while (processStateOf(watcher) !== 'gone') {
       if (!['', userNamespaceOf(process.pid)].includes(userNamespaceOf(watcher))) {
         await mapIds(watcher, ownIds());
@@ -116,15 +116,17 @@ const byOciRuntime = (program: string, prefix: readonly string[]): Launcher => (
     // nodes make their own cgroups
     const cgroups = basename(program) === 'crun' ? ['--cgroup-manager=disabled'] : [];
     const command = ['run', '--pid-file', pidFile, '--bundle', bundle, `${nodesContainer}-${randomUUID()}`];
-    const words = [...prefix, program, '--root', join(folder, 'oci'), ...cgroups, ...command];
-    const { pid: watcher, go } = await start(words, folder, logFile);
+    const argv = [...prefix, program, '--root', join(folder, 'oci'), ...cgroups, ...command];
+    const { pid: watcher, go } = await start(argv, folder, logFile);
     go();
     return { watcher, pid: () => (existsSync(pidFile) ? Number(readFileSync(pidFile, 'utf8')) : undefined) };
   },
 });
 
-/** True if systemd hands over a cgroup. In version 2, it allows others no cgroups elsewhere. */
-const handsOverCgroups = (): boolean =>
+/**
+ * True if systemd must delegate a cgroup. With version 2, other programs may create cgroups only in a delegated one.
+ */
+const delegatesCgroups = (): boolean =>
   existsSync('/run/systemd/system') && existsSync('/sys/fs/cgroup/cgroup.controllers');
 
 /** Starts the nodes in their own scope. Otherwise they would end with the user's session. */
@@ -143,7 +145,7 @@ const scope = (isRoot: boolean): string[] => [
 
 /** Returns the launchers in the order in which to try them. */
 export const launchers = (isRoot: boolean): readonly Launcher[] => {
-  const prefixes = handsOverCgroups() ? [scope(isRoot), []] : [[]];
+  const prefixes = delegatesCgroups() ? [scope(isRoot), []] : [[]];
   return isRoot
     ? prefixes.map(asRoot)
     : [

@@ -8,7 +8,7 @@ export const clusterCgroup = (folder: string): string =>
 
 const isClusterCgroup = (name: string): boolean => /^kuorum-[0-9a-f]{12}$/.test(name);
 const machineCgroups = '/sys/fs/cgroup';
-/** The kernel's number for the first namespace of the machine. */
+/** The inode number of the machine's initial PID namespace. */
 const machineProcesses = 'pid:[4026531836]';
 const initCommand = 'sh\0./first.sh\0';
 

@@ -17,8 +17,11 @@ import type { MachineMount } from './machine-mounts.ts';
 const escaped = (path: string): string =>
   path.replace(/[ \t\n\\#]/g, (sign) => `\\${sign.charCodeAt(0).toString(8).padStart(3, '0')}`);
 
-/** Gives `copy` a place for each entry of `parent`, and returns the lines of an fstab that mount the entries there. */
-const placesFor = (parent: string, copy: string): string[] =>
+/**
+ * Creates a mount point in `copy` for each entry of `parent`, and returns the lines of an fstab that mount the entries
+ * there.
+ */
+const mountPointsFor = (parent: string, copy: string): string[] =>
   readdirSync(parent, { withFileTypes: true }).flatMap((entry) => {
     const source = join(parent, entry.name);
     const place = join(copy, entry.name);
@@ -32,12 +35,12 @@ const placesFor = (parent: string, copy: string): string[] =>
   });
 
 /**
- * Prepares `folder`, and returns the commands that let those of the `wanted` folders appear that this machine lacks.
+ * Prepares `folder`, and returns the commands that add the `wanted` folders that this machine lacks.
  * They run in `folder`, in a mount namespace, and the machine stays unchanged.
  *
  * An overlay adds a folder to its parent. But an overlay does not show mounts below the parent, such as Docker's in
- * /var/lib, and in a user namespace the kernel refuses it for that reason. Such a parent is put together from its
- * entries.
+ * /var/lib, and in a user namespace the kernel refuses it for that reason.
+ * Such a parent is rebuilt from bind mounts of its entries.
  */
 export function prepareMissingFolders(
   wanted: readonly string[],
@@ -58,7 +61,7 @@ export function prepareMissingFolders(
     if (!mounts.some(({ path }) => isBelow(path, parent))) {
       return [`mount -t overlay -o lowerdir=${name}:${quoted} overlay ${quoted}`];
     }
-    writeFileSync(`${copy}.fstab`, placesFor(parent, copy).join(''));
+    writeFileSync(`${copy}.fstab`, mountPointsFor(parent, copy).join(''));
     return [`mount --all --fstab ${name}.fstab`, `mount --rbind ${name} ${quoted}`];
   });
 }

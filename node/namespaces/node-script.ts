@@ -23,8 +23,8 @@ export interface NodeNamespaces {
   /** the part of `podCidr` for simulated pods */
   readonly simulatedPodCidr: string;
   /**
-   * addresses of this machine at which the node finds Services: `127.25.43.0/24`; absent: they are the node itself, as
-   * all of 127.0.0.0/8
+   * addresses of this machine at which the node finds Services: `127.25.43.0/24`; if absent, they are local to the
+   * node, like all of 127.0.0.0/8
    */
   readonly machineRange?: string;
   readonly nameserver: string;
@@ -42,9 +42,10 @@ export const ownFolders: Readonly<Record<string, string>> = {
 };
 
 /**
- * Lets clients know at once that an address is unused. By default, the kernel tells each of them only once a second.
+ * Turns off ICMP rate limiting, so that clients learn at once that an address is unused.
+ * By default, the kernel sends each client only one error a second.
  */
-export const tellUnreachable = 'echo 0 >/proc/sys/net/ipv4/icmp_ratelimit || :';
+export const disableIcmpRateLimit = 'echo 0 >/proc/sys/net/ipv4/icmp_ratelimit || :';
 
 /** The other end of each node's link, which needs no address of its own. */
 const gatewayFor = (address: string): string => (address.includes(':') ? 'fe80::1' : '169.254.1.1');
@@ -72,7 +73,7 @@ function linksOf({ name, addresses, podCidr, simulatedPodCidr, machineRange }: N
       `address add ${single(address)} dev eth0`,
       `route add ${gatewayFor(address)} dev eth0${address.includes(':') ? '' : ' scope link'}`,
       `route add default via ${gatewayFor(address)} dev eth0 src ${address}`,
-      // otherwise packets would circle between the node and its gateway
+      // otherwise packets would loop between the node and its gateway
       `route add unreachable ${simulated[i]} metric 4294967295`,
       // the rules for Services see only packets that leave through other interfaces than loopback
       ...(machineRange !== undefined && !address.includes(':')
@@ -106,14 +107,14 @@ export function nodeInitScript({ name, cgroup, folder, files, kept, nameserver }
   const covered = Object.keys(ownFolders).flatMap((path) => outermost(kept.filter((each) => isBelow(each, path))));
   return [
     withArguments(prepareNode, [name, files, nameserver, folders.join(' '), ...covered]),
-    tellUnreachable,
+    disableIcmpRateLimit,
     `cd ${shellQuote(folder)}`,
     'set +e',
     // log collectors read there
     'mkdir -p /var/lib/kubelet/logs/pods /var/log/pods && mount --bind /var/lib/kubelet/logs/pods /var/log/pods',
-    ownCgroups(cgroup, name), // which moves a mount, and so must come before mounts are shared
-    // each mount by itself: what a container mounts for its node (mountPropagation: Bidirectional) appears there, and
-    // nowhere else
+    ownCgroups(cgroup, name), // this moves a mount, so it must come before mounts are shared
+    // each mount gets its own peer group, so a container's mounts (mountPropagation: Bidirectional) propagate only to
+    // its node
     'mount --make-rshared /',
     serve,
   ].join('\n');

@@ -4,7 +4,7 @@ import { begin, serve } from './init-process.ts';
 import { single, turnOnIpv6 } from './ipv6.ts';
 import { isBelow, outermost } from './machine-mounts.ts';
 import type { MachineMount } from './machine-mounts.ts';
-import { tellUnreachable } from './node-script.ts';
+import { disableIcmpRateLimit } from './node-script.ts';
 
 export interface OuterNamespaces {
   /** the folder of the init process */
@@ -43,7 +43,7 @@ export function outerScript(options: OuterNamespaces): string {
     ...(apiAddresses.some((address) => address.includes(':')) ? [turnOnIpv6] : []),
     ...apiAddresses.map((address) => `ip address add ${single(address)} dev lo`),
     'echo 1 >/proc/sys/net/ipv4/ip_forward',
-    tellUnreachable,
+    disableIcmpRateLimit,
     // keep each folder as a separate mount before others cover it
     ...kept.flatMap((path, i) => [`mkdir -p kept/${i}`, `mount --rbind ${shellQuote(path)} kept/${i}`]),
     ...toProtect.map(
@@ -56,10 +56,10 @@ export function outerScript(options: OuterNamespaces): string {
     `cd ${shellQuote(folder)}`,
     'export XTABLES_LOCKFILE="$PWD/iptables.lock"', // /run is read-only here
     'set +e',
-    // after an interrupted start, no process may own these namespaces.
+    // after an interrupted start, these namespaces can be left without an owner.
     // The next start replaces the folder, which ends them
     `(while [ -e ${shellQuote(stateFile)} ] && [ -e commands ]; do sleep ${checkSeconds}; done`,
-    // no other process is left to do it
+    // no other process is left to clean up
     `kill -KILL -1; ${removeCgroups(cgroup)}; kill -TERM 1) &`,
     serve,
   ].join('\n');

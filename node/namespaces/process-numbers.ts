@@ -3,7 +3,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 export interface ProcessNumbers {
   readonly pid: number;
   readonly parent: number;
-  /** its number in the namespace in which it started; equal to `pid` if that is ours */
+  /** its PID in the namespace in which it started; equal to `pid` if that is ours */
   readonly own: number;
 }
 
@@ -14,7 +14,7 @@ export function numbersIn(text: string): ProcessNumbers {
   return { pid, parent: Number(field('PPid')), own: Number(field('NSpid').split(/\s+/).at(-1)) || pid };
 }
 
-/** Returns the child of `parent` with the number `own` in its namespace. Undefined if it has ended. */
+/** Returns the child of `parent` with the PID `own` in its namespace. Undefined if it has ended. */
 export function childOf(parent: number, own: number): number | undefined {
   for (const name of readdirSync('/proc')) {
     if (!/^\d+$/.test(name)) continue;

@@ -30,7 +30,7 @@ void t.test('idMap makes the user root, and leaves out no id', (t) => {
   t.end();
 });
 
-void t.test('idMap begins a further range at a multiple of its size', (t) => {
+void t.test('idMap starts each additional range at a multiple of its size', (t) => {
   const ranges = [100_000, 400_000].map((first) => ({ first, count: 65_536 }));
   t.strictSame(idMap(1001, ranges), [
     [0, 1001, 1],

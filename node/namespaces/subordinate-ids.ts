@@ -11,8 +11,8 @@ const run = promisify(execFile);
 export type IdRange = Omit<SubordinateLine, 'name'>;
 
 /**
- * Returns a user's subordinate ids. `text` is that of /etc/subuid or /etc/subgid, and `names` are the user's name and
- * number.
+ * Returns a user's subordinate ids. `text` is the content of /etc/subuid or /etc/subgid, and `names` are the user's
+ * name and uid.
  */
 export function subordinateIds(text: string, names: readonly string[]): readonly IdRange[] | undefined {
   const own = subordinateLines(text).filter(({ name }) => names.includes(name));
@@ -22,8 +22,8 @@ export function subordinateIds(text: string, names: readonly string[]): readonly
 
 /**
  * Maps root inside to the user outside, and all other ids to the user's subordinate ones, like `unshare --map-root-user
- * --map-auto`. The first range loses one id. So a further range of 65,536 begins at a multiple of that number, and a
- * pod can get all of it.
+ * --map-auto`. The first range loses one id. So an additional range of 65,536 starts at a multiple of that number, and
+ * a pod can get all of it.
  */
 export function idMap(own: number, ranges: readonly IdRange[]): [inside: number, outside: number, count: number][] {
   let inside = 1;
@@ -51,7 +51,7 @@ function textOf(path: string): string {
   }
 }
 
-/** Empty for a user that /etc/passwd lacks, as in many containers of CI. `newuidmap` refuses such a user. */
+/** Empty for a user that /etc/passwd lacks, as in many CI containers. `newuidmap` refuses such a user. */
 function ownNames(): string[] {
   try {
     const { username, uid } = userInfo();
@@ -71,7 +71,7 @@ export function ownIds(): OwnIds {
   return { uid, gid, uids, gids };
 }
 
-/** Maps the users of a process' user namespace. Without the system's help, there is only root. */
+/** Maps the users of a process' user namespace. Without subordinate ids and `newuidmap`, only root is mapped. */
 export async function mapIds(pid: number, { uid, gid, uids, gids }: OwnIds): Promise<void> {
   if (uids !== undefined && gids !== undefined) {
     try {

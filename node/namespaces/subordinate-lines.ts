@@ -1,5 +1,5 @@
 export interface SubordinateLine {
-  /** the user's name or number */
+  /** the user's name or uid */
   readonly name: string;
   readonly first: number;
   readonly count: number;

@@ -10,7 +10,8 @@ export const ownerAtLocalhost = (service: string): string => `${service} at loca
 
 /**
  * Returns the ports of local load balancers as their status shows them, by owner.
- * The controllers open them only on their own machine. The owners are theirs, so both may ask for a port.
+ * The controllers open them only on their own machine.
+ * This plan uses the same owner names as they do, so both can request the same port.
  */
 export function planBalancerPorts(services: readonly Service[]): Map<string, HostPort[]> {
   const owned = new Map<string, HostPort[]>();

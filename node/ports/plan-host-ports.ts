@@ -94,7 +94,7 @@ export const byAge = (a: Service | Pod, b: Service | Pod): number => {
   return first < second ? -1 : 1;
 };
 
-/** True for a Service with only IPv6. If the fields for families are absent, its addresses show it. */
+/** True for a Service with only IPv6. Checks its addresses, because the IP family fields may be absent. */
 const hasOnlyV6 = ({ spec }: Service): boolean =>
   spec?.clusterIP?.includes(':') === true && (spec.clusterIPs ?? []).every((ip) => ip.includes(':'));
 

@@ -64,13 +64,13 @@ export interface BackendOptions extends Omit<KernelServicesOptions, 'run'> {
   readonly run?: RunNft | undefined;
 }
 
-/** Returns the best way that is installed. */
+/** Returns the best mode whose tools are installed. */
 export function installedMode(): ProxyMode | 'userspace' {
   if (hasNft()) return 'nftables';
   return hasIptables() ? 'iptables' : 'userspace';
 }
 
-/** Chooses what makes Services answer: rules of nftables, else rules of iptables, else this process. */
+/** Chooses the backend for Services: nftables, else iptables, else forwarding in this process. */
 export function chooseBackend({ mode, run, ...options }: BackendOptions): ServiceBackend {
   const { families, log } = options;
   // tests write their own rules
@@ -91,7 +91,7 @@ export function chooseBackend({ mode, run, ...options }: BackendOptions): Servic
   );
 }
 
-/** Removes what a proxy has left that ran before nft was installed. */
+/** Removes the iptables rules of a proxy that ran before nft was installed. */
 const removeOldRules = (): Promise<void> => removeIptablesRules(servicesFrame, policiesFrame);
 
 /** Removes the rules of all proxies in this network namespace. */

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { play, playsNot as skip } from './testing/play-in-namespaces.ts';
+import { play, namespacesMissing as skip } from './testing/play-in-namespaces.ts';
 
 const expected = {
   'each endpoint answers': 'a,b',

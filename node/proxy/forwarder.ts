@@ -30,7 +30,7 @@ function ip(lines: readonly string[]): Promise<void> {
   });
 }
 
-/** Returns the command that lets this machine answer at an address of no interface. */
+/** Returns the command that lets this machine accept traffic for an address that no interface has. */
 const route = (verb: 'replace' | 'delete', host: string): string =>
   `route ${verb} local ${host}/${isIPv6(host) ? 128 : 32} dev lo proto ${routeProtocol}`;
 
@@ -128,7 +128,7 @@ function listenUdp(first: ForwardedPort, failed: (error: Error) => void): Listen
 
 /**
  * Serves Services without nftables. This is slower, and endpoints see this node as their client.
- * Ports in use by other programs on this node stay with them.
+ * Other programs on this node keep the ports that they use.
  */
 export class Forwarder implements ServiceBackend {
   readonly #families: readonly Family[];
@@ -180,7 +180,7 @@ export class Forwarder implements ServiceBackend {
     return port.protocol === 'tcp' ? listenTcp(port, failed) : listenUdp(port, failed);
   }
 
-  /** Stops answering for Services. */
+  /** Stops serving Services. */
   async stop(): Promise<void> {
     await this.#set([]);
   }

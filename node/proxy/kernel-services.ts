@@ -20,7 +20,7 @@ export interface ServiceState {
   readonly view: ProxyView;
 }
 
-/** Makes Services answer. */
+/** Routes the traffic of Services to their endpoints. */
 export interface ServiceBackend {
   /** `changed` are the keys of Services that may have changed since the last call */
   write(changed: readonly string[], state: ServiceState): Promise<void>;
@@ -37,7 +37,7 @@ export interface KernelServicesOptions {
   readonly log: Log;
 }
 
-/** Uses rules of nftables, which work on without this process. */
+/** Uses nftables rules, which keep working without this process. */
 export class KernelServices implements ServiceBackend {
   readonly #run: RunNft;
   readonly #log: Log;

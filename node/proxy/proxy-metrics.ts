@@ -1,4 +1,4 @@
-/** Counts how fast Services follow changes, under kube-proxy's names. */
+/** Measures how fast changes to Services take effect, with kube-proxy's metric names. */
 import { createServer } from 'node:http';
 import { triggerAnnotation } from '../../api/meta/annotations.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
@@ -6,14 +6,14 @@ import { DurationHistogram } from '../../base/metrics/duration-histogram.ts';
 import { histogram, metric, metricsContentType } from '../../base/metrics/metrics-text.ts';
 import { listenAt } from './health-servers.ts';
 
-/** A burst of changes has one time each, and more say nothing new. */
+/** Limits the timestamps kept for a burst of changes, because more would add no information. */
 const pendingMax = 1_000;
 
 export class ProxyMetrics {
   readonly #duration = new DurationHistogram(Array.from({ length: 15 }, (_, i) => 0.001 * 2 ** i));
   readonly #latency = new DurationHistogram([0.25, 0.5, 1, 2, 3, 4, 5, 10, 20, 30, 60, 120, 300]);
   #lastMs = 0;
-  /** the times at which pods changed whose endpoints are not yet in effect */
+  /** the trigger times of endpoint changes that are not in effect yet */
   #pending: number[] = [];
 
   changed({ metadata }: EndpointSlice): void {

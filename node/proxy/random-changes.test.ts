@@ -17,7 +17,7 @@ const view = {
   isSimulated: () => false,
 };
 
-/** Any Service, with addresses that others may claim, too. */
+/** Returns the rules of a random Service, with addresses that others may claim, too. */
 function anyPart(name: string, random: Random): RulePart {
   const one = <T>(...all: readonly T[]): T => all[random.below(all.length)] as T;
   const protocol = one('TCP', 'UDP', 'SCTP');
@@ -49,7 +49,7 @@ function anyPart(name: string, random: Random): RulePart {
   return serviceRules(service, [slice], 'IPv4', view);
 }
 
-void t.test('after random changes, the rules equal new ones, and each step is complete', (t) => {
+void t.test('after random changes, the rules equal those computed from scratch, and each step is complete', (t) => {
   for (let seed = 1; seed <= 8; seed++) {
     const random = seededRandom(seed);
     const book = new RuleBook('ip t');

@@ -23,80 +23,84 @@ const rulesNow = (): Record<string, readonly string[]> =>
 
 if (!hasOwnNetwork) void t.test('a proxy that is killed', options, (t) => inOwnNetwork(t, 600_000));
 else {
-  void t.test('a proxy that is killed while endpoints change ends with the rules of a new one', options, async (t) => {
-    const server = await startTestServer();
-    t.teardown(() => server.stop());
-    const kubeconfig = await server.kubeconfig();
-    const { admin } = server;
-    const send = async (
-      method: string,
-      path: string,
-      body: object,
-      contentType = 'application/json',
-    ): Promise<void> => {
-      const answer = await admin.request(method, path, { body, contentType });
-      if (answer.status > 299) throw new Error(answer.text);
-    };
-    const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
-    for (let i = 0; i < servicesCount; i++) {
-      const name = `s${i}`;
-      const sessionAffinity = i % 5 === 0 ? 'ClientIP' : 'None';
-      const spec = {
-        type: i % 2 ? 'NodePort' : 'ClusterIP',
-        sessionAffinity,
-        ports: [{ port: 80, protocol: i % 3 ? 'TCP' : 'UDP' }],
+  void t.test(
+    'a proxy that is killed while endpoints change ends up with the same rules as a new one',
+    options,
+    async (t) => {
+      const server = await startTestServer();
+      t.teardown(() => server.stop());
+      const kubeconfig = await server.kubeconfig();
+      const { admin } = server;
+      const send = async (
+        method: string,
+        path: string,
+        body: object,
+        contentType = 'application/json',
+      ): Promise<void> => {
+        const answer = await admin.request(method, path, { body, contentType });
+        if (answer.status > 299) throw new Error(answer.text);
       };
-      await send('POST', '/api/v1/namespaces/default/services', { metadata: { name }, spec });
-      await send('POST', slices, {
-        metadata: { name, labels: { 'kubernetes.io/service-name': name } },
-        addressType: 'IPv4',
-        ports: [{ name: '', port: 8080, protocol: i % 3 ? 'TCP' : 'UDP' }],
-        endpoints: [],
-      });
-    }
-    const start = (): ChildProcess =>
-      startKuorum(['proxy', `--kubeconfig=${kubeconfig}`, '--hostname-override=n', '--healthz-bind-address=']);
-    const kill = async (proxy: ChildProcess): Promise<void> => {
-      const ended = once(proxy, 'exit');
-      proxy.kill('SIGKILL');
-      await ended;
-    };
-    const lead = (service: string, hosts: readonly number[]): Promise<void> =>
-      send(
-        'PATCH',
-        `${slices}/${service}`,
-        { endpoints: hosts.map((host) => ({ addresses: [`10.244.1.${host}`] })) },
-        'application/merge-patch+json',
-      );
-    /** A new proxy writes into a second table, and then deletes the one before. */
-    const untilSettled = (): Promise<void> =>
-      eventually('the rules of each family are in one table', () => {
-        const tables = execFileSync('nft', ['list', 'tables'], { encoding: 'utf8' }).trim().split('\n');
-        return tables.length === 2 && JSON.stringify(rulesNow()).includes(last);
-      });
+      const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
+      for (let i = 0; i < servicesCount; i++) {
+        const name = `s${i}`;
+        const sessionAffinity = i % 5 === 0 ? 'ClientIP' : 'None';
+        const spec = {
+          type: i % 2 ? 'NodePort' : 'ClusterIP',
+          sessionAffinity,
+          ports: [{ port: 80, protocol: i % 3 ? 'TCP' : 'UDP' }],
+        };
+        await send('POST', '/api/v1/namespaces/default/services', { metadata: { name }, spec });
+        await send('POST', slices, {
+          metadata: { name, labels: { 'kubernetes.io/service-name': name } },
+          addressType: 'IPv4',
+          ports: [{ name: '', port: 8080, protocol: i % 3 ? 'TCP' : 'UDP' }],
+          endpoints: [],
+        });
+      }
+      const start = (): ChildProcess =>
+        startKuorum(['proxy', `--kubeconfig=${kubeconfig}`, '--hostname-override=n', '--healthz-bind-address=']);
+      const kill = async (proxy: ChildProcess): Promise<void> => {
+        const ended = once(proxy, 'exit');
+        proxy.kill('SIGKILL');
+        await ended;
+      };
+      const lead = (service: string, hosts: readonly number[]): Promise<void> =>
+        send(
+          'PATCH',
+          `${slices}/${service}`,
+          { endpoints: hosts.map((host) => ({ addresses: [`10.244.1.${host}`] })) },
+          'application/merge-patch+json',
+        );
+      /** A new proxy writes into a second table, and then deletes the one before. */
+      const untilSettled = (): Promise<void> =>
+        eventually('the rules of each family are in one table', () => {
+          const tables = execFileSync('nft', ['list', 'tables'], { encoding: 'utf8' }).trim().split('\n');
+          return tables.length === 2 && JSON.stringify(rulesNow()).includes(last);
+        });
 
-    const random = seededRandom(7);
-    let proxy = start();
-    t.teardown(() => kill(proxy));
-    for (let change = 1; change <= changesCount; change++) {
-      const hosts = Array.from({ length: random.below(4) }, (_, i) => 10 * i + random.below(10) + 1);
-      await lead(`s${random.below(servicesCount)}`, hosts);
-      await sleep(pauseMs); // 1,000 changes a minute
-      if (change % changesEach !== 0) continue;
+      const random = seededRandom(7);
+      let proxy = start();
+      t.teardown(() => kill(proxy));
+      for (let change = 1; change <= changesCount; change++) {
+        const hosts = Array.from({ length: random.below(4) }, (_, i) => 10 * i + random.below(10) + 1);
+        await lead(`s${random.below(servicesCount)}`, hosts);
+        await sleep(pauseMs); // 1,000 changes a minute
+        if (change % changesEach !== 0) continue;
+        await kill(proxy);
+        proxy = start();
+      }
+      await lead('s1', [200]);
+      await untilSettled();
+      const after = rulesNow();
       await kill(proxy);
+      execFileSync('nft', ['flush', 'ruleset']);
       proxy = start();
-    }
-    await lead('s1', [200]);
-    await untilSettled();
-    const after = rulesNow();
-    await kill(proxy);
-    execFileSync('nft', ['flush', 'ruleset']);
-    proxy = start();
-    // its hooks are written last
-    await eventually(
-      'the new one has written its rules',
-      () => rulesNow()['ip kuorum-proxy chain dnat-in'] !== undefined,
-    );
-    t.strictSame(after, rulesNow());
-  });
+      // its hooks are written last
+      await eventually(
+        'the new one has written its rules',
+        () => rulesNow()['ip kuorum-proxy chain dnat-in'] !== undefined,
+      );
+      t.strictSame(after, rulesNow());
+    },
+  );
 }

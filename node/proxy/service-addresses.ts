@@ -24,8 +24,8 @@ export function machinePorts(
   const own = ingress.filter(({ ip = '', ipMode }) => ipMode === 'Proxy' && ip.startsWith('127.'));
   return new Map(
     own.map(({ ip = '', ports = [] }) => {
-      const told = ports.find((each) => each.port === port && each.protocol === protocol);
-      const moved = told?.error === undefined ? undefined : movedPortOf(told.error);
+      const portStatus = ports.find((each) => each.port === port && each.protocol === protocol);
+      const moved = portStatus?.error === undefined ? undefined : movedPortOf(portStatus.error);
       return [ip, moved === undefined ? [port] : [port, moved]];
     }),
   );

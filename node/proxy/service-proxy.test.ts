@@ -1,6 +1,6 @@
 import t from 'tap';
 import { expected } from './testing/expected-answers.ts';
-import { play, playsNot as skip } from './testing/play-in-namespaces.ts';
+import { play, namespacesMissing as skip } from './testing/play-in-namespaces.ts';
 
 void t.test('connections to Services reach their endpoints', { skip, timeout: 300_000 }, async (t) => {
   const seen = (await play('play.ts')) as Record<string, Record<string, string>>;

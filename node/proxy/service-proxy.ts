@@ -1,4 +1,4 @@
-/** Leads connections to Services' addresses to their endpoints, by rules in the kernel. */
+/** Routes connections from Service addresses to their endpoints, with rules in the kernel. */
 import type { Node, Service } from '../../api/types/core-v1.ts';
 import type { Endpoint, EndpointSlice } from '../../api/types/discovery-v1.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
@@ -25,7 +25,7 @@ export interface ServiceProxyOptions {
   readonly families?: readonly Family[];
   readonly nodePortAddresses?: readonly string[];
   /**
-   * addresses of the machine around this node that route to Services, also for pods; only rules in the kernel can do
+   * addresses of this node's host machine that route to Services, also for pods; only rules in the kernel can do
    * that
    */
   readonly machineRange?: string;
@@ -111,7 +111,7 @@ class Proxy implements ServiceProxy {
     this.#slices.addHandlers(each((slice) => touch(serviceOf(slice))));
     const { metrics } = this.#options;
     if (metrics !== undefined) {
-      // the slices at the start changed long ago
+      // skip the slices of the initial list, which changed long ago
       const note = (slice: EndpointSlice): void => void (this.#hasSynced && metrics.changed(slice));
       this.#slices.addHandlers({ added: note, updated: (_before, after) => note(after) });
     }

@@ -7,7 +7,7 @@ import { dial } from './dial.ts';
 import { dnsPort, startDnsServer } from '../dns/dns-server.ts';
 import type { AnswerQuery } from '../dns/dns-server.ts';
 import type { Router } from './node-router.ts';
-import { leadOutward } from './outward-firewall.ts';
+import { redirectOutward } from './outward-firewall.ts';
 import { firewallListeners, startOutwardRelay } from './outward-relay.ts';
 import { startRelay } from './relay.ts';
 import { ResolverConnection } from '../dns/resolver-connection.ts';
@@ -36,7 +36,7 @@ export interface ClusterRouterOptions {
 
 const httpsPort = 443;
 /** Ranges that pods reach neither inside nor outside the cluster. */
-const nowhere: Readonly<Record<IpFamily, readonly string[]>> = {
+const unreachableRanges: Readonly<Record<IpFamily, readonly string[]>> = {
   IPv4: ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/3'],
   IPv6: ['::1/128', 'fe80::/10', 'ff00::/8'],
 };
@@ -45,8 +45,8 @@ const familyOf = (address: string): IpFamily => (address.includes(':') ? 'IPv6' 
 
 /**
  * Connects the network around all nodes, which this process must be in, with the machine. Pods depend only on this
- * process, so they keep the API, names and outside connections while a kubelet is down. If a part fails to start, the
- * log tells what pods lack.
+ * process, so they keep API access, DNS and outside connections while a kubelet is down.
+ * If a part fails to start, the log names the feature that pods lose.
  */
 export async function startClusterRouter(options: ClusterRouterOptions): Promise<Router> {
   const { runDir, apiAddresses, apiPort, apiServiceAddresses, clusterRanges, log } = options;
@@ -59,7 +59,7 @@ export async function startClusterRouter(options: ClusterRouterOptions): Promise
   const startOutward = async (): Promise<Router> => {
     for (const family of families) {
       const ofCluster = clusterRanges.filter((range) => familyOf(range) === family);
-      await leadOutward(family, [...ofCluster, ...nowhere[family]]);
+      await redirectOutward(family, [...ofCluster, ...unreachableRanges[family]]);
     }
     return startOutwardRelay(socketIn(runDir, 'outward'), listeners);
   };

@@ -1,11 +1,11 @@
-/** Carries UDP between the machine and a node's network over streams. The length stands before each datagram. */
+/** Carries UDP between the machine and a node's network over streams. Each datagram has a length prefix. */
 import { createSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import type { Socket } from 'node:net';
 import { framed, messageReader } from '../dns/dns-message.ts';
 import type { Target } from '../../base/net/connect-target.ts';
 
-/** The most unread bytes. Further datagrams are lost, as in any network. */
+/** The maximum number of buffered bytes. Further datagrams are dropped, as in any network. */
 const unreadBytesMax = 1024 * 1024;
 
 export function writeDatagram(stream: Socket, datagram: Buffer): void {

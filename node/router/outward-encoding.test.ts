@@ -1,5 +1,5 @@
 import t from 'tap';
-import { routesToListener, wantedTarget } from './outward-encoding.ts';
+import { routesToListener, originalDestination } from './outward-encoding.ts';
 
 const cases = [
   { name: 'as the firewall writes it', port: 443, localPort: 61_627, remoteAddress: '192.0.2.1' },
@@ -19,14 +19,14 @@ const casesV6 = [
   { name: 'the port of a listener', port: 61_441, localPort: 61_441, remoteAddress: 'fd00:10:244:1::5' },
 ];
 for (const { name, port, ...socket } of casesV6) {
-  void t.test(`wantedTarget with IPv6: ${name}`, (t) => {
-    t.strictSame(wantedTarget({ localAddress: '2606:2800::7', ...socket }), { host: '2606:2800::7', port });
+  void t.test(`originalDestination with IPv6: ${name}`, (t) => {
+    t.strictSame(originalDestination({ localAddress: '2606:2800::7', ...socket }), { host: '2606:2800::7', port });
     t.end();
   });
 }
 for (const { name, port, ...socket } of cases) {
-  void t.test(`wantedTarget: ${name}`, (t) => {
-    t.strictSame(wantedTarget({ localAddress: '203.0.113.7', ...socket }), { host: '203.0.113.7', port });
+  void t.test(`originalDestination: ${name}`, (t) => {
+    t.strictSame(originalDestination({ localAddress: '203.0.113.7', ...socket }), { host: '203.0.113.7', port });
     t.end();
   });
 }

@@ -1,26 +1,26 @@
 /**
  * Lets one process serve all connections of pods to addresses outside, and read their targets from the sockets.
  *
- * Every address outside the cluster counts as the node's own, so the wanted address is the socket's local one. Node.js
- * cannot read the wanted port (SO_ORIGINAL_DST), so the firewall writes its two bytes into fields that Node.js can
- * read:
+ * Every address outside the cluster is routed as local to the node, so the original destination is the socket's local
+ * address. Node.js cannot read the original port (SO_ORIGINAL_DST), so the firewall writes its two bytes into fields
+ * that Node.js can read:
  *
  *     10.244.1.5:40312 → 203.0.113.7:443    443 = 1 · 256 + 187
  *     192.0.2.1:40312  → 203.0.113.7:61627  61627 = 61440 + 187
  *
- * With IPv6, the false client address is 2001:db8::1.
+ * With IPv6, the fake client address is 2001:db8::1.
  */
 import { isIPv6 } from 'node:net';
 import type { IpFamily } from '../../base/net/ip-block.ts';
 import type { Target } from '../../base/net/connect-target.ts';
 
-/** Above the ports of clients on Linux and those of NodePorts. */
+/** Above Linux's ephemeral ports and the NodePort range. */
 export const firstListener = 61_440;
 export const listenerCount = 256;
 
 /**
  * Addresses for documentation (RFC 5737, RFC 3849), which no client has.
- * The last part is the high byte of the wanted port.
+ * The last part is the high byte of the original port.
  */
 const disguises = {
   IPv4: { start: '192.0.2.', base: 10 },
@@ -36,8 +36,8 @@ export interface SeenSocket {
   readonly remoteAddress?: string | undefined;
 }
 
-/** Returns the wanted target, or undefined if the socket is already closed. */
-export function wantedTarget({ localAddress, localPort, remoteAddress }: SeenSocket): Target | undefined {
+/** Returns the original destination, or undefined if the socket is already closed. */
+export function originalDestination({ localAddress, localPort, remoteAddress }: SeenSocket): Target | undefined {
   if (localAddress === undefined || localPort === undefined || remoteAddress === undefined) return undefined;
   // the firewall does not change connections to the listener's own port
   const { start, base } = disguises[isIPv6(remoteAddress) ? 'IPv6' : 'IPv4'];
@@ -97,7 +97,7 @@ table ${nftNames[family].table} kuorum-outward {
 }
 `;
 
-/** The position of the wanted port's low byte, for iptables' u32, which counts from the IP header. */
+/** The position of the original port's low byte, for iptables' u32, which counts from the IP header. */
 const lowByte = { IPv4: '0>>22&0x3C@0&0xFF', IPv6: '40&0xFF' } as const;
 
 /**

@@ -41,7 +41,7 @@ const programs = {
 
 async function hasRoutes(family: IpFamily): Promise<boolean> {
   const { ipOption, stranger } = programs[family];
-  // no machine has this address. If it counts as the node's own, so do all addresses outside
+  // no machine has this address. If it is routed as local, so are all outside addresses
   const ended = await run('sh', ['-c', `ip ${ipOption} route get ${stranger} ipproto 6 | grep -q "^local"`], '');
   return ended?.code === 0;
 }
@@ -54,10 +54,10 @@ async function setIptables(family: IpFamily, inside: readonly string[]): Promise
 }
 
 /**
- * Leads TCP connections from this process' network to the listeners of `outward-relay.ts`, except those to `inside`,
- * which are ranges of this family. The error names the missing program or feature.
+ * Redirects outbound TCP connections from this process' network to the listeners of `outward-relay.ts`, except those to
+ * `inside`, which are ranges of this family. The error names the missing program or feature.
  */
-export async function leadOutward(family: IpFamily, inside: readonly string[]): Promise<void> {
+export async function redirectOutward(family: IpFamily, inside: readonly string[]): Promise<void> {
   const byNft = isInstalled('nft') ? await run('sh', ['-c', nftFromInput], nftRules(family, inside)) : undefined;
   if (byNft?.code !== 0 && !(await setIptables(family, inside))) {
     throw new Error(byNft ? `nft failed: ${byNft.error.split('\n')[0]}` : 'neither nft nor iptables is installed');

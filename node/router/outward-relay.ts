@@ -3,17 +3,17 @@ import type { Server, Socket } from 'node:net';
 import type { IpFamily } from '../../base/net/ip-block.ts';
 import { abort, joinSockets } from '../../base/net/join-sockets.ts';
 import { dialThrough } from './dial.ts';
-import { firstListener, listenerCount, wantedTarget } from './outward-encoding.ts';
+import { firstListener, listenerCount, originalDestination } from './outward-encoding.ts';
 import type { Target } from '../../base/net/connect-target.ts';
 
 export interface OutwardRelay {
   stop(): Promise<void>;
 }
 
-/** The most connections of all pods on the node. */
+/** The maximum number of connections for all pods on the node. */
 const connectionsMax = 8000;
 
-/** Returns the places to which the firewall (`outward-encoding.ts`) leads connections. */
+/** Returns the addresses to which the firewall (`outward-encoding.ts`) redirects connections. */
 export const firewallListeners = (families: readonly IpFamily[]): Target[] =>
   families.flatMap((family) =>
     Array.from({ length: listenerCount }, (_, i) => ({
@@ -23,14 +23,14 @@ export const firewallListeners = (families: readonly IpFamily[]): Target[] =>
   );
 
 /**
- * Passes connections at `places` to the unix socket of a proxy, which connects to the wanted address from this
+ * Passes connections at `addresses` to the unix socket of a proxy, which connects to the original destination from this
  * machine's own network. If that fails, the client's connection is reset.
  */
-export async function startOutwardRelay(proxySocket: string, places: readonly Target[]): Promise<OutwardRelay> {
+export async function startOutwardRelay(proxySocket: string, addresses: readonly Target[]): Promise<OutwardRelay> {
   const open = new Set<Socket>();
   const pass = async (client: Socket): Promise<void> => {
     client.on('error', () => client.destroy());
-    const target = wantedTarget(client);
+    const target = originalDestination(client);
     if (target === undefined || open.size >= connectionsMax) {
       abort(client);
       return;
@@ -58,7 +58,7 @@ export async function startOutwardRelay(proxySocket: string, places: readonly Ta
     });
   };
   try {
-    await Promise.all(places.map(listen));
+    await Promise.all(addresses.map(listen));
   } catch (error) {
     await stop();
     throw error;

@@ -38,9 +38,9 @@ async function start(t: Test, name: string, serve: (socket: Socket) => void) {
 
 void t.test('a relay passes on the server’s data after the client has ended its side', async (t) => {
   const { client } = await start(t, 'half-open', (socket) => {
-    const question: Buffer[] = [];
-    socket.on('data', (chunk: Buffer) => question.push(chunk));
-    socket.once('end', () => socket.end(Buffer.concat([...question, Buffer.alloc(20_000_000, 'x')])));
+    const request: Buffer[] = [];
+    socket.on('data', (chunk: Buffer) => request.push(chunk));
+    socket.once('end', () => socket.end(Buffer.concat([...request, Buffer.alloc(20_000_000, 'x')])));
   });
   const socket = client();
   socket.end('question');
@@ -49,7 +49,7 @@ void t.test('a relay passes on the server’s data after the client has ended it
   t.equal(answer.length, 20_000_008);
 });
 
-void t.test('a relay holds back a server whose client does not read', async (t) => {
+void t.test('a relay applies backpressure to a server whose client does not read', async (t) => {
   let sent = 0;
   const chunk = Buffer.alloc(65_536);
   const { client } = await start(t, 'slow', (socket) => {

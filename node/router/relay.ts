@@ -20,7 +20,7 @@ export interface Relay {
   stop(): Promise<void>;
 }
 
-/** The most connections to each address, so that pods cannot use up the process' file descriptors. */
+/** The maximum number of connections to each address, so that pods cannot use up the process' file descriptors. */
 const connectionsMax = 4000;
 
 function listen(server: Server, { host, port }: RelayAddress): Promise<void> {
@@ -32,7 +32,7 @@ function listen(server: Server, { host, port }: RelayAddress): Promise<void> {
 
 /**
  * Listens on addresses of this process' network namespace, and passes each connection to a unix socket of the host. If
- * no process listens there, it resets connections, so clients know at once.
+ * no process listens there, it resets connections, so clients fail at once.
  */
 export async function startRelay({ addresses, socket }: RelayOptions): Promise<Relay> {
   const open = new Set<{ destroy(): void }>();

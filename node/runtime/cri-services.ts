@@ -72,7 +72,7 @@ function nodeHandlers(runtime: OciContainerRuntime): CriHandlers {
   };
 }
 
-/** CRI asks that a second stop or removal is no error. */
+/** CRI requires stops and removals to be idempotent. */
 const ifThere = <T>(get: () => T): T | undefined => {
   try {
     return get();
@@ -205,7 +205,7 @@ function imageMessage({ id, names, digests, sizeBytes, config, isBuiltIn, isInUs
     repoTags: [...names],
     repoDigests: [...digests],
     size: sizeBytes,
-    // a kubelet knows only its own containers, and other nodes have the same store
+    // a kubelet knows only its own containers, and other nodes share the image store
     pinned: isBuiltIn || isInUse,
     ...(isNumber && { uid: { value: Number(user) } }),
     ...(!isNumber && user !== '' && { username: user }),

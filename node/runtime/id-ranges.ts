@@ -6,7 +6,7 @@ export interface IdRange {
   readonly count: number;
 }
 
-/** `text`: of /proc/self/uid_map or gid_map */
+/** Parses the content of /proc/self/uid_map or gid_map. */
 export const idRangesIn = (text: string): IdRange[] =>
   text
     .split('\n')
@@ -18,7 +18,7 @@ export const hasId = (ranges: readonly IdRange[], id: number): boolean =>
   ranges.some(({ first, count }) => id >= first && id < first + count);
 
 /** True for the machine's own user namespace. */
-export const isWhole = (ranges: readonly IdRange[]): boolean =>
+export const isInitialUserNamespace = (ranges: readonly IdRange[]): boolean =>
   ranges.length === 1 && ranges[0]?.first === 0 && ranges[0].count === 2 ** 32 - 1;
 
 export async function ownIds(): Promise<{ readonly uids: IdRange[]; readonly gids: IdRange[] }> {

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { capabilitiesIn } from './bundle/capabilities.ts';
 import type { MachineLimits } from './bundle/container-spec.ts';
-import { isWhole, ownIds } from './id-ranges.ts';
+import { isInitialUserNamespace, ownIds } from './id-ranges.ts';
 
 const textOf = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
 
@@ -18,7 +18,7 @@ export async function machineLimits(): Promise<MachineLimits> {
     hasQueues: existsSync('/dev/mqueue'),
     // the kernel treats root of a user namespace as an ordinary user here
     oomScoreAdjMin:
-      isWhole(ids.uids) && capabilities.includes('CAP_SYS_RESOURCE')
+      isInitialUserNamespace(ids.uids) && capabilities.includes('CAP_SYS_RESOURCE')
         ? -1000
         : Number(await textOf('/proc/self/oom_score_adj')),
     architecture: process.arch,

@@ -11,7 +11,7 @@ import type { ContainerRecord } from './container/containers.ts';
 import { findOciRuntime } from './oci/find-oci-runtime.ts';
 import { type OciRuntime, OciCommands } from './oci/oci-runtime.ts';
 import type { Images } from './images.ts';
-import { makePassable } from './passable-folder.ts';
+import { makeTraversable } from './passable-folder.ts';
 import { machineLimits } from './machine-limits.ts';
 import { HostPorts } from './pod/host-ports.ts';
 import { PodNetwork } from './pod/pod-network.ts';
@@ -47,7 +47,7 @@ interface Parts {
   readonly hasPodUsers: boolean;
 }
 
-/** Pods and containers of one node. It tells its subscribers what happens to them. */
+/** Runs the pods and containers of one node, and sends their events to subscribers. */
 export class OciContainerRuntime {
   readonly options: OciContainerRuntimeOptions;
   readonly network: PodNetwork;
@@ -56,7 +56,7 @@ export class OciContainerRuntime {
   readonly sandboxes: Sandboxes;
   readonly containers: Containers;
   readonly shortcomings: Shortcomings;
-  /** It can give users of their own to pods. */
+  /** True if pods can get their own user namespaces. */
   readonly hasPodUsers: boolean;
   readonly #hostPorts: HostPorts;
   readonly #listeners = new Set<(event: ContainerEvent) => void>();
@@ -76,7 +76,7 @@ export class OciContainerRuntime {
   /** Opens the runtime and takes over the pods and containers of an earlier one in the same folder. */
   static async open(options: OciContainerRuntimeOptions): Promise<OciContainerRuntime> {
     const { folder, images, clock, log, podCidr = '' } = options;
-    await makePassable(folder);
+    await makeTraversable(folder);
     const network =
       options.network === 'own' ? await PodNetwork.own(join(folder, 'network')) : await PodNetwork.current();
     const cgroups = await Cgroups.ofMachine();

@@ -4,7 +4,7 @@ import { writeWhole } from '../../base/files/write-whole.ts';
 
 const name = 'record.json';
 
-/** Replaces the record in `folder` whole. Writers of one folder wait for each other. */
+/** Atomically replaces the record in `folder`. Writers of one folder wait for each other. */
 export async function saveRecord(folder: string, record: object): Promise<void> {
   await writeWhole(join(folder, name), JSON.stringify(record), { isDurable: false });
 }

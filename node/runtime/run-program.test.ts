@@ -4,15 +4,15 @@ import t from 'tap';
 import { runProgram } from './run-program.ts';
 
 void t.test('programs run at the same time, each with its own output', async (t) => {
-  const words = ["it's", 'a "b"\nc', '$HOME', 'ü'];
+  const args = ["it's", 'a "b"\nc', '$HOME', 'ü'];
   const all = await Promise.all([
-    runProgram(['printf', '%s|', ...words]),
+    runProgram(['printf', '%s|', ...args]),
     runProgram(['cat'], { input: "x 'y'\n$z" }),
     runProgram(['pwd'], { cwd: '/tmp' }),
     runProgram(['sh', '-c', 'sleep 0.2; head -c 10000 /dev/zero | tr "\\0" x']),
     runProgram(['cat']),
   ]);
-  t.strictSame(all.slice(0, 3), [`${words.join('|')}|`, "x 'y'\n$z", '/tmp']);
+  t.strictSame(all.slice(0, 3), [`${args.join('|')}|`, "x 'y'\n$z", '/tmp']);
   t.equal(all[3]?.length, 3500);
   t.equal(all[4], '');
 });

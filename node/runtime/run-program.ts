@@ -10,7 +10,7 @@ export interface ProgramOptions {
   readonly isSilent?: boolean;
 }
 
-/** A program that did not end with 0. */
+/** A program exited with a non-zero code. */
 export class ProgramError extends Error {
   override name = 'ProgramError';
   /** its output, truncated */
@@ -21,7 +21,7 @@ export class ProgramError extends Error {
   }
 }
 
-/** The pipe can mix longer answers of two programs. */
+/** Longer outputs of two programs could interleave in the pipe. */
 const outputBytesMax = 3500;
 
 interface Waiting {
@@ -39,11 +39,11 @@ class ProgramStarter {
   #next = 0;
 
   run(
-    words: readonly string[],
+    argv: readonly string[],
     { cwd = '/', input, isSilent = false }: ProgramOptions,
   ): Promise<{ code: number; output: string }> {
     const id = this.#next++;
-    const command = `cd ${shellQuote(cwd)} && ${words.map(shellQuote).join(' ')}${isSilent ? ' >/dev/null 2>&1' : ''}`;
+    const command = `cd ${shellQuote(cwd)} && ${argv.map(shellQuote).join(' ')}${isSilent ? ' >/dev/null 2>&1' : ''}`;
     const source = input === undefined ? '' : `printf %s ${shellQuote(input)} | `;
     const from = input === undefined ? ' </dev/null' : '';
     const answer = `printf '%s %s %.${outputBytesMax}s\\0' ${id} $? "$text"`;
@@ -102,8 +102,8 @@ const starter = new ProgramStarter();
  * Runs a program until it ends, and resolves with the beginning of its output.
  * Throws a ProgramError if the exit code is not 0.
  */
-export async function runProgram(words: readonly string[], options: ProgramOptions = {}): Promise<string> {
-  const { code, output } = await starter.run(words, options);
-  if (code !== 0) throw new ProgramError(words[0] ?? '', code, output);
+export async function runProgram(argv: readonly string[], options: ProgramOptions = {}): Promise<string> {
+  const { code, output } = await starter.run(argv, options);
+  if (code !== 0) throw new ProgramError(argv[0] ?? '', code, output);
   return output;
 }

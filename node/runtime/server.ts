@@ -23,7 +23,7 @@ export async function startOciRuntime(
   endpoint: `unix://${string}`,
   options: OciContainerRuntimeOptions,
 ): Promise<OciRuntimeServer> {
-  // with a stricter mask, containers that do not run as root cannot read their own files
+  // with a stricter umask, containers that do not run as root cannot read their own files
   process.umask(0o022);
   const path = endpoint.slice('unix://'.length);
   await removeStaleSocket(path);

@@ -9,5 +9,5 @@ if (usersHere !== undefined) void t.test(`an OCI runtime with ${usersHere} users
 else {
   const skip = ociMissing() ?? userNamespaceMissing() ?? false;
   void t.test('an ordinary user with subordinate ids', { skip, timeout }, (t) => inUserNamespace(t, 131_072));
-  void t.test('an ordinary user without any', { skip, timeout }, (t) => inUserNamespace(t, 1));
+  void t.test('an ordinary user without subordinate ids', { skip, timeout }, (t) => inUserNamespace(t, 1));
 }

@@ -8,8 +8,8 @@ interface Timed {
 }
 
 /**
- * Simulated containers note their start and their coming end by the wall clock, because these times are saved.
- * A `sleep 60` must take a minute also if that clock is set, so their times move with it.
+ * Simulated containers record their start and planned exit in wall clock time, because these times are saved.
+ * A `sleep 60` must take a minute even if that clock jumps, so their times are shifted by each jump.
  */
 export class ContainerTimes {
   readonly #clock: Clock;
@@ -21,7 +21,7 @@ export class ContainerTimes {
     this.#containers = containers;
   }
 
-  /** Reads the wall clock. The times of running containers fit the result. */
+  /** Reads the wall clock. After a jump, it also shifts the times of running containers. */
   nowMs(): number {
     const offsetMs = wallOffsetMs(this.#clock);
     const nowMs = this.#clock.nowMs();

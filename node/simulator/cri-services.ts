@@ -26,7 +26,7 @@ import { unsupported } from './unsupported.ts';
 
 export const runtimeName = simulatedRuntimeName;
 
-/** No process runs, so annotations tell the use. */
+/** No process runs, so the resource usage comes from annotations. */
 function usageOf(runtime: EmbeddedRuntime, container: ContainerRecord) {
   const { config, sandboxId, startedAtMs, finishedAtMs, state } = container;
   const annotations = { ...runtime.sandboxes.get(sandboxId)?.config.annotations, ...config.annotations };

@@ -4,7 +4,7 @@ import type { ContainerConfig, PodSandboxConfig } from '../cri/types.ts';
 import type { ContainerRecord, SandboxRecord } from './records.ts';
 import type { ImageStore } from './image-store.ts';
 
-/** A pod whose containers ran in a simulated runtime before, which no longer knows them. */
+/** A pod whose containers ran in a simulated runtime that no longer has records of them. */
 export interface EarlierPod {
   readonly config: PodSandboxConfig;
   readonly runtimeHandler: string;
@@ -13,7 +13,7 @@ export interface EarlierPod {
     readonly id: string;
     readonly config: ContainerConfig;
     readonly startedAtMs: number;
-    /** undefined if it ran */
+    /** undefined if it was still running */
     readonly end: { readonly atMs: number; readonly exitCode: number } | undefined;
   }[];
 }

@@ -156,7 +156,7 @@ export class EmbeddedRuntime {
     return id;
   }
 
-  /** Continues a pod with its addresses and containers. A program that ends by itself begins again. */
+  /** Resumes a pod with its addresses and containers. A program that exits by itself starts from the beginning. */
   resume(pod: EarlierPod): void {
     const { sandbox, containers } = recordsOf(pod, this.images, this.nowMs);
     this.sandboxes.set(sandbox.id, sandbox);
@@ -256,7 +256,7 @@ export class EmbeddedRuntime {
   }
 
   /**
-   * Ends the input of a simulated program soon, because users cannot type into it, and it would wait without an end.
+   * Ends the input of a simulated program soon, because users cannot type into it, and it would wait forever.
    */
   endInput(id: string): void {
     const container = this.container(id);
@@ -295,11 +295,11 @@ export class EmbeddedRuntime {
     const { config } = container;
     const annotations = { ...this.sandboxes.get(container.sandboxId)?.config.annotations, ...config.annotations };
     const image = config.image.userSpecifiedImage || config.image.image;
-    const told = [...(config.command ?? []), ...(config.args ?? [])];
-    const argv = told.length === 0 && !config.stdin ? ownCommandOf(image) : told;
+    const configuredArgv = [...(config.command ?? []), ...(config.args ?? [])];
+    const argv = configuredArgv.length === 0 && !config.stdin ? ownCommandOf(image) : configuredArgv;
     const runsToCompletion = config.annotations[runsToCompletionAnnotation] === 'true';
     const process = simulatedProcess(argv, simulationOf(annotations, config.metadata.name), runsToCompletion);
-    return { ...process, lines: loggedLines(process, told, image, annotations[simulatedBecauseAnnotation]) };
+    return { ...process, lines: loggedLines(process, configuredArgv, image, annotations[simulatedBecauseAnnotation]) };
   }
 
   /** Releases a stopped sandbox's addresses, unless a resumed pod has got its old one back. */
@@ -308,7 +308,7 @@ export class EmbeddedRuntime {
     this.#addresses?.release(addressesOf(sandbox).filter((address) => !used.includes(address)));
   }
 
-  /** Runs the due events of a container, and sets a timer for the next one. */
+  /** Runs a container's events that are due, and sets a timer for the next one. */
   #schedule(container: ContainerRecord): void {
     this.#timers.get(container.id)?.();
     this.#timers.delete(container.id);

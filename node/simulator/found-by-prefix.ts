@@ -1,4 +1,4 @@
-/** Finds a record by its id, or by a unique beginning of it. */
+/** Finds a record by its id, or by a unique prefix of it. */
 export function foundByPrefix<T extends { id: string }>(
   records: ReadonlyMap<string, T>,
   prefix: string,

@@ -4,7 +4,7 @@ import type { Image } from '../cri/types.ts';
 /** The reported size of every image, because the embedded runtime stores none. */
 const imageSizeBytes = 1_000_000;
 
-/** Returns containerd's form of a name: `nginx` → `docker.io/library/nginx:latest`. A digest stays. */
+/** Returns containerd's form of a name: `nginx` → `docker.io/library/nginx:latest`. A digest is kept. */
 export function normalizedReference(reference: string): string {
   const [named = '', digest] = reference.split('@');
   const slash = named.indexOf('/');

@@ -138,7 +138,7 @@ void t.test('events report each change with the state of the whole pod', async (
       if (isContainer && event.containerEventType === containerEventType.stopped) break;
     }
   })();
-  await client.call('Version', {}); // the stream's call is on the connection before what follows
+  await client.call('Version', {}); // ensures that the stream's call is sent before the next calls
   await start(client, sandboxConfig('a', dataDir), containerConfig('c', ['sh', '-c', 'exit 7']));
   await reading;
   abort.abort();
@@ -178,7 +178,7 @@ void t.test('addresses run out, with an error that names the range', async (t) =
   );
 });
 
-void t.test('a pod gets an address of each family, and keeps both over a restart', async (t) => {
+void t.test('a pod gets an address of each family, and keeps both across a restart', async (t) => {
   const runtime = await runtimeIn(t, '10.9.1.0/24,fd00:9:1::/64');
   const ips = async (podSandboxId: string): Promise<unknown> =>
     (await runtime.client.call('PodSandboxStatus', { podSandboxId })).status.network;

@@ -21,7 +21,7 @@ const cases: [name: string, argv: string[], exit: { code: number; afterMs: numbe
   ['nothing after exit', ['sh', '-c', 'exit 300; echo never'], { code: 44, afterMs: 0 }],
 ];
 for (const [name, argv, exit, lines = []] of cases) {
-  void t.test(`simulatedProcess guesses the end of: ${name}`, (t) => {
+  void t.test(`simulatedProcess guesses the exit of: ${name}`, (t) => {
     const process = simulatedProcess(argv);
     t.strictSame(process.exit, exit);
     t.strictSame(
@@ -48,7 +48,7 @@ const completing: [name: string, argv: string[], exit: { code: number; afterMs: 
   ['pause', ownCommandOf('registry.k8s.io/pause:3.10'), undefined],
 ];
 for (const [name, argv, exit] of completing) {
-  void t.test(`simulatedProcess ends what runs to completion: ${name}`, (t) => {
+  void t.test(`simulatedProcess exits in a container that runs to completion: ${name}`, (t) => {
     t.strictSame(simulatedProcess(argv, {}, true).exit, exit);
     t.end();
   });
@@ -85,14 +85,14 @@ void t.test('the annotation overrides the guess', (t) => {
   t.end();
 });
 
-void t.test("a container's own annotation goes before the pod's", (t) => {
+void t.test("a container's own annotation overrides the pod’s", (t) => {
   const annotations = { 'kuorum.dev/simulate': 'exit=1 after=2s', 'kuorum.dev/simulate.b': 'exit=2' };
   t.strictSame(simulationOf(annotations, 'a'), { exit: '1', after: '2s' });
   t.strictSame(simulationOf(annotations, 'b'), { exit: '2' });
   t.end();
 });
 
-void t.test('parseDurationMs refuses other texts', (t) => {
+void t.test('parseDurationMs refuses other strings', (t) => {
   t.strictSame(['1m', '5', 'x', ''].map(parseDurationMs), [60_000, 5000, undefined, undefined]);
   t.end();
 });

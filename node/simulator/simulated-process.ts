@@ -28,7 +28,7 @@ export interface SimulatedProcess {
 }
 
 /**
- * The kubelet sets this annotation on the sandbox of a pod that it simulates for a reason other than the user's wish.
+ * The kubelet sets this annotation on the sandbox of a pod that it simulates although the user did not ask for that.
  * The log of each container begins with the reason.
  */
 export const simulatedBecauseAnnotation = 'kuorum.dev/simulated-because';
@@ -50,15 +50,15 @@ const unknownEndsAfterMs = 1000;
 interface Walk {
   atMs: number;
   lastCode: number;
-  /** true when we know that the script ends or runs without an end */
+  /** true when we know that the script exits or runs forever */
   ended: boolean;
   forever: boolean;
-  /** true if an unknown program ends with 0 instead of running without an end */
+  /** true if an unknown program exits with 0 instead of running forever */
   readonly unknownEnds: boolean;
   readonly lines: { atMs: number; text: string }[];
 }
 
-/** Handles an unknown program, whose end the text does not show. */
+/** Handles an unknown program, whose exit cannot be inferred from the command line. */
 function runUnknown(walk: Walk): void {
   if (walk.unknownEnds) {
     walk.atMs += unknownEndsAfterMs;
@@ -111,7 +111,7 @@ function runShell(args: readonly string[], walk: Walk): void {
   const at = args.findIndex((arg) => /^-[a-z]*c$/.test(arg));
   const script = at < 0 ? undefined : args[at + 1];
   if (script === undefined) {
-    // a shell without a terminal reads the end of its input and exits, but `sh script.sh` is unknown
+    // a shell without a terminal reads EOF and exits, but `sh script.sh` is unknown
     if (args.some((arg) => !arg.startsWith('-'))) runUnknown(walk);
   } else {
     runScript(script, walk);
@@ -143,7 +143,7 @@ function runScript(script: string, walk: Walk): void {
   }
 }
 
-/** Images whose default command is a shell. Without a terminal, it reads the end of its input and exits. */
+/** Images whose default command is a shell. Without a terminal, it reads EOF and exits. */
 const shellImages = new Set(
   'busybox alpine bash ubuntu debian fedora centos rockylinux almalinux amazonlinux archlinux'.split(' '),
 );

@@ -6,7 +6,7 @@ import { writeWhole } from '../../base/files/write-whole.ts';
 const writeDelayMs = 50;
 
 /**
- * A small JSON file that follows a state in memory. Each write replaces the whole file atomically, at most every 50 ms.
+ * A small JSON file that mirrors a state in memory. Each write replaces the whole file atomically, at most every 50 ms.
  */
 export class StateFile<T> {
   readonly #path: string;

@@ -2,9 +2,9 @@ import type { RandomBelow } from './types.ts';
 
 export type CampaignReason = 'election timeout' | 'peer connection closed';
 
-/** Early campaigns after a closed connection, before the ordinary timeout takes over again. */
+/** The number of early campaigns after a closed connection, before the ordinary timeout takes over again. */
 const earlyAttemptsMax = 8;
-/** Quick retries after a campaign that an election timeout started and that failed. */
+/** The number of quick retries if the campaign after an election timeout fails. */
 const retriesAfterTimeout = 3;
 /**
  * The distance in steps between two members' early campaigns, so the first has its pre-votes before the second asks.
@@ -14,12 +14,11 @@ const stepsPerRank = 3;
 const backoffMax = 4;
 
 /**
- * When to campaign. Counts ticks since the last sign of a leader against a timeout drawn from
- * [electionTicks, 1.5 * electionTicks) (section 5.2; repetitions are what ends a split vote here, so the spread need
- * not be wide), and beside it a countdown that a closed connection starts: a process that was killed closes its
- * connections at once, so there is no need to wait. Members count down from their rank instead of by chance: no vote is
- * split as long as a pre-vote is quicker than a few steps. A step is a tick, or finer where the driver calls
- * `tickEarly` in between.
+ * Decides when to campaign. It counts the ticks since the leader was last heard, up to a random timeout in
+ * [electionTicks, 1.5 * electionTicks) (section 5.2). Retries resolve split votes here, so the range can be narrow. A
+ * closed connection also starts an early countdown: a killed process closes its connections at once, so there is no
+ * need to wait. That countdown depends on the member's rank, not on chance, so votes do not split as long as a pre-vote
+ * takes less than a few steps. A step is a tick, or shorter if the driver calls `tickEarly` in between.
  */
 export class ElectionTimer {
   elapsed = 0;
@@ -123,7 +122,8 @@ export class ElectionTimer {
   }
 
   /**
-   * Lease of the leader last heard: within the shortest timeout no member votes for another (thesis, section 4.2.3).
+   * True during the leader's lease: until the minimum election timeout has passed, no member votes for another
+   * candidate (thesis, section 4.2.3).
    */
   get withinLease(): boolean {
     return this.elapsed < this.#electionTicks;

@@ -51,7 +51,8 @@ function campaign(raft: Raft, kind: Campaign): void {
 }
 
 /**
- * A member answers itself to learn when its vote is on disk. A candidate's own vote counts only then, like all others.
+ * A member sends a response to itself to learn when its vote is on disk.
+ * A candidate's own vote counts only then, like all others.
  */
 function saveVote(raft: Raft): void {
   raft.isSavingVote = true;
@@ -61,9 +62,9 @@ function saveVote(raft: Raft): void {
 
 function requestVotes(raft: Raft, type: MessageType, term: Term, context: string): void {
   const { lastIndex: index, lastTerm: logTerm } = raft.log;
-  const known = knownCommitted(raft);
+  const commitInfo = knownCommitted(raft);
   for (const to of raft.tracker.voters()) {
-    if (to !== raft.id) raft.outbox.send({ type, to, term, index, logTerm, context, ...known });
+    if (to !== raft.id) raft.outbox.send({ type, to, term, index, logTerm, context, ...commitInfo });
   }
 }
 
@@ -81,7 +82,10 @@ function lose(raft: Raft): void {
   raft.timer.retryEarly();
 }
 
-/** A grant names the term that was asked for. One that names ours answers the round before our last candidacy. */
+/**
+ * A grant carries the requested term.
+ * A grant with our current term is stale: it belongs to the round before our last candidacy.
+ */
 export function handlePreVoteResponse(raft: Raft, { from, term, reject }: Message): void {
   if (reject || term > raft.term) countPreVote(raft, from, !reject);
 }
@@ -124,7 +128,7 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
   }
   if (raft.vote === '') saveVote(raft);
   raft.vote = message.from;
-  // also where its term was known before
+  // also if its term was already known
   noteCandidacy(raft, message);
 }
 
@@ -138,8 +142,8 @@ function yieldTo(raft: Raft, other: NodeId): void {
 }
 
 export function rejectVote(raft: Raft, message: Message): void {
-  const known = knownCommitted(raft);
-  raft.outbox.send({ type: responseType(message), to: message.from, term: raft.term, reject: true, ...known });
+  const commitInfo = knownCommitted(raft);
+  raft.outbox.send({ type: responseType(message), to: message.from, term: raft.term, reject: true, ...commitInfo });
 }
 
 function knownCommitted(raft: Raft): Pick<Message, 'commit' | 'commitTerm'> {
@@ -149,8 +153,8 @@ function knownCommitted(raft: Raft): Pick<Message, 'commit' | 'commitTerm'> {
 }
 
 /**
- * Vote requests and refusals carry the sender's commit index, which holds in any term. Some groups can elect a leader
- * only because of it, since a member uses a new configuration only once it knows that the entry is committed:
+ * Vote requests and refusals carry the sender's commit index, which is valid in any term. Some groups can elect a
+ * leader only because of it, since a member uses a new configuration only once it knows that the entry is committed:
  * - a removed member that missed its removal stops asking for votes;
  * - a leader that removed itself may still be counted as a voter, and refuses because its log is longer (in the thesis,
  *   section 4.2.2, such a leader continues to lead);
@@ -179,7 +183,7 @@ export function handlePeerClosed(raft: Raft): void {
   raft.timer.startEarly();
 }
 
-/** Gives up the leader without waiting for its lease to end. */
+/** Forgets the leader without waiting for its lease to end. */
 export function handleForgetLeader(raft: Raft): Refusal | undefined {
   if (raft.leader === '') return 'no-leader';
   raft.setLeader('', 'leader forgotten on request');

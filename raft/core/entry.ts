@@ -7,7 +7,9 @@ export const entryBytes = (entry: Entry): number => entry.data.length + entryOve
 
 export const emptyData = new Uint8Array(0);
 
-/** Payload only: what a bound on the uncommitted tail counts, so that the empty entry of a new leader is free. */
+/**
+ * Counts only payloads. The limit on the uncommitted tail uses this, so a new leader's empty entry never exceeds it.
+ */
 export function payloadBytes(entries: readonly Entry[]): number {
   let sum = 0;
   for (const entry of entries) sum += entry.data.length;

@@ -3,7 +3,7 @@ import { hearLeader } from './roles.ts';
 import type { Raft } from './raft.ts';
 import type { Message, SnapshotMeta } from './types.ts';
 
-/** Section 5.3. The answer leaves once the acknowledged entries are on disk. */
+/** Section 5.3. The response is sent once the acknowledged entries are on disk. */
 export function handleAppend(raft: Raft, message: Message): void {
   hearLeader(raft, message.from);
   raft.gotAppend = true;
@@ -19,7 +19,7 @@ export function handleAppend(raft: Raft, message: Message): void {
     return;
   }
   // Entries with a higher term than the leader's cannot match, so skip them. The hint also has a term, so the
-  // leader can skip on its side. Both pass conflicts by terms instead of entries (end of section 5.3).
+  // leader can skip on its side. Both sides skip conflicts term by term instead of entry by entry (end of section 5.3).
   const hint = log.findConflictByTerm(index, logTerm);
   raft.outbox.send({ type: 'app-resp', to, term, index, reject: true, rejectHint: hint.index, logTerm: hint.term });
 }

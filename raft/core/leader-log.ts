@@ -3,7 +3,7 @@ import { releaseReadsAfterFirstCommit } from './read-index.ts';
 import type { Raft } from './raft.ts';
 import type { Entry, LogIndex, Term } from './types.ts';
 
-/** A proposed entry, before it has a place in the log. */
+/** A proposed entry, before it has an index in the log. */
 export type Proposal = Pick<Entry, 'type' | 'data'>;
 
 /** Returns false without appending if the uncommitted tail is full. */

@@ -37,13 +37,13 @@ function handleAcknowledgement(raft: Raft, message: Message, progress: Progress)
   // No follower can hold more than the leader, so this answer is damaged.
   if (index > raft.log.lastIndex) return;
   const wasPaused = progress.isPaused;
-  const isNews = progress.maybeUpdate(index) || (progress.state === 'probe' && progress.match === index);
-  if (!isNews) return;
+  const hasAdvanced = progress.maybeUpdate(index) || (progress.state === 'probe' && progress.match === index);
+  if (!hasAdvanced) return;
   if (progress.state === 'replicate') progress.inflights.freeTo(index);
   else if (progress.state === 'probe' || progress.match + 1 >= raft.log.firstIndex) progress.becomeReplicate();
   // The next Ready sends a new commit index to all. A follower that was paused may not know the current one.
   if (!maybeCommit(raft) && wasPaused && !raft.broadcastPending) sendAppend(raft, from);
-  // One answer can free room for several appends.
+  // One response can free several in-flight slots.
   while (maybeSendAppend(raft, from, false));
   maybeFinishTransfer(raft, from);
 }
@@ -132,8 +132,8 @@ function hasHeardQuorum({ id: own, tracker }: Raft): boolean {
 }
 
 /**
- * A leader at rest does ahead of time what its ticks would soon do.
- * It checks the quorum only if that has answered, so it never steps down earlier.
+ * Lets an idle leader send its heartbeat and check its quorum early.
+ * It runs the check only if a quorum has answered, so it never steps down earlier than its ticks would make it.
  */
 export function heartbeatAhead(raft: Raft): void {
   const { heartbeatTicks } = raft.config;

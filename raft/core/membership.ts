@@ -12,16 +12,15 @@ import type { ConfChange, ConfState } from './types.ts';
 
 const leaveJointData = encodeConfChange({ transition: 'auto', changes: [], data: emptyData });
 
-/** The entry of this change is being applied: from now on it is in force here. */
+/** Called when the change's entry is applied. The new configuration takes effect on this member. */
 export function applyConfChange(raft: Raft, change: ConfChange): ConfState {
-  // An entry handed out before a snapshot arrived: the snapshot's configuration has it already, or undoes it.
+  // The entry was handed out before a snapshot arrived. The snapshot's configuration already includes or supersedes it.
   if (raft.log.unstable.snapshot) return confStateOf(raft.tracker.configuration);
   const configuration = changeConfiguration(raft.tracker.configuration, change);
   raft.tracker.switchTo(configuration, raft.log.lastIndex);
   if (raft.role === 'leader') adaptLeader(raft);
   else if (raft.role !== 'follower' && !raft.tracker.isVoter(raft.id)) {
-    // Else it might win by the votes of a configuration that it is no part of, and lead without being able to do
-    // anything.
+    // Otherwise it could be elected by a configuration that it is not part of, and be a leader that can do nothing.
     becomeFollower(raft, raft.term, '', 'no voter any more');
   }
   return confStateOf(configuration);
@@ -46,7 +45,8 @@ function adaptLeader(raft: Raft): void {
 }
 
 /**
- * The state machine got this far: what waited for that may continue. A joint configuration with auto-leave is left now.
+ * Records the applied index, and continues the work that waited for it: a postponed campaign, or leaving a joint
+ * configuration with auto-leave.
  */
 export function appliedTo(raft: Raft, index: number): void {
   raft.log.appliedTo(index);

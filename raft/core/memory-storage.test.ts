@@ -36,26 +36,29 @@ void t.test('append replaces the log from its first entry on, ignores compacted 
   t.end();
 });
 
-void t.test('compact cuts, remembers the last term cut, and asks below or above are refused by kind', (t) => {
-  const storage = storageOf(1, [1, 1, 2, 2]);
-  storage.compact(2);
-  t.strictSame([storage.firstIndex(), storage.lastIndex(), storage.term(2)], [3, 4, 1]);
-  t.throws(() => storage.term(1), LogCompactedError);
-  t.throws(() => storage.term(5), LogUnavailableError);
-  t.throws(() => storage.entries(2, 4, 100), LogCompactedError);
-  t.throws(() => storage.entries(3, 6, 100), LogUnavailableError);
-  t.throws(() => storage.compact(9), LogUnavailableError);
-  storage.compact(1);
-  t.equal(storage.firstIndex(), 3, 'an older compaction changes nothing');
-  t.strictSame(
-    storage.entries(3, 5, 0).map((e) => e.index),
-    [3],
-    'at least one',
-  );
-  t.end();
-});
+void t.test(
+  'compact drops entries and keeps the term of the last one; reads below and above the log throw different errors',
+  (t) => {
+    const storage = storageOf(1, [1, 1, 2, 2]);
+    storage.compact(2);
+    t.strictSame([storage.firstIndex(), storage.lastIndex(), storage.term(2)], [3, 4, 1]);
+    t.throws(() => storage.term(1), LogCompactedError);
+    t.throws(() => storage.term(5), LogUnavailableError);
+    t.throws(() => storage.entries(2, 4, 100), LogCompactedError);
+    t.throws(() => storage.entries(3, 6, 100), LogUnavailableError);
+    t.throws(() => storage.compact(9), LogUnavailableError);
+    storage.compact(1);
+    t.equal(storage.firstIndex(), 3, 'an older compaction changes nothing');
+    t.strictSame(
+      storage.entries(3, 5, 0).map((e) => e.index),
+      [3],
+      'at least one',
+    );
+    t.end();
+  },
+);
 
-void t.test('applySnapshot restarts the log behind it; an older one is ignored', (t) => {
+void t.test('applySnapshot restarts the log after the snapshot; an older snapshot is ignored', (t) => {
   const storage = storageOf(1, [1, 1, 2]);
   storage.applySnapshot({ index: 9, term: 4, confState });
   t.strictSame([storage.firstIndex(), storage.lastIndex(), storage.term(9)], [10, 9, 4]);

@@ -11,7 +11,7 @@ export const emptyConfState: ConfState = {
 };
 
 /**
- * A log in memory. `#entries[0]` stands for the last entry that was cut off, of which only index and term are known:
+ * A log in memory. `#entries[0]` stands for the last compacted entry, of which only index and term are known:
  *
  *     index   5    6  7  8
  *            (t2)  t2 t3 t3      firstIndex 6, lastIndex 8, term(5) = t2
@@ -34,7 +34,7 @@ export class MemoryStorage implements LogStorage {
     this.#hardState = hardState;
   }
 
-  /** The configuration in force at the index a restarted core is told is applied. */
+  /** Sets the configuration for a restart. It must match the applied index that the restarted core is given. */
   setConfState(confState: ConfState): void {
     this.#confState = confState;
   }
@@ -69,7 +69,8 @@ export class MemoryStorage implements LogStorage {
   }
 
   /**
-   * Appends, dropping what was there from the first new entry's index on. Entries that are cut off already are ignored.
+   * Appends, and drops existing entries from the first new entry's index on.
+   * Entries that are already compacted are ignored.
    */
   append(entries: readonly Entry[]): void {
     const base = this.#entries[0]!.index;
@@ -83,12 +84,12 @@ export class MemoryStorage implements LogStorage {
     for (const entry of fresh) this.#entries.push(entry);
   }
 
-  /** A snapshot of our own state that followers may be offered; cuts nothing. */
+  /** Sets the snapshot of our own state to offer to followers. It does not compact the log. */
   setSnapshot(snapshot: SnapshotMeta): void {
     if (!this.#snapshot || snapshot.index >= this.#snapshot.index) this.#snapshot = snapshot;
   }
 
-  /** Cuts the log up to and with `index`. */
+  /** Discards the log up to and including `index`. */
   compact(index: LogIndex): void {
     const base = this.#entries[0]!.index;
     if (index <= base) return;
@@ -97,7 +98,7 @@ export class MemoryStorage implements LogStorage {
     this.#entries = [{ ...last, data: emptyData }, ...this.#entries.slice(index - base + 1)];
   }
 
-  /** The state was replaced by a snapshot: the log restarts behind it. An older snapshot than ours is ignored. */
+  /** The state was replaced by a snapshot: the log restarts after it. An older snapshot than ours is ignored. */
   applySnapshot(snapshot: SnapshotMeta): void {
     if (snapshot.index <= this.#entries[0]!.index) return;
     this.#entries = [{ index: snapshot.index, term: snapshot.term, type: 'normal', data: emptyData }];

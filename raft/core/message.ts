@@ -3,8 +3,8 @@ import type { Message, NodeId } from './types.ts';
 export type UnsentMessage = Omit<Message, 'from'> & { readonly from?: NodeId };
 
 /**
- * With every field, also those that are absent: all that reads messages is compiled for one shape of them. (With a
- * shape for each combination of fields a simulation takes a tenth longer.)
+ * Sets every field, even absent ones, so that V8 optimizes all readers for a single object shape. (With one shape per
+ * combination of fields, a simulation takes 10% longer.)
  */
 export const wholeMessage = (message: UnsentMessage, from: NodeId): Message => ({
   type: message.type,

@@ -29,7 +29,7 @@ class Subject {
     this.node = new RawNode({ ...paperConfig, ...config, id: '1', storage: this.#storage, applied: 0 });
   }
 
-  /** Takes all Readys with a disk that is done at once; returns what leaves for others, and what is applied. */
+  /** Processes all Readys as if disk writes were instant. Returns the sent messages and the applied entries. */
   drain(): { sent: Message[]; applied: Entry[] } {
     const sent: Message[] = [];
     const applied: Entry[] = [];
@@ -183,7 +183,7 @@ void t.test('5.2: election timeouts are spread over [timeout, 1.5 * timeout)', (
   t.end();
 });
 
-void t.test('5.3: an entry on a majority is committed, applied, and made known', (t) => {
+void t.test('5.3: an entry on a majority is committed, applied, and announced to the followers', (t) => {
   const subject = new Subject();
   subject.lead();
   subject.node.propose(new TextEncoder().encode('x'));
@@ -199,7 +199,7 @@ void t.test('5.3: an entry on a majority is committed, applied, and made known',
   t.end();
 });
 
-void t.test('5.3: a follower refuses an append that does not fit its log, with a hint', (t) => {
+void t.test('5.3: a follower refuses an append that does not match its log, with a hint', (t) => {
   const cases: [name: string, index: number, logTerm: number, answer: string][] = [
     ['fits', 2, 2, '1->2 app-resp t3 2'],
     ['beyond the end', 5, 2, '1->2 app-resp t3 reject 5 hint 2@2'],
@@ -212,7 +212,7 @@ void t.test('5.3: a follower refuses an append that does not fit its log, with a
   t.end();
 });
 
-void t.test('5.3: a follower replaces conflicting entries by the leader’s', (t) => {
+void t.test('5.3: a follower replaces conflicting entries with the leader’s', (t) => {
   const cases: [name: string, index: number, logTerm: number, entries: Entry[], terms: number[]][] = [
     ['conflict at the end', 2, 2, [entry(3, 3)], [1, 2, 3]],
     ['conflict before', 1, 1, [entry(2, 3), entry(3, 4)], [1, 3, 4]],

@@ -6,7 +6,7 @@ const heartbeatTicks = 10;
 const electionTicks = 100;
 
 /**
- * Ticks from the death of a group's leader to a leader among the others that has committed, all having seen the close.
+ * Returns the ticks from the leader's death until a new leader has committed. All members see the connection close.
  */
 function ticksWithoutLeader(seed: number, size: number): number {
   const group = new CheckedGroup(seededRandom(seed), size, 0, { heartbeatTicks, electionTicks });
@@ -31,7 +31,7 @@ function ticksWithoutLeader(seed: number, size: number): number {
 
 for (const size of [3, 5]) {
   void t.test(
-    `after a leader of ${size} is killed another leads within three heartbeats, in the median within one`,
+    `after a leader of ${size} is killed, another leads within three heartbeats, with a median of at most one`,
     (t) => {
       const ticks = Array.from({ length: 300 }, (_, seed) => ticksWithoutLeader(seed, size)).sort((a, b) => a - b);
       const median = ticks[150]!;

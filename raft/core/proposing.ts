@@ -5,9 +5,9 @@ import { appendAsLeader, type Proposal } from './leader-log.ts';
 import type { Raft } from './raft.ts';
 import type { Message, Refusal } from './types.ts';
 
-/** Appends all of the message's proposals or none, and answers why none. */
+/** Appends all of the message's proposals or none. Returns the reason if it refuses them. */
 export function handleProposalAsLeader(raft: Raft, message: Message): Refusal | undefined {
-  // A leader that is no member any more, or hands over, takes nothing new.
+  // A leader accepts no proposals if it was removed from the group or is transferring leadership.
   if (!raft.tracker.contains(raft.id)) return 'not-member';
   if (raft.leadTransferee !== '') return 'transferring';
   const proposals = message.entries ?? [];
@@ -24,7 +24,7 @@ export function handleProposalAsLeader(raft: Raft, message: Message): Refusal | 
   return undefined;
 }
 
-/** One change at a time, each decided on the configuration that is in force, and none that could not be applied. */
+/** Refuses a configuration change if another is pending, or if it cannot be applied to the current configuration. */
 function refusalOf(raft: Raft, proposal: Proposal): Refusal | undefined {
   if (raft.pendingConfIndex > raft.log.applied) return 'change-pending';
   try {

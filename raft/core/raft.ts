@@ -7,11 +7,11 @@ import { ReadOnly } from './read-only.ts';
 import { StallGuard } from './stall-guard.ts';
 import type { HardState, LeaderChange, LogIndex, Message, NodeId, RaftConfig, ReadState, Role, Term } from './types.ts';
 
-/** Undelivered notes on leader changes; older ones are dropped. */
+/** The maximum number of undelivered leader changes; older ones are dropped. */
 const maxLeaderChanges = 64;
 
 /**
- * All that a member knows; the functions beside this file decide on it. Not part of the public surface.
+ * The whole state of a member. The functions in the neighbouring files operate on it. Not part of the public API.
  *
  * Invariants: `term` never goes back; `vote` is given once a term; a leader is leader of `term`.
  */
@@ -28,10 +28,10 @@ export class Raft {
   readonly timer: ElectionTimer;
   readonly stalls: StallGuard;
   heartbeatElapsed = 0;
-  /** A follower's: an append has arrived since it last answered a heartbeat. */
+  /** On a follower: true if an append has arrived since it last answered a heartbeat. */
   gotAppend = false;
 
-  /** A leader's: reads confirmed by heartbeats, and those that wait for its first commit. */
+  /** On a leader: reads confirmed by heartbeats, and those that wait for its first commit. */
   reads = new ReadOnly();
   readsBeforeFirstCommit: Message[] = [];
   readonly readStates: ReadState[] = [];
@@ -48,7 +48,7 @@ export class Raft {
   forwardedIndex: LogIndex = 0;
 
   leadTransferee: NodeId = '';
-  /** the reason of the transfer, for people */
+  /** the human-readable reason for the transfer */
   transferReason = '';
 
   /** our vote in the election under way is not on disk yet */

@@ -32,8 +32,8 @@ import type {
 type Acceptance = 'accepted' | 'dropped';
 
 /**
- * The consensus core as its driver sees it. The same calls give the same results: time and chance enter only through
- * `tick` and `config.random`.
+ * The consensus core as its driver sees it.
+ * The same calls give the same results: time and randomness enter only through `tick` and `config.random`.
  */
 export class RawNode implements RawNodeApi {
   /** for checkers */

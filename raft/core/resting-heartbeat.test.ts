@@ -12,7 +12,7 @@ function settled(change: Partial<typeof config> = {}): CheckedGroup {
   return group;
 }
 
-/** At which of the leader's next ticks it sends heartbeats. The others' clocks stand still. */
+/** Returns the ticks at which the leader sends heartbeats. The other members do not tick. */
 function heartbeatTicks(group: CheckedGroup, ticks: number, answered = true): number[] {
   const { node } = group.member('1');
   const sentAt: number[] = [];
@@ -84,7 +84,7 @@ void t.test('heartbeatAhead never ends a leader’s term, and an isolated leader
   t.end();
 });
 
-void t.test('an isolated leader steps down as soon when idle as when busy', (t) => {
+void t.test('an isolated leader steps down equally fast whether idle or busy', (t) => {
   const ticksUntilDown = (restingHeartbeatTicks: number): number => {
     const group = settled({ restingHeartbeatTicks });
     const { node } = group.member('1');

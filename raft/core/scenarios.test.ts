@@ -2,13 +2,14 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import t from 'tap';
 import { Scenario } from './testing/scenario.ts';
 
-// KUORUM_REWRITE=1 node --import tsx raft/core/scenarios.test.ts writes what happens into the files; review the
-// difference.
+// KUORUM_REWRITE=1 node --import tsx raft/core/scenarios.test.ts writes the actual output into the files; review the
+// diff.
 const rewrite = process.env['KUORUM_REWRITE'] === '1';
 const folder = new URL('../testdata/', import.meta.url);
 
 /**
- * Replays a file: comments and blank lines stay, commands run, what stands below `----` is replaced by what happened.
+ * Replays a file: comments and blank lines stay, commands run, and the text below `----` is replaced with the actual
+ * output.
  */
 function replay(text: string): string {
   const scenario = new Scenario();

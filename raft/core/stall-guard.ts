@@ -1,15 +1,16 @@
 /** A leader steps down when a majority has received none of its appends for this many election timeouts. */
 const stalledTimeouts = 2;
-/** It then leaves the elections of this many timeouts to the others. */
+/** It then does not campaign for this many election timeouts. */
 const abstainedTimeouts = 5;
 /**
- * Links may only be slow. So each further time within `rememberedTimeouts`, it waits twice as long, up to 2^this times.
+ * The links may just be slow.
+ * So each further stall within `rememberedTimeouts` doubles the wait, at most this many times.
  */
 const doublingsMax = 4;
 const rememberedTimeouts = 60;
 
 /**
- * The memory of a member that stepped down because its heartbeats arrived and its appends did not, as on a link that
+ * Tracks that a leader stepped down because its heartbeats arrived but its appends did not, as on a link that
  * loses large packets. Check-quorum does not notice that, and the followers would never campaign.
  */
 export class StallGuard {

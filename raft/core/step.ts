@@ -89,7 +89,7 @@ export function step(raft: Raft, message: Message): Refusal | undefined {
   return raft.role === 'leader' ? 'refused-to-forget' : 'no-leader';
 }
 
-/** Section 5.1: a member takes a higher term that it hears of. Returns whether to handle the message further. */
+/** Section 5.1: a member adopts any higher term that it sees. Returns whether to handle the message further. */
 function admitHigherTerm(raft: Raft, message: Message): boolean {
   const isPreVote = message.type === 'pre-vote';
   if (isPreVote || message.type === 'vote') {

@@ -12,7 +12,7 @@ type Brand<T, B> = T & { readonly [brand]?: B };
 export type Term = Brand<number, 'Term'>;
 export type LogIndex = Brand<number, 'LogIndex'>;
 
-/** A member's identity: 16 lower-case hex digits (etcd prints member ids so); '' means none. */
+/** A member's identity: 16 lower-case hex digits (as etcd prints member ids); '' means none. */
 export type NodeId = string;
 
 export type EntryType = 'normal' | 'conf-change';
@@ -25,7 +25,7 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** Must be on disk before a message that depends on it leaves. */
+/** Must be on disk before a message that depends on it is sent. */
 export interface HardState {
   readonly term: Term;
   readonly vote: NodeId;
@@ -100,8 +100,8 @@ export interface Message {
   readonly rejectHint?: LogIndex;
   /**
    * `read-index` and its answer: the request's identity; `heartbeat` and its answer: the leader's round for reads.
-   * `vote`: the reason, for people; a leadership transfer overrides leases. `transfer-leader`: target and reason, with
-   * a space between; `timeout-now`: the reason.
+   * `vote`: the human-readable reason; a leadership transfer overrides leases. `transfer-leader`: target and reason,
+   * with a space between; `timeout-now`: the reason.
    */
   readonly context?: string;
   /** `snap`: describes the snapshot; the driver sends its data */
@@ -132,10 +132,10 @@ export interface LeaderChange {
 
 /**
  * The driver's work, in this order. Readys may overlap (the next may be taken while the disk works on this one), but
- * their writes reach the disk in the order of the Readys, and `afterAppend` of one waits for the writes of it and of
- * all before it, also where it has none of its own.
+ * their writes reach the disk in the order of the Readys, and a Ready's `afterAppend` waits for its own writes and
+ * those of all earlier Readys, even if it has none itself.
  *
- * 1. send `messages` at once (a leader's appends and heartbeats may leave before its own disk has finished);
+ * 1. send `messages` at once (a leader's appends and heartbeats may be sent before its own disk has finished);
  * 2. make `snapshot` durable, then `entries` and `hardState` in one write (fsync when `mustSync`);
  * 3. when durable: deliver `afterAppend`: those addressed to this node itself through `step`, the others over the wire;
  * 4. apply `committed` in order (may start at once: they are already durable on a quorum; the driver must not apply an
@@ -167,7 +167,7 @@ export interface LogStorage {
   initialState(): { hardState: HardState; confState: ConfState };
 }
 
-/** Returns a random whole number in [0, bound). It is the core's only source of chance. */
+/** Returns a random whole number in [0, bound). It is the core's only source of randomness. */
 export type RandomBelow = (bound: number) => number;
 
 export interface RaftConfig {
@@ -206,7 +206,7 @@ export interface RaftConfig {
 
 /**
  * The reason for dropping a request.
- * A leader may also drop a request that a follower passed on, without telling the reason.
+ * A leader may also drop a request that a follower forwarded, without reporting the reason.
  */
 export type Refusal =
   | 'no-leader'
@@ -254,19 +254,19 @@ export interface RaftStatus {
   readonly leadTransferee: NodeId;
 }
 
-/** The core's whole surface; implemented by the class `RawNode` in raw-node.ts. */
+/** The core's whole API; implemented by the class `RawNode` in raw-node.ts. */
 export interface RawNodeApi {
   tick(): void;
   /** the next tick that can have an effect if nothing else happens before: 1 or more ticks from now */
   readonly ticksAtRest: number;
   /**
-   * Between ticks, when the driver is awake anyway: a leader at rest sends its next heartbeat now.
-   * A driver need not call it.
+   * Makes an idle leader send its next heartbeat now.
+   * Optional: a driver may call it between ticks, when it is awake anyway.
    */
   heartbeatAhead(): void;
   /**
-   * Optional, for drivers that want faster failover than ticks allow. While `isElectingEarly`, each call brings the
-   * early campaigns nearer that `peerClosed` starts, and retries of failed campaigns.
+   * Optional, for drivers that want faster failover than ticks allow. While `isElectingEarly`, each call advances the
+   * countdown to an early campaign after `peerClosed`, or to the retry of a failed campaign.
    */
   tickEarly(): void;
   readonly isElectingEarly: boolean;
@@ -274,7 +274,7 @@ export interface RawNodeApi {
   step(message: Message): void;
   campaign(reason: string): void;
   /**
-   * Tells that the connection to `peer` closed. Followers of that peer start an early pre-vote after a few ticks.
+   * Reports that the connection to `peer` closed. Followers of that peer start an early pre-vote after a few ticks.
    * Call it after `step` for the last message from that connection. It has no effect without preVote and checkQuorum.
    */
   peerClosed(peer: NodeId): void;

@@ -9,7 +9,7 @@ const entry = (index: number): Entry => ({ index, term: 1, type: 'normal', data:
 async function* nothing(): AsyncGenerator<Uint8Array> {}
 
 void t.test(
-  'a second snapshot waits until the first is restored; entries that one covers are not applied',
+  'a second snapshot waits until the first is restored; entries that a snapshot covers are not applied',
   async (t) => {
     const happened: string[] = [];
     const finish: (() => void)[] = [];

@@ -2,7 +2,7 @@ import { decodeConfChange } from '../core/conf-change-codec.ts';
 import type { ConfState, Entry, LogIndex, RawNodeApi, SnapshotMeta } from '../core/types.ts';
 import type { AppliedEntry, StateMachine } from './types.ts';
 
-/** The most entries in one call of the state machine. */
+/** The maximum number of entries in one call of the state machine. */
 const batchEntriesMax = 1024;
 const batchBytesMax = 4 * 1024 * 1024;
 
@@ -29,7 +29,8 @@ export class Applier {
   #queue: Entry[] = [];
   #applied: LogIndex;
   /**
-   * the last entry that the machine got; it does not get those that change no state, such as a new leader's empty one
+   * the last entry passed to the state machine; it is not passed entries that change no state, such as a new leader's
+   * empty one
    */
   #lastGiven: LogIndex;
   #busy: Promise<void> | undefined;

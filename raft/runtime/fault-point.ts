@@ -1,5 +1,5 @@
 /**
- * Places where a test can inject a fault into a member. Names are etcd's if etcd has the same place.
+ * Places where a test can inject a fault into a member. Names are etcd's if etcd has the same failpoint.
  * Without a hook they cost nothing.
  */
 export const raftFaultPoints = [

@@ -3,8 +3,8 @@ import type { HardState, RawNodeApi, Ready } from '../core/types.ts';
 import type { Wal } from './wal/wal.ts';
 
 /** how long a leader waits for new entries that can carry the commit index */
-const untoldMs = 2;
-/** how long the commit index waits for new entries to be written with */
+const sendDelayMs = 2;
+/** how long the write of a commit index waits for new entries that it can be batched with */
 const unwrittenMs = 1_000;
 
 export interface LazyCommitHost {
@@ -16,9 +16,9 @@ export interface LazyCommitHost {
 }
 
 /**
- * A new commit index is not urgent if no caller waits for it. It travels to the followers and to the disk with the next
- * entries; without any, after a moment and after a second. A crash may lose it, because a restarted
- * member learns it again.
+ * A new commit index is not urgent if no caller waits for it. It is sent to the followers and written to disk with the
+ * next entries. Without new entries, it is sent after 2 ms and written after a second. Losing it in a crash is
+ * harmless, because a restarted member learns it again.
  */
 export class LazyCommit {
   readonly #host: LazyCommitHost;
@@ -57,7 +57,7 @@ export class LazyCommit {
       this.stop();
       return;
     }
-    this.#cancel ??= clock.after(untoldMs, () => {
+    this.#cancel ??= clock.after(sendDelayMs, () => {
       this.#cancel = undefined;
       if (raw.isCommitUntold) enter(() => raw.tellCommit());
     });

@@ -51,7 +51,7 @@ const cases: readonly Case[] = [
 const of = (node: ToyNode): readonly LeaderRecord[] => node.member.status().recentLeaderChanges;
 
 for (const { name, reason, own, happens } of cases) {
-  void t.test(`a leader is replaced and all say why, when ${name}`, async (t) => {
+  void t.test(`a leader is replaced, and all members report the reason, when ${name}`, async (t) => {
     const group = await startGroup(t, 3, { electionMs });
     const leader = await group.leader();
     await group.write(leader, 'before');
@@ -81,7 +81,7 @@ for (const { name, reason, own, happens } of cases) {
 }
 
 void t.test(
-  'a follower with a stuck disk changes nothing, nor does a leader whose followers are as slow',
+  'a stuck disk causes no leader change if it is a follower’s, or if the followers are as slow as the leader',
   async (t) => {
     const group = await startGroup(t, 3, { electionMs });
     const leader = await group.leader();

@@ -15,7 +15,7 @@ export interface MessageGateHost {
   readonly hasJustSlept: () => boolean;
 }
 
-/** Filters messages for the core, which knows nothing of memory, state machine and time. */
+/** Filters messages for the core, which is unaware of memory use, the state machine and real time. */
 export class MessageGate {
   readonly #host: MessageGateHost;
 

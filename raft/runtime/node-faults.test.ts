@@ -7,7 +7,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { startGroup } from './testing/toy-group.ts';
 import type { ToyGroup } from './testing/toy-group.ts';
 
-/** A group whose one follower is down and so far behind that only a snapshot helps. */
+/** A group in which one follower is down and so far behind that only a snapshot helps. */
 async function withLaggard(t: { teardown(fn: () => unknown): unknown }): Promise<{ group: ToyGroup; id: NodeId }> {
   const group = await startGroup(t, 3, { snapshotCount: 20, catchUpEntries: 5 });
   await group.write(await group.leader(), 'first');
@@ -22,11 +22,11 @@ async function withLaggard(t: { teardown(fn: () => unknown): unknown }): Promise
   return { group, id };
 }
 
-/** Holds up each sync of the members that are meant, until they are let go. */
-function holdDisks(group: ToyGroup, isMeant: (id: NodeId) => boolean): { held(): number; letGo(): void } {
+/** Blocks each sync of the selected members until the test releases them. */
+function holdDisks(group: ToyGroup, isSelected: (id: NodeId) => boolean): { held(): number; letGo(): void } {
   const waiting: (() => void)[] = [];
   group.diskFault = (id, operation) =>
-    operation === 'fdatasync' && isMeant(id) ? new Promise((resolve) => waiting.push(resolve)) : undefined;
+    operation === 'fdatasync' && isSelected(id) ? new Promise((resolve) => waiting.push(resolve)) : undefined;
   return {
     held: () => waiting.length,
     letGo() {
@@ -120,7 +120,7 @@ void t.test(
 );
 
 void t.test(
-  'a crash between the snapshot file and its mark in the log: the old log holds, the leader sends anew',
+  'a crash between the snapshot file and its mark in the log: the old log stays valid, and the leader sends the snapshot again',
   async (t) => {
     const { group, id } = await withLaggard(t);
     group.diskFault = (member, operation) =>
@@ -147,7 +147,7 @@ void t.test('a failed restore ends the member, and the next start tries again', 
   await group.agreeOn('value 59');
 });
 
-void t.test('a damaged snapshot is refused by name if it is needed', async (t) => {
+void t.test('a damaged snapshot is refused, with its file name, if it is needed', async (t) => {
   const { group, id } = await withLaggard(t);
   group.duringRestore = () => Promise.reject(new Error('stop here'));
   const late = await group.open(id);
@@ -160,14 +160,14 @@ void t.test('a damaged snapshot is refused by name if it is needed', async (t) =
   await t.rejects(group.open(id), { name: 'CorruptFileError', file });
 });
 
-void t.test('writes and reads survive lost and cut messages', async (t) => {
+void t.test('writes and reads survive lost messages', async (t) => {
   const group = await startGroup(t, 3);
   let count = 0;
   group.drop = () => ++count % 7 === 0;
   const written: string[] = [];
   for (let i = 0; i < 20; i++) {
     const node = [...group.live.values()][i % 3]!;
-    // only what was seen applied counts
+    // only writes that were seen to be applied count
     await group.write(node, `value ${i}`, 900).then(
       () => written.push(`value ${i}`),
       () => {},

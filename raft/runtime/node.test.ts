@@ -15,7 +15,7 @@ void t.test('three members elect a leader, and each accepts writes', async (t) =
   t.ok(status.fsyncMaxMs > 0);
 });
 
-void t.test('a group of five works without two', async (t) => {
+void t.test('a group of five works with two members down', async (t) => {
   const group = await startGroup(t, 5);
   await group.write(await group.leader(), 'five');
   for (const id of [(await group.leader()).id, group.follower().id]) await group.crash(id);
@@ -162,20 +162,25 @@ void t.test('a member joins through a configuration change, and leaves', async (
   await eventually('three voters', () => leader.member.status().confState.voters.length === 3 || undefined);
 });
 
-void t.test('a data directory in use, of another cluster or with a log that lost its end is refused', async (t) => {
-  const group = await startGroup(t, 1);
-  const only = await group.leader();
-  for (let i = 0; i < 3; i++) await group.write(only, `value ${i}`);
-  const inUse = new RegExp(`${only.dataDir} is in use by process ${process.pid}`);
-  await t.rejects(group.open(only.id), { name: 'DataDirLockedError', message: inUse });
-  only.machine.flush();
-  await group.crash(only.id);
-  await t.rejects(group.open(only.id, { clusterId: '00000000000000c2' }), { name: 'WrongDataDirError' });
-  const { readdir, truncate } = await import('node:fs/promises');
-  const [segment] = await readdir(`${only.dataDir}/wal`);
-  await truncate(`${only.dataDir}/wal/${segment}`, 600);
-  await t.rejects(group.open(only.id), { message: /the state machine has applied \d+: the log was truncated or lost/ });
-});
+void t.test(
+  'a data directory is refused if it is in use, belongs to another cluster, or has a truncated log',
+  async (t) => {
+    const group = await startGroup(t, 1);
+    const only = await group.leader();
+    for (let i = 0; i < 3; i++) await group.write(only, `value ${i}`);
+    const inUse = new RegExp(`${only.dataDir} is in use by process ${process.pid}`);
+    await t.rejects(group.open(only.id), { name: 'DataDirLockedError', message: inUse });
+    only.machine.flush();
+    await group.crash(only.id);
+    await t.rejects(group.open(only.id, { clusterId: '00000000000000c2' }), { name: 'WrongDataDirError' });
+    const { readdir, truncate } = await import('node:fs/promises');
+    const [segment] = await readdir(`${only.dataDir}/wal`);
+    await truncate(`${only.dataDir}/wal/${segment}`, 600);
+    await t.rejects(group.open(only.id), {
+      message: /the state machine has applied \d+: the log was truncated or lost/,
+    });
+  },
+);
 
 void t.test('a stopped member refuses with a typed error', async (t) => {
   const group = await startGroup(t, 1);

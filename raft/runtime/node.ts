@@ -24,9 +24,11 @@ const limits = {
   maxCommittedBytesPerReady: 8 * mebibyte,
 } as const;
 
-/** The interval of an idle group's heartbeats, as a share of the election timeout, where `restingBeatMs` has none. */
+/**
+ * The interval of an idle group's heartbeats, as a share of the election timeout, if `restingBeatMs` returns undefined.
+ */
 const restingShare = 1 / 3;
-/** The delay that a shared instant may have before the leader's own timer sends the heartbeat. */
+/** How many ticks a shared wake-up may be late before the leader's own timer sends the heartbeat. */
 const beatSpareTicks = 2;
 
 /** Replacements for parts of this machine, for tests, simulation and fault injection. */
@@ -41,7 +43,7 @@ export interface RaftNodeHooks extends Partial<RaftPlatform> {
 }
 
 /**
- * Starts a member: locks its data directory, reads the log, brings the state machine up to it, listens for peers.
+ * Starts a member: locks its data directory, reads the log, brings the state machine up to date, and listens for peers.
  * Rejects with a DataDirLockedError, WrongDataDirError, CorruptFileError or DiskError that says what to do, or if
  * it cannot listen on the peer URL; then nothing stays open.
  */

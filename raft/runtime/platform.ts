@@ -17,7 +17,7 @@ export interface PeerTransport {
   readonly traffic?: RaftNode['peerTraffic'];
   /** both connections to the peer are open */
   isUp(peer: NodeId): boolean;
-  /** disconnects from all other peers */
+  /** also disconnects from peers that are not in the list */
   setPeers(peers: readonly PeerAddress[]): void;
   /** never waits; drops messages that it cannot send, and calls `onUnreachable` */
   send(message: Message): void;
@@ -26,7 +26,7 @@ export interface PeerTransport {
   close(): Promise<void>;
 }
 
-/** A member's access to the outside: time, chance, disk and network. */
+/** A member's access to the outside: time, randomness, disk and network. */
 export interface RaftPlatform {
   readonly clock: Clock;
   readonly random: Random;

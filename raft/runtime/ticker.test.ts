@@ -5,7 +5,7 @@ import type { TickerOptions } from './ticker.ts';
 
 const tickMs = 25;
 
-/** Time that stands still until it is moved; one timer and one beat, as a ticker has. */
+/** A clock that only the test advances. It supports one timer and one periodic beat, which is all a ticker needs. */
 class StillClock implements Clock {
   ms = 0;
   fired = 0;
@@ -16,7 +16,7 @@ class StillClock implements Clock {
   soon(): void {
     throw new Error('a ticker has no need of it');
   }
-  /** at multiples of the period, as those of the system's clock */
+  /** fires at multiples of the period, like the system clock */
   every(periodMs: number, action: () => void): () => void {
     this.#beat = { periodMs, atMs: (Math.floor(this.ms / periodMs) + 1) * periodMs, action };
     return () => (this.#beat = undefined);
@@ -28,7 +28,7 @@ class StillClock implements Clock {
       if (this.#timer === timer) this.#timer = undefined;
     };
   }
-  /** `lateMs`: the process does nothing for so long, and then what is due */
+  /** `lateMs`: the process is stalled for this long, and then runs the due timers */
   pass(ms: number, lateMs = 0): void {
     const endMs = this.ms + ms;
     this.ms += lateMs;
@@ -109,7 +109,7 @@ void t.test('catchUp runs due ticks before a message', (t) => {
   t.end();
 });
 
-void t.test('look ends a rest if a tick is needed sooner', (t) => {
+void t.test('look() ends a rest early if a tick is needed sooner', (t) => {
   let rest = 8;
   const { clock, seen, ticker } = start({ ticksAtRest: () => rest });
   clock.pass(60);

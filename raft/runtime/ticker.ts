@@ -3,18 +3,18 @@ import type { Clock } from '../../base/clock.ts';
 /** Ticks per heartbeat. Enough for random timeouts to differ, and for early elections to be early. */
 export const ticksPerHeartbeat = 4;
 /**
- * The longest rest of the timer, as a share of the time that counts as a pause. We notice a pause because the timer
- * fires late. A shorter pause adds at most a rest and a heartbeat to a follower's count. With the time since the last
- * heartbeat, that is less than an election timeout.
+ * The longest rest (the time that the timer sleeps), as a fraction of the delay that counts as a pause. We notice a
+ * pause because the timer fires late. A shorter pause adds at most a rest and a heartbeat to a follower's count. With
+ * the time since the last heartbeat, that is less than an election timeout.
  */
 const restShareMax = 1 / 2;
 
-/** Periodic work of the whole machine meets at the multiples of this: see base/time/beat.ts. */
+/** All periodic work on this machine is aligned to multiples of this: see base/time/beat.ts. */
 const sharedMs = 500;
 
 /**
- * From one heartbeat to the next of a group at rest, at shared instants; undefined: election timeouts are too short for
- * them.
+ * Returns the heartbeat interval of an idle group, aligned to the shared wake-ups.
+ * Undefined if the election timeout is too short for that.
  */
 export function restingBeatMs(electionMs: number): number | undefined {
   const beatMs = Math.floor(electionMs / 2 / sharedMs) * sharedMs;
@@ -86,7 +86,7 @@ export class Ticker {
     this.#stopBeat();
   }
 
-  /** True for the time of a heartbeat after a pause, because messages from before may arrive until then. */
+  /** True for one heartbeat interval after a pause, because messages from before the pause may still arrive. */
   get hasJustSlept(): boolean {
     const { clock, pauseMs, tickMs } = this.#options;
     const nowMs = clock.monotonicMs();
@@ -133,7 +133,7 @@ export class Ticker {
     if (this.#timerMs < this.#firesMs) this.#setTimer();
   }
 
-  /** Beats have a timer already. */
+  /** Sets no timer if the next beat comes first. */
   #setTimer(): void {
     const { clock } = this.#options;
     if (this.#timerMs >= this.#nextBeatMs) return;

@@ -1,8 +1,8 @@
 import type { Clock } from '../../base/clock.ts';
 
 /**
- * Runs a member's turns: behind everything that is ready now, or at once, and never one inside another.
- * A turn without work costs a round of the event loop, so callers wake it only when there is some.
+ * Runs a member's turns: either after all pending callbacks or at once, but never nested.
+ * Even an empty turn costs an event loop iteration, so callers wake it only when there is work.
  */
 export class TurnScheduler {
   readonly #clock: Clock;

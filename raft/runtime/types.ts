@@ -44,7 +44,7 @@ export interface PeerAddress {
   readonly urls: readonly string[];
 }
 
-/** Without it, connections are plain text. If it names an authority, peers need a certificate of that authority. */
+/** Without it, connections are plain text. If it names a CA, peers need a certificate from that CA. */
 export type TlsFiles = TlsSettings;
 
 export interface RaftNodeOptions {
@@ -90,7 +90,7 @@ export interface LeaderRecord {
   readonly atMs: number;
   readonly term: Term;
   readonly leader: NodeId;
-  /** the time without a leader before, as this member saw it */
+  /** how long the group had no leader before this change, as this member saw it */
   readonly withoutLeaderMs: number;
 }
 
@@ -121,7 +121,7 @@ export class RaftUnavailableError extends Error {
   override name = 'RaftUnavailableError';
   /**
    * 'no-leader': nothing was proposed. 'leader-changed', 'timeout', 'stopped': the outcome is unknown. 'too-many':
-   * refused by a bound.
+   * refused because of a limit.
    */
   readonly kind: 'no-leader' | 'leader-changed' | 'timeout' | 'stopped' | 'too-many';
   constructor(kind: RaftUnavailableError['kind'], message: string) {

@@ -32,7 +32,7 @@ export const defaultMaxSeeds = 200;
 
 /** Throws if the text does not occur exactly once. Then the code has changed, and the bug needs a new edit. */
 export function applyEdit(source: string, { file, find, replace }: Edit): string {
-  const places = source.split(find).length - 1;
-  if (places !== 1) throw new Error(`${file} has this text ${places} times, not once:\n${find}`);
+  const occurrences = source.split(find).length - 1;
+  if (occurrences !== 1) throw new Error(`${file} has this text ${occurrences} times, not once:\n${find}`);
   return source.replace(find, () => replace);
 }

@@ -1,7 +1,7 @@
 /**
- * The entry of test builds that run groups of Raft cores alone, under random events (raft/core/testing). They reach
- * states that the store never causes: joint configurations, Raft without pre-vote, slow state machines.
- * A seed runs each kind of group once. There is no clock, so there is no simulated time.
+ * The entry point of test builds that run groups of Raft cores alone, under random events (raft/core/testing). They
+ * reach states that the store never causes: joint configurations, Raft without pre-vote, slow state machines. A seed
+ * runs each kind of group once. There is no clock, so there is no simulated time.
  */
 import { InvariantViolation } from '../../raft/core/testing/invariant-violation.ts';
 import { randomGroupNames, runRandomGroup } from '../../raft/core/testing/random-group.ts';

@@ -2,7 +2,7 @@ import t from 'tap';
 import { allBugs } from './all-bugs.ts';
 import { huntBug } from './hunt-bug.ts';
 
-/** Found within the first seeds, whatever the workload; the whole table takes an hour: `npm run sim:bugs`. */
+/** Bugs that the first seeds find with any workload. Hunting all bugs takes an hour: `npm run sim:bugs`. */
 const quick: Readonly<Record<string, RegExp>> = {
   'ack-before-fsync': /invariant/,
   'pre-vote-binds': /invariant: one vote a term/,

@@ -16,7 +16,7 @@ export interface HuntLimits {
 }
 
 export interface Hunt {
-  /** the number of seeds up to and including the one with the violation, or of all */
+  /** the number of seeds that ran, including the one with the violation */
   readonly seeds: number;
   readonly simMs: number;
   /** includes the start of the process, but not the build */
@@ -28,7 +28,7 @@ export interface Hunt {
 
 const seedTimeoutMsDefault = 60_000;
 
-/** Returns the checker's name. Raft's invariants have theirs in the text. */
+/** Returns the checker's name. For a Raft invariant, the name comes from the message. */
 export function checkerOf({ kind, text }: NonNullable<SeedLine['violation']>): string {
   const invariant = kind === 'invariant' ? /InvariantViolation: ([a-zA-Z -]+):/.exec(text)?.[1] : undefined;
   return invariant === undefined ? kind : `invariant: ${invariant}`;

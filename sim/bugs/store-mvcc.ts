@@ -66,7 +66,7 @@ export const mvccBugs: readonly Bug[] = [
       {
         file: 'store/etcd/driver/lessor.ts',
         find: `    await this.#options.confirm();
-    if (this.#options.leadingTerm() !== term || this.#ending.has(id)) return undefined;
+    if (this.#options.leadingTerm() !== term || this.#revoking.has(id)) return undefined;
 `,
         replace: '',
       },

@@ -7,7 +7,7 @@ import { applyEdit } from './bug.ts';
 import type { Bug, Edit, Simulation } from './bug.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-/** The folder is below node_modules, so that the build finds packages and no tool takes it for source. */
+/** The folder is below node_modules, so that the build finds packages and no tool mistakes it for source. */
 const outputDir = join(root, 'node_modules', '.cache', 'sim-bugs');
 
 export function patchedSource(source: string, edits: readonly Edit[], file: string): string {

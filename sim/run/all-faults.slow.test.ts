@@ -3,7 +3,7 @@ import { faultNames } from './schedule.ts';
 import { checkSeeds } from './testing/check-seeds.ts';
 import { buildSim } from './testing/sim-program.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches hangs; busy machines are slow
 
 void t.test('two hundred seeds have no violation and cover all faults', async (t) => {
   const counts = await checkSeeds(t, (await buildSim(t)).sim, 200);

@@ -9,7 +9,7 @@ export const simBundle = join(root, 'dist', 'sim.cjs');
 /** Bundles the simulator into one file, which runs much faster than a thousand modules. */
 export async function bundleSim(output = simBundle): Promise<string> {
   mkdirSync(dirname(output), { recursive: true });
-  // a process that runs the old file now is not disturbed
+  // written to a temporary file and renamed, so that a process running the old bundle is not disturbed
   const temporary = `${output}.${process.pid}`;
   await build({
     entryPoints: [join(root, 'sim', 'run', 'main.ts')],

@@ -18,7 +18,7 @@ export class FaultEnv {
   readonly clientNames: readonly string[];
   /** members with a flipped bit on their disk, never more than a minority */
   readonly rotten = new Set<Place>();
-  /** members that stay down, because they refused their disk or left the cluster */
+  /** members that stay down, because they found their disk damaged or left the cluster */
   readonly retired = new Set<Place>();
   readonly #down = new Map<Place, number>();
   readonly #paused = new Map<Place, number>();
@@ -39,10 +39,13 @@ export class FaultEnv {
     this.admin = sim.client('admin');
   }
 
-  /** Restarts members that ended by themselves, as a service manager does. Retires members that refuse their disk. */
+  /**
+   * Restarts members that exited by themselves, as a service manager does.
+   * Retires members that refuse to start from a damaged disk.
+   */
   supervise(): void {
     this.sim.after(supervisedEveryMs, () => {
-      for (const member of this.sim.cluster.members) this.#look(member);
+      for (const member of this.sim.cluster.members) this.#checkMember(member);
       this.supervise();
     });
   }
@@ -56,7 +59,7 @@ export class FaultEnv {
     return this.members.filter(({ life }) => life === 'running' || life === 'starting');
   }
 
-  /** The voters, according to the running members, without those that are to leave. */
+  /** The voters, according to the running members, without those whose removal was requested. */
   get voters(): readonly SimMember[] {
     const [newest] = this.alive.flatMap(({ status }) => status ?? []).sort((a, b) => b.applied - a.applied);
     const ids = newest?.confState.voters ?? [];
@@ -100,7 +103,7 @@ export class FaultEnv {
   /** Crashes a member. It stays down until the caller calls the returned function. */
   crash(member: SimMember, options: CrashOptions): () => void {
     const { place } = member;
-    // the fault waited for its opportunity for too long
+    // the fault's trigger came after the fault phase had ended
     if (this.over) return () => {};
     this.sim.cluster.crash(place, options);
     this.#paused.delete(place);
@@ -168,7 +171,7 @@ export class FaultEnv {
     });
   }
 
-  /** Applies faults to the links from a member to the others, but not to those back. */
+  /** Applies faults to the links from a member to the others, but not to the reverse direction. */
   outboundFaults({ place }: SimMember, faults: Partial<LinkFaults>): () => void {
     const others = this.members.filter((other) => other.place !== place);
     const set = (to: Partial<LinkFaults> | undefined): void => {
@@ -208,7 +211,7 @@ export class FaultEnv {
     for (const member of cluster.members) {
       const { place, disk, clock } = member;
       if (member.paused) cluster.resume(place);
-      // replaces a trap that is set, and removes itself
+      // clears any trap by replacing it with one that is removed at once
       disk.trap('read', 1, () => {})();
       disk.setStuck(false);
       disk.setFull(false);
@@ -247,7 +250,7 @@ export class FaultEnv {
     this.sim.network.setPeerFaults(worst);
   }
 
-  #look(member: SimMember): void {
+  #checkMember(member: SimMember): void {
     const { place, life, error } = member;
     const { nowMs } = this.sim;
     if (this.retired.has(place) || (life !== 'failed' && (life !== 'down' || error === undefined))) {

@@ -31,7 +31,7 @@ const onDisk = (
     return () => heal(disk);
   });
 
-/** Gives each disk a speed of its own, up to seconds for one sync. */
+/** Gives each disk a different speed, up to seconds for one sync. */
 const slowDisks: Fault = (env, { pick, strength, atMs, untilMs }) => {
   for (const [i, { disk }] of env.shuffled(pick).entries()) disk.slowSyncs((3000 * strength) / 3 ** i, untilMs - atMs);
   return nothing;
@@ -116,7 +116,7 @@ function oneWay(pairs: (env: FaultEnv, planned: PlannedFault) => readonly (reado
 
 /**
  * Breaks all connections of the leader at once. The others elect a new one while the old one still believes that it
- * leads. The checkers look at its answers in this time.
+ * leads. The checkers verify its answers during this time.
  */
 const leaderReset: Fault = (env, { pick }) => {
   const leader = env.leader(pick);
@@ -200,7 +200,7 @@ function bitFlip(match: RegExp): Fault {
   };
 }
 
-/** A snapshot's file exists only until it is in place, so this waits until a member starts to read one. */
+/** A snapshot's file exists only until it is restored, so this waits until a member starts to read one. */
 const flipInSnapshot: Fault = (env, planned) => {
   env.onSnapshotOffered(({ disk }) =>
     disk.trap('read', 1, () => env.sim.after(lateRestartMs, bitFlip(/\.snap$/)(env, planned) ?? nothing)),

@@ -41,8 +41,8 @@ function divide({ sim, env }: LivenessParts, random: Random): { minority: SimMem
 }
 
 /**
- * Gives each disk a speed of its own and takes a minority out for as long as the check lasts. Each member of the
- * majority must answer reads and writes within the bound, and do so again. Returns false at a violation.
+ * Gives each disk a different speed and takes a minority out for as long as the check lasts. Each member of the
+ * majority must answer reads and writes within the bound, in each of two rounds. Returns false at a violation.
  */
 export function checkLastingFaults(parts: LivenessParts, electionMs: number): boolean {
   const { sim, env } = parts;

@@ -1,4 +1,4 @@
-/** A request to lead that reaches a process which slept: the leader that sent it has long gone on leading. */
+/** A timeout-now message reaches a process after a pause. The leader that sent it aborted the transfer long ago. */
 import t from 'tap';
 import { createSimulator } from '../simulator/simulator.ts';
 import { inMacroTask } from '../simulator/testing/settle.ts';

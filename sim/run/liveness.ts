@@ -16,8 +16,8 @@ export interface LivenessBounds {
 }
 
 /**
- * A call that hangs since the faults may take its whole time-out (10 s) before its client tries again. Connections that
- * retransmit and members that just started take some election timeouts.
+ * A call that began to hang during the faults may take its whole time-out (10 s) before its client tries again.
+ * Connections that retransmit and members that just started take some election timeouts.
  */
 export const livenessBounds = (electionMs: number): LivenessBounds => ({
   leaderMs: 10 * electionMs + 5_000,
@@ -25,11 +25,11 @@ export const livenessBounds = (electionMs: number): LivenessBounds => ({
   convergeMs: 10 * electionMs + 20_000,
   watchMs: 10_000,
   membershipMs: 10 * electionMs + 20_000,
-  // twice the longest TTL, because a new leader restarts the time of each lease
+  // twice the longest TTL, because a new leader restarts the TTL of each lease
   leasesMs: 10 * electionMs + 15_000,
 });
 
-const lookEveryMs = 100;
+const checkEveryMs = 100;
 const askLeasesEveryMs = 1000;
 
 export interface LivenessParts {
@@ -38,20 +38,25 @@ export interface LivenessParts {
   readonly clients: readonly WorkloadClient[];
   readonly watchers: readonly WatcherClient[];
   readonly bounds: LivenessBounds;
-  /** the event from which limits count, for messages */
+  /** the event from which the limits are measured, for messages */
   readonly since: string;
   settled?: 'asked' | 'known' | undefined;
 }
 
 /** Runs until a condition is true. Reports a violation if that takes too long. */
-function reaches({ sim, since }: LivenessParts, limitMs: number, holds: () => boolean, whatNot: () => string): boolean {
+function reaches(
+  { sim, since }: LivenessParts,
+  limitMs: number,
+  holds: () => boolean,
+  describeFailure: () => string,
+): boolean {
   for (const endMs = sim.nowMs + limitMs; ;) {
     if (sim.failures.length > 0) return false;
     if (holds()) return true;
     if (sim.nowMs >= endMs) break;
-    if (!sim.runFor(lookEveryMs)) return false;
+    if (!sim.runFor(checkEveryMs)) return false;
   }
-  const error = new Error(`${limitMs} ms after ${since} ${whatNot()}`);
+  const error = new Error(`${limitMs} ms after ${since} ${describeFailure()}`);
   sim.fail({ kind: 'liveness', timeMs: sim.nowMs, error });
   return false;
 }
@@ -74,8 +79,11 @@ function settles(parts: LivenessParts): boolean {
   return parts.settled === 'known';
 }
 
-/** Requests that need a quorum and change nothing: a read, a write without effect, and a question to the leader. */
-const questions: readonly (readonly [method: string, request: object])[] = [
+/**
+ * Requests that need a quorum and change nothing: a read, a write without effect, and a request that the leader must
+ * answer.
+ */
+const quorumRequests: readonly (readonly [method: string, request: object])[] = [
   ['KV/Range', { key: bytesOf('nobody') }],
   ['KV/DeleteRange', { key: bytesOf('nobody') }],
   ['Lease/LeaseTimeToLive', { ID: 1n }],
@@ -86,7 +94,7 @@ const askAgainMs = 200;
 export function eachAnswers(parts: LivenessParts, members: readonly SimMember[], limitMs: number): boolean {
   const { sim, env } = parts;
   const open = new Set<string>();
-  const ask = async (member: SimMember, [method, request]: (typeof questions)[number]): Promise<void> => {
+  const ask = async (member: SimMember, [method, request]: (typeof quorumRequests)[number]): Promise<void> => {
     const what = `${method} at ${member.name}`;
     open.add(what);
     while (open.has(what) && sim.failures.length === 0) {
@@ -98,7 +106,7 @@ export function eachAnswers(parts: LivenessParts, members: readonly SimMember[],
       else await sim.sleep(askAgainMs);
     }
   };
-  for (const member of members) for (const question of questions) void ask(member, question);
+  for (const member of members) for (const quorumRequest of quorumRequests) void ask(member, quorumRequest);
   return reaches(
     parts,
     limitMs,

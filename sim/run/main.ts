@@ -46,7 +46,7 @@ function shrinkFailure(result: RunResult, options: RunOptions): void {
   reportFailure(shrunk.result, shrunk.options);
   const lines: string[] = [];
   runSeed(drawConfig(result.seed, shrunk.options), (timeUs, who, what) => {
-    if (isTelling(who, what)) lines.push(traceLine(timeUs, who, what));
+    if (isInformative(who, what)) lines.push(traceLine(timeUs, who, what));
   });
   const shown = lines.slice(-traceLinesMax);
   print(`\nits end (${shown.length} of ${lines.length} lines, without what members send each other):`);
@@ -54,7 +54,7 @@ function shrinkFailure(result: RunResult, options: RunOptions): void {
 }
 
 /** False for messages between members, which fill most of a trace and help readers least. */
-const isTelling = (who: string, what: string): boolean => !(/^n\d+$/.test(who) && /^[0-9a-f]{4}>/.test(what));
+const isInformative = (who: string, what: string): boolean => !(/^n\d+$/.test(who) && /^[0-9a-f]{4}>/.test(what));
 
 const traceLine = (timeUs: number, who: string, what: string): string =>
   `${(timeUs / 1e6).toFixed(6).padStart(11)} ${who.padEnd(8)} ${what}`;
@@ -65,13 +65,13 @@ function traceOne({ from, run }: SimOptions): RunResult {
 }
 
 /** Returns a function that prints the result of each seed. */
-function teller(options: SimOptions, progress: Progress): (result: RunResult) => void {
-  let toldAtMs = performance.now();
+function resultPrinter(options: SimOptions, progress: Progress): (result: RunResult) => void {
+  let printedAtMs = performance.now();
   return (result) => {
     if (options.json) print(JSON.stringify(result));
     else if (result.violations.length > 0) reportFailure(result, options.run);
-    if (performance.now() - toldAtMs < progressEveryMs) return;
-    toldAtMs = performance.now();
+    if (performance.now() - printedAtMs < progressEveryMs) return;
+    printedAtMs = performance.now();
     if (!options.json) print(progress.line());
     if (options.summary !== undefined) progress.writeSummary(options.summary);
   };
@@ -79,7 +79,7 @@ function teller(options: SimOptions, progress: Progress): (result: RunResult) =>
 
 async function runMany(options: SimOptions): Promise<number> {
   const progress = new Progress(options);
-  const tell = teller(options, progress);
+  const printResult = resultPrinter(options, progress);
   let seed = options.from;
   const next = (): { seed: number; options: RunOptions } | undefined => {
     const over = seed >= options.from + options.seeds || progress.failed.length >= options.failuresMax;
@@ -87,7 +87,7 @@ async function runMany(options: SimOptions): Promise<number> {
   };
   await runAll(options.jobs, next, (result, elsewhereCpuUs) => {
     progress.add(result, elsewhereCpuUs);
-    tell(result);
+    printResult(result);
   });
   if (options.summary !== undefined) progress.writeSummary(options.summary);
   const [failed] = progress.failed;

@@ -1,4 +1,4 @@
-/** Found by seed 200670: what a member must do that was away while the membership changed. */
+/** Found by seed 200670: a member that was down during a membership change must catch up. */
 import t from 'tap';
 import { createSimulator } from '../simulator/simulator.ts';
 import type { Simulator } from '../simulator/types.ts';
@@ -7,7 +7,7 @@ import { addMember } from './member-changes.ts';
 import { RunStats } from './stats.ts';
 import { bytesOf } from '../../check/wire.ts';
 
-/** A simulation does not run within a promise job. */
+/** A simulation cannot run inside a microtask. */
 const inMacroTask = (action: () => void): Promise<void> =>
   new Promise((resolve, reject) => {
     setImmediate(() => {

@@ -127,7 +127,7 @@ export function removeMember(env: FaultEnv, pick: number): (() => void) | undefi
   return nothing;
 }
 
-/** Replaces a member by a new one. */
+/** Replaces a member with a new one. */
 export function replaceMember(env: FaultEnv, pick: number): (() => void) | undefined {
   const member = victim(env, pick);
   if (!canChange(env) || member === undefined || env.members.length === 1) return undefined;

@@ -27,11 +27,11 @@ export type OnResult = (result: RunResult, elsewhereCpuUs: number) => void;
 
 /** Runs the parent's jobs until the channel to it closes. */
 export function serveJobs(): void {
-  let toldUs = 0;
+  let reportedUs = 0;
   const cpuUs = (): number => {
     const { user, system } = process.cpuUsage();
-    const since = user + system - toldUs;
-    toldUs += since;
+    const since = user + system - reportedUs;
+    reportedUs += since;
     return since;
   };
   process.on('message', (job: Job) => {

@@ -22,7 +22,10 @@ import type { WireEvent } from '../../check/wire.ts';
 type Open<T> = { -readonly [K in keyof T]: T[K] };
 export type OpenWatch = Open<Omit<Watch, 'responses'>> & { responses: WatchResponse[] };
 
-/** A history's times are microseconds of virtual time. If two events share one, the second gets the next. */
+/**
+ * A history's times are microseconds of virtual time.
+ * If two events fall in the same microsecond, the second gets the next one.
+ */
 export const timeUnitsPerSecond = 1_000_000;
 
 /** Two members applied different events for the same revision. */
@@ -160,7 +163,7 @@ function hashOf(events: readonly StoreEvent[]): number {
   return hash;
 }
 
-/** Returns a map from revisions to the leases whose end made them. */
+/** Returns a map from revisions to the leases whose revocation created them. */
 function noteLeaseEnds(store: MvccStore): Map<number, bigint> {
   const ends = new Map<number, bigint>();
   const revoke = store.leaseRevoke.bind(store);

@@ -55,7 +55,7 @@ const leaseTtlMaxS = 6;
 const leasesPerClientMax = 3;
 /** The share of long values. They split snapshots, batches and answers into several parts. */
 const longValueChance = 0.04;
-/** The square root of the greatest length. Most values are much shorter. */
+/** The square root of the maximum value length. Most values are much shorter. */
 const longValueRoot = 200;
 
 export class RequestSource {
@@ -95,13 +95,16 @@ export class RequestSource {
   }
 
   watch(startRevision: number): WatchRequest {
-    const place = this.#random.below(4);
+    const rangeChoice = this.#random.below(4);
     const range =
-      place === 0
+      rangeChoice === 0
         ? { key: this.key() }
-        : place === 1
+        : rangeChoice === 1
           ? { key: '\0', rangeEnd: '\0' }
-          : { key: prefixes[place - 2]!, rangeEnd: String.fromCharCode(prefixes[place - 2]!.charCodeAt(0) + 1) };
+          : {
+              key: prefixes[rangeChoice - 2]!,
+              rangeEnd: String.fromCharCode(prefixes[rangeChoice - 2]!.charCodeAt(0) + 1),
+            };
     const filters: WatchFilter[] = [];
     const filtered = this.#random.next();
     if (filtered < 0.2) filters.push(filtered < 0.1 ? 'noput' : 'nodelete');
@@ -236,7 +239,7 @@ export class RequestSource {
     return oldest + this.#random.below(Math.max(1, revision - oldest + 1));
   }
 
-  /** Often returns a revision that only deleted, because a compaction must handle its tombstone with care. */
+  /** Often returns the revision of a delete, because a compaction must handle its tombstone with care. */
   #compactTo(known: Knowledge): number {
     const { lastDelete, compactRevision } = known;
     return lastDelete > compactRevision && this.#chance(0.4) ? lastDelete : this.#pastRevision(known);

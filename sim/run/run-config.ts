@@ -19,7 +19,7 @@ export interface RunConfig {
   readonly snapshotCount: number;
   readonly catchUpEntries: number;
   readonly storeSyncMs: number;
-  /** false if members may also change while others are down */
+  /** false if the membership may change even while members are down */
   readonly strictReconfigCheck: boolean;
   /** faults and load end at this time; then everything heals */
   readonly safetyMs: number;

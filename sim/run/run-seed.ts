@@ -104,9 +104,9 @@ class Run {
     const sim = this.#sim;
     const config = this.#config;
     sim.cluster.startAll();
-    for (const client of this.#clients) this.#go(client.run());
+    for (const client of this.#clients) this.#spawn(client.run());
     const knownRevision = (): number => Math.max(1, ...this.#clients.map((client) => client.knownRevision));
-    for (const watcher of this.#watchers) this.#go(watcher.run(knownRevision));
+    for (const watcher of this.#watchers) this.#spawn(watcher.run(knownRevision));
     this.#nemesis.start(config.schedule);
     if (!sim.runFor(config.safetyMs)) return;
     this.#nemesis.stop();
@@ -158,7 +158,7 @@ class Run {
   }
 
   /** Starts a task of the workload. Its errors are reported, too. */
-  #go(task: Promise<void>): void {
+  #spawn(task: Promise<void>): void {
     task.catch((error: unknown) => {
       const cause = error instanceof Error ? error : new Error(String(error));
       this.#sim.fail({ kind: 'unhandled', timeMs: this.#sim.nowMs, error: cause });

@@ -5,7 +5,7 @@ import type { Random } from '../../base/random.ts';
  * They are drawn in advance, so that it stays the same if others are left out.
  */
 export interface PlannedFault {
-  /** the fault's place in the original schedule, which identifies it */
+  /** the fault's index in the original schedule, which identifies it */
   readonly id: number;
   readonly fault: FaultName;
   readonly atMs: number;
@@ -133,8 +133,8 @@ const plannedMax = 1000;
 const outages: ReadonlySet<FaultGroup> = new Set<FaultGroup>(['partitions', 'crashes', 'lag', 'pauses']);
 
 /**
- * Leaves out faults that would take away too many members at once, because a cluster that stands still for most
- * of a run shows little. `spareable` is how many members may be away.
+ * Leaves out faults that would take away too many members at once, because a cluster that makes no progress for most of
+ * a run tests little. `spareable` is how many members may be unavailable.
  */
 export function sparing(planned: readonly PlannedFault[], spareable: number): PlannedFault[] {
   let away: PlannedFault[] = [];

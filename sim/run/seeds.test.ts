@@ -7,7 +7,7 @@ import { checkSeeds } from './testing/check-seeds.ts';
 
 const seeds = 50;
 
-t.setTimeout(600_000); // for a file that hangs; busy machines are slow
+t.setTimeout(600_000); // only catches hangs; busy machines are slow
 const { folder, sim } = await buildSim(t);
 
 void t.test('seeds run without a violation, and faults have effects', async (t) => {

@@ -33,7 +33,7 @@ void t.test('shrink keeps only the necessary faults and time', (t) => {
   t.end();
 });
 
-void t.test('shrink respects its number of runs and the kind of the violation', (t) => {
+void t.test('shrink respects its limit of runs and the kind of the violation', (t) => {
   let runs = 0;
   const other = (_seed: number, options: RunOptions): RunResult => {
     runs++;
@@ -64,7 +64,7 @@ void t.test('a replay command repeats its run', (t) => {
   t.end();
 });
 
-void t.test('invalid options are refused by name', (t) => {
+void t.test('the error for an invalid option names it', (t) => {
   for (const [argv, text] of [
     [['--seeds', 'many'], /--seeds wants a whole number/],
     [['--seeds', '0'], /--seeds wants a whole number of at least 1/],

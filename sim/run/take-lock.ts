@@ -22,11 +22,11 @@ interface Asking {
   readonly member: string;
   readonly lease: LeaseName;
 }
-type Give = () => Promise<unknown>;
+type Release = () => Promise<unknown>;
 
 const revisionOf = ({ header }: Header): number => header?.revision ?? 0;
 
-async function lock({ parts, client, place, member, lease }: Asking, name: string): Promise<Give> {
+async function lock({ parts, client, place, member, lease }: Asking, name: string): Promise<Release> {
   const asked = { name: bytesOf(name), lease: BigInt(lease) };
   const answer = await client.call<LockAnswer>(place, '/v3lockpb.Lock/Lock', asked, { timeoutMs: answerTimeoutMs });
   const { key } = answer;
@@ -38,7 +38,7 @@ async function lock({ parts, client, place, member, lease }: Asking, name: strin
  * Wins an election. The answer has the revision at which the candidate joined the queue, so it then asks for the leader
  * at a later revision.
  */
-async function election({ parts, client, place, member, lease }: Asking, name: string): Promise<Give> {
+async function election({ parts, client, place, member, lease }: Asking, name: string): Promise<Release> {
   const call = <Answer>(method: string, body: object): Promise<Answer> =>
     client.call<Answer>(place, `/v3electionpb.Election/${method}`, body, { timeoutMs: answerTimeoutMs });
   const { leader } = await call<CampaignAnswer>('Campaign', { name: bytesOf(name), lease: BigInt(lease) });
@@ -75,10 +75,10 @@ export async function takeLock(
   });
   recorder.begin(index, member, starts, { kind: 'delete', key });
   try {
-    const giveBack = await services[name]({ parts, client, place, member, lease }, name);
+    const release = await services[name]({ parts, client, place, member, lease }, name);
     stats.add(`${name}s won`);
     await sim.sleep(random.below(heldMsMax));
-    await giveBack();
+    await release();
   } catch {
     stats.add(`${name}s not won, or lost`);
   }

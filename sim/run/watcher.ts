@@ -74,7 +74,7 @@ export class WatcherClient {
     this.#endStream();
   }
 
-  /** Stops disturbing the streams, and reads all events: for the end of a run. */
+  /** For the end of a run: stops disturbing the streams, and reads all events. */
   steady(): void {
     this.#steady = true;
     this.#stream?.setReading(true);
@@ -183,7 +183,7 @@ export class WatcherClient {
         if ((subscription.record?.responses.length ?? 0) > 0) this.#onProgress(subscription, response);
       }
     } else if (of === undefined) {
-      // these events crossed the client's cancellation
+      // these events were already in flight when the client cancelled
     } else if (response.created) {
       this.#push(of, 'created', response);
       of.next ||= (response.header?.revision ?? 0) + 1;

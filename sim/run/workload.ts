@@ -44,7 +44,7 @@ export function outcomeOf(request: Request, error: SimCallError): Outcome {
   return { status: isRefusal(reason) || readsOnly(request) ? 'failed' : 'unknown', reason };
 }
 
-/** A client that pauses, sends a request to its member, and changes to another member if there is no answer. */
+/** A client that pauses, sends a request to its member, and switches to another member if there is no answer. */
 export class WorkloadClient {
   readonly name: string;
   readonly index: number;
@@ -104,7 +104,7 @@ export class WorkloadClient {
 
   async #useLease(granted: LeaseGrantResult): Promise<void> {
     const what = this.#random.next();
-    if (what < 0.3) await this.#atTheBrink(granted);
+    if (what < 0.3) await this.#keepAliveAtExpiry(granted);
     else if (what < 0.6)
       await takeLock(
         this.#parts,
@@ -114,8 +114,8 @@ export class WorkloadClient {
       );
   }
 
-  /** Sends a keep-alive at the moment at which a lease runs out. */
-  async #atTheBrink({ lease, ttlSeconds }: LeaseGrantResult): Promise<void> {
+  /** Sends a keep-alive at the moment at which a lease expires. */
+  async #keepAliveAtExpiry({ lease, ttlSeconds }: LeaseGrantResult): Promise<void> {
     const put = { kind: 'put', key: this.#source.key(), value: this.#source.value(), lease } as const;
     const written = await this.#do({ request: put });
     await this.#parts.sim.sleep(ttlSeconds * 1000 + this.#random.below(900));
@@ -208,7 +208,7 @@ export class WorkloadClient {
     };
     if (outcome.status === 'error') {
       if (outcome.error !== 'lease-not-found') return;
-      // otherwise the client uses the ended lease again, which must fail
+      // sometimes the client keeps the expired lease and uses it again, which must fail
       if (leases.length > 0 && this.#random.next() < 0.7) leases.shift();
       return;
     }

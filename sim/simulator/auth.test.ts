@@ -9,7 +9,7 @@ const roundsMin = 8;
 const faultsForMs = 40_000;
 const limitMs = 600_000;
 const useEveryMs = 40;
-/** after it, what was proposed and not answered is never applied; see requestTimeoutBaseMs */
+/** after this time, an unanswered proposal is never applied; see requestTimeoutBaseMs */
 const forgottenAfterMs = 12_000;
 const denied = 'etcdserver: permission denied';
 const stale = new Set(['etcdserver: invalid auth token', 'etcdserver: revision of auth store is old']);
@@ -27,7 +27,7 @@ interface Told {
   problems: string[];
 }
 
-/** One who calls any member, and authenticates again whenever a token is not taken. */
+/** A client that calls any member, and authenticates again whenever its token is rejected. */
 class Person {
   readonly #sim: Simulator;
   readonly #name: string;
@@ -38,7 +38,7 @@ class Person {
     this.#name = name;
   }
 
-  /** 'done', or why not */
+  /** returns 'done', or the reason for the failure */
   async call(method: string, request: object): Promise<string> {
     for (;;) {
       try {
@@ -58,7 +58,7 @@ class Person {
     }
   }
 
-  /** until it is known to have been made */
+  /** retries until the change is known to be applied */
   async insist(method: string, request: object): Promise<void> {
     for (;;) {
       const said = await this.call(method, request);
@@ -68,7 +68,7 @@ class Person {
   }
 }
 
-/** Grants u the right to k and takes it away, again and again, while u tries to use it. */
+/** Repeatedly grants and revokes user u's permission for key k, while u tries to use it. */
 async function workload(sim: Simulator, told: Told, over: () => boolean): Promise<void> {
   const setUp = new Person(sim, '');
   const user = (name: string) => ({ name, password: `pw ${name}` });
@@ -100,7 +100,7 @@ async function workload(sim: Simulator, told: Told, over: () => boolean): Promis
   };
   const users = [1, 2].map(use);
   while (told.granted < roundsMin || !over()) {
-    state.right = true; // from now on it may be there
+    state.right = true; // from now on the permission may be in effect
     state.epoch++;
     await root.insist('Auth/UserGrantRole', { user: 'u', role: 'r' });
     told.granted++;
@@ -114,7 +114,7 @@ async function workload(sim: Simulator, told: Told, over: () => boolean): Promis
   await Promise.all(users);
 }
 
-/** Kills, pauses, cuts off; members come back. */
+/** Kills, pauses and partitions members, and brings them back. */
 function disturb(sim: Simulator): void {
   const random = sim.random('faults');
   const { cluster, network } = sim;
@@ -140,7 +140,7 @@ function disturb(sim: Simulator): void {
 }
 
 for (let seed = 1; seed <= seeds; seed++) {
-  void t.test(`seed ${seed}: a right that is gone is of no use, whatever happens to the members`, async (t) => {
+  void t.test(`seed ${seed}: a revoked permission cannot be used, whatever happens to the members`, async (t) => {
     await inMacroTask(() => {
       const sim = createSimulator({ seed, members: 3 });
       sim.cluster.startAll();

@@ -1,10 +1,12 @@
 import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import type { CallContext } from '../../wire/grpc/server.ts';
 
-/** The server's own error for this case. All calls share it, because its stack says nothing. */
+/**
+ * The error that the real server uses for a cancelled call. All calls share it, because its stack trace is irrelevant.
+ */
 const cancelled = new GrpcError(grpcCode.cancelled, 'context canceled');
 
-/** Tells a handler about its caller. It creates the signal on first use, because most calls need none. */
+/** The call context for a handler. It creates the signal on first use, because most calls need none. */
 export class SimCallContext implements CallContext {
   readonly peer: string;
   readonly peerCommonName: string | undefined = undefined;

@@ -8,7 +8,7 @@ import { chance } from './sim-random.ts';
 import type { ServedCall, SimServer } from './sim-server.ts';
 import type { CallOptions, SimStream, StreamHandlers } from './types.ts';
 
-/** The number of messages that a client has not read, from which the server must wait. */
+/** The server must wait when the client has more than this many unread messages. */
 const windowMessages = 4;
 
 /** The server's half of a stream, for the handler. */
@@ -152,7 +152,7 @@ export class ClientStream<Req, Res> implements SimStream<Req>, ServedCall, Conne
     this.#leave();
   }
 
-  /** Called if the server's process is gone, or cuts the call. */
+  /** Called if the server's process is gone, or aborts the call. */
   lost(): void {
     this.#served?.abort();
     this.#down?.send(() => this.#end(connectionLost()));

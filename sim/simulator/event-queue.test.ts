@@ -5,7 +5,7 @@ const runAll = (queue: EventQueue): void => {
   while (queue.step(Infinity)) continue;
 };
 
-void t.test('events happen in the order of their times, and then of their planning', (t) => {
+void t.test('events happen in time order, and ties in the order in which they were planned', (t) => {
   const queue = new EventQueue();
   const seen: string[] = [];
   const note = (name: string) => (): void => void seen.push(`${name}@${queue.timeUs}`);

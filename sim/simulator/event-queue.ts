@@ -15,7 +15,7 @@ export class Life {
   #alive = true;
   #paused = false;
   #waiting: SimEvent[] = [];
-  /** called when the process ends or resumes, for parts that hold something for it */
+  /** gets the waiting events back when the process resumes */
   readonly #queue: EventQueue;
 
   constructor(queue: EventQueue) {
@@ -95,7 +95,7 @@ export class EventQueue {
     this.#push(event);
   }
 
-  /** Runs the next event until `untilUs`. If there is none, sets the time to `untilUs` and returns false. */
+  /** Runs the next event if it is due by `untilUs`. If there is none, sets the time to `untilUs` and returns false. */
   step(untilUs: number): boolean {
     for (;;) {
       const event = this.#take(untilUs);

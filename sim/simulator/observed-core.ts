@@ -9,7 +9,7 @@ const reads: ReadonlySet<string> = new Set(['constructor', 'status', 'bestSucces
 type Method = (this: RawNode, a?: unknown, b?: unknown) => unknown;
 
 /**
- * A Raft core whose invariants are checked after every call, before any message leaves. One class serves
+ * A Raft core whose invariants are checked after every call, before any message is sent. One class serves
  * all cores, because compiled code stays valid for objects of one shape. The most frequent methods are written out
  * here. `addTheRest` adds all others, so that new methods are checked from the start.
  */

@@ -80,7 +80,7 @@ export class OpenFile implements DiskFile {
     return { bytesWritten };
   }
 
-  /** Syncs all changes up to now, beginning with the number `from`. */
+  /** Syncs all changes up to now, beginning with change number `from`. */
   async #sync(operation: string, from: number): Promise<void> {
     const file = this.#file;
     const mark = file.made;
@@ -115,8 +115,8 @@ export class OpenFile implements DiskFile {
 }
 
 /**
- * Ends a short write at a page, because the system copies whole pages. (After a power failure, half a sector would
- * look like a damaged record, which the log rightly refuses.)
+ * Ends a short write at a sector boundary, because the system copies whole pages. (After a power failure, half a sector
+ * would look like a damaged record, which the log rightly refuses.)
  */
 function wholeSectors(position: number, written: number, asked: number): number {
   if (written === asked) return asked;

@@ -7,13 +7,13 @@ import type { Connection, SimPath } from './sim-path.ts';
 import { chance } from './sim-random.ts';
 import type { SimTransport } from './sim-transport.ts';
 
-// the values of OutboundLane
+// the values of OutboundLane, except for a shorter `verdictMs`
 const backoffMinMs = 20;
 const backoffMaxMs = 200;
 const backoffRefusedMs = 2_000;
 const acceptTimeoutMs = 2_000;
 const verdictMs = 50;
-/** The most frames that wait for a blocked path. Further messages are dropped. */
+/** The maximum number of frames that wait for a blocked path. Further messages are dropped. */
 const heldMax = 2_000;
 const lateMsMax = 1_500;
 /** How often TCP tries again on a blocked path. */
@@ -27,7 +27,7 @@ interface Link {
   readonly forth: SimPath;
   readonly back: SimPath;
   readonly connection: Connection;
-  /** TCP repeats a packet that is too large, until the keep-alive ends the connection */
+  /** TCP retransmits a packet that is too large, until the keep-alive ends the connection */
   isStalled?: boolean;
 }
 
@@ -121,16 +121,16 @@ export class PeerLane {
     if (this.#stopped || url === undefined) return;
     const from = this.#own.place;
     const to = network.placeOf(url);
-    if (to === undefined) return this.#notTaken(this.#nextBackoffMs());
+    if (to === undefined) return this.#connectFailed(this.#nextBackoffMs());
     const forth = network.path(from, to);
     const back = network.path(to, from);
     forth.queue.plan(forth.delayUs() + back.delayUs(), life, () => {
       if (this.#stopped) return;
       const target = network.listening(to);
       const silent = forth.blocked || back.blocked || target?.life.paused === true || network.isDark(to);
-      if (silent) forth.queue.plan(acceptTimeoutMs * 1000, life, () => this.#notTaken(this.#nextBackoffMs()));
-      else if (target === undefined) this.#notTaken(this.#nextBackoffMs());
-      else if (!this.#own.means(target, this.#peer.id)) this.#notTaken(backoffRefusedMs);
+      if (silent) forth.queue.plan(acceptTimeoutMs * 1000, life, () => this.#connectFailed(this.#nextBackoffMs()));
+      else if (target === undefined) this.#connectFailed(this.#nextBackoffMs());
+      else if (!this.#own.means(target, this.#peer.id)) this.#connectFailed(backoffRefusedMs);
       else if (target.hasRemoved(this.#own.id)) this.#removed();
       else this.#accepted(target, forth, back);
     });
@@ -166,7 +166,7 @@ export class PeerLane {
     });
   }
 
-  #notTaken(retryAfterMs: number): void {
+  #connectFailed(retryAfterMs: number): void {
     if (this.#stopped) return;
     this.#connectLater(retryAfterMs);
     if (!this.#inDoubt) return;
@@ -176,7 +176,7 @@ export class PeerLane {
 
   #removed(): void {
     this.#own.events.onRemoved?.(this.#peer.id);
-    this.#notTaken(backoffRefusedMs);
+    this.#connectFailed(backoffRefusedMs);
   }
 
   #closed(): void {

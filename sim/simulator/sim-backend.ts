@@ -7,7 +7,7 @@ const bytesOf = (name: string): Uint8Array => new Uint8Array(Buffer.from(name, '
 const entriesPerBatch = 256;
 
 type Content = Map<string, Uint8Array>;
-/** Names and their former values, alternately. */
+/** Alternating names and their previous values. */
 type Undo = (string | Uint8Array | undefined)[];
 
 async function* sortedEntries(content: Content, range: EntryRange = {}): AsyncIterable<readonly BackendEntry[]> {
@@ -24,8 +24,8 @@ async function* sortedEntries(content: Content, range: EntryRange = {}): AsyncIt
 }
 
 /**
- * The database of one machine, which outlives its processes. It keeps LevelDB's promises, without files. A
- * power failure takes the last unsynced writes: some or all, each completely, and none from the middle.
+ * The database of one machine, which outlives its processes. It gives LevelDB's guarantees, without files.
+ * A power failure loses a suffix of the unsynced writes, and never a part of a write.
  */
 export class BackendStore {
   readonly #disk: SimDisk;
@@ -101,7 +101,7 @@ export class BackendStore {
   async #sync(life: Life): Promise<void> {
     const mark = this.#settled + this.#unsynced.length;
     await this.#disk.pass(life, 'sync');
-    // after a failed sync, a power failure may still take these writes
+    // after a failed sync, a power failure may still lose these writes
     this.#disk.failBy('sync', 'fdatasync', 'store');
     this.#settle(mark - this.#settled);
   }

@@ -149,7 +149,7 @@ export class NetworkClient implements SimClient {
     const back = this.#network.path(place, this.name);
     const server = this.#servers.get(place);
     const found = server?.method(pathOf(method));
-    if (found?.kind === 'unary') throw new Error(`${method} is no stream`);
+    if (found?.kind === 'unary') throw new Error(`${method} is not a stream`);
     const stream = new ClientStream<Req, Res>(forth, back, handlers);
     if (server === undefined || !server.open || found === undefined) stream.refuse();
     else stream.open(server, found, options);

@@ -13,7 +13,7 @@ function machine(turnUsMax = 0) {
   return { queue, life, control, clock: control.of(life), runTo };
 }
 
-void t.test('a fast clock has early timers, and measures longer times', (t) => {
+void t.test('a fast clock fires timers early, and measures longer durations', (t) => {
   const { queue, control, clock, runTo } = machine();
   control.setDrift(100_000);
   const startMs = clock.monotonicMs();
@@ -39,7 +39,7 @@ void t.test('a jump moves the wall clock and nothing else', (t) => {
   t.end();
 });
 
-void t.test('every fires once after a pause, and never after its cancellation', (t) => {
+void t.test('every() fires once after a pause, and never after its cancellation', (t) => {
   const { life, clock, runTo } = machine();
   let count = 0;
   const cancel = clock.every(10, () => count++);
@@ -59,7 +59,7 @@ void t.test('every fires once after a pause, and never after its cancellation', 
   t.end();
 });
 
-void t.test('soon keeps the order, also with slow turns', (t) => {
+void t.test('soon() keeps the order, also with slow turns', (t) => {
   const { queue, clock, runTo } = machine(1000);
   const seen: number[] = [];
   for (let i = 0; i < 5; i++) clock.soon(() => void seen.push(i));

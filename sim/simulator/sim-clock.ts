@@ -3,7 +3,7 @@ import type { Random } from '../../base/random.ts';
 import type { EventQueue, Life, SimEvent } from './event-queue.ts';
 import type { SimClockControl } from './types.ts';
 
-/** 2026-01-01T00:00:00Z, at which the wall clocks of all members begin, more or less. */
+/** 2026-01-01T00:00:00Z, the approximate start of all members' wall clocks. */
 const epochMs = 1_767_225_600_000;
 
 /** The clock of one machine. It may run fast or slow and jump, and continues while the process restarts or pauses. */
@@ -12,7 +12,7 @@ export class MachineClock implements SimClockControl {
   readonly #random: Random;
   /** The longest wait for a turn of the event loop. During a wait, several messages may arrive. */
   readonly #turnUsMax: number;
-  /** local microseconds in a global one */
+  /** local microseconds per global microsecond */
   #rate = 1;
   #localAtUs: number;
   #globalAtUs: number;

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { holdToConformance } from '../../store/backend/testing/conformance.ts';
+import { runConformanceSuite } from '../../store/backend/testing/conformance.ts';
 import { b, dump, put } from '../../store/backend/testing/conformance.ts';
 import type { Backend } from '../../store/backend/backend.ts';
 import type { Disk } from '../../raft/runtime/disk/disk.ts';
@@ -43,7 +43,7 @@ void t.test('names become durable with their directory, in order', async (t) => 
   await t.rejects(run(files.readFile('/d/a')), { code: 'ENOENT' });
 });
 
-void t.test('the first unsynced changes of names may survive', async (t) => {
+void t.test('the first unsynced directory changes may survive', async (t) => {
   const outcomes = new Set<string>();
   for (let seed = 0; seed < 40; seed++) {
     const { disk, files, run } = machine(seed);
@@ -136,7 +136,7 @@ void t.test(
   },
 );
 
-void t.test('a directory has one owner, until that ends', async (t) => {
+void t.test('a directory has one owner, until that process ends', async (t) => {
   const { queue, disk, life, files, run } = machine();
   const lock = await run(files.lock('/d'));
   const other = disk.of(new Life(queue));
@@ -161,7 +161,7 @@ void t.test('a flipped bit changes one byte of a matching file permanently', asy
   t.notOk(disk.mayFail);
 });
 
-/** every promise settled, as a backend of real files would */
+/** wraps a backend so that its promises settle by themselves, as those of a real backend do */
 function awaited(backend: Backend, run: <T>(promise: Promise<T>) => Promise<T>): Backend {
   return {
     ...backend,
@@ -175,10 +175,10 @@ function awaited(backend: Backend, run: <T>(promise: Promise<T>) => Promise<T>):
 
 void t.test('simulated backend: the conformance suite', async (t) => {
   const { disk, life, run } = machine();
-  await holdToConformance(t, awaited(new BackendStore(disk).of(life), run));
+  await runConformanceSuite(t, awaited(new BackendStore(disk).of(life), run));
 });
 
-void t.test('simulated backend: a power failure takes some of the last unsynced writes', async (t) => {
+void t.test('simulated backend: a power failure loses some of the last unsynced writes', async (t) => {
   const outcomes = new Set<string>();
   for (let seed = 0; seed < 60; seed++) {
     const { disk, life, run } = machine(seed);

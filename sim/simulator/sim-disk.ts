@@ -213,19 +213,19 @@ export class SimDisk implements SimDiskControl {
         else resolve();
       };
       const takesUs = this.#latencyUs(operation);
-      this.#maybeSpring(operation, takesUs);
+      this.#maybeTriggerTrap(operation, takesUs);
       this.#queue.plan(takesUs, undefined, done);
     });
   }
 
-  #maybeSpring(operation: DiskOperation, takesUs: number): void {
+  #maybeTriggerTrap(operation: DiskOperation, takesUs: number): void {
     const trap = this.#trap;
     if (trap?.operation !== operation || --trap.left > 0) return;
     this.#trap = undefined;
     this.#queue.plan(Math.ceil(2 * takesUs * this.#random.next()), undefined, trap.action);
   }
 
-  /** Throws an error if the current faults say so. */
+  /** Throws EIO with the configured probability. */
   failBy(kind: 'write' | 'sync' | 'read', operation: string, path: string): void {
     if (!chance(this.#random, this.#errors[kind])) return;
     this.#hurt = true;

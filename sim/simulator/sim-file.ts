@@ -56,7 +56,7 @@ function apply(extent: Extent, change: Change): void {
 
 /**
  * One file: the content that processes see, the durable content, and the changes between the two, in
- * order. A sync makes all changes durable that came before its start.
+ * order. A sync makes all changes before its start durable.
  */
 export class SimFile {
   readonly #seen = new Extent();
@@ -94,8 +94,8 @@ export class SimFile {
   }
 
   /**
-   * Called if a sync fails. The system then takes the pages for clean and never writes them again, so a later sync does
-   * not cover them (as Linux does since "fsyncgate"). The durable content is like that after a crash.
+   * Called if a sync fails. The system then marks the pages as clean and never writes them again, so a later sync does
+   * not cover them (as Linux does since "fsyncgate"). The durable content is left as after a crash.
    */
   syncFailed(mark: number, random: Random, from = 0): void {
     survive(this.#durable, this.#take(mark, from), 'scattered', random);
@@ -186,8 +186,8 @@ function tear(durable: Extent, changes: readonly Change[], random: Random): void
 }
 
 /**
- * Keeps, for each block of the file, the first few of its changes. The system writes blocks in any order, each
- * with its content of some moment. The size is that of some moment, too. Missing bytes read as zeros.
+ * Keeps, for each block of the file, the first few of its changes. The system writes blocks in any order, each with its
+ * content at an arbitrary moment. The file's size is also from an arbitrary moment. Missing bytes read as zeros.
  */
 function scatter(durable: Extent, changes: readonly Change[], random: Random): void {
   const blockBytes = chance(random, 0.5) ? sectorBytes : pageBytes;

@@ -35,17 +35,17 @@ export class SimNetwork implements SimNetworkControl {
   }
 
   path(from: Endpoint, to: Endpoint): SimPath {
-    let ways = this.#paths.get(from);
-    if (ways === undefined) {
-      ways = new Map();
-      this.#paths.set(from, ways);
+    let pathsByTarget = this.#paths.get(from);
+    if (pathsByTarget === undefined) {
+      pathsByTarget = new Map();
+      this.#paths.set(from, pathsByTarget);
     }
-    let path = ways.get(to);
+    let path = pathsByTarget.get(to);
     if (path === undefined) {
       const between = typeof from === 'number' && typeof to === 'number';
       const random = randomStream(this.#seed, `path/${from}>${to}`);
       path = new SimPath(this.queue, random, from, to, between ? this.#peerFaults : this.#clientFaults);
-      ways.set(to, path);
+      pathsByTarget.set(to, path);
     }
     return path;
   }
@@ -79,14 +79,14 @@ export class SimNetwork implements SimNetworkControl {
     if (this.#listening.get(transport.place) === transport) this.#listening.delete(transport.place);
     this.#transports.delete(transport);
     for (const transfer of this.transfers) if (transfer.touches(transport)) transfer.reset();
-    const told = silently ? [] : this.#transports;
-    for (const other of told) for (const lane of other.lanesTo(transport.place)) lane.targetEnded(transport);
+    const notified = silently ? [] : this.#transports;
+    for (const other of notified) for (const lane of other.lanesTo(transport.place)) lane.targetEnded(transport);
     if (!silently) return;
     this.#dark.add(transport.place);
     for (const path of this.#towards(transport.place)) path.suspect(() => true);
   }
 
-  /** Called when a process is paused. Its peers give up after a while, unless it resumes before. */
+  /** Called when a process is paused. Its peers give up after a while, unless it resumes first. */
   paused(transport: SimTransport): void {
     for (const path of this.#towards(transport.place))
       path.suspect(() => transport.life.alive && transport.life.paused);
@@ -113,7 +113,7 @@ export class SimNetwork implements SimNetworkControl {
 
   block(from: Endpoint, to: Endpoint): void {
     this.path(from, to).block();
-    // the other end gets no answers, so its keep-alive runs out too
+    // the other end gets no answers, so its keep-alive expires too
     this.path(to, from).suspect(() => this.path(from, to).blocked);
   }
 
@@ -159,7 +159,7 @@ export class SimNetwork implements SimNetworkControl {
   }
 
   *#everyPath(): Generator<SimPath> {
-    for (const ways of this.#paths.values()) yield* ways.values();
+    for (const pathsByTarget of this.#paths.values()) yield* pathsByTarget.values();
   }
 }
 

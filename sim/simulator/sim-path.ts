@@ -17,7 +17,7 @@ export const calmLink: LinkFaults = {
 const retransmitMs = 200;
 const retransmissionsMax = 5;
 const resetAtHealing = 0.3;
-/** A side gives a silent connection up after about this time (HTTP/2's keep-alive). */
+/** Each side closes a silent connection after about this time (HTTP/2's keep-alive). */
 const keepAliveMs = [5_000, 3_000] as const;
 
 /** A connection on a path. */
@@ -82,7 +82,7 @@ export class SimPath {
     this.#cloggedUntilUs = 0;
   }
 
-  /** Ends the current connections when their keep-alive runs out, if `stillDead` is true then. */
+  /** Ends the current connections when their keep-alive expires, if `stillDead` is true then. */
   suspect(stillDead: () => boolean): void {
     const suspects = [...this.connections];
     if (suspects.length === 0) return;

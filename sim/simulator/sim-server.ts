@@ -44,7 +44,7 @@ export class SimServer implements GrpcServer {
     this.ended();
   }
 
-  /** Cuts the remaining calls, also when the process ends. */
+  /** Aborts the remaining calls, also when the process ends. */
   ended(): void {
     this.#closed = true;
     for (const call of this.calls) call.lost();

@@ -31,7 +31,7 @@ export class SimTransport implements PeerTransport {
   readonly urls: readonly string[];
   readonly events: TransportEvents;
   readonly ports: readonly number[] = [2380];
-  /** the further methods at the peer port */
+  /** the additional methods at the peer port */
   readonly methods: ReadonlyMap<string, Method>;
   readonly #clusterId: string;
   readonly #onSent: SentObserver;

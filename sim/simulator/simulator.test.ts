@@ -152,7 +152,7 @@ void t.test('a member that lags far behind gets a snapshot', async (t) => {
 });
 
 void t.test(
-  'the same seed gives the same trace, byte for byte, also in another process; another seed another',
+  'the same seed gives the same trace, byte for byte, also in another process, and another seed gives another trace',
   async (t) => {
     const here = await inMacroTask(() => [hashOfRun(11), hashOfRun(11), hashOfRun(12)]);
     t.equal(here[0], here[1]);

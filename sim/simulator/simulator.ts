@@ -129,7 +129,7 @@ export class SeededSimulator implements Simulator {
   #watched(run: () => boolean): boolean {
     assertDrains();
     const { stackTraceLimit } = Error;
-    // Errors are frequent here, and their stacks take most of their time. Only a traced run keeps whole stacks
+    // Errors are frequent here, and capturing stacks is most of their cost. Only a traced run keeps whole stacks
     if (!this.tracing) Error.stackTraceLimit = framesUntraced;
     process.on('unhandledRejection', this.#onUnhandled);
     try {

@@ -7,7 +7,7 @@ import { chance } from './sim-random.ts';
 import type { SimTransport } from './sim-transport.ts';
 
 const pieceBytes = 16 * 1024;
-/** The most pieces that wait for the receiver. */
+/** The maximum number of pieces that wait for the receiver. */
 const windowPieces = 8;
 const stallMs = 30_000;
 
@@ -23,13 +23,13 @@ class Transfer implements Connection {
   readonly #stream: OrderedStream;
   readonly #arrived: Uint8Array[] = [];
   #ended = false;
-  /** the error that the receiver knows */
+  /** the error as the receiver sees it */
   #cut: Error | undefined;
   #wakeReceiver: (() => void) | undefined;
   #sent = 0;
   #taken = 0;
   #wakeSender: (() => void) | undefined;
-  /** the result that the sender knows */
+  /** the result as the sender sees it */
   outcome: 'open' | 'done' | Error = 'open';
 
   constructor(from: SimTransport, to: SimTransport) {
@@ -58,7 +58,7 @@ class Transfer implements Connection {
     });
   }
 
-  /** Resolves when there is room, or when the stream has ended: see `outcome`. */
+  /** Resolves when the window accepts more data, or when the stream has ended: see `outcome`. */
   async push(chunk: Uint8Array): Promise<void> {
     for (let at = 0; at < chunk.length && this.outcome === 'open'; at += pieceBytes) {
       if (chance(this.#forth.random, this.#network.snapshotBreaks)) return this.reset();

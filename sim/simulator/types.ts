@@ -50,7 +50,7 @@ export interface SimulatorOptions {
 export interface Decorators {
   disk?(disk: Disk, place: Place): Disk;
   backend?(backend: Backend, place: Place): Backend;
-  /** returns the message to send, or false to lose it */
+  /** returns the message to send, or false to drop it */
   message?(message: Message, place: Place): Message | false;
   /** returns the platform that the member gets */
   platform?(platform: MemberPlatform, place: Place): MemberPlatform;
@@ -83,7 +83,7 @@ export interface Simulator {
   readonly eventsRun: number;
   readonly cluster: SimCluster;
   readonly network: SimNetworkControl;
-  /** returns a client with its own place in the network */
+  /** returns a client with its own endpoint in the network */
   client(name: string): SimClient;
   /** writes a line to the trace. Without a trace, it does not call `what` */
   trace(who: string, what: () => string): void;
@@ -127,7 +127,7 @@ export interface SimMember {
 
 export interface SimCluster {
   readonly members: readonly SimMember[];
-  /** returns the running member that believes to lead, with the highest term, unless it is paused */
+  /** returns the running member that believes it is the leader and has the highest term. Paused members are ignored */
   leader(): SimMember | undefined;
   /** all running members */
   readonly running: readonly SimMember[];
@@ -301,7 +301,7 @@ export interface StreamHandlers<Res> {
 
 export interface SimStream<Req> {
   send(request: Req): void;
-  /** ends the requests */
+  /** half-closes the stream */
   end(): void;
   /** while false, answers wait at the server until its buffer is full */
   setReading(reading: boolean): void;

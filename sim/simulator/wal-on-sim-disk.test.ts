@@ -13,7 +13,7 @@ import { inMacroTask } from './testing/settle.ts';
 
 const boot = { kind: 'boot' as const, index: 1, term: 1, confState: emptyConfState, logStart: { index: 1, term: 1 } };
 
-/** A log that is written, hurt and opened again; what it acknowledged must be there each time. */
+/** Writes a log, injects faults and reopens it. Each time, the log must contain all acknowledged entries. */
 class WalHarness {
   readonly #queue = new EventQueue();
   readonly #random: Random;
@@ -35,7 +35,7 @@ class WalHarness {
     for (let i = 0; i < steps && this.#queue.step(Infinity); i++) drainMicrotasks();
   }
 
-  /** one life: opens the log, checks it, writes on, and ends somewhere in the middle */
+  /** simulates one process: opens the log, checks it, appends entries, and stops at a random point */
   live(): string | undefined {
     const life = new Life(this.#queue);
     this.#life = life;
@@ -44,14 +44,14 @@ class WalHarness {
     this.#open(life).catch((error: Error) => {
       if (!this.disk.mayFail) problem = error.message;
     });
-    // some end so soon that what an earlier one left at the end is not written over yet
+    // some processes stop before they have overwritten the tail that an earlier one left
     this.run(10 + this.#random.below(this.#random.below(2) === 0 ? 30 : 400));
     return problem ?? this.#problem;
   }
 
   #problem: string | undefined;
 
-  /** `power`: with the loss of what was not synced */
+  /** `power`: unsynced data is lost too */
   crash(power: boolean): void {
     this.#life.end();
     this.crashes++;
@@ -79,7 +79,7 @@ class WalHarness {
       const data = new Uint8Array(this.#random.below(900)).fill(index % 251);
       const entry: Entry = { index, term: 1, type: 'normal', data };
       this.#entries.push(entry);
-      // one that is not synced is on the disk with the next that is
+      // an unsynced entry becomes durable with the next synced one
       const sync = this.#random.below(4) > 0;
       await new Promise<void>((resolve) => wal.append({ entries: [entry] }, sync, resolve));
       if (sync) this.durable = index;

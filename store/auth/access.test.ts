@@ -9,7 +9,10 @@ import { AuthError, permissionType } from './types.ts';
 const b = keyBytes;
 const noBytes = new Uint8Array(0);
 
-/** u may read r, write w, both rw; root may all. Lease 1 holds w, lease 2 holds w and x, lease 3 nothing. */
+/**
+ * User u may read r, write w, and do both with rw; root may do everything.
+ * Lease 1 holds w, lease 2 holds w and x, lease 3 nothing.
+ */
 function setUp(user = 'u'): Access {
   const store = new AuthStore();
   for (const name of ['root', 'u']) store.userAdd({ name, password: () => noBytes, noPassword: false });
@@ -79,13 +82,13 @@ for (const [name, op, allowed] of operations) {
   });
   void t.test(`CVE-2026-33343: in nested transactions a user ${name}: ${allowed ? 'permitted' : 'denied'}`, (t) => {
     const access = setUp();
-    const places: Record<string, TxnRequest> = {
+    const nestings: Record<string, TxnRequest> = {
       'success of success': txn([nested(txn([op]))]),
       'failure of success': txn([nested(txn([], [op]))]),
       'success of failure': txn([], [nested(txn([op]))]),
       'three deep, behind others': txn([range('r'), nested(txn([], [put('w'), nested(txn([], [op]))]))]),
     };
-    for (const [place, request] of Object.entries(places)) check(t, place, () => access.txn(request));
+    for (const [place, request] of Object.entries(nestings)) check(t, place, () => access.txn(request));
     t.end();
   });
 }

@@ -12,7 +12,7 @@ const range = (key: string, rangeEnd = ''): { key: Uint8Array; rangeEnd: Uint8Ar
 });
 const permission = (permType: number, key: string, rangeEnd = '') => ({ permType, ...range(key, rangeEnd) });
 
-/** root, who may do all; u with the role r, which may read [a,c) */
+/** a store with root, who may do everything, and user u with the role r, which may read [a,c) */
 function populated(): AuthStore {
   const store = new AuthStore();
   store.userAdd({ name: 'root', password: secret, noPassword: false });

@@ -40,7 +40,8 @@ function isRange({ key, rangeEnd }: Pick<Permission, 'key' | 'rangeEnd'>): boole
 
 /**
  * Users, roles and permissions. They are part of the replicated state, so results depend only on the order of the
- * calls. Each change of users or roles creates a new revision, which reveals requests that were authenticated before.
+ * calls. Each change of users or roles creates a new revision, so that requests authenticated before the change can be
+ * detected.
  *
  * Methods that change something first make etcd's checks in etcd's order, and throw an AuthError if one fails, before
  * they change anything. https://etcd.io/docs/latest/learning/design-auth-v3/

@@ -3,7 +3,7 @@ import { keyBytes } from '../mvcc/key-name.ts';
 import { PermittedRanges } from './permitted-ranges.ts';
 
 const noEnd = new Uint8Array(0);
-/** `a` the key, `a-c` [a, c), `a-` all from a on */
+/** `a` is a single key, `a-c` is [a, c), and `a-` is all keys from a on */
 function rangeOf(text: string): { key: Uint8Array; rangeEnd: Uint8Array } {
   const [from = '', to] = text.split('-');
   return { key: keyBytes(from), rangeEnd: to === undefined ? noEnd : keyBytes(to === '' ? '\0' : to) };

@@ -8,7 +8,7 @@ import type { Backend, BackendEntry } from './backend.ts';
 import { decodeImage, encodeImage, imageChunkBytesMax } from './image.ts';
 import { LevelBackend } from './level-backend.ts';
 import { MemoryBackend } from './memory-backend.ts';
-import { b, dump, from, holdToConformance, put } from './testing/conformance.ts';
+import { b, dump, from, runConformanceSuite, put } from './testing/conformance.ts';
 
 const implementations: Record<string, (directory: string) => Promise<Backend>> = {
   level: (directory) => LevelBackend.open(join(directory, 'store')),
@@ -23,7 +23,7 @@ for (const [name, make] of Object.entries(implementations)) {
       await backend.close();
       await rm(directory, { recursive: true, force: true });
     });
-    await holdToConformance(t, backend);
+    await runConformanceSuite(t, backend);
   });
 }
 
@@ -97,7 +97,7 @@ void t.test(
       (await readdir(database)).find((name) => name.endsWith('.log'))!,
     );
     const whole = await readFile(log);
-    // a power failure: what was written later reached the disk, and a part before it did not
+    // simulates a power failure: later writes reached the disk, but an earlier part did not
     await writeFile(log, Buffer.from(whole).fill(0, 40_960, 45_056));
     const warnings: object[] = [];
     const again = await LevelBackend.open(directory, { ...silentLog, warn: (fields: object) => warnings.push(fields) });
@@ -110,7 +110,7 @@ void t.test(
 );
 
 void t.test(
-  'level: a log is synced just before it is closed, so a power failure takes only what came last',
+  'level: a log is synced just before it is closed, so a power failure loses only the latest writes',
   async (t) => {
     const directory = await mkdtemp(join(tmpdir(), 'kuorum-backend-'));
     const backend = await LevelBackend.open(directory);

@@ -198,10 +198,10 @@ export class LevelBackend implements Backend {
   }
 
   write(ops: readonly WriteOp[]): Promise<void> {
-    return this.#inTurn(() => this.#write(ops));
+    return this.#enqueueWrite(() => this.#write(ops));
   }
 
-  #inTurn(write: () => Promise<void>): Promise<void> {
+  #enqueueWrite(write: () => Promise<void>): Promise<void> {
     const done = this.#lastWrite.then(write);
     this.#lastWrite = done.catch(() => {});
     return done;
@@ -293,7 +293,7 @@ export class LevelBackend implements Backend {
   /** LevelDB compacts in a separate thread. First it closes the log, so see `#write`. */
   async compact(): Promise<void> {
     let compacting: Promise<void> | undefined;
-    await this.#inTurn(async () => {
+    await this.#enqueueWrite(async () => {
       await this.sync();
       const before = await this.#logs();
       const done = { already: false };

@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import t from 'tap';
 import { LevelBackend } from './level-backend.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches hangs; busy machines are slow
 
 const kib = 1024;
 const mib = kib * kib;
 const keys = 60;
 const rounds = 12;
 
-/** does not compress, and is the same in each run */
+/** incompressible data that is the same in each run */
 function noise(length: number, seed: number): Buffer {
   const out = Buffer.allocUnsafe(length);
   let x = (seed + 1) * 2654435761;
@@ -24,7 +24,7 @@ function noise(length: number, seed: number): Buffer {
   return out;
 }
 
-/** keys rise with the revision, as those of a store do, and a compaction deletes the oldest */
+/** keys increase with the revision, as in a real store, and a compaction deletes the oldest */
 const keyOf = (n: number): Buffer => Buffer.from(`r${String(n).padStart(12, '0')}`);
 
 void t.test('freed space is reused, and compact returns it, during reads and writes', async (t) => {

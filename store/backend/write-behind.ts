@@ -46,7 +46,7 @@ const emptyGroup = (): Group => ({ ops: [], latest: new Map(), bytes: 0, index: 
 
 /**
  * Writes changes to the backend after they happened in memory, in order and in batches that end at whole indexes. A
- * crash loses unwritten changes; the log repeats them from the durable index on.
+ * crash loses unwritten changes; they are replayed from the log, from the durable index on.
  */
 export class WriteBehind {
   readonly writeDurations = new DurationHistogram();
@@ -69,7 +69,7 @@ export class WriteBehind {
   #hurry: (() => void) | undefined;
   #syncing: Promise<void> | undefined;
   #failed: Error | undefined;
-  #room: (() => void)[] = [];
+  #spaceWaiters: (() => void)[] = [];
 
   constructor(backend: Backend, options: WriteBehindOptions) {
     this.#backend = backend;
@@ -129,7 +129,7 @@ export class WriteBehind {
     this.#startWriting();
     if (this.#queuedBytes >= gatherBytes) this.#hurry?.();
     if (this.#queuedBytes > this.#bufferBytesMax && this.#failed === undefined) {
-      return new Promise((resolve) => this.#room.push(resolve));
+      return new Promise((resolve) => this.#spaceWaiters.push(resolve));
     }
   }
 
@@ -158,7 +158,7 @@ export class WriteBehind {
   /** Discards everything unwritten, because a change failed half-way and the state matches no index. */
   abandon(error: Error): void {
     this.#failed ??= error;
-    this.#giveRoom();
+    this.#releaseWaiters();
   }
 
   /** Writes nothing more until `restart`; the backend is about to be replaced. */
@@ -209,7 +209,7 @@ export class WriteBehind {
       this.#written = group.index;
       this.#commitsWritten = group.commit;
       this.#queuedBytes -= group.bytes;
-      if (this.#queuedBytes <= this.#bufferBytesMax / 2) this.#giveRoom();
+      if (this.#queuedBytes <= this.#bufferBytesMax / 2) this.#releaseWaiters();
       if (this.#written - this.#durable >= (this.#options.syncEveryIndexes ?? 10_000)) this.#startSync();
     }
   }
@@ -258,9 +258,9 @@ export class WriteBehind {
     this.#options.onFailed(failed);
   }
 
-  #giveRoom(): void {
-    const waiting = this.#room;
-    this.#room = [];
+  #releaseWaiters(): void {
+    const waiting = this.#spaceWaiters;
+    this.#spaceWaiters = [];
     for (const resolve of waiting) resolve();
   }
 }

@@ -52,7 +52,7 @@ function readAll(file: string): Record<string, [string, Buffer][]> {
 
 const big = Buffer.alloc(2000, 'x');
 
-void t.test('the file drawn in format.ts: seven pages, a tree of two levels and a bucket in its entry', async (t) => {
+void t.test('the file drawn in format.ts: seven pages, a tree of two levels and an inline bucket', async (t) => {
   const content = {
     key: [['a', big] as const, ['b', big] as const, ['c', big] as const],
     meta: [['m', Buffer.from('abc')] as const],
@@ -67,7 +67,7 @@ void t.test('the file drawn in format.ts: seven pages, a tree of two levels and 
   t.strictSame(readAll(file), content);
 });
 
-void t.test('fnv1a64 has its authors’ results', (t) => {
+void t.test('fnv1a64 matches its authors’ test vectors', (t) => {
   t.equal(fnv1a64(Buffer.from('')), 0xcbf29ce484222325n);
   t.equal(fnv1a64(Buffer.from('foobar')), 0x85944171f73967e8n);
   t.end();
@@ -138,7 +138,7 @@ void t.test('damage is found or harmless, and never changes the content silently
     writeFileSync(damaged, copy);
     try {
       const entries = readAll(damaged)['key'] ?? [];
-      // bbolt has no checksum over keys and values: what a flipped bit in one of those gives is for SHA-256 to find
+      // bbolt has no checksum over keys and values, so only the snapshot's SHA-256 detects a flipped bit in them
       const changed = entries.filter(([key, value]) => !values.has(`${key}=${value.toString('hex')}`));
       if (entries.length !== content.key.length || changed.length > 1)
         t.fail(`byte ${at}: ${changed.length} entries are others`);
@@ -170,7 +170,7 @@ void t.test('an incomplete file, or one of another format, is refused with the o
   t.throws(() => readAll(cut), { name: 'BoltFileError', message: /ends within its first page/ });
 });
 
-void t.test('the second head is used if the first is damaged', async (t) => {
+void t.test('the second meta page is used if the first is damaged', async (t) => {
   const content = { key: [['a', big] as const] };
   const file = await write(content);
   const bytes = readFileSync(file);

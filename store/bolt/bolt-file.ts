@@ -31,7 +31,7 @@ export class BoltFile {
   /** one bit per page: set if `check` has reached the page */
   #used: Uint8Array | undefined;
 
-  /** `bytesOf` returns the database's part of the file's size; default: all of it */
+  /** `bytesOf` returns the database's size for a given file size; default: the whole file */
   static open(file: string, bytesOf?: (size: number) => number): BoltFile {
     const source = new PageSource(file, bytesOf);
     try {

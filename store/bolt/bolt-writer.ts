@@ -15,14 +15,14 @@ export interface BoltPlan {
   readonly buckets: readonly BoltBucket[];
   readonly root: number;
   readonly pageCount: number;
-  /** of the whole file */
+  /** the size of the whole file */
   readonly bytes: number;
 }
 
 /** the freelist's page, after the two meta pages */
 const freelistPage = 2;
 const firstTreePage = 3;
-/** the number of the newer meta page; the other has one less */
+/** the transaction id of the newer meta page; the other has one less */
 const transaction = 2;
 const chunkBytes = 64 * 1024;
 
@@ -48,7 +48,7 @@ class PageCollector implements PageSink {
 
   put(content: PageContent, bytes: number): number {
     const id = this.#counter.put(content, bytes);
-    encodePage(this.#room(pagesOf(bytes) * pageBytes), id, content);
+    encodePage(this.#reserve(pagesOf(bytes) * pageBytes), id, content);
     return id;
   }
 
@@ -60,7 +60,7 @@ class PageCollector implements PageSink {
     return full;
   }
 
-  #room(bytes: number): Buffer {
+  #reserve(bytes: number): Buffer {
     if (this.#used + bytes > this.#chunk.length) {
       this.#close();
       // a page larger than a chunk mostly consists of one value

@@ -30,7 +30,7 @@ export const pageBytes = 4096;
 export const pageHeaderBytes = 16;
 export const elementBytes = 16;
 export const bucketHeaderBytes = 16;
-/** the limit for a bucket's page inside its entry */
+/** the maximum size of an inline bucket's page */
 export const inlinePageBytesMax = pageBytes / 4;
 
 export const pageFlag = { branch: 0x01, leaf: 0x02, meta: 0x04, freelist: 0x10 } as const;
@@ -89,7 +89,7 @@ export function encodeMetaPage(id: 0 | 1, meta: Omit<BoltMeta, 'pageBytes'>): Bu
 export function decodeMetaPage(page: Buffer): BoltMeta | string {
   if (page.length < pageHeaderBytes + metaBytes) return 'it ends within its first page';
   const body = page.subarray(pageHeaderBytes, pageHeaderBytes + metaBytes);
-  if (body.readUInt32LE(0) !== magic) return 'this is no bbolt database';
+  if (body.readUInt32LE(0) !== magic) return 'this is not a bbolt database';
   const version = body.readUInt32LE(4);
   if (version !== formatVersion) return `bbolt's format ${version}, and only ${formatVersion} is known`;
   if (fnv1a64(body.subarray(0, 56)) !== body.readBigUInt64LE(56)) return 'its head does not match its checksum';

@@ -24,7 +24,7 @@ export class PageSource {
   /** blocks by number, the most recently used at the end */
   readonly #blocks = new Map<number, Buffer>();
 
-  /** `bytesOf` returns the database's part of the file's size */
+  /** `bytesOf` returns the database's size for a given file size */
   constructor(file: string, bytesOf: (size: number) => number = (size) => size) {
     this.file = file;
     this.#descriptor = openSync(file, 'r');

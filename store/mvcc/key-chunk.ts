@@ -2,11 +2,11 @@ import type { KeyName } from './key-name.ts';
 import type { KeyId, KeyTable } from './key-table.ts';
 import type { RecordLog } from './record-log.ts';
 
-const roomMin = 8;
-/** the limit of keys in a chunk */
+const capacityMin = 8;
+/** the maximum number of keys in a chunk */
 export const chunkSizeMax = 512;
 
-/** four characters of a name from `from` on as a number that sorts like them, filled up with zeros */
+/** four characters of a name, starting at `from` and padded with zeros, as a number with the same sort order */
 function headOf(name: KeyName, from: number): number {
   let head = 0;
   for (let i = from; i < from + 4; i++) head = (head << 8) | (i < name.length ? name.charCodeAt(i) : 0);
@@ -32,11 +32,11 @@ function commonLength(a: KeyName, b: KeyName): number {
 export class KeyChunk {
   readonly #log: RecordLog;
   readonly #table: KeyTable;
-  #ids = new Uint32Array(roomMin);
-  #heads = new Uint32Array(roomMin);
+  #ids = new Uint32Array(capacityMin);
+  #heads = new Uint32Array(capacityMin);
   #prefix: KeyName = '';
   #count = 0;
-  /** the number of keys whose newest record is no tombstone */
+  /** the number of keys whose newest record is not a tombstone */
   live = 0;
   /** a lower bound of the names here, and an upper bound of all names in earlier chunks */
   start: KeyName;
@@ -51,11 +51,11 @@ export class KeyChunk {
     return this.#count;
   }
 
-  at(place: number): KeyId {
-    return this.#ids[place]!;
+  at(index: number): KeyId {
+    return this.#ids[index]!;
   }
 
-  /** the place of the first key that is not less than `name` */
+  /** the index of the first key that is not less than `name` */
   lowerBound(name: KeyName): number {
     const prefix = this.#prefix;
     if (!name.startsWith(prefix)) return name < prefix ? 0 : this.#count;
@@ -74,61 +74,61 @@ export class KeyChunk {
   /** requires that `count` is below `chunkSizeMax` */
   insert(name: KeyName, id: KeyId): void {
     if (this.#count === 0) this.#prefix = name;
-    else if (!name.startsWith(this.#prefix)) this.#frame(name.slice(0, commonLength(this.#prefix, name)));
+    else if (!name.startsWith(this.#prefix)) this.#setPrefix(name.slice(0, commonLength(this.#prefix, name)));
     if (this.#count === this.#ids.length) this.#resize(Math.min(chunkSizeMax, this.#count * 2));
-    const place = this.lowerBound(name);
-    this.#ids.copyWithin(place + 1, place, this.#count);
-    this.#heads.copyWithin(place + 1, place, this.#count);
+    const index = this.lowerBound(name);
+    this.#ids.copyWithin(index + 1, index, this.#count);
+    this.#heads.copyWithin(index + 1, index, this.#count);
     this.#count++;
-    this.#ids[place] = id;
-    this.#heads[place] = headOf(name, this.#prefix.length);
+    this.#ids[index] = id;
+    this.#heads[index] = headOf(name, this.#prefix.length);
   }
 
-  remove(place: number): void {
-    this.#ids.copyWithin(place, place + 1, this.#count);
-    this.#heads.copyWithin(place, place + 1, this.#count);
+  remove(index: number): void {
+    this.#ids.copyWithin(index, index + 1, this.#count);
+    this.#heads.copyWithin(index, index + 1, this.#count);
     this.#count--;
   }
 
-  /** Moves the keys from `place` on to a new chunk. */
-  split(place: number): KeyChunk {
-    const upper = new KeyChunk(this.#log, this.#table, this.#nameAt(place));
+  /** Moves the keys from `index` on to a new chunk. */
+  split(index: number): KeyChunk {
+    const upper = new KeyChunk(this.#log, this.#table, this.#nameAt(index));
     upper.#resize(chunkSizeMax);
-    upper.#ids.set(this.#ids.subarray(place, this.#count));
-    upper.#heads.set(this.#heads.subarray(place, this.#count));
+    upper.#ids.set(this.#ids.subarray(index, this.#count));
+    upper.#heads.set(this.#heads.subarray(index, this.#count));
     upper.#prefix = this.#prefix;
-    upper.#count = this.#count - place;
-    this.#count = place;
+    upper.#count = this.#count - index;
+    this.#count = index;
     for (const half of [this, upper]) {
       const first = half.#nameAt(0);
       const last = half.#nameAt(half.#count - 1);
-      half.#frame(first.slice(0, commonLength(first, last)));
+      half.#setPrefix(first.slice(0, commonLength(first, last)));
     }
     upper.live = this.live === this.#count + upper.#count ? upper.#count : upper.countLive(0, upper.#count);
     this.live -= upper.live;
     return upper;
   }
 
-  /** counts keys at the places [from, to) that exist now */
+  /** counts keys at the indexes [from, to) that exist now */
   countLive(from: number, to: number): number {
     let count = 0;
-    for (let place = from; place < to; place++) if (this.#isLive(place)) count++;
+    for (let index = from; index < to; index++) if (this.#isLive(index)) count++;
     return count;
   }
 
-  #isLive(place: number): boolean {
-    return this.#log.version(this.#table.newest(this.#ids[place]!)) !== 0;
+  #isLive(index: number): boolean {
+    return this.#log.version(this.#table.newest(this.#ids[index]!)) !== 0;
   }
 
-  #nameAt(place: number): KeyName {
-    return this.#log.name(this.#table.newest(this.#ids[place]!));
+  #nameAt(index: number): KeyName {
+    return this.#log.name(this.#table.newest(this.#ids[index]!));
   }
 
-  #compare(place: number, name: KeyName): number {
-    return this.#log.compareKey(this.#table.newest(this.#ids[place]!), name);
+  #compare(index: number, name: KeyName): number {
+    return this.#log.compareKey(this.#table.newest(this.#ids[index]!), name);
   }
 
-  #frame(prefix: KeyName): void {
+  #setPrefix(prefix: KeyName): void {
     if (prefix === this.#prefix) return;
     this.#prefix = prefix;
     for (let i = 0; i < this.#count; i++) {
@@ -136,11 +136,11 @@ export class KeyChunk {
     }
   }
 
-  #resize(room: number): void {
+  #resize(capacity: number): void {
     const ids = this.#ids;
     const heads = this.#heads;
-    this.#ids = new Uint32Array(room);
-    this.#heads = new Uint32Array(room);
+    this.#ids = new Uint32Array(capacity);
+    this.#heads = new Uint32Array(capacity);
     this.#ids.set(ids);
     this.#heads.set(heads);
   }

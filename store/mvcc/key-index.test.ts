@@ -9,7 +9,7 @@ import type { Position } from './record-log.ts';
 
 const tiny = { slotsMin: 2, slotsMax: 4, bytesMin: 16, bytesMax: 64 };
 
-/** The least that a store does with log and index. */
+/** A minimal store on top of the log and the index. */
 class Keys {
   readonly log = new RecordLog(tiny);
   readonly index = new KeyIndex(this.log);
@@ -79,7 +79,7 @@ void t.test('keys are found, listed and counted like in a plain map', (t) => {
   const name = (): string => `k${random.below(2000)}`;
   for (let i = 0; i < 30_000; i++) {
     const one = name();
-    // phases of growth and of decline, down to almost nothing
+    // the key set alternately grows and shrinks to almost nothing
     const grows = random.below(10) < (Math.floor(i / 6000) % 2 === 0 ? 7 : 2);
     const id = keys.index.find(one);
     if ((id !== noKey) !== model.has(one)) t.fail(`step ${i}: ${one} is ${id}`);

@@ -6,7 +6,7 @@ import type { KeyName } from './key-name.ts';
 import { noPosition } from './record-log.ts';
 import type { Keeper, Position, RecordLog } from './record-log.ts';
 
-/** the number of keys to move to a new chunk if keys arrive in rising order */
+/** the number of keys to move to a new chunk if keys arrive in ascending order */
 const splitRest = 32;
 
 /**
@@ -96,9 +96,9 @@ export class KeyIndex implements Keeper {
     const name = this.#log.name(this.#table.newest(id));
     const at = this.#chunkOf(name);
     const chunk = this.#chunks[at]!;
-    const place = chunk.lowerBound(name);
-    assert(chunk.at(place) === id, 'a key is in the chunk that its name leads to');
-    chunk.remove(place);
+    const slot = chunk.lowerBound(name);
+    assert(chunk.at(slot) === id, 'a key is in the chunk that its name leads to');
+    chunk.remove(slot);
     if (chunk.count === 0) this.#chunks.splice(at, 1);
     if (at === 0 && this.#chunks.length > 0) this.#chunks[0]!.start = '';
     this.#table.remove(id);
@@ -121,8 +121,8 @@ export class KeyIndex implements Keeper {
       const chunk = this.#chunks[at]!;
       if (end !== undefined && chunk.start >= end) return;
       const to = this.#isBefore(at, end) ? chunk.count : chunk.lowerBound(end!);
-      let place = chunk.start >= start ? 0 : chunk.lowerBound(start);
-      for (; place < to; place++) if (!visit(chunk.at(place))) return;
+      let slot = chunk.start >= start ? 0 : chunk.lowerBound(start);
+      for (; slot < to; slot++) if (!visit(chunk.at(slot))) return;
     }
   }
 
@@ -152,7 +152,7 @@ export class KeyIndex implements Keeper {
   /** the record of a key that follows `position` */
   #after(id: KeyId, position: Position): Position {
     const log = this.#log;
-    const oldestBeside = log.leapBack(position);
+    const oldestInSegment = log.leapBack(position);
     let at = this.#table.newest(id);
     for (;;) {
       assert(at !== noPosition, 'a record that is kept, and is not the newest, has one after it');
@@ -160,7 +160,7 @@ export class KeyIndex implements Keeper {
       if (before === position) return at;
       const leap = log.leapBack(at);
       // step by step in the segment of the wanted record, otherwise from segment to segment
-      if (leap === oldestBeside) at = before;
+      if (leap === oldestInSegment) at = before;
       else if (log.previous(leap) === position) return leap;
       else at = log.previous(leap);
     }
@@ -172,9 +172,9 @@ export class KeyIndex implements Keeper {
     const at = this.#chunkOf(name);
     let chunk = this.#chunks[at]!;
     if (chunk.count === chunkSizeMax) {
-      // leave nearly full chunks if keys arrive in rising order
-      const place = at === this.#chunks.length - 1 ? chunk.count - splitRest : chunk.count >>> 1;
-      const upper = chunk.split(place);
+      // leave nearly full chunks if keys arrive in ascending order
+      const slot = at === this.#chunks.length - 1 ? chunk.count - splitRest : chunk.count >>> 1;
+      const upper = chunk.split(slot);
       this.#chunks.splice(at + 1, 0, upper);
       if (name >= upper.start) chunk = upper;
     }

@@ -12,7 +12,7 @@ const sizeMin = 16;
 function hashOf(name: KeyName): number {
   let h = 0x811c9dc5;
   for (let i = 0; i < name.length; i++) h = Math.imul(h ^ name.charCodeAt(i), 0x01000193);
-  // mix the high bits into the low ones, which choose the place
+  // mix the high bits into the low ones, which choose the bucket
   h ^= h >>> 15;
   return Math.imul(h, 0x2c1b3c6d) >>> 0;
 }
@@ -44,7 +44,7 @@ export class KeyTable {
   #newest = new Uint32Array(sizeMin);
   #hashes = new Uint32Array(sizeMin);
   /** the number of ids so far, including free ones */
-  #given = 0;
+  #allocated = 0;
   readonly #free: KeyId[] = [];
 
   constructor(log: RecordLog) {
@@ -52,7 +52,7 @@ export class KeyTable {
   }
 
   get size(): number {
-    return this.#given - this.#free.length;
+    return this.#allocated - this.#free.length;
   }
 
   /** -1 if there is no such key */
@@ -77,8 +77,8 @@ export class KeyTable {
   /** adds a key that is not in the table yet */
   add(name: KeyName, position: Position): KeyId {
     assert(position !== noPosition, 'a key has a record');
-    if (this.#given === this.#newest.length && this.#free.length === 0) this.#grow();
-    const id = this.#free.pop() ?? this.#given++;
+    if (this.#allocated === this.#newest.length && this.#free.length === 0) this.#grow();
+    const id = this.#free.pop() ?? this.#allocated++;
     this.#newest[id] = position;
     this.#hashes[id] = hashOf(name);
     this.#settle(id);
@@ -112,6 +112,6 @@ export class KeyTable {
     this.#newest = grown(this.#newest);
     this.#hashes = grown(this.#hashes);
     this.#places = new Uint32Array(2 * this.#newest.length);
-    for (let id = 0; id < this.#given; id++) this.#settle(id);
+    for (let id = 0; id < this.#allocated; id++) this.#settle(id);
   }
 }

@@ -303,7 +303,7 @@ void t.test('the revision does not go down when the newest records are compacted
 });
 
 void t.test(
-  'data whose compaction revision has no records, as of an etcd that was compacted at a deletion, is loaded',
+  'loads data whose compaction revision has no records, like that of an etcd that was compacted at a deletion',
   (t) => {
     const compacted = (revision: number, records: readonly LoadedRecord[]): MvccStore => {
       const { store } = make();
@@ -390,7 +390,7 @@ void t.test('hash: a revision’s hash is stable, and shows any difference', (t)
 void t.test('a count of 100,000 keys visits chunks, not keys', (t) => {
   const { store } = make();
   for (let i = 0; i < 100_000; i++) put(store, `/registry/pods/ns-${i % 100}/${i}`, 'v');
-  // the quickest of many: a busy machine makes some of them slow, a look at each key all of them
+  // use the fastest of many runs: a busy machine slows down some of them, but visiting each key would slow down all
   let quickestMs = Infinity;
   for (let i = 0; i < 200; i++) {
     const start = performance.now();

@@ -61,7 +61,7 @@ export class MvccStore {
   #compactRevision = -1;
   /** the next revision to clean up after a compaction; see `compactStep` */
   #sweepNext = 1;
-  /** tombstones below the compaction revision that the clean-up has seen and that a newer record follows */
+  /** tombstones below the compaction revision that the clean-up has seen and whose key has a newer record */
   readonly #ended = new Set<Position>();
   /** true if the loaded records include some that a compaction has made unreadable */
   #loadedUnswept = false;
@@ -184,8 +184,8 @@ export class MvccStore {
   }
 
   /**
-   * Cleans up after a record at or below the compaction revision: drops the previous one, and an older tombstone
-   * itself, unless a later record will do that.
+   * Cleans up after a record at or below the compaction revision: drops its predecessor.
+   * If the record is a tombstone below that revision, drops it too, unless a later record will do that.
    */
   #sweep(position: Position): void {
     const log = this.#log;

@@ -46,7 +46,7 @@ function passes(r: RangeRequest, kv: KeyValue): boolean {
   return !(r.minCreateRevision && kv.createRevision < r.minCreateRevision);
 }
 
-/** `current` is true if `revision` is the newest one; then counting needs no look at each key */
+/** `current` is true if `revision` is the newest one; then counting does not need to visit each key */
 export interface ReadPoint {
   readonly revision: number;
   readonly current: boolean;

@@ -1,6 +1,6 @@
 /** FNV-1a over bytes, continued from `hash` */
 function overBytes(hash: number, bytes: Uint8Array): number {
-  const { length } = bytes; // V8's middle tier would call a getter for each byte
+  const { length } = bytes; // V8's mid-tier compiler would call a getter for each byte
   let h = Math.imul(hash ^ length, 0x01000193);
   for (let i = 0; i < length; i++) h = Math.imul(h ^ bytes[i]!, 0x01000193);
   return h;

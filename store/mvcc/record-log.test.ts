@@ -154,7 +154,10 @@ void t.test('a record larger than a segment gets its own', (t) => {
   t.end();
 });
 
-/** Keys that change at random and are compacted, on a log of small segments, beside plain lists of the same. */
+/**
+ * Keys that change at random and are compacted, in a log of small segments.
+ * Plain lists of the same records serve as the model.
+ */
 class LogModel {
   readonly log = new RecordLog({ slotsMin: 2, slotsMax: 16, bytesMin: 32, bytesMax: 256 });
   readonly #random;
@@ -195,7 +198,7 @@ class LogModel {
     return undefined;
   }
 
-  /** once all is repacked, settled segments but the one that takes what moves are at least a quarter live */
+  /** after repacking, settled segments are at least a quarter live, except the one that receives moved records */
   settle(): { records: number; live: number } {
     while (this.log.repackPending) this.log.repack(7, this);
     const settled = this.log.segments.filter((segment) => segment.settled);
@@ -206,7 +209,7 @@ class LogModel {
   #append(): void {
     this.#revision++;
     for (let sub = 0; sub <= this.#random.below(3); sub++) {
-      // most changes are of few keys
+      // most changes go to a few keys
       const name = `k${this.#random.below(this.#random.below(2) === 0 ? 3 : 60)}`;
       const value = 'v'.repeat(this.#random.below(20) === 0 ? 400 : this.#random.below(30));
       const added = record(this.#revision, name, value, { sub });

@@ -24,12 +24,12 @@ export interface SegmentLimits {
   /** at most 4096 */
   readonly slotsMax: number;
   readonly bytesMin: number;
-  /** of keys and values; a larger record has a segment alone */
+  /** the maximum size of keys and values; a larger record gets its own segment */
   readonly bytesMax: number;
 }
 const defaults: SegmentLimits = { slotsMin: 16, slotsMax: slotMask + 1, bytesMin: 1024, bytesMax: 1024 * 1024 };
 
-/** a settled segment with fewer live records than this part of all is emptied */
+/** a settled segment is emptied if its fraction of live records is below this */
 const liveShareMin = 1 / 4;
 
 /** Keeps positions of records, and updates them when the log moves a record. */
@@ -39,7 +39,7 @@ export interface Keeper {
 }
 
 /**
- * All records in the order of their creation. The history is their end, from some revision on. Each record
+ * All records in the order of their creation. The history is the tail of the log, from some revision on. Each record
  * has a link to the previous one with the same key, while that one is readable.
  *
  *     two records per segment; x is put in the revisions 2, 4 and 6, y is put in 3 and deleted in 5:
@@ -164,7 +164,7 @@ export class RecordLog {
     return this.#at(position).contentBytes(position & slotMask);
   }
 
-  /** all segments in no order, for measurements */
+  /** all segments in no particular order, for measurements */
   get segments(): Pick<RecordSegment, 'count' | 'live' | 'settled' | 'sizeBytes'>[] {
     return this.#segments.filter((segment) => segment !== undefined);
   }
@@ -200,11 +200,11 @@ export class RecordLog {
     return this.#sparse.size > 0;
   }
 
-  /** Moves records out of nearly empty segments. It looks at up to `budget` records and returns how many it saw. */
+  /** Moves records out of nearly empty segments. It scans up to `budget` records and returns how many it scanned. */
   repack(budget: number, keeper: Keeper): number {
-    let looked = 0;
+    let scanned = 0;
     for (const segment of this.#sparse) {
-      for (; segment.live > 0 && looked < budget; looked++) {
+      for (; segment.live > 0 && scanned < budget; scanned++) {
         assert(segment.moved < segment.count, 'a segment has no more live records than records');
         const from = (segment.id << slotBits) | segment.moved++;
         if (this.isDropped(from)) continue;
@@ -214,7 +214,7 @@ export class RecordLog {
       if (segment.live > 0) break;
       this.#free(segment);
     }
-    return looked;
+    return scanned;
   }
 
   #appendSettled(record: StoredValue, previous: Position): Position {

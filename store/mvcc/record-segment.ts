@@ -32,7 +32,7 @@ const slackMax = 1 / 4;
  * A key is stored once, before the value of its first record.
  */
 export class RecordSegment {
-  /** the place in the log's table of segments */
+  /** the index in the log's table of segments */
   readonly id: number;
   /** the number of records that still belong to a key */
   live = 0;
@@ -46,7 +46,7 @@ export class RecordSegment {
   #numbers: Float64Array;
   #words: Uint32Array;
   #bytes: Uint8Array;
-  /** kept, because reading `bytes.buffer` is a call into V8 */
+  /** cached, because reading `bytes.buffer` is a call into V8 */
   #buffer: ArrayBufferLike;
   /** exists only if a record has a lease */
   #leases: BigInt64Array | undefined;
@@ -161,7 +161,7 @@ export class RecordSegment {
     return length - name.length;
   }
 
-  /** four bytes of the key from `from` on as a number that sorts like them, filled up with zeros */
+  /** four bytes of the key, starting at `from` and padded with zeros, as a number with the same sort order */
   keyHead(slot: number, from: number): number {
     const length = this.#words[slot * wordsPerSlot + keyLengthAt]!;
     const at = this.#keyAt(slot);

@@ -5,7 +5,7 @@
 
 export interface KeyValue {
   readonly key: Uint8Array;
-  /** the revision of the first put since the key last did not exist */
+  /** the revision at which the key was last created */
   readonly createRevision: number;
   readonly modRevision: number;
   /** 1 after the creation, plus one for each later put; 0 for a tombstone */
@@ -17,9 +17,9 @@ export interface KeyValue {
 
 /** A stored key value. Key and value are views of the store's memory and never change. */
 export interface StoredValue extends KeyValue {
-  /** the place among the changes of its revision, from 0 */
+  /** the index among the changes of its revision, from 0 */
   readonly sub: number;
-  /** the hash of the record, for that of the whole store */
+  /** the record's hash, which contributes to the store's hash */
   readonly hash: number;
 }
 

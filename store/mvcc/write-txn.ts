@@ -51,7 +51,7 @@ export class WriteTxn {
     return this.#changes;
   }
 
-  /** the revision for responses: that before the transaction until the first change */
+  /** the revision for responses: the base revision until the first change, then the next one */
   get revision(): number {
     return this.#base.revision + (this.#changes > 0 ? 1 : 0);
   }

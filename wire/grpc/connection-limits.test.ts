@@ -22,24 +22,27 @@ for (const [name, serve] of [
     return server.ports[0]!;
   };
 
-  void t.test(`${name}: a client is told how many calls it may have at a time`, async (t) => {
+  void t.test(`${name}: the server advertises its limit of concurrent calls`, async (t) => {
     const session = http2.connect(`http://127.0.0.1:${await start(t, { maxConcurrentCalls: 3 })}`);
     t.teardown(() => session.destroy());
     const settings = await new Promise<http2.Settings>((resolve) => session.once('remoteSettings', resolve));
     t.equal(settings.maxConcurrentStreams, 3);
   });
 
-  void t.test(`${name}: a client that is silent and does not answer is left; one that answers stays`, async (t) => {
-    const port = await start(t, { keepAliveMs: 100, keepAliveAnswerMs: 4000 });
-    const silent = connect(port, '127.0.0.1');
-    let closed = false;
-    silent.on('close', () => (closed = true)).on('error', () => {});
-    silent.resume();
-    silent.write(Buffer.concat([Buffer.from(preface), emptySettings]));
-    const session = http2.connect(`http://127.0.0.1:${port}`);
-    t.teardown(() => session.destroy());
-    await new Promise((resolve) => session.once('connect', resolve));
-    await eventually('the silent one is left', () => closed);
-    t.equal(session.closed, false);
-  });
+  void t.test(
+    `${name}: an idle client that ignores keep-alive pings is disconnected; one that answers stays connected`,
+    async (t) => {
+      const port = await start(t, { keepAliveMs: 100, keepAliveAnswerMs: 4000 });
+      const silent = connect(port, '127.0.0.1');
+      let closed = false;
+      silent.on('close', () => (closed = true)).on('error', () => {});
+      silent.resume();
+      silent.write(Buffer.concat([Buffer.from(preface), emptySettings]));
+      const session = http2.connect(`http://127.0.0.1:${port}`);
+      t.teardown(() => session.destroy());
+      await new Promise((resolve) => session.once('connect', resolve));
+      await eventually('the silent one is left', () => closed);
+      t.equal(session.closed, false);
+    },
+  );
 }

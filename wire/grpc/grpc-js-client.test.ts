@@ -36,7 +36,7 @@ const methods: readonly Method[] = [
 ];
 
 void t.test(
-  'calls at a unix socket end with their answer, the server’s error, their deadline or `close`',
+  'calls over a unix socket end with their answer, the server’s error, their deadline or `close`',
   async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'kuorum-grpc-'));
     t.teardown(() => rmSync(folder, { recursive: true }));
@@ -74,7 +74,7 @@ void t.test(
   },
 );
 
-void t.test('with TLS, the server needs a certificate of the client’s authority for its address', async (t) => {
+void t.test('with TLS, the server needs a certificate for its address from a CA that the client trusts', async (t) => {
   const authority = await TestCa.make('CN=ours');
   const other = await TestCa.make('CN=other');
   const server = await serveGrpc({ urls: ['https://0.0.0.0:0'], methods, tls: await authority.tlsFor('server') });

@@ -22,7 +22,7 @@ const codecs = { request: text, response: text };
 const encode = (value: string): Buffer => Buffer.from(value);
 const decode = (bytes: Buffer): string => bytes.toString();
 
-/** Both servers carry the same handlers; what is promised here holds for each. */
+/** Both servers run the same handlers, and each test applies to both. */
 const servers = { 'grpc-js': serveGrpcJs, lean: serveGrpc } as const;
 type Kind = keyof typeof servers;
 
@@ -240,7 +240,7 @@ each('a deadline of the client aborts a unary call', async (t, kind) => {
   };
   const server = await serve(t, kind, [{ kind: 'unary', path: '/t.T/Slow', ...codecs, handle }]);
   const client = clientOf(t, server);
-  // the deadline is for the call alone: one that passes while the client still connects never reaches the server
+  // connect first: a call whose deadline passes while the client is connecting never reaches the server
   await new Promise<void>((resolve, reject) =>
     client.waitForReady(Number.POSITIVE_INFINITY, (error) => (error ? reject(error) : resolve())),
   );
@@ -251,7 +251,7 @@ each('a deadline of the client aborts a unary call', async (t, kind) => {
         error ? reject(error) : resolve(''),
       );
     });
-  // on a busy machine it may pass before the call has left
+  // on a busy machine the deadline may pass before the call is sent
   while (seen.calls === 0) await t.rejects(askInTime(), { code: 4 });
   await wasAborted;
 });

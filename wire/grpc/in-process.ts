@@ -6,7 +6,7 @@ import type { CallContext, GrpcServer, GrpcServerOptions, Method, ServerStream }
 
 /** A streaming handler must wait after it has sent this much within one turn of the event loop. */
 const turnBytesMax = 256 * 1024;
-/** Receivers need milliseconds to decode a message from this size. */
+/** Receivers need milliseconds to decode a message of this size or larger. */
 const largeMessageBytes = 64 * 1024;
 
 /** The caller's identity, which a connection and its certificate would otherwise provide. */
@@ -212,7 +212,7 @@ class InProcessCalls {
 
   stream(path: string, metadata: Record<string, string>, listener: StreamListener): CallerStream {
     const method = this.#find(path);
-    if (method.kind === 'unary') throw new GrpcError(grpcCode.internal, `${path} is no stream`);
+    if (method.kind === 'unary') throw new GrpcError(grpcCode.internal, `${path} is not a stream`);
     const cutIt = (): void => stream.finish(this.#closed ? refused() : cut());
     const onOver = (): void => void this.#cuts.delete(cutIt);
     const stream = new Stream(this.#caller, metadata, { method, listener, onOver });

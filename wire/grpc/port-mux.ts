@@ -40,7 +40,7 @@ export class PortMux {
   /** the traffic of closed sockets */
   #past: Traffic = { receivedBytes: 0, sentBytes: 0 };
 
-  /** @param protocols for TLS: what a client gets that speaks both, first */
+  /** @param protocols the ALPN protocols for TLS, in order of preference */
   constructor({ http = grpcOnly, onRefused }: GrpcServerOptions, protocols: readonly string[], takeHttp2: TakeHttp2) {
     this.#protocols = protocols;
     this.#http1 = new Http1(http);
@@ -61,7 +61,7 @@ export class PortMux {
   }
 
   /**
-   * Closes all connections except HTTP/2, which belong to their receiver. It closes connections in a TLS handshake
+   * Closes all connections except HTTP/2 connections, which `takeHttp2` owns. It closes connections in a TLS handshake
    * at the end of the handshake. Otherwise `stopListening` would never resolve.
    */
   cut(): void {
@@ -125,7 +125,7 @@ export class PortMux {
     });
     server.on('tlsClientError', (error, socket) => {
       this.#onRefused?.(remoteOf(socket), error.message);
-      socket.destroy(); // Node.js only reports a handshake that takes too long
+      socket.destroy(); // Node.js reports a handshake timeout, but does not close the socket
     });
     return server;
   }
@@ -156,7 +156,7 @@ export class PortMux {
     const listen = (chunk: Buffer): void => {
       first = first.length === 0 ? chunk : Buffer.concat([first, chunk]);
       const http1 = http1Request.test(first.toString('latin1', 0, methodBytesMax));
-      if (!http1 && isHalfGreeting(first)) return;
+      if (!http1 && isPartialPreface(first)) return;
       decided();
       socket.off('close', decided).off('data', listen);
       socket.pause();
@@ -189,6 +189,6 @@ const methodBytesMax = 10;
 /** RFC 9113, section 3.4: a client starts with the preface and a SETTINGS frame, without waiting */
 const http2GreetingBytes = preface.length + 9;
 
-const isHalfGreeting = (bytes: Buffer): boolean =>
+const isPartialPreface = (bytes: Buffer): boolean =>
   bytes.length < http2GreetingBytes &&
   bytes.subarray(0, preface.length).equals(preface.subarray(0, Math.min(bytes.length, preface.length)));

@@ -111,7 +111,7 @@ export interface HttpAnswer {
 export type HttpHandler = (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>;
 
 export interface ConnectionLimits {
-  /** the limit of concurrent calls on one connection */
+  /** the maximum number of concurrent calls on one connection */
   readonly maxConcurrentCalls?: number;
   /** the server pings a client after this time of silence; 0 for never; default 2 h */
   readonly keepAliveMs?: number;
@@ -127,10 +127,10 @@ export interface GrpcServerOptions {
   readonly tls?: TlsSettings;
   /** called for connections with a refused certificate or a failed handshake */
   readonly onRefused?: (remote: string, reason: string) => void;
-  /** With it, the server refuses connections while the process is short of file descriptors, and reports that here. */
+  /** If set, the server refuses connections while the process is short of file descriptors, and reports that here. */
   readonly onOverload?: (reason: string) => void;
   readonly limits?: ConnectionLimits;
-  /** the limit of a request, above which it gets ResourceExhausted; default 4 MiB */
+  /** the maximum size of a request; a larger one gets ResourceExhausted; default 4 MiB */
   readonly maxRequestBytes?: number;
   /** handles requests that are not gRPC; default: status 415 */
   readonly http?: HttpHandler;

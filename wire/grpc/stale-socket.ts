@@ -2,7 +2,7 @@ import { unlink } from 'node:fs/promises';
 import { createConnection } from 'node:net';
 
 /**
- * Deletes a socket file that a killed process has left, because we could not listen there.
+ * Deletes a socket file that a killed process has left, because it would prevent us from listening.
  * Keeps it if a process answers on it.
  */
 export async function removeStaleSocket(path: string): Promise<void> {

@@ -54,7 +54,7 @@ const echo: Method = {
   handle: (text: string) => text,
 };
 
-/** common name of the server's certificate, seen by a connection of its own */
+/** common name of the server's certificate, as seen by a new connection */
 function shown(port: number, more: ConnectionOptions = {}): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket: TLSSocket = connect({
@@ -120,21 +120,18 @@ for (const [name, serve] of [
     return { authority, files, errors, refused, port: server.ports[0]! };
   };
 
-  void t.test(
-    `${name}: a certificate that is replaced is shown to new connections, those that are open stay`,
-    async (t) => {
-      const { authority, files, errors, port } = await setUp(t);
-      const own = await authority.tlsFor('client');
-      t.equal(await shown(port, own), 'first');
-      files.pair(await authority.tlsFor('second'));
-      await eventually('the new certificate is shown', async () => (await shown(port, own)) === 'second');
-      t.equal(await ask(port, authority, own), 'hello');
-      t.strictSame(errors, []);
-    },
-  );
+  void t.test(`${name}: new connections get a replaced certificate, and open connections stay open`, async (t) => {
+    const { authority, files, errors, port } = await setUp(t);
+    const own = await authority.tlsFor('client');
+    t.equal(await shown(port, own), 'first');
+    files.pair(await authority.tlsFor('second'));
+    await eventually('the new certificate is shown', async () => (await shown(port, own)) === 'second');
+    t.equal(await ask(port, authority, own), 'hello');
+    t.strictSame(errors, []);
+  });
 
   void t.test(
-    `${name}: a new certificate that is broken, or lacks its key, leaves the one before in use`,
+    `${name}: a new certificate that is broken, or lacks its key, leaves the previous one in use`,
     async (t) => {
       const { authority, files, errors, port } = await setUp(t);
       const own = await authority.tlsFor('client');
@@ -149,7 +146,7 @@ for (const [name, serve] of [
     },
   );
 
-  void t.test(`${name}: an authority that is replaced decides about new clients`, async (t) => {
+  void t.test(`${name}: new clients are verified against a replaced CA`, async (t) => {
     const { authority, files, port } = await setUp(t);
     const other = await TestCa.make('CN=other');
     const own = await authority.tlsFor('client');
@@ -162,7 +159,7 @@ for (const [name, serve] of [
     t.match(await ask(port, authority, own), /UNAVAILABLE/);
   });
 
-  void t.test(`${name}: expired and revoked certificates, and those of others, are refused`, async (t) => {
+  void t.test(`${name}: expired and revoked certificates, and those with other names, are refused`, async (t) => {
     const keys = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, true, ['sign', 'verify']);
     const list = (serials: string[]): Promise<string> =>
       x509.X509CrlGenerator.create({
@@ -194,7 +191,7 @@ for (const [name, serve] of [
   });
 }
 
-void t.test('files of openssl are readable: an RSA certificate and a list in DER', async (t) => {
+void t.test('files from openssl are readable: an RSA certificate and a CRL in DER', async (t) => {
   const files = new Files(t);
   const openssl = (...args: string[]): void => void execFileSync('openssl', args, { stdio: 'ignore' });
   const key = files.path('o.key');

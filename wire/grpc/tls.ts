@@ -7,9 +7,9 @@ import { trustingContext } from '../../base/crypto/trusted-certificates.ts';
 export interface TlsPem {
   readonly cert: string;
   readonly key: string;
-  /** trusted authorities; default: those of the system */
+  /** trusted CAs; default: those of the system */
   readonly ca?: string | undefined;
-  /** the certificate as a client, if it differs */
+  /** the client certificate, if it differs from the server certificate */
   readonly client?: { readonly cert: string; readonly key: string } | undefined;
 }
 
@@ -53,11 +53,11 @@ export function contextOf(tls: TlsSettings, pem: TlsPem, side: 'server' | 'clien
 
 const clientContexts = new WeakMap<TlsSettings, { readonly pem: TlsPem; readonly context: SecureContext }>();
 
-/** The authorities that a client trusts, and its own certificate. */
+/** The CAs that a client trusts, and its own certificate. */
 export interface ClientTls {
   /** returns the context for each new connection */
   readonly context: () => SecureContext;
-  /** by default, the server's certificate must be from a trusted authority and match the URL's host */
+  /** by default, the server's certificate must be from a trusted CA and match the URL's host */
   readonly trustsAnybody?: boolean | undefined;
 }
 

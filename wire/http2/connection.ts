@@ -26,7 +26,7 @@ import type { Announced } from './settings.ts';
 /** above this amount of unwritten data, we stop reading from the socket */
 const unwrittenBytesMax = 4 * 1024 * 1024;
 const noBytes = Buffer.alloc(0);
-/** The numbers of streams run out after days of load. A client that has used half of them needs another connection. */
+/** Stream ids run out after days of load. A client that has used half of them needs another connection. */
 export const streamIdMax = 2 ** 30;
 
 interface HeaderBlock {
@@ -250,7 +250,7 @@ export class Connection<Stream extends ServedStream, Head> {
     const { initialWindowSize, headerTableSize, concurrentStreamsMax } = values;
     if (concurrentStreamsMax !== undefined) this.#peerStreamsMax = concurrentStreamsMax;
     if (headerTableSize !== undefined) this.#writer.headerTableBytes(headerTableSize);
-    // before the data for which there is window now, so that the peer knows why it comes
+    // acknowledge before sending the data that the new window allows, so that the peer expects that data
     this.#writer.acknowledge(frameType.settings, noBytes);
     if (initialWindowSize !== undefined) this.#writer.windows.setInitial(initialWindowSize, this.#streams.values());
   }
@@ -259,7 +259,7 @@ export class Connection<Stream extends ServedStream, Head> {
     if (streamId !== 0) throw protocolError('PING belongs to the connection');
     if (payload.length !== 8) throw new ConnectionError(errorCode.frameSizeError, 'PING has eight bytes');
     if ((flags & frameFlag.ack) !== 0) return;
-    // grpc-go sends a ping after each answer to measure the connection
+    // grpc-go sends a ping after each answer to estimate the bandwidth
     if (!this.#writer.tookAnswers()) this.#count('ping');
     this.#writer.acknowledge(frameType.ping, payload);
   }
@@ -351,5 +351,5 @@ export class Connection<Stream extends ServedStream, Head> {
   }
 }
 
-/** The limit of continuation frames, because many small frames are expensive. */
+/** The maximum number of continuation frames, because many small frames are expensive. */
 const continuationsMax = (headerListBytesMax: number): number => 32 + headerListBytesMax / defaultFrameBytes;

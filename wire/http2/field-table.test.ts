@@ -26,7 +26,7 @@ void t.test('a server reads what was encoded, however many fields the table has 
   t.ok(sizes[1]! < sizes[0]! / 2, 'a second request repeats no shared field', { sizes });
 });
 
-void t.test('a peer without a table gets every field whole', async (t) => {
+void t.test('a peer without a table gets every field in full', async (t) => {
   const table = new FieldTable();
   const first = table.encode(request('/a'), false);
   t.strictSame(table.encode(request('/a'), false), first);

@@ -1,7 +1,7 @@
 import { entryOverheadBytes, headerTableBytes, indexedLiteralField, requestBlock, staticTableLength } from './hpack.ts';
 import type { HeaderField } from './hpack.ts';
 
-/** with more of them, an index would take two bytes */
+/** with more entries, an index would take two bytes */
 const entriesMax = 0x7e - staticTableLength;
 /** fields that most requests of a connection share */
 const shared: ReadonlySet<string> = new Set([':authority', 'accept', 'authorization', 'content-type', 'user-agent']);
@@ -15,7 +15,7 @@ export class FieldTable {
   readonly #entries = new Map<string, number>();
   #bytes = 0;
 
-  /** `usesTable` allows the peer's table. After one false, it must stay false. */
+  /** `usesTable` allows the use of the peer's dynamic table. Once false, it must stay false. */
   encode(fields: readonly HeaderField[], usesTable: boolean): Buffer {
     if (!usesTable) return requestBlock(fields);
     const parts: Buffer[] = [];
@@ -43,7 +43,7 @@ export class FieldTable {
     // the newest entry has the lowest index
     if (known !== undefined) return Buffer.of(0x80 | (staticTableLength + this.#entries.size - known));
     const bytes = this.#bytes + name.length + value.length + entryOverheadBytes;
-    // nothing ever leaves the table, so that the numbers stay right
+    // entries are never evicted, so that their numbers stay valid
     if (bytes > headerTableBytes || this.#entries.size === entriesMax) return undefined;
     this.#bytes = bytes;
     this.#entries.set(key, this.#entries.size);

@@ -11,21 +11,21 @@ import type { SendingStream } from './sending-stream.ts';
 /** A stream whose received data waits for a reader. */
 export interface ReceivingStream {
   readonly id: number;
-  /** received bytes that the peer may not yet send again */
+  /** received bytes that are not yet acknowledged with a window update */
   owedBytes: number;
   /** the bytes that the reader has not taken */
   readonly backlogBytes: number;
 }
 
 const debugDataBytesMax = 256;
-/** the limit of remembered streams that we reset and the peer may still use */
+/** the maximum number of remembered streams that we reset and the peer may still use */
 const recentResetsMax = 1_000;
 /** answers wait while the socket has more unwritten data than this */
 const socketBytesMax = 1024 * 1024;
 /** sets the size of the table to 0 (RFC 7541, section 6.3) */
 const emptyTable = Buffer.of(0x20);
 
-/** The sending half of a connection. All output of a turn leaves in one write. */
+/** The sending half of a connection. All output of an event loop turn goes out in one write. */
 export abstract class FrameWriter<Stream extends SendingStream> {
   readonly windows: SendWindows<Stream>;
   protected readonly out = new OutBuffer();
@@ -36,7 +36,7 @@ export abstract class FrameWriter<Stream extends SendingStream> {
   #flushPlanned = false;
   #socketIsFull = false;
   /** the next header block must set the table's size to 0, because the peer's table is smaller than the default */
-  #tellsOfTable = false;
+  #needsTableSizeUpdate = false;
   protected usesTable = true;
 
   /** `soon` runs the action at the end of the current turn */
@@ -62,7 +62,7 @@ export abstract class FrameWriter<Stream extends SendingStream> {
   headerTableBytes(bytes: number): void {
     if (bytes >= headerTableBytes || !this.usesTable) return;
     this.usesTable = false;
-    this.#tellsOfTable = true;
+    this.#needsTableSizeUpdate = true;
   }
 
   /** Returns true if any part of an answer was written since the last call. */
@@ -124,7 +124,7 @@ export abstract class FrameWriter<Stream extends SendingStream> {
     this.frame(frameType.windowUpdate, 0, streamId, payload);
   }
 
-  /** Gives a stream's window back in steps, but not while its reader lags behind. Returns how much. */
+  /** Replenishes a stream's window in steps, but not while its reader lags behind. Returns the increment. */
   giveBack(stream: ReceivingStream, windowBytes: number): number {
     const { id, owedBytes, backlogBytes } = stream;
     if (owedBytes < windowBytes / 4 || backlogBytes > windowBytes / 2) return 0;
@@ -177,8 +177,8 @@ export abstract class FrameWriter<Stream extends SendingStream> {
   /** Writes a header block, split into several frames if it is long. `flags` can end the stream. */
   protected head(streamId: number, fields: Buffer, flags = 0): void {
     let block = fields;
-    if (this.#tellsOfTable) {
-      this.#tellsOfTable = false;
+    if (this.#needsTableSizeUpdate) {
+      this.#needsTableSizeUpdate = false;
       block = Buffer.concat([emptyTable, fields]);
     }
     if (block.length <= defaultFrameBytes) {

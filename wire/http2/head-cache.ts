@@ -25,7 +25,7 @@ export class DecodedBlock<Head> {
 
 /**
  * Caches header blocks, because most requests of a connection use the same few.
- * Their meaning changes only with the table.
+ * Their meaning changes only when the dynamic table does.
  */
 export class HeadCache<Head> {
   readonly #decoder: HpackDecoder;

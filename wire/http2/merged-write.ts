@@ -7,8 +7,8 @@ const free: Buffer[] = [];
 
 /**
  * Joins the parts for an encrypted connection in a reusable buffer. Node.js would copy them into new memory each time,
- * and collect garbage after a few megabytes, which takes a third of the time of large lists. Returns false if the
- * amount is too small or too large for that, or if the connection still has unwritten data.
+ * and collect garbage after a few megabytes, which takes a third of the time for large list responses.
+ * Returns false if the amount is too small or too large for that, or if the connection still has unwritten data.
  */
 export function writeMerged(socket: Socket, parts: readonly Buffer[], bytes: number): boolean {
   // so a slow reader occupies only one buffer

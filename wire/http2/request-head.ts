@@ -40,7 +40,7 @@ export function requestHead(streamId: number, fields: HeaderFields): RequestHead
   if (method === undefined || scheme === undefined || path === undefined || path === '') {
     throw malformed('a request needs :method, :scheme and :path');
   }
-  if (length !== undefined && !/^\d{1,15}$/.test(length)) throw malformed('content-length is no number');
+  if (length !== undefined && !/^\d{1,15}$/.test(length)) throw malformed('content-length is not a number');
   return { method, path, contentLength: length === undefined ? undefined : Number(length) };
 }
 
@@ -50,7 +50,7 @@ export function fieldOf(headers: HeaderFields, name: string): string | undefined
   return undefined;
 }
 
-/** Returns the fault of a regular field; undefined if it is valid. */
+/** Returns the problem with a regular field; undefined if it is valid. */
 function fieldProblem(name: string, value: string): string | undefined {
   if (name === '' || /[A-Z\0\r\n: ]/.test(name)) return `the field name ${JSON.stringify(name)} is not allowed`;
   if (connectionFields.has(name)) return `${name} may not be in an HTTP/2 request`;

@@ -9,7 +9,7 @@ export interface SendWindowsOptions<Stream> {
   readonly write: (stream: Stream, piece: Buffer) => void;
   /** called when all waiting data of a stream is written */
   readonly onSent: (stream: Stream) => void;
-  /** false if the socket's buffer is full, although the client may still have window */
+  /** false if the socket's buffer is full, even if the flow-control window is still open */
   readonly socketHasRoom: () => boolean;
 }
 
@@ -25,7 +25,7 @@ export class SendWindows<Stream extends SendingStream> {
   #queuedBytes = 0;
   #wentOut = 0;
   /** true while streams wait for the socket */
-  #isHeldUp = false;
+  #isBlockedBySocket = false;
 
   constructor(options: SendWindowsOptions<Stream>) {
     this.#options = options;
@@ -46,8 +46,8 @@ export class SendWindows<Stream extends SendingStream> {
   }
 
   /**
-   * Takes window for one frame.
-   * Returns false without taking any if there is too little, or if other data waits before it.
+   * Reserves flow-control window for one frame.
+   * Returns false and reserves nothing if the window is too small, or if other data is queued first.
    */
   take(stream: Stream, bytes: number): boolean {
     const hasRoom =
@@ -62,7 +62,7 @@ export class SendWindows<Stream extends SendingStream> {
     return true;
   }
 
-  /** Queues bytes until there is window, after those that already wait. */
+  /** Appends bytes to the stream's queue until the window allows sending them. */
   queue(stream: Stream, bytes: Uint8Array): void {
     stream.outbound.push(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
     stream.outboundBytes += bytes.length;
@@ -104,8 +104,8 @@ export class SendWindows<Stream extends SendingStream> {
 
   /** Continues after the socket's buffer was full. */
   resume(): void {
-    if (!this.#isHeldUp) return;
-    this.#isHeldUp = false;
+    if (!this.#isBlockedBySocket) return;
+    this.#isBlockedBySocket = false;
     this.#pumpAll();
   }
 
@@ -115,7 +115,7 @@ export class SendWindows<Stream extends SendingStream> {
     this.#waiting.delete(stream);
   }
 
-  /** Sends waiting data in turns, so that a small answer does not wait for a large one. */
+  /** Sends queued data round-robin, so that a small answer does not wait for a large one. */
   #pumpAll(): void {
     for (const stream of this.#waiting) {
       if (!this.#pump(stream, turnBytes)) continue;
@@ -132,7 +132,7 @@ export class SendWindows<Stream extends SendingStream> {
       const room = Math.min(this.#connection, stream.sendWindow, defaultFrameBytes);
       if (room <= 0) break;
       if (!this.#options.socketHasRoom()) {
-        this.#isHeldUp = true;
+        this.#isBlockedBySocket = true;
         break;
       }
       this.#send(stream, room);

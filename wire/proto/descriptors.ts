@@ -1,6 +1,6 @@
 /**
- * Our proto sources as the descriptors that gRPC's reflection hands out: one FileDescriptorProto a package, named after
- * it (`etcdserverpb.proto`).
+ * Our proto sources as the descriptors that gRPC's reflection hands out: one FileDescriptorProto per package, named
+ * after it (`etcdserverpb.proto`).
  */
 import protobuf from 'protobufjs';
 import descriptor from 'protobufjs/ext/descriptor.js';

@@ -71,7 +71,7 @@ export interface DeleteRangeResponse extends Headed {
   deleted: number;
   prevKvs: KeyValue[];
 }
-/** one of them */
+/** has one of these fields */
 export interface RequestOp {
   requestRange: RangeRequest | undefined;
   requestPut: PutRequest | undefined;

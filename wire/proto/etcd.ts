@@ -1,8 +1,8 @@
 /**
- * The etcd v3 wire surface, one text a package (load.ts reads them). Field numbers are those of etcd's api module.
+ * The etcd v3 protos, one string per package (load.ts reads them). Field numbers are those of etcd's api module.
  *
  * `jstype = JS_NUMBER` marks 64-bit fields that are plain numbers here (revisions, counts, sizes, seconds); 64-bit
- * fields without it are identities and are bigints (see load.ts).
+ * fields without it are ids and become bigints (see load.ts).
  */
 import { authpb, authService } from './etcd-auth.ts';
 import { servicesProto } from './etcd-services.ts';

@@ -10,7 +10,7 @@ export class FromJsonError extends Error {
   override name = 'FromJsonError';
 }
 
-/** the limit of nested messages; each level needs two or three stack frames */
+/** the maximum nesting depth of messages; each level needs two or three stack frames */
 const depthMax = 1000;
 const integerForm = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([-+]?\d+))?$/;
 const exponentMax = 40;
@@ -56,7 +56,7 @@ function unionName({ fullName }: protobuf.OneOf): string {
   return fullName.slice(1, at) + fullName.slice(at).replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }
 
-/** Parses an integer in any notation, also `1e3` and `"10.0"`; undefined if it is none. */
+/** Parses an integer in any notation, also `1e3` and `"10.0"`; undefined if it is not an integer. */
 function integerOf(text: string): bigint | undefined {
   const match = integerForm.exec(text);
   if (match === null) return undefined;

@@ -18,7 +18,7 @@ function split(text: string, pieceBytes = Infinity, bytesMax = 1_000_000): strin
   return last === undefined ? found : [...found, last];
 }
 
-void t.test('JsonSplitter finds the same values in any chunks', (t) => {
+void t.test('JsonSplitter finds the same values however the input is chunked', (t) => {
   const values = ['{"a":[1,2.5e-3,{"b":null}]}', '[]', '"x\\"}\\u00e9é{"', '-0', '17', 'true', '{}', '[[[]],{"":{}}]'];
   const text = values.join('\n ');
   for (const pieceBytes of [1, 2, 3, 7, 1000]) t.strictSame(split(text, pieceBytes), values, `pieces of ${pieceBytes}`);
@@ -90,7 +90,7 @@ void t.test('messageFromJson reads names in both forms, bytes, numbers of any fo
   t.end();
 });
 
-void t.test("messageFromJson refuses what does not fit, in protojson's words and with its place", (t) => {
+void t.test('messageFromJson refuses invalid input with protojson’s message and the position', (t) => {
   const rows: [text: string, message: string][] = [
     ['[]', 'proto: syntax error (line 1:1): unexpected token ['],
     ['null', 'proto: syntax error (line 1:1): unexpected token null'],
@@ -134,7 +134,7 @@ void t.test('messageToJson writes proto names in order, without defaults', (t) =
   t.end();
 });
 
-/** Any JSON at all, near to what a message looks like and far from it. */
+/** Random JSON, which may or may not resemble a message. */
 function randomJson(random: () => number, depth = 0): string {
   const pick = <T>(list: readonly T[]): T => list[Math.floor(random() * list.length)]!;
   const names = [
@@ -169,7 +169,7 @@ function randomJson(random: () => number, depth = 0): string {
   return `{${list.map((value) => `"${pick(names)}":${value}`).join(',')}}`;
 }
 
-void t.test('random texts are read or refused with our own error (5,000 by seed)', (t) => {
+void t.test('random inputs are parsed or refused with our own error (5,000 seeded cases)', (t) => {
   const random = seededRandom(11);
   const types = ['RangeRequest', 'TxnRequest', 'WatchRequest', 'AlarmRequest', 'AuthUserAddRequest'];
   for (let i = 0; i < 5000; i++) {

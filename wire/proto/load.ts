@@ -188,8 +188,8 @@ function sourceOf(field: protobuf.Field): { write: string; read: string } {
 }
 
 /**
- * Clearing the other members of a oneof is left to the sender: of two that are present on the wire (no encoder writes
- * that) both are seen.
+ * Decoding does not clear the other members of a oneof.
+ * If two are present on the wire, which no encoder produces, both are set.
  */
 function generate(type: protobuf.Type, types: { get(name: string): Generated }): Generated {
   const fields = type.fieldsArray.map((field) => field.resolve());
@@ -219,7 +219,7 @@ function generate(type: protobuf.Type, types: { get(name: string): Generated }):
       if (r.pos !== end) throw new WireError('field of ${type.name} runs over the end of its message');
       return m;
     } };`;
-  // The source is made of our own schema sources alone, never of input.
+  // The source is built only from our own schemas, never from input.
   // oxlint-disable-next-line no-new-func, no-implied-eval
   const make = new Function('types', 'noBytes', 'WireError', source) as (...args: unknown[]) => Generated;
   return make(types, new Uint8Array(0), WireError);
@@ -257,7 +257,7 @@ class Proto implements LoadedProto {
     this.#texts = texts;
   }
 
-  /** To parse a protocol takes 10 ms and more, and a program may know some that it never uses. */
+  /** Parsing a schema takes 10 ms or more, and a program may load schemas that it never uses. */
   get #parsed(): protobuf.Root {
     return (this.#root ??= parse(this.#texts));
   }

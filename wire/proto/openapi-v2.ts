@@ -1,7 +1,7 @@
 /**
  * OpenAPI v2 documents in protobuf, as gnostic (openapi.v2) lays them out and kubectl asks for them. Messages and
- * fields that we never write are left out. The original's `oneof` members are plain optional fields here: the wire is
- * the same.
+ * fields that we never write are left out.
+ * The original's `oneof` members are plain optional fields here: the encoding is the same.
  */
 export const openapiV2Proto = `
 syntax = "proto3";

@@ -7,12 +7,12 @@ import { protoNameOf } from './from-json.ts';
 
 type Write = (value: unknown) => string;
 interface FieldWriter {
-  /** in JavaScript */
+  /** the property name in JavaScript */
   readonly name: string;
   /** `"mod_revision":` */
   readonly label: string;
   readonly repeated: boolean;
-  /** has no default: it is there or not */
+  /** true if the field has no default, so it is either set or absent */
   readonly presence: boolean;
   readonly write: Write;
 }

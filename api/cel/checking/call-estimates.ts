@@ -1,6 +1,6 @@
 /**
  * Estimates the cost and the result size of a call from the sizes of its arguments.
- * The numbers are Kubernetes' and cel-go's: they decide which rules a definition may have.
+ * The numbers are Kubernetes' and cel-go's: they determine which validation rules a CRD may have.
  */
 import type { Expr } from '../syntax/ast.ts';
 import type { Overload } from '../environment.ts';
@@ -21,7 +21,7 @@ export interface CallSite {
   readonly args: readonly Operand[];
 }
 
-/** `cost` excludes the arguments. `size` is that of the result, if it follows from theirs. */
+/** `cost` excludes the arguments. `size` is the result's size, if the argument sizes determine it. */
 export interface CallEstimate {
   readonly cost: Range;
   readonly size?: Range;
@@ -107,7 +107,7 @@ const join: Estimator = ({ target, args: [separator] }) => {
   return { cost: scaled(all, traversalFactor), size: all };
 };
 
-/** Assumes one state per four characters of the pattern. An empty text also has a cost. */
+/** Assumes one state per four characters of the pattern. An empty string also has a cost. */
 const patternCost = (text: Operand, pattern: Operand): Range =>
   productOf(scaled(sumOf(text.size, one), traversalFactor), scaled(pattern.size, regexFactor));
 
@@ -140,7 +140,7 @@ const makesList = (factor: number, size: Range): CallEstimate => ({
 const comparesAll = (list: Operand, element: CelType | undefined): CallEstimate =>
   makesList(element !== undefined && isText(element) ? 2 + traversalFactor : 2, productOf(list.size, list.size));
 
-/** If a slice starts after its end, the difference overflows in cel-go, so it counts as endless. */
+/** If a slice starts after its end, the difference overflows in cel-go, so it counts as unbounded. */
 const slice: Estimator = ({ target, args: [start, end] }) => {
   const size = (literalInt(end!) ?? target!.size.max) - (literalInt(start!) ?? 0);
   return makesList(1, exactly(size < 0 ? endless : size));
@@ -164,17 +164,17 @@ const comparison = (a: Operand, b: Operand): CallEstimate => {
   return { cost: scaled({ min: max > 0 ? 1 : 0, max }, traversalFactor) };
 };
 
-const atOnce = (): CallEstimate => ({ cost: one });
+const constantCost = (): CallEstimate => ({ cost: one });
 const opaqueEquality: Readonly<Record<string, (other: Operand) => CallEstimate>> = {
-  'net.IP': atOnce,
-  'net.CIDR': atOnce,
-  'kubernetes.Quantity': atOnce,
-  'kubernetes.Semver': atOnce,
-  'kubernetes.authorization.Authorizer': atOnce,
-  'kubernetes.authorization.PathCheck': atOnce,
-  'kubernetes.authorization.GroupCheck': atOnce,
-  'kubernetes.authorization.ResourceCheck': atOnce,
-  'kubernetes.authorization.Decision': atOnce,
+  'net.IP': constantCost,
+  'net.CIDR': constantCost,
+  'kubernetes.Quantity': constantCost,
+  'kubernetes.Semver': constantCost,
+  'kubernetes.authorization.Authorizer': constantCost,
+  'kubernetes.authorization.PathCheck': constantCost,
+  'kubernetes.authorization.GroupCheck': constantCost,
+  'kubernetes.authorization.ResourceCheck': constantCost,
+  'kubernetes.authorization.Decision': constantCost,
   'kubernetes.NamedFormat': () => ({ cost: scaled({ min: 1, max: formatSizeMax }, traversalFactor) }),
   'kubernetes.URL': ({ size }) => ({
     cost: scaled({ min: 1, max: size.max === endless ? 1 : size.max }, traversalFactor),
@@ -204,7 +204,7 @@ const toText: Estimator = ({ overload, args: [bytes] }) =>
       }
     : undefined;
 
-/** Each character may need escaping. For an endless text, the size overflows to zero in cel-go. */
+/** Each character may need escaping. For an unbounded string, the size overflows to zero in cel-go. */
 const quote: Estimator = ({ args: [text] }) => {
   const { min, max } = text!.size;
   return {

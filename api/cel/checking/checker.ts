@@ -118,7 +118,7 @@ class Checker {
     const plain = name.startsWith('.') ? name.slice(1) : name;
     const variable = this.#env.variable(plain);
     if (variable !== undefined) {
-      // A leading dot ignores loop variables.
+      // A name with a leading dot bypasses loop variables.
       this.names.set(expr, { variable: name });
       return variable;
     }

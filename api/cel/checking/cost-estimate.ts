@@ -1,6 +1,6 @@
 /**
  * Estimates the highest cost of an expression from the limits that schemas set for lists, maps and strings. The numbers
- * equal those of cel-go, because they decide which rules a definition may have.
+ * equal those of cel-go, because they determine which validation rules a CRD may have.
  *
  *     self.names.all(name, name != '')     names: maxItems 20, each maxLength 5
  *     2 for self.names, 20 × (2 for the loop condition, 1 for the result so far, 1 for name, 0 to 1 for !=), 1 for the result
@@ -16,8 +16,8 @@ const listCost = exactly(10);
 const mapCost = exactly(30);
 const structCost = exactly(40);
 
-/** The place of a value in the schema; undefined if it does not come from there. */
-type Place = { readonly shape: Shape | undefined } | undefined;
+/** A value's location in the schema; undefined if the schema does not describe the value. */
+type SchemaLocation = { readonly shape: Shape | undefined } | undefined;
 
 /** The sizes of the items of literal lists and maps. */
 interface Entries {
@@ -27,7 +27,7 @@ interface Entries {
 }
 
 interface Local {
-  readonly place: Place;
+  readonly place: SchemaLocation;
   readonly size: Range | undefined;
   readonly entries?: Entries | undefined;
 }
@@ -40,7 +40,7 @@ const scalars: ReadonlySet<string> = new Set(['bool', 'double', 'duration', 'int
 const isScalar = (type: CelType): boolean =>
   scalars.has(type.kind) || (isOptional(type) && isScalar(type.parameters[0]!));
 
-const writtenSize = (expr: Expr): Range | undefined => {
+const literalSize = (expr: Expr): Range | undefined => {
   if (expr.kind === 'list') return exactly(expr.elements.length);
   if (expr.kind === 'map') return exactly(expr.entries.length);
   if (expr.kind !== 'literal') return undefined;
@@ -64,7 +64,7 @@ const isBinding = ({ range, condition }: ComprehensionNode): boolean =>
 class Estimator {
   readonly #checked: Checked;
   readonly #root: Shape;
-  readonly #places = new Map<Expr, Place>();
+  readonly #places = new Map<Expr, SchemaLocation>();
   readonly #sizes = new Map<Expr, Range>();
   readonly #entries = new Map<Expr, Entries>();
   readonly #locals = new Map<string, Local[]>();
@@ -112,7 +112,7 @@ class Estimator {
     return this.#checked.types.get(expr)!;
   }
 
-  #placeOf(expr: Expr): Place {
+  #placeOf(expr: Expr): SchemaLocation {
     const local = expr.kind === 'ident' ? this.#local(expr.name) : undefined;
     return local === undefined ? this.#places.get(expr) : local.place;
   }
@@ -121,12 +121,12 @@ class Estimator {
    * cel-go drops the first step of a path, which is a variable's name.
    * For a value that the expression creates, there is no name, so its first step leads to the root.
    */
-  #below(place: Place, stepDown: (shape: Shape | undefined) => Shape | undefined): Place {
+  #below(place: SchemaLocation, stepDown: (shape: Shape | undefined) => Shape | undefined): SchemaLocation {
     return { shape: place === undefined ? this.#root : stepDown(place.shape) };
   }
 
   #sizeOf(expr: Expr): Range | undefined {
-    const known = this.#sizes.get(expr) ?? writtenSize(expr);
+    const known = this.#sizes.get(expr) ?? literalSize(expr);
     if (known !== undefined) return known;
     const shape = this.#placeOf(expr)?.shape;
     if (shape !== undefined) {

@@ -3,7 +3,7 @@ import type { CallNode, Expr, ListNode, Literal, MapNode } from '../syntax/ast.t
 import { checkedTimestamp } from '../libraries/arithmetic.ts';
 import type { Checked } from './checker.ts';
 import { EvaluationError } from '../errors.ts';
-import { clauseComplaint, replaceClauses } from '../libraries/format-text.ts';
+import { clauseTypeError, replaceClauses } from '../libraries/format-text.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { compilePattern } from '../regex.ts';
 import type { Issue } from '../syntax/source.ts';
@@ -11,7 +11,7 @@ import { parseDuration, parseTimestamp } from '../time-text.ts';
 import { isOptional, type CelType } from '../types.ts';
 
 /** Functions whose literal arguments we can check before the first run. */
-const judges: Readonly<Record<string, (text: string) => boolean>> = {
+const literalValidators: Readonly<Record<string, (text: string) => boolean>> = {
   duration: (text) => parseDuration(text) !== undefined,
   timestamp: (text) => parseTimestamp(text) !== undefined,
   matches: (text) => {
@@ -22,13 +22,13 @@ const judges: Readonly<Record<string, (text: string) => boolean>> = {
 
 const isValid = (name: string, text: string): boolean => {
   try {
-    return judges[name]!(text);
+    return literalValidators[name]!(text);
   } catch {
     return false;
   }
 };
 
-const isMoment = (seconds: Literal): boolean => {
+const isValidTimestamp = (seconds: Literal): boolean => {
   try {
     return typeof seconds !== 'bigint' || checkedTimestamp(seconds * 1_000_000_000n) !== undefined;
   } catch {
@@ -79,12 +79,12 @@ class Validator {
 
   #call(expr: CallNode): void {
     if (expr.name === 'format') return this.#format(expr);
-    if (!Object.hasOwn(judges, expr.name)) return;
+    if (!Object.hasOwn(literalValidators, expr.name)) return;
     const literal = expr.args.at(-1);
     if (literal?.kind !== 'literal') return;
     const { value } = literal;
     const isWrong =
-      typeof value === 'string' ? !isValid(expr.name, value) : expr.name === 'timestamp' && !isMoment(value);
+      typeof value === 'string' ? !isValid(expr.name, value) : expr.name === 'timestamp' && !isValidTimestamp(value);
     if (isWrong) this.#report(literal, `invalid ${expr.name} argument`);
   }
 
@@ -132,7 +132,7 @@ class Validator {
         const unfit = this.#unfitFor(verb, args[index]!);
         if (unfit === undefined) return '';
         at = unfit;
-        throw new EvaluationError(clauseComplaint(verb, this.#types.get(unfit)!));
+        throw new EvaluationError(clauseTypeError(verb, this.#types.get(unfit)!));
       });
       if (used < args.length) {
         const why = `too many arguments supplied to string.format (expected ${used}, got ${args.length})`;
@@ -145,7 +145,7 @@ class Validator {
 
   /** Returns the argument, or the part of it, that a clause cannot format. */
   #unfitFor(verb: string, arg: Expr): Expr | undefined {
-    if (clauseComplaint(verb, this.#types.get(arg)!) !== undefined) return arg;
+    if (clauseTypeError(verb, this.#types.get(arg)!) !== undefined) return arg;
     if (verb !== 's' || (arg.kind !== 'list' && arg.kind !== 'map')) return undefined;
     for (const child of childrenOf(arg)) {
       const unfit = this.#unfitFor(verb, child);

@@ -43,9 +43,8 @@ const argumentsOf = (operands: readonly Step[], frame: Frame): CelValue[] => {
 };
 
 /**
- * Plans a call, which uses the first possible overload that matches the values. It counts the cost
- * before the call, if it does not depend on the result.
- * So an operation on two long lists never starts if it is too expensive.
+ * Plans a call, which uses the first possible overload that matches the values. It charges the cost before the call,
+ * unless the cost depends on the result. So an operation on two long lists never starts if it is too expensive.
  */
 export const planCall = (name: string, overloads: readonly Overload[], operands: readonly Step[]): Step => {
   const isAmbiguous = overloads.length > 1;

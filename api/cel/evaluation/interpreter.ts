@@ -31,12 +31,12 @@ const asBool = (value: CelValue): boolean => {
   return value;
 };
 
-const nowhere = (): Frame => new Frame(() => undefined, Number.POSITIVE_INFINITY);
+const emptyFrame = (): Frame => new Frame(() => undefined, Number.POSITIVE_INFINITY);
 
 /** Plans a literal map. An invalid one fails when it runs. */
 const knownMap = (fill: Step): Plan => {
   try {
-    return constantPlan(fill(nowhere()));
+    return constantPlan(fill(emptyFrame()));
   } catch {
     return { step: fill };
   }
@@ -133,7 +133,7 @@ class Planner {
     if (typeof pattern === 'string') compilePattern(pattern);
     const step = planCall(name, overloads, steps);
     const isKnown = conversions.has(name) && operands.length === 1 && operands[0]!.constant !== undefined;
-    return isKnown ? constantPlan(step(nowhere())) : { step };
+    return isKnown ? constantPlan(step(emptyFrame())) : { step };
   }
 
   /** Plans operators that do not always evaluate all operands, and those that read fields. */
@@ -176,8 +176,8 @@ class Planner {
     const parts = elements.map(({ value, optional }) => ({ plan: this.plan(value, scope), optional }));
     if (parts.every(({ plan, optional }) => plan.constant !== undefined && !optional)) {
       const values = parts.map(({ plan }) => plan.constant!);
-      // The backing has an extra element, so that appending copies the list instead of changing the one that all runs
-      // share.
+      // The backing array has an extra element, so that appending copies the list instead of changing the one that all
+      // runs share.
       return constantPlan(new ArrayList([...values, null], values.length));
     }
     const steps = parts.map(({ plan, optional }) => ({ step: plan.step, optional }));

@@ -38,7 +38,8 @@ export interface CheckResult {
 }
 
 /**
- * Returns the result synchronously. It may throw another error than EvaluationError to run the expression again later.
+ * Returns the result synchronously.
+ * It may throw an error other than EvaluationError, so that the expression is evaluated again later.
  */
 export type Authorize = (check: Check) => CheckResult;
 

@@ -37,7 +37,7 @@ const wholeTraversal = (value: CelValue): number => {
 export const whole: CallCost = ([value]) => wholeTraversal(value!);
 
 /** The cost of creating a list from this many elements. */
-export const newList = (looks: number): number => Math.floor(looks) + 11;
+export const newList = (elementCount: number): number => Math.floor(elementCount) + 11;
 
 export const resultList: CallCost = (_args, result) => newList(sizeOf(result));
 

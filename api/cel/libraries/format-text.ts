@@ -36,16 +36,17 @@ const allowed: Readonly<Record<string, readonly [kinds: readonly string[], rule:
   x: [['int', 'uint', 'string', 'bytes'], 'only integers, byte buffers, and strings can be formatted as hex'],
 };
 
-const complaint = (verb: string, typeName: string): string =>
+const clauseError = (verb: string, typeName: string): string =>
   `error during formatting: ${allowed[verb.toLowerCase()]![1]}, was given ${typeName}`;
 
 /** Returns the reason why a clause cannot format a type; undefined if it can. */
-export const clauseComplaint = (verb: string, type: CelType): string | undefined => {
+export const clauseTypeError = (verb: string, type: CelType): string | undefined => {
   const [kinds] = allowed[verb.toLowerCase()]!;
-  return type.kind === 'dyn' || kinds.includes(type.kind) ? undefined : complaint(verb, type.name);
+  return type.kind === 'dyn' || kinds.includes(type.kind) ? undefined : clauseError(verb, type.name);
 };
 
-const wrong = (verb: string, value: CelValue): EvaluationError => new EvaluationError(complaint(verb, typeName(value)));
+const wrong = (verb: string, value: CelValue): EvaluationError =>
+  new EvaluationError(clauseError(verb, typeName(value)));
 
 /** Rounds half to even, like Go and unlike `toFixed`. From 10^21 on there is no fraction. */
 const fixedDigits = (value: number, precision: number): string => {

@@ -29,7 +29,7 @@ class NamedFormat extends CelOpaque {
   }
 }
 
-const otherwise = (valid: boolean, why: string): string[] => (valid ? [] : [why]);
+const errorUnless = (valid: boolean, why: string): string[] => (valid ? [] : [why]);
 const uuid = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i;
 const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
@@ -43,14 +43,14 @@ const formats: Readonly<Record<string, NamedFormat>> = {
   dns1035LabelPrefix: new NamedFormat(30, (text) => nameIsDns1035Label(text, true)),
   labelValue: new NamedFormat(40, isLabelValue),
   uri: new NamedFormat(1104, (text) =>
-    otherwise(isUrl(text), `parse ${JSON.stringify(text)}: invalid URI for request`),
+    errorUnless(isUrl(text), `parse ${JSON.stringify(text)}: invalid URI for request`),
   ),
-  uuid: new NamedFormat(71, (text) => otherwise(uuid.test(text), 'does not match the UUID format')),
-  byte: new NamedFormat(84, (text) => otherwise(base64.test(text), 'invalid base64')),
+  uuid: new NamedFormat(71, (text) => errorUnless(uuid.test(text), 'does not match the UUID format')),
+  byte: new NamedFormat(84, (text) => errorUnless(base64.test(text), 'invalid base64')),
   date: new NamedFormat(72, (text) =>
-    otherwise(/^\d{4}-\d{2}-\d{2}$/.test(text) && parseTimestamp(`${text}T00:00:00Z`) !== undefined, 'invalid date'),
+    errorUnless(/^\d{4}-\d{2}-\d{2}$/.test(text) && parseTimestamp(`${text}T00:00:00Z`) !== undefined, 'invalid date'),
   ),
-  datetime: new NamedFormat(72, (text) => otherwise(parseTimestamp(text) !== undefined, 'invalid datetime')),
+  datetime: new NamedFormat(72, (text) => errorUnless(parseTimestamp(text) !== undefined, 'invalid datetime')),
 };
 
 const validate = (format: CelValue, text: CelValue): CelValue => {

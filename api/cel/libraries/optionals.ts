@@ -12,9 +12,9 @@ import {
   type CelValue,
 } from '../values.ts';
 
-/** the first moment of the year 1 */
-const firstMoment = new CelTimestamp(-62_135_596_800_000_000_000n);
-const zeros: readonly CelValue[] = [null, false, 0n, 0, '', new CelUint(0n), new CelDuration(0n), firstMoment];
+/** the zero timestamp: the start of the year 1 */
+const zeroTimestamp = new CelTimestamp(-62_135_596_800_000_000_000n);
+const zeros: readonly CelValue[] = [null, false, 0n, 0, '', new CelUint(0n), new CelDuration(0n), zeroTimestamp];
 
 const isZero = (value: CelValue): boolean => {
   if (value instanceof CelList || value instanceof CelMap) return value.size === 0;

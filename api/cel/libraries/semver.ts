@@ -35,7 +35,7 @@ const normalize = (text: string): string => {
   const bare = (part: string): string => part.replace(/^0+(?=\d)/, '');
   const tailMajor = major.replace(/^\d*/, '');
   const tailMinor = minor?.replace(/^\d*/, '') ?? '';
-  // missing numbers are zero, but they must be there before a prerelease
+  // missing numbers default to zero, but a prerelease requires all three
   if (patch === undefined && (tailMajor !== '' || tailMinor !== ''))
     throw new EvaluationError('Short version cannot contain PreRelease/Build meta data');
   return [bare(major), bare(minor ?? '0'), bare(patch ?? '0')].join('.');
@@ -46,7 +46,7 @@ const compare = (a: SemverValue, b: SemverValue): number => compareSemver(a.vers
 const read = (text: CelValue, tolerant: CelValue = false): SemverValue =>
   parse(tolerant === true ? normalize(text as string) : (text as string));
 
-const reads = (text: CelValue, tolerant: CelValue = false): boolean => {
+const isValidSemver = (text: CelValue, tolerant: CelValue = false): boolean => {
   try {
     read(text, tolerant);
     return true;
@@ -64,8 +64,8 @@ export const semver: Library = {
   functions: [
     [`semver(string): ${name}`, (text) => read(text), traversal()],
     [`semver(string, bool): ${name}`, read, traversal()],
-    ['isSemver(string): bool', (text) => reads(text), traversal()],
-    ['isSemver(string, bool): bool', reads, traversal()],
+    ['isSemver(string): bool', (text) => isValidSemver(text), traversal()],
+    ['isSemver(string, bool): bool', isValidSemver, traversal()],
     [`${name}.isGreaterThan(${name}): bool`, (a, b) => compare(valueOf(a), valueOf(b)) > 0],
     [`${name}.isLessThan(${name}): bool`, (a, b) => compare(valueOf(a), valueOf(b)) < 0],
     [`${name}.compareTo(${name}): int`, (a, b) => BigInt(compare(valueOf(a), valueOf(b)))],

@@ -51,7 +51,7 @@ const lastIndexOf = (text: string, wanted: string, offset?: number): bigint => {
 const replace = (text: string, old: string, by: string, limit: number): string => {
   if (limit === 0 || old === by) return text;
   const bound = limit < 0 ? Number.POSITIVE_INFINITY : limit;
-  // If the old text is empty, Go inserts the replacement before each code point and at the end.
+  // If `old` is empty, Go inserts the replacement before each code point and at the end.
   const parts = old === '' ? ['', ...Array.from(text), ''] : text.split(old);
   let result = parts[0]!;
   for (let index = 1; index < parts.length; index++) {
@@ -108,7 +108,7 @@ const upperAscii = (text: string): string => text.replaceAll(/[a-z]+/g, (letters
 const isSpace = (character: string | undefined): boolean =>
   character !== undefined && character !== '\uFEFF' && /[\s\u0085]/.test(character);
 
-/** Uses a loop, because a regular expression takes quadratic time for strings with much white space inside. */
+/** Uses a loop, because a regular expression takes quadratic time for strings that contain long runs of white space. */
 function trim(text: string): string {
   let start = 0;
   let end = text.length;

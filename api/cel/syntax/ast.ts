@@ -4,7 +4,7 @@ import type { CelUint } from '../values.ts';
 export type Literal = null | boolean | bigint | CelUint | number | string | Uint8Array;
 
 interface Node {
-  /** the place for error messages: the operator, the dot or the opening bracket */
+  /** the position that error messages point to: the operator, the dot or the opening bracket */
   readonly offset: number;
 }
 

@@ -5,7 +5,7 @@ type Expansion = { readonly expr: Expr } | { readonly offset: number; readonly e
 /** The variable for a loop's result. Expressions cannot use this name. */
 const accumulator = '@result';
 
-/** Creates nodes with the place of the macro. */
+/** Creates nodes at the macro's source position. */
 const maker = (offset: number) => {
   const literal = (value: boolean | bigint): Expr => ({ kind: 'literal', offset, value });
   const accu: Expr = { kind: 'ident', offset, name: accumulator };
@@ -46,11 +46,11 @@ const comprehension = (macro: CallNode, variables: readonly string[], loop: Loop
 
 type Variables = { readonly names: readonly string[] } | { readonly offset: number; readonly error: string };
 
-/** Returns the names of loop variables. `complaint` is CEL's error text for an invalid one. */
-const variablesOf = (args: readonly Expr[], complaint: string): Variables => {
+/** Returns the names of loop variables. `errorMessage` is CEL's error text for an invalid one. */
+const variablesOf = (args: readonly Expr[], errorMessage: string): Variables => {
   const names: string[] = [];
   for (const arg of args) {
-    if (arg.kind !== 'ident') return { offset: arg.offset, error: complaint };
+    if (arg.kind !== 'ident') return { offset: arg.offset, error: errorMessage };
     if (arg.name === '__result__')
       return { offset: arg.offset, error: 'iteration variable overwrites accumulator variable' };
     if (names.includes(arg.name)) return { offset: arg.offset, error: `duplicate variable name: ${arg.name}` };
@@ -96,7 +96,7 @@ const existsOne = (macro: CallNode): Expansion =>
     };
   });
 
-/** Adds a filter before a step, if there is one. */
+/** Guards a step with the filter, if there is one. */
 const guarded = (macro: CallNode, filter: Expr | undefined, step: Expr): Expr => {
   const { call, accu } = maker(macro.offset);
   return filter === undefined ? step : call('_?_:_', filter, step, accu);
@@ -211,7 +211,7 @@ const sortBy = (macro: CallNode): Expansion => {
 
 type Macro = (macro: CallNode) => Expansion;
 
-/** By name, receiver style or not, and number of arguments. */
+/** Keyed by name and number of arguments. A leading dot marks a receiver-style macro. */
 const macros: Readonly<Record<string, Macro>> = {
   'has/1': has,
   '.all/2': all,

@@ -4,9 +4,9 @@ import { literalOf } from './literals.ts';
 import { expandMacro } from './macros.ts';
 import { reservedWords } from './reserved-words.ts';
 import { noOffset, type Issue, type Source } from './source.ts';
-import { isLiteral, Misfit, startsExpression, SyntaxAbort, TokenStream } from './token-stream.ts';
+import { isLiteral, RecoverableSyntaxError, startsExpression, SyntaxAbort, TokenStream } from './token-stream.ts';
 
-/** cel-go's limit of the depth of expressions. */
+/** cel-go's maximum expression depth. */
 const depthMax = 250;
 const expressionLengthMax = 100_000;
 
@@ -138,7 +138,7 @@ class Parser {
     try {
       return read();
     } catch (error) {
-      if (!(error instanceof Misfit)) throw error;
+      if (!(error instanceof RecoverableSyntaxError)) throw error;
       this.#tokens.recover(resumes);
       this.#depth = depth;
       return { kind: 'literal', offset, value: '<<error>>' };
@@ -341,7 +341,7 @@ export const parse = (source: Source, issues: Issue[], hasBindings = false): Exp
     const expr = new Parser(new TokenStream(source, tokens, issues), issues, hasBindings).parse();
     return issues.length > 0 ? undefined : expr;
   } catch (error) {
-    if (error instanceof SyntaxAbort || error instanceof Misfit) return undefined;
+    if (error instanceof SyntaxAbort || error instanceof RecoverableSyntaxError) return undefined;
     throw error;
   }
 };

@@ -1,4 +1,4 @@
-/** A place in an expression. Like in CEL, lines start at 1, columns at 0, and columns count code points. */
+/** A position in an expression. As in CEL, lines start at 1, columns at 0, and columns count code points. */
 export interface Location {
   readonly line: number;
   readonly column: number;
@@ -16,7 +16,7 @@ export const noOffset = -1;
 const snippetLengthMax = 16_384;
 const issuesMax = 100;
 
-/** The text of an expression by code points, so that errors have the same places as in CEL. */
+/** The text of an expression by code points, so that errors have the same positions as in CEL. */
 export class Source {
   readonly points: readonly string[];
   #lineStarts: number[] = [0];

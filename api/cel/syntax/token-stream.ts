@@ -1,8 +1,8 @@
 import type { Token, TokenKind } from './lexer.ts';
 import type { Issue, Source } from './source.ts';
 
-/** Thrown to leave an invalid part, after its error was added to the issues. */
-export class Misfit extends Error {}
+/** Thrown to abandon an invalid subexpression, after its error was added to the issues. */
+export class RecoverableSyntaxError extends Error {}
 /** Thrown to stop parsing: the expression is too deep, or has too many errors. */
 export class SyntaxAbort extends Error {}
 
@@ -50,7 +50,7 @@ export class TokenStream {
   #followers: readonly (readonly string[])[] = [['<EOF>']];
   #recoveries = 0;
   /** true until a token matches again after an error */
-  #isLost = false;
+  #isRecovering = false;
 
   constructor(source: Source, tokens: readonly Token[], issues: Issue[]) {
     this.#source = source;
@@ -67,7 +67,7 @@ export class TokenStream {
   }
 
   take(): Token {
-    this.#isLost = false;
+    this.#isRecovering = false;
     return this.#tokens[this.#index++]!;
   }
 
@@ -79,14 +79,14 @@ export class TokenStream {
     this.#index += count;
   }
 
-  #complain({ offset }: Token, message: string): void {
-    if (!this.#isLost) this.#issues.push({ offset, message: `Syntax error: ${message}` });
-    this.#isLost = true;
+  #reportError({ offset }: Token, message: string): void {
+    if (!this.#isRecovering) this.#issues.push({ offset, message: `Syntax error: ${message}` });
+    this.#isRecovering = true;
   }
 
   fail(token: Token, message: string): never {
-    this.#complain(token, message);
-    throw new Misfit();
+    this.#reportError(token, message);
+    throw new RecoverableSyntaxError();
   }
 
   /** Reports that the text from `first` on is invalid. Like ANTLR, it omits invalid characters. */
@@ -112,16 +112,16 @@ export class TokenStream {
     const token = this.peek();
     if (this.is(text)) return this.take();
     this.#countRecovery();
-    if (this.is(text, 1)) return this.#passOver(`'${text}'`);
+    if (this.is(text, 1)) return this.#skipExtraneous(`'${text}'`);
     const follows =
       text === ':' ? startsExpression(token) : isOneOf(token, binary) || isOneOf(token, this.#followers.at(-1)!);
     if (!follows) this.fail(token, `mismatched input '${token.text}' expecting '${text}'`);
-    this.#complain(token, `missing '${text}' at '${token.text}'`);
+    this.#reportError(token, `missing '${text}' at '${token.text}'`);
     return token;
   }
 
-  #passOver(expected: string): Token {
-    this.#complain(this.peek(), `extraneous input '${this.peek().text}' expecting ${expected}`);
+  #skipExtraneous(expected: string): Token {
+    this.#reportError(this.peek(), `extraneous input '${this.peek().text}' expecting ${expected}`);
     this.#index++;
     return this.take();
   }
@@ -132,9 +132,9 @@ export class TokenStream {
     if (fits(token)) return;
     if (token.kind === 'eof' || !fits(this.peek(1)))
       this.fail(token, `mismatched input '${token.text}' expecting {${expected}}`);
-    this.#complain(token, `extraneous input '${token.text}' expecting {${expected}}`);
+    this.#reportError(token, `extraneous input '${token.text}' expecting {${expected}}`);
     this.#index++;
-    this.#isLost = false;
+    this.#isRecovering = false;
   }
 
   /** Parses a part of the expression that only operators or `followers` may follow. */
@@ -148,7 +148,7 @@ export class TokenStream {
     }
   }
 
-  /** Skips to the next token in `own`, or at which an outer expression can continue. */
+  /** Skips to the next token that is in `own` or that can continue an outer expression. */
   recover(own: readonly string[]): void {
     this.#countRecovery();
     const resumes = new Set([...own, ...binary, ...this.#followers.flat()]);

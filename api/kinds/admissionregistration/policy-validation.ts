@@ -58,7 +58,7 @@ const validateParamKind = ({ apiVersion = '', kind = '' }: ParamKind, path: stri
   ];
 };
 
-/** Errors of the variables, and their types for the expressions that follow. */
+/** Validates the variables, and returns their types for the expressions that follow. */
 export const validateVariables = (
   variables: readonly Variable[] | undefined,
   params: boolean,
@@ -83,7 +83,7 @@ export const validateVariables = (
 
 type AnyPolicy = ValidatingAdmissionPolicy | MutatingAdmissionPolicy;
 
-/** Validates the fields that both sorts of policies have. */
+/** Validates the fields that validating and mutating policies share. */
 export const validateCommon = ({ spec = {} }: AnyPolicy, skipConditions: boolean): FieldError[] => {
   const { failurePolicy, paramKind, matchConstraints, matchConditions } = spec;
   const constraints = 'spec.matchConstraints';

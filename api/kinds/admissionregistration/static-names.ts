@@ -1,7 +1,7 @@
 import { invalid, type FieldError } from '../../meta/field-error.ts';
 import type { ObjectMeta } from '../../types/meta-v1.ts';
 
-/** The names of policies and webhooks that come from files of the API server (`staticManifestsDir`). */
+/** The name suffix of policies and webhooks that the API server loads from files (`staticManifestsDir`). */
 export const staticSuffix = '.static.k8s.io';
 
 const why =
@@ -14,10 +14,10 @@ interface Named {
 
 const isStatic = ({ metadata }: Named): boolean => metadata?.name?.endsWith(staticSuffix) ?? false;
 
-/** Refuses such names for new objects of the API. */
+/** Refuses this suffix for objects that are created through the API. */
 export const validateNoStaticName = (object: Named): FieldError[] =>
   isStatic(object) ? [invalid('metadata.name', object.metadata?.name, why)] : [];
 
-/** Objects that have such a name already stay, with a warning at each change. */
+/** Existing objects may keep such a name, but each update gets a warning. */
 export const staticNameWarnings = (object: Named, old: Named | undefined): string[] =>
   old !== undefined && isStatic(object) ? [`metadata.name: ${why}`] : [];

@@ -20,7 +20,7 @@ const auditExpressionBytesMax = 5 * 1024;
 const reasons = ['Forbidden', 'Invalid', 'RequestEntityTooLarge'];
 
 interface Environments {
-  /** with the authorizer, and without */
+  /** `full` includes the authorizer; `plain` does not */
   readonly full: Environment;
   readonly plain: Environment;
 }
@@ -73,7 +73,7 @@ const validateAnnotations = ({ metadata, spec }: ValidatingAdmissionPolicy, env:
   return [invalid(path, annotations, `must not have more than ${auditAnnotationsMax} auditAnnotations`), ...errors];
 };
 
-const nothing = 'validations or auditAnnotations must contain at least one item';
+const noItemsMessage = 'validations or auditAnnotations must contain at least one item';
 
 const validateValidatingPolicy = (policy: ValidatingAdmissionPolicy, old?: ValidatingAdmissionPolicy): FieldError[] => {
   const { spec = {} } = policy;
@@ -89,7 +89,9 @@ const validateValidatingPolicy = (policy: ValidatingAdmissionPolicy, old?: Valid
     ...validateObjectMeta(policy.metadata, false, nameIsDnsSubdomain),
     ...validateCommon(policy, conditionsUnchanged(policy, old)),
     ...errors,
-    ...(hasNone ? [required('spec.validations', nothing), required('spec.auditAnnotations', nothing)] : []),
+    ...(hasNone
+      ? [required('spec.validations', noItemsMessage), required('spec.auditAnnotations', noItemsMessage)]
+      : []),
     ...each(spec.validations, 'spec.validations', (one, at) => validateValidation(one, at, environments)),
     ...validateAnnotations(policy, environments.full),
   ];

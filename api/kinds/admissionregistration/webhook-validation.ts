@@ -25,7 +25,7 @@ type Webhook = ValidatingWebhook | MutatingWebhook;
 type Configuration = ValidatingWebhookConfiguration | MutatingWebhookConfiguration;
 
 const reviewVersions = ['v1', 'v1beta1'];
-const harmless = ['None', 'NoneOnDryRun'];
+const noSideEffectClasses = ['None', 'NoneOnDryRun'];
 const sideEffectClasses = ['None', 'NoneOnDryRun', 'Some', 'Unknown'];
 
 /** Invalid settings that an update may keep, because the old configuration has them. */
@@ -111,7 +111,7 @@ const validateReviewVersions = (path: string, versions: readonly string[], lenie
 };
 
 const validateSideEffects = (path: string, sideEffects: string | null | undefined, lenient: boolean): FieldError[] => {
-  const allowed = lenient ? sideEffectClasses : harmless;
+  const allowed = lenient ? sideEffectClasses : noSideEffectClasses;
   if (!sideEffects) return [required(path, `must specify one of ${allowed.join(', ')}`)];
   return allowed.includes(sideEffects) ? [] : [notSupported(path, sideEffects, allowed)];
 };
@@ -172,7 +172,9 @@ const leniencyFor = (configuration: Configuration, old: Configuration): Leniency
   const badSelector = ({ namespaceSelector, objectSelector }: Webhook): boolean =>
     validateLabelSelector(namespaceSelector, '').length + validateLabelSelector(objectSelector, '').length > 0;
   return {
-    sideEffects: !webhooks.every(({ sideEffects }) => sideEffects !== undefined && harmless.includes(sideEffects)),
+    sideEffects: !webhooks.every(
+      ({ sideEffects }) => sideEffects !== undefined && noSideEffectClasses.includes(sideEffects),
+    ),
     versions: !webhooks.every(knowsVersion),
     names: new Set(names).size !== names.length,
     selectors: webhooks.some(badSelector),

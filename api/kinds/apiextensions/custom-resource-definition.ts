@@ -19,7 +19,7 @@ const deletionPending = {
 } as const;
 
 /** Adds the storage version to `storedVersions`. Only a migration removes versions from there. */
-function noteStorageVersion(object: CustomResourceDefinition): void {
+function recordStorageVersion(object: CustomResourceDefinition): void {
   const definition = definitionOf(object);
   const storage = definition.spec.versions?.find((version) => version.storage)?.name;
   const status = { ...definition.status };
@@ -60,11 +60,11 @@ export const customResourceDefinition = kind<CustomResourceDefinition>({
   defaults: customResourceDefinitionDefaults,
   prepareForCreate(object) {
     object.status = {};
-    noteStorageVersion(object);
+    recordStorageVersion(object);
   },
   prepareForUpdate(object, old) {
     object.status = structuredClone(old.status);
-    noteStorageVersion(object);
+    recordStorageVersion(object);
   },
   /** The controller that deletes the custom objects removes the finalizer. */
   markDeleted(object) {

@@ -72,7 +72,7 @@ const validateStatusUpdate = (service: APIService, old: APIService): FieldError[
   ),
 ];
 
-const servedHere = {
+const localAvailableCondition = {
   type: 'Available',
   status: 'True',
   reason: 'Local',
@@ -95,7 +95,7 @@ export const apiService = kind<APIService>({
   /** Local services are available at once. For remote ones, a controller sets the condition. */
   prepareForCreate(object, { nowMs }) {
     const { service } = (object.spec ?? {}) as { service?: unknown };
-    object.status = service ? {} : { conditions: [{ ...servedHere, lastTransitionTime: rfc3339(nowMs) }] };
+    object.status = service ? {} : { conditions: [{ ...localAvailableCondition, lastTransitionTime: rfc3339(nowMs) }] };
   },
   prepareForStatusUpdate: keepMetadata,
   resetFields: { status: ['metadata', 'spec'] },
@@ -103,11 +103,11 @@ export const apiService = kind<APIService>({
     cells: (object, nowMs) => {
       const { service } = object.spec ?? {};
       const available = object.status?.conditions?.find(({ type }) => type === 'Available');
-      const told = available?.status !== 'True' && available?.reason ? ` (${available.reason})` : '';
+      const reasonSuffix = available?.status !== 'True' && available?.reason ? ` (${available.reason})` : '';
       return [
         nameOf(object),
         service ? `${service.namespace ?? ''}/${service.name ?? ''}` : 'Local',
-        available === undefined ? 'Unknown' : available.status + told,
+        available === undefined ? 'Unknown' : available.status + reasonSuffix,
         age(object, nowMs),
       ];
     },

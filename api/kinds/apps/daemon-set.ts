@@ -37,12 +37,13 @@ function validateRollingUpdate(spec: DaemonSetSpec): FieldError[] {
     errors.push(invalid(`${at}.${key}`, value, 'must not be greater than 100%'));
   }
   const { maxUnavailable, maxSurge } = rolling;
-  const noneAway = isZeroIntOrPercent(maxUnavailable);
-  const noneMore = isZeroIntOrPercent(maxSurge);
-  if (!noneAway && !noneMore) {
+  const isUnavailableZero = isZeroIntOrPercent(maxUnavailable);
+  const isSurgeZero = isZeroIntOrPercent(maxSurge);
+  if (!isUnavailableZero && !isSurgeZero) {
     const why = 'may not be set when maxUnavailable is non-zero';
     errors.push(invalid(`${at}.maxSurge`, maxSurge ?? 0, why));
-  } else if (noneAway && noneMore) errors.push(required(`${at}.maxUnavailable`, 'cannot be 0 when maxSurge is 0'));
+  } else if (isUnavailableZero && isSurgeZero)
+    errors.push(required(`${at}.maxUnavailable`, 'cannot be 0 when maxSurge is 0'));
   return errors;
 }
 

@@ -36,12 +36,13 @@ function validateRollingUpdate(spec: StatefulSetSpec): FieldError[] {
   const at = 'spec.updateStrategy.rollingUpdate';
   const rolling = spec.updateStrategy?.rollingUpdate;
   const errors = validateNonnegative(rolling?.partition, `${at}.partition`);
-  const most = rolling?.maxUnavailable;
-  if (most === undefined) return errors;
-  const mostAt = `${at}.maxUnavailable`;
-  errors.push(...intOrPercent(mostAt, most));
-  if (isZeroIntOrPercent(most)) errors.push(invalid(mostAt, most, 'cannot be 0'));
-  if ((percentOf(most) ?? 0) > 100) errors.push(invalid(mostAt, most, 'must not be greater than 100%'));
+  const maxUnavailable = rolling?.maxUnavailable;
+  if (maxUnavailable === undefined) return errors;
+  const maxUnavailablePath = `${at}.maxUnavailable`;
+  errors.push(...intOrPercent(maxUnavailablePath, maxUnavailable));
+  if (isZeroIntOrPercent(maxUnavailable)) errors.push(invalid(maxUnavailablePath, maxUnavailable, 'cannot be 0'));
+  if ((percentOf(maxUnavailable) ?? 0) > 100)
+    errors.push(invalid(maxUnavailablePath, maxUnavailable, 'must not be greater than 100%'));
   return errors;
 }
 

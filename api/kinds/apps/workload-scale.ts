@@ -7,7 +7,7 @@ interface Workload {
   status?: { replicas?: number };
 }
 
-/** `/scale` of the kinds that keep replicas and selector where Deployments do. */
+/** The `/scale` subresource for kinds whose replicas and selector are at the same paths as in a Deployment. */
 export const workloadScale: ScaleAccess<Workload> = {
   replicas: ({ spec }) => spec?.replicas ?? 0,
   statusReplicas: ({ status }) => status?.replicas ?? 0,

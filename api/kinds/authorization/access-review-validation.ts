@@ -1,4 +1,4 @@
-/** The questions that access reviews may ask. */
+/** Validates the specs of access reviews. */
 import { forbidden, invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { validateLabelRequirement } from '../../meta/labels.ts';
 import type {
@@ -98,7 +98,7 @@ export const validateAccessReview = ({ metadata, spec = {} }: AccessReview<Subje
   ...validateMetadata(metadata, false),
 ];
 
-/** `metadata.namespace` is that of the request. */
+/** `metadata.namespace` is the request's namespace. */
 export function validateLocalAccessReview({
   metadata,
   spec = {},

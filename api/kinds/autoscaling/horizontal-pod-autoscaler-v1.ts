@@ -20,7 +20,7 @@ export const horizontalPodAutoscalerV1 = kind<HorizontalPodAutoscaler>({
   validate: (object) => validateAutoscaler(autoscalerFromV1(object)),
   validateUpdate: (object, old) => validateAutoscalerUpdate(autoscalerFromV1(object), autoscalerFromV1(old)),
   validateStatusUpdate: (object, old) => validateAutoscalerStatus(autoscalerFromV1(object), autoscalerFromV1(old)),
-  // defaults of metrics come with the conversion: annotations say whether there are others
+  // the conversion sets the default metric, because annotations may hold other metrics
   defaults(object) {
     specOf(object).minReplicas ??= 1;
   },

@@ -17,13 +17,13 @@ import {
 } from './horizontal-pod-autoscaler-validation.ts';
 
 const byPercent = { type: 'Percent', value: 100, periodSeconds: 15 };
-const upwards = (): HPAScalingRules => ({
+const defaultScaleUp = (): HPAScalingRules => ({
   stabilizationWindowSeconds: 0,
   selectPolicy: 'Max',
   policies: [{ type: 'Pods', value: 4, periodSeconds: 15 }, { ...byPercent }],
 });
-/** Without a stabilization window: the controller has a setting for it. */
-const downwards = (): HPAScalingRules => ({ selectPolicy: 'Max', policies: [{ ...byPercent }] });
+/** Sets no stabilization window, because the controller has its own setting for that. */
+const defaultScaleDown = (): HPAScalingRules => ({ selectPolicy: 'Max', policies: [{ ...byPercent }] });
 
 function autoscalerDefaults(object: HorizontalPodAutoscaler): void {
   const spec = specOf(object);
@@ -31,7 +31,7 @@ function autoscalerDefaults(object: HorizontalPodAutoscaler): void {
   if (!spec.metrics?.length) spec.metrics = [cpuShare(utilizationDefault)];
   if (!spec.behavior) return;
   const { scaleUp, scaleDown } = spec.behavior;
-  spec.behavior = { scaleUp: { ...upwards(), ...scaleUp }, scaleDown: { ...downwards(), ...scaleDown } };
+  spec.behavior = { scaleUp: { ...defaultScaleUp(), ...scaleUp }, scaleDown: { ...defaultScaleDown(), ...scaleDown } };
 }
 
 const metricsShownMax = 2;

@@ -19,7 +19,7 @@ const targetTypes = ['Utilization', 'Value', 'AverageValue'];
 /** in the order of the checks */
 const sources = ['object', 'external', 'pods', 'resource', 'containerResource'] as const;
 
-/** undefined if it is valid */
+/** Returns the error message; undefined if the apiVersion is valid. */
 function versionProblem(apiVersion: string, mayBeCore: boolean): string | undefined {
   if (apiVersion.split('/').length > 2) return `unexpected GroupVersion string: ${apiVersion}`;
   const group = apiVersion.includes('/') ? (apiVersion.split('/')[0] as string) : '';

@@ -24,7 +24,7 @@ function intervalOf(text: string, completions: number): Interval {
   return [first, last];
 }
 
-/** The number of indexes, or the problem with the text. */
+/** Returns the number of indexes, or an error message if the string is invalid. */
 export function countIndexes(text: string, completions: number): number | string {
   if (text === '') return 0;
   let total = 0;
@@ -54,7 +54,7 @@ function intervalsOf(text: string, completions: number): Interval[] {
   });
 }
 
-/** The first index that is in both; undefined if there is none. */
+/** Returns the first index that is in both sets; undefined if there is none. */
 export function overlapOf(completed: string, failed: string, completions: number): number | undefined {
   if (completed === '' || failed === '') return undefined;
   const others = intervalsOf(failed, completions);

@@ -1,4 +1,4 @@
-/** A Job's policies: when a failed pod counts, and when the Job has succeeded. */
+/** Validates a Job's pod failure, success and pod replacement policies. */
 import {
   duplicate,
   invalid,

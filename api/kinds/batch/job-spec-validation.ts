@@ -1,4 +1,4 @@
-/** The spec of Jobs and of the templates in CronJobs. */
+/** Validates the spec of Jobs and of job templates in CronJobs. */
 import { invalid, notSupported, required, tooLong, type FieldError } from '../../meta/field-error.ts';
 import { validateNonnegative } from '../../meta/object-meta.ts';
 import type { JobSpec } from '../../types/batch-v1.ts';
@@ -77,7 +77,7 @@ function validateRestartPolicy(spec: JobSpec, path: string): FieldError[] {
   return [invalid(at, policy, 'only "Never" is supported when podFailurePolicy is specified')];
 }
 
-/** All but the selector, which a template does not have yet. */
+/** Validates everything except the selector, which a template does not have yet. */
 export function validateSpecBody(spec: JobSpec, path: string): FieldError[] {
   return [
     ...validateCounts(spec, path),

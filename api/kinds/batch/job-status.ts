@@ -3,13 +3,13 @@ import { duplicate, invalid, omitValue, required, type FieldError } from '../../
 import { validateNonnegative, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
 import type { Job, JobStatus } from '../../types/batch-v1.ts';
 import { countIndexes, overlapOf } from './job-indexes.ts';
-import { jobHolds } from './job-validation.ts';
+import { isJobConditionTrue } from './job-validation.ts';
 
 const at = (key: string): string => `status.${key}`;
-const isFinished = (job: Job): boolean => jobHolds(job, 'Complete') || jobHolds(job, 'Failed');
+const isFinished = (job: Job): boolean => isJobConditionTrue(job, 'Complete') || isJobConditionTrue(job, 'Failed');
 const wrongConditions = (why: string): FieldError => invalid(at('conditions'), omitValue, why);
 
-/** Both versions of a job, as the rules need them. */
+/** The old and new Job, with helpers for the validation rules. */
 interface Change {
   readonly job: Job;
   readonly old: Job;
@@ -30,7 +30,8 @@ function changeOf(job: Job, old: Job): Change {
     old,
     status,
     before,
-    turned: (...conditions) => conditions.some((type) => jobHolds(job, type) !== jobHolds(old, type)),
+    turned: (...conditions) =>
+      conditions.some((type) => isJobConditionTrue(job, type) !== isJobConditionTrue(old, type)),
     wrote: (...keys) => keys.some((key) => !semanticEqual(status[key], before[key])),
     finishedNow: isFinished(job) !== isFinished(old),
   };
@@ -55,7 +56,7 @@ function validateCounts(status: JobStatus): FieldError[] {
 function validateTimes({ job, status, turned, wrote }: Change): FieldError[] {
   const errors: FieldError[] = [];
   const { startTime, completionTime } = status;
-  const complete = jobHolds(job, 'Complete');
+  const complete = isJobConditionTrue(job, 'Complete');
   if (turned('Complete') || wrote('completionTime')) {
     if (completionTime && !complete) {
       const why = 'cannot set completionTime when there is no Complete=True condition';
@@ -72,24 +73,32 @@ function validateTimes({ job, status, turned, wrote }: Change): FieldError[] {
   return errors;
 }
 
-function validateTogether({ job, turned }: Change): FieldError[] {
+function validateExclusiveConditions({ job, turned }: Change): FieldError[] {
   const errors: FieldError[] = [];
-  const complete = jobHolds(job, 'Complete');
-  if (turned('Complete', 'Failed') && complete && jobHolds(job, 'Failed')) {
+  const complete = isJobConditionTrue(job, 'Complete');
+  if (turned('Complete', 'Failed') && complete && isJobConditionTrue(job, 'Failed')) {
     errors.push(wrongConditions('cannot set Complete=True and Failed=true conditions'));
   }
-  if (turned('Complete', 'FailureTarget') && complete && jobHolds(job, 'FailureTarget')) {
+  if (turned('Complete', 'FailureTarget') && complete && isJobConditionTrue(job, 'FailureTarget')) {
     errors.push(wrongConditions('cannot set Complete=True and FailureTarget=true conditions'));
   }
   return errors;
 }
 
-function validatePreludes({ job, turned, wrote }: Change): FieldError[] {
+function validateInterimConditions({ job, turned, wrote }: Change): FieldError[] {
   const errors: FieldError[] = [];
-  if ((turned('Failed') || wrote('failedIndexes')) && jobHolds(job, 'Failed') && !jobHolds(job, 'FailureTarget')) {
+  if (
+    (turned('Failed') || wrote('failedIndexes')) &&
+    isJobConditionTrue(job, 'Failed') &&
+    !isJobConditionTrue(job, 'FailureTarget')
+  ) {
     errors.push(wrongConditions('cannot set Failed=True condition without the FailureTarget=true condition'));
   }
-  if (turned('Complete', 'SuccessCriteriaMet') && jobHolds(job, 'Complete') && !jobHolds(job, 'SuccessCriteriaMet')) {
+  if (
+    turned('Complete', 'SuccessCriteriaMet') &&
+    isJobConditionTrue(job, 'Complete') &&
+    !isJobConditionTrue(job, 'SuccessCriteriaMet')
+  ) {
     errors.push(wrongConditions('cannot set Complete=True condition without the SuccessCriteriaMet=true condition'));
   }
   return errors;
@@ -158,24 +167,24 @@ function validatePods({ job, status, finishedNow, wrote }: Change): FieldError[]
 
 function validateSuccess({ job }: Change): FieldError[] {
   const errors: FieldError[] = [];
-  const met = jobHolds(job, 'SuccessCriteriaMet');
-  if (met && jobHolds(job, 'Failed')) {
+  const met = isJobConditionTrue(job, 'SuccessCriteriaMet');
+  if (met && isJobConditionTrue(job, 'Failed')) {
     errors.push(wrongConditions('cannot set SuccessCriteriaMet=True and Failed=true conditions'));
   }
-  if (met && jobHolds(job, 'FailureTarget')) {
+  if (met && isJobConditionTrue(job, 'FailureTarget')) {
     errors.push(wrongConditions('cannot set SuccessCriteriaMet=True and FailureTarget=true conditions'));
   }
-  if (job.spec?.successPolicy && !met && jobHolds(job, 'Complete')) {
+  if (job.spec?.successPolicy && !met && isJobConditionTrue(job, 'Complete')) {
     const why = 'cannot set Complete=True for Job with SuccessPolicy unless SuccessCriteriaMet=True';
     errors.push(wrongConditions(why));
   }
   return errors;
 }
 
-function validateBackwards({ job, old, status, before, wrote }: Change): FieldError[] {
+function validateIrreversibleChanges({ job, old, status, before, wrote }: Change): FieldError[] {
   const errors: FieldError[] = [];
   for (const type of ['Failed', 'Complete', 'FailureTarget']) {
-    if (!jobHolds(old, type) || jobHolds(job, type)) continue;
+    if (!isJobConditionTrue(old, type) || isJobConditionTrue(job, type)) continue;
     errors.push(wrongConditions(`cannot disable the terminal ${type}=True condition`));
   }
   if ((status.failed ?? 0) < (before.failed ?? 0)) {
@@ -190,15 +199,15 @@ function validateBackwards({ job, old, status, before, wrote }: Change): FieldEr
     errors.push(invalid(at('completionTime'), status.completionTime, 'field is immutable'));
   }
   const isFalse = status.conditions?.some((c) => c.type === 'Suspended' && c.status === 'False') ?? false;
-  const resumes = jobHolds(old, 'Suspended') && isFalse;
+  const resumes = isJobConditionTrue(old, 'Suspended') && isFalse;
   if (before.startTime && wrote('startTime') && !resumes && !spec?.suspend) {
     const why = 'field is immutable for unsuspended job once set';
     errors.push(invalid(at('startTime'), status.startTime ?? null, why));
   }
-  const met = jobHolds(job, 'SuccessCriteriaMet');
-  const metBefore = jobHolds(old, 'SuccessCriteriaMet');
+  const met = isJobConditionTrue(job, 'SuccessCriteriaMet');
+  const metBefore = isJobConditionTrue(old, 'SuccessCriteriaMet');
   if (metBefore && !met) errors.push(wrongConditions('cannot disable the SuccessCriteriaMet=True condition'));
-  if (jobHolds(old, 'Complete') && !metBefore && met) {
+  if (isJobConditionTrue(old, 'Complete') && !metBefore && met) {
     errors.push(wrongConditions('cannot set SuccessCriteriaMet=True for Job already has Complete=true conditions'));
   }
   return errors;
@@ -209,13 +218,13 @@ export function validateJobStatusUpdate(job: Job, old: Job): FieldError[] {
   return [
     ...validateObjectMetaUpdate(job.metadata, old.metadata),
     ...validateCounts(change.status),
-    ...validateTogether(change),
+    ...validateExclusiveConditions(change),
     ...validateTimes(change),
-    ...validatePreludes(change),
+    ...validateInterimConditions(change),
     ...validateFinished(change),
     ...validateIndexes(change),
     ...validatePods(change),
     ...validateSuccess(change),
-    ...validateBackwards(change),
+    ...validateIrreversibleChanges(change),
   ];
 }

@@ -13,7 +13,7 @@ import type { Job, JobSpec } from '../../types/batch-v1.ts';
 import type { PodSpec, PodTemplateSpec } from '../../types/core-v1.ts';
 import { validateSpecBody } from './job-spec-validation.ts';
 
-/** Labels of a Job's pods: the old names and those with a domain. */
+/** Labels of a Job's pods: the legacy keys and the domain-prefixed ones. */
 export const jobLabels = {
   uid: ['controller-uid', 'batch.kubernetes.io/controller-uid'],
   name: ['job-name', 'batch.kubernetes.io/job-name'],
@@ -37,7 +37,7 @@ function validateHasLabel(labels: Record<string, string>, key: string, expected:
   return labels[key] === expected ? [] : [invalid(`${at}[${key}]`, labels, `must be '${expected}'`)];
 }
 
-/** The server generates the selector, so the template must have the labels of this very Job. */
+/** The server generates the selector, so the template must have this Job's name and UID labels. */
 function validateGeneratedSelector(job: Job): FieldError[] {
   const spec = specOf(job);
   if (spec.manualSelector || !spec.selector) return [];
@@ -77,13 +77,13 @@ export const validateJob = (job: Job): FieldError[] => [
   ...validateNameForIndexes(job),
 ];
 
-export const jobHolds = (job: Job, type: string): boolean =>
+export const isJobConditionTrue = (job: Job, type: string): boolean =>
   job.status?.conditions?.some((condition) => condition.type === type && condition.status === 'True') ?? false;
 
 /** Clients may change scheduling and resources of a suspended Job that has no pods. */
-const isTemplateOpen = (old: Job): boolean =>
+const isTemplateMutable = (old: Job): boolean =>
   old.spec?.suspend === true &&
-  (old.status?.startTime === undefined || jobHolds(old, 'Suspended')) &&
+  (old.status?.startTime === undefined || isJobConditionTrue(old, 'Suspended')) &&
   (old.status?.active ?? 0) === 0;
 
 function withPlacementOf(old: PodTemplateSpec, now: PodTemplateSpec): PodTemplateSpec {
@@ -103,7 +103,7 @@ function withPlacementOf(old: PodTemplateSpec, now: PodTemplateSpec): PodTemplat
 function validateTemplateUpdate(job: Job, old: Job): FieldError[] {
   const now = specOf(job).template ?? {};
   const before = specOf(old).template ?? {};
-  if (!isTemplateOpen(old)) {
+  if (!isTemplateMutable(old)) {
     return semanticEqual(now, before) ? [] : [invalid('spec.template', now, fieldImmutable)];
   }
   const same = withPlacementOf(before, now);

@@ -9,7 +9,7 @@ import { validateJobStatusUpdate } from './job-status.ts';
 import { jobLabels, validateJob, validateJobUpdate } from './job-validation.ts';
 import { jobSpecWarnings } from './job-warnings.ts';
 
-/** Adds labels to the pod template, and a selector for them. Values that the client has set stay. */
+/** Adds labels to the pod template, and a selector for them. Keeps values that the client has set. */
 function generateSelector(job: Job): void {
   const { spec } = job;
   if (spec === undefined || spec.manualSelector) return;
@@ -19,7 +19,7 @@ function generateSelector(job: Job): void {
     ...jobLabels.name.map((label) => [label, name]),
     ...jobLabels.uid.map((label) => [label, uid]),
   ]) as Record<string, string>;
-  // labels that were taken from the template get the new ones, too
+  // if the Job's labels were defaulted from the template, they get the generated labels too
   const labels = { ...generated, ...template.metadata?.labels };
   const own = job.metadata?.labels ?? {};
   if (Object.keys(own).length === 0 || own === template.metadata?.labels) {
@@ -43,7 +43,7 @@ function jobDuration(job: Job, nowMs: number): string {
   return humanDuration((completionTime ? Date.parse(completionTime) : nowMs) - Date.parse(startTime));
 }
 
-/** The first condition that holds. A deleted Job is `Terminating` unless it has finished. */
+/** Returns the first true condition, by priority. A deleted Job is `Terminating` unless it has finished. */
 function jobStatus(job: Job): string {
   const holds = (type: string): boolean =>
     job.status?.conditions?.some((c) => c.type === type && c.status === 'True') ?? false;
@@ -99,7 +99,7 @@ export const job = kind<Job>({
     generateSelector(object);
   },
   podSpecOf: templateSpecOf,
-  // defaults use the labels of the template for the Job
+  // defaulting makes the Job share its template's labels
   sharedParts: [
     ['metadata', 'labels'],
     ['spec', 'template', 'metadata', 'labels'],

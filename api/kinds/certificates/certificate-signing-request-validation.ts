@@ -40,7 +40,7 @@ const usages = [
   'timestamping',
 ];
 const approvals = ['Approved', 'Denied'];
-const lasting = [...approvals, 'Failed'];
+const permanentConditions = [...approvals, 'Failed'];
 
 const conditionsOf = (request: CertificateSigningRequest | undefined): readonly Condition[] =>
   request?.status?.conditions ?? [];
@@ -71,7 +71,7 @@ function validateUsages(request: CertificateSigningRequest, old: CertificateSign
 }
 
 function validateStatusText({ type, status }: Condition, at: string): FieldError[] {
-  const allowed = lasting.includes(type) ? ['True'] : ['False', 'True', 'Unknown'];
+  const allowed = permanentConditions.includes(type) ? ['True'] : ['False', 'True', 'Unknown'];
   if (!status) return [required(`${at}.status`)];
   return allowed.includes(status) ? [] : [notSupported(`${at}.status`, status, allowed)];
 }
@@ -115,7 +115,9 @@ export function validateRequest(
   return [...errors, ...validateConditions(request, old)];
 }
 
-/** The problem with a chain of certificates in PEM. Only its form is checked, not the certificates. */
+/**
+ * Returns an error message if a PEM certificate chain is invalid. Only the PEM format is checked, not the certificates.
+ */
 function certificateProblem(certificate: string): string | undefined {
   if (certificate === '') return undefined;
   const text = new TextDecoder().decode(base64ToBytes(certificate));
@@ -129,7 +131,7 @@ function certificateProblem(certificate: string): string | undefined {
   return blocks === 0 ? 'must contain at least one CERTIFICATE PEM block' : undefined;
 }
 
-/** Additional rights of subresources: `/status` sets the certificate, `/approval` approves and denies. */
+/** Extra changes that a subresource may make: `/status` sets the certificate, `/approval` approves and denies. */
 interface Rights {
   readonly certificate: boolean;
   readonly approval: boolean;
@@ -137,7 +139,7 @@ interface Rights {
 
 function conditionErrors(request: CertificateSigningRequest, old: CertificateSigningRequest, rights: Rights) {
   const at = 'status.conditions';
-  const errors = lasting
+  const errors = permanentConditions
     .filter((type) => ofType(request, type).length < ofType(old, type).length)
     .map((type) => forbidden(at, `updates may not remove a condition of type "${type}"`));
   if (rights.approval) return errors;

@@ -18,7 +18,7 @@ async function pemRequest(): Promise<string> {
   return request.toString('pem');
 }
 
-void t.test('requestProblem accepts PEM requests that their own key has signed', async (t) => {
+void t.test('requestProblem accepts PEM requests with a valid self-signature', async (t) => {
   const pem = await pemRequest();
   t.equal(await requestProblem(utf8ToBase64(pem)), undefined);
   const notPem = 'PEM block type must be CERTIFICATE REQUEST';

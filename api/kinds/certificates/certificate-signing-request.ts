@@ -16,7 +16,7 @@ import { requestProblem } from './request-problem.ts';
 const conditionsOf = (object: CertificateSigningRequest): Condition[] => object.status?.conditions ?? [];
 
 /** Records the authenticated user as requester, whatever the body says. */
-function nameRequester(object: CertificateSigningRequest, { user }: WriteContext): void {
+function setRequester(object: CertificateSigningRequest, { user }: WriteContext): void {
   const spec = specOf(object);
   for (const field of ['username', 'uid', 'groups', 'extra'] as const) delete spec[field];
   if (user === undefined) return;
@@ -42,9 +42,9 @@ function keepApprovals(object: CertificateSigningRequest, old: CertificateSignin
   const conditions = conditionsOf(object);
   for (const type of ['Approved', 'Denied']) {
     const before = conditionsOf(old).filter((condition) => condition.type === type);
-    const places = conditions.flatMap((condition, index) => (condition.type === type ? [index] : []));
-    if (places.length !== before.length) continue;
-    for (const [i, place] of places.entries()) conditions[place] = structuredClone(before[i] as Condition);
+    const indexes = conditions.flatMap((condition, index) => (condition.type === type ? [index] : []));
+    if (indexes.length !== before.length) continue;
+    for (const [i, position] of indexes.entries()) conditions[position] = structuredClone(before[i] as Condition);
   }
 }
 
@@ -72,7 +72,7 @@ export const certificateSigningRequest = kind<CertificateSigningRequest>({
     return problem === undefined ? [] : [invalid('spec.request', request, problem)];
   },
   prepareForCreate(object, context) {
-    nameRequester(object, context);
+    setRequester(object, context);
     object.status = {};
   },
   prepareForUpdate(object, old) {

@@ -8,7 +8,10 @@ import { validateSignerName } from '../../validation/signer-name.ts';
 import { kind } from '../kind.ts';
 import { trustBundleErrors } from './trust-bundle-errors.ts';
 
-/** Bundles of the signer `example.com/s` have names like `example.com:s:name`, all others names without a colon. */
+/**
+ * Bundles of the signer `example.com/s` have names like `example.com:s:name`.
+ * Names of bundles without a signer have no colon.
+ */
 const nameCheck =
   (signerName: string) =>
   (name: string, isPrefix: boolean): string[] => {
@@ -44,7 +47,7 @@ export const clusterTrustBundle = kind<ClusterTrustBundle>({
     ...validateImmutable(bundle.spec?.signerName, old.spec?.signerName, 'spec.signerName'),
   ],
   checkNew: ({ spec }) => trustBundleErrors(spec?.trustBundle ?? ''),
-  // certificates that were accepted once stay acceptable
+  // an unchanged bundle is not validated again
   checkChange: async ({ spec }, old) =>
     spec?.trustBundle === old.spec?.trustBundle ? [] : trustBundleErrors(spec?.trustBundle ?? ''),
   columns: {

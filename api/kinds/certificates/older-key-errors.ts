@@ -11,11 +11,11 @@ const bytesMax = 10 * 1024;
 const rsaBits = [3072, 4096];
 
 const curves = ['prime256v1', 'secp384r1', 'secp521r1'];
-/** Go can read a key on this curve, and keys of these types, so they get errors of their own. */
+/** Go can parse keys on this curve and of these types, so they get specific error messages. */
 const weakCurve = 'secp224r1';
 const otherTypes = ['dsa', 'x25519'];
 
-/** The errors of `spec.pkixPublicKey` and `spec.proofOfPossession`, which are both set. */
+/** Validates `spec.pkixPublicKey` and `spec.proofOfPossession`, which are both set. */
 export function olderKeyErrors({
   pkixPublicKey = '',
   proofOfPossession = '',

@@ -1,4 +1,4 @@
-/** Checks of PodCertificateRequests that parse certificates. */
+/** The parts of PodCertificateRequest validation that need to parse certificates. */
 import type { Pkcs10CertificateRequest, PublicKey, X509Certificate } from '@peculiar/x509';
 import { base64ToBytes } from '../../meta/base64.ts';
 import { invalid, omitValue, required, tooLong, type FieldError } from '../../meta/field-error.ts';
@@ -46,7 +46,7 @@ async function parseRequest(der: string): Promise<Pkcs10CertificateRequest | und
   }
 }
 
-/** The errors of `spec.stubPKCS10Request`: a signed request, of which only the key counts. */
+/** Validates `spec.stubPKCS10Request`: a signed CSR, of which only the public key is used. */
 export async function stubRequestErrors(der: string): Promise<FieldError[]> {
   if (base64ToBytes(der).length > requestBytesMax) return [tooLong(requestPath, requestBytesMax)];
   const request = await parseRequest(der);
@@ -57,7 +57,7 @@ export async function stubRequestErrors(der: string): Promise<FieldError[]> {
   return isSigned ? [] : [invalid(requestPath, omitValue, 'invalid signature')];
 }
 
-/** The certificates of a chain, or its first problem. */
+/** Returns the certificates of a chain, or the first error message. */
 async function readChain(chain: string): Promise<X509Certificate[] | string> {
   const { X509Certificate } = await loadX509();
   const certificates: X509Certificate[] = [];
@@ -96,7 +96,7 @@ function timeErrors({ spec, status }: PodCertificateRequest, leaf: X509Certifica
   const end = msOf(notAfter);
   const refresh = msOf(beginRefreshAt);
   const lifetime = leaf.notAfter.getTime() - leaf.notBefore.getTime();
-  const most = spec.maxExpirationSeconds ?? 0;
+  const maxSeconds = spec.maxExpirationSeconds ?? 0;
   const shownLifetime = lifetime * 1e6; // in nanoseconds
   const rules: readonly (readonly [isBroken: boolean, path: string, value: unknown, why: string])[] = [
     [
@@ -119,10 +119,10 @@ function timeErrors({ spec, status }: PodCertificateRequest, leaf: X509Certifica
     ],
     [lifetime < lifetimeMsMin, chainPath, shownLifetime, 'leaf certificate lifetime must be >= 1 hour'],
     [
-      lifetime > most * 1000,
+      lifetime > maxSeconds * 1000,
       chainPath,
       shownLifetime,
-      `leaf certificate lifetime must be <= spec.maxExpirationSeconds (${most})`,
+      `leaf certificate lifetime must be <= spec.maxExpirationSeconds (${maxSeconds})`,
     ],
     [
       refresh < start + refreshMarginMs,
@@ -151,8 +151,8 @@ async function wantedKey({
 }
 
 /**
- * The errors of a certificate that a signer issues: it belongs to the key of the `stored` request, and its times are
- * those of the status.
+ * Validates an issued certificate: its key must match the `stored` request, and its validity period must match the
+ * status.
  */
 export async function issuedErrors(
   request: PodCertificateRequest,

@@ -19,7 +19,7 @@ const secondsMin = 3600;
 const secondsMax = 91 * 86_400;
 const kubernetesSecondsMax = 86_400;
 
-/** The two ways to name a key. Only v1beta1 has the older one. */
+/** The two ways to specify a key. Only v1beta1 has the older one. */
 export const hasStub = ({ stubPKCS10Request: stub, pkixPublicKey: key, proofOfPossession: proof }: Spec): boolean =>
   Boolean(stub) && !key && !proof;
 export const hasOlderKey = ({ stubPKCS10Request: stub, pkixPublicKey: key, proofOfPossession: proof }: Spec): boolean =>
@@ -42,9 +42,9 @@ function validateUid(path: string, uid = ''): FieldError[] {
 function validateLifetime({ signerName, maxExpirationSeconds: seconds }: Spec): FieldError[] {
   const path = 'spec.maxExpirationSeconds';
   if (seconds === undefined) return [required(path, 'must be set')];
-  const most = isKubernetesSigner(signerName) ? kubernetesSecondsMax : secondsMax;
-  if (seconds >= secondsMin && seconds <= most) return [];
-  return [invalid(path, seconds, `must be in the range [${secondsMin}, ${most}]`)];
+  const maxSeconds = isKubernetesSigner(signerName) ? kubernetesSecondsMax : secondsMax;
+  if (seconds >= secondsMin && seconds <= maxSeconds) return [];
+  return [invalid(path, seconds, `must be in the range [${secondsMin}, ${maxSeconds}]`)];
 }
 
 export function validateRequest({ metadata, spec }: PodCertificateRequest): FieldError[] {
@@ -67,7 +67,7 @@ export function validateRequest({ metadata, spec }: PodCertificateRequest): Fiel
   ];
 }
 
-/** In v1, a request with the older form of a key has none, and a change through v1 would lose the key. */
+/** A request with the older key form shows no key in v1, so an update through v1 would lose the key. */
 export const validateRequestUpdate = (request: PodCertificateRequest, old: PodCertificateRequest): FieldError[] => [
   ...validateObjectMetaUpdate(request.metadata, old.metadata),
   ...(hasStub(old.spec) || hasOlderKey(old.spec)
@@ -90,7 +90,7 @@ function validateOutcome({ status }: PodCertificateRequest): FieldError[] {
   return [...errors, ...validateConditions(status?.conditions, 'status.conditions')];
 }
 
-/** A request ends once, with one outcome. `issuedErrors` checks the certificates. */
+/** A request gets exactly one outcome, which is final. `issuedErrors` checks the certificates. */
 export function validateStatusUpdate(request: PodCertificateRequest, old: PodCertificateRequest): FieldError[] {
   const errors = [...validateObjectMetaUpdate(request.metadata, old.metadata), ...validateOutcome(request)];
   if (errors.length > 0) return errors;

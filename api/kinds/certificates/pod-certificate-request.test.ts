@@ -30,7 +30,7 @@ const owners = {
   nodeUID: 'w',
 };
 
-void t.test('a signer issues a certificate once, for the requested key and with its times', async (t) => {
+void t.test('a signer issues a certificate once, for the requested key and with matching validity times', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const send = (method: string, at: string, body: unknown) => server.admin.request(method, path + at, { body });
@@ -109,7 +109,7 @@ void t.test('a signer that uses v1 issues a certificate for the older form of a 
   t.match(shown.json, { spec, status: issued.json['status'] });
 });
 
-void t.test('requests that the store has in v1 are served in both versions', async (t) => {
+void t.test('requests stored as v1 are served in both versions', async (t) => {
   const etcd = new MemoryEtcd();
   const stored = { apiVersion: 'certificates.k8s.io/v1', kind: 'PodCertificateRequest', metadata: { name: 'r' } };
   const key = '/registry/podcertificaterequests/default/r';

@@ -3,7 +3,9 @@ import { base64ToBytes } from '../../meta/base64.ts';
 import { certificateRequestIn } from '../../meta/pem.ts';
 import { loadX509 } from './x509.ts';
 
-/** The problem with `spec.request` (PEM in base64); undefined if it is a request that its own key has signed. */
+/**
+ * Returns an error message for `spec.request` (PEM in base64); undefined if it is a CSR with a valid self-signature.
+ */
 export async function requestProblem(request: string): Promise<string | undefined> {
   const body = certificateRequestIn(new TextDecoder().decode(base64ToBytes(request)));
   if (body === undefined) return 'PEM block type must be CERTIFICATE REQUEST';

@@ -23,7 +23,7 @@ async function problemOf(block: PemBlock): Promise<string | undefined> {
   }
 }
 
-/** The errors of a bundle: it consists of different certificates of authorities, at least one, in PEM. */
+/** Validates a bundle: it must consist of one or more distinct CA certificates in PEM. */
 export async function trustBundleErrors(bundle: string): Promise<FieldError[]> {
   if (byteLength(bundle) > bundleBytesMax) return [tooLong(path, bundleBytesMax)];
   const errors: FieldError[] = [];

@@ -5,8 +5,8 @@ import { isQualifiedName } from '../../meta/names.ts';
 export const oldestEmulationVersion = 'OldestEmulationVersion';
 
 /**
- * Checks the name of a strategy: one of Kubernetes, or, with a domain, that of another program which chooses the
- * leader.
+ * Validates a strategy name.
+ * It is either built into Kubernetes, or domain-prefixed for a third-party program that picks the leader.
  */
 export function validateStrategy(strategy: string): FieldError[] {
   // a real server repeats the name of the field

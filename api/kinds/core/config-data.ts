@@ -3,7 +3,7 @@ import { deepEqual } from '../../meta/deep-equal.ts';
 import { forbidden, invalid, type FieldError } from '../../meta/field-error.ts';
 import { isConfigMapKey } from '../../meta/names.ts';
 
-/** of all values together */
+/** the maximum total size of all values */
 export const dataBytesMax = 1024 * 1024;
 
 type Data = Record<string, string> | undefined;

@@ -1,4 +1,4 @@
-/** Events: lenient in core/v1, strict in events.k8s.io/v1. */
+/** Event validation is lenient in core/v1 and strict in events.k8s.io/v1. */
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { isDns1123Subdomain, isQualifiedName, nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
@@ -31,12 +31,13 @@ function validateText(value: string, path: string, max: number, needed: boolean)
 function validateCommon(event: Common): FieldError[] {
   const { namespace, subjectNamespace } = event;
   const errors: FieldError[] = [];
-  const elsewhere = invalid('involvedObject.namespace', subjectNamespace, 'does not match event.namespace');
+  const namespaceMismatch = invalid('involvedObject.namespace', subjectNamespace, 'does not match event.namespace');
   if (!event.eventTime) {
     const fits = subjectNamespace === '' ? namespace === '' || namespace === 'default' : namespace === subjectNamespace;
-    if (!fits) errors.push(elsewhere);
+    if (!fits) errors.push(namespaceMismatch);
   } else {
-    if (subjectNamespace === '' && namespace !== 'default' && namespace !== 'kube-system') errors.push(elsewhere);
+    if (subjectNamespace === '' && namespace !== 'default' && namespace !== 'kube-system')
+      errors.push(namespaceMismatch);
     if (!event.controller) errors.push(required(event.controllerField));
     errors.push(...named(event.controllerField, event.controller, isQualifiedName(event.controller)));
     errors.push(
@@ -100,7 +101,7 @@ export function validateEvent(event: Event): FieldError[] {
   return errors;
 }
 
-/** Field → the name a real server reports it by. */
+/** Immutable fields, each with the name that a real server uses in errors. */
 const fixed: [keyof Event, string][] = [
   ['regarding', 'involvedObject'],
   ['reason', 'reason'],

@@ -9,7 +9,7 @@ import { mayOvercommit, validateContainerResourceName, validateResourceName } fr
 import { kind } from '../kind.ts';
 
 const types = new Set(['Pod', 'Container', 'PersistentVolumeClaim']);
-/** above it, a thousandth no longer fits into 64 bits */
+/** above this, the value in milli-units overflows an int64 */
 const milliMax = 9_223_372_036_854_775n;
 
 type List = 'max' | 'min' | 'default' | 'defaultRequest' | 'maxLimitRequestRatio';
@@ -43,19 +43,19 @@ function validateRatio(name: string, limit: LimitRangeItem, path: string): Field
   const high = parseQuantity(max);
   const fits = [ratio, low, high].every((quantity) => unitsOf(quantity) < milliMax);
   const asked = fits ? Number(millisOf(ratio)) / 1000 : Number(unitsOf(ratio));
-  const most = fits ? Number(millisOf(high)) / Number(millisOf(low)) : Number(unitsOf(high)) / Number(unitsOf(low));
-  if (asked > most) {
-    errors.push(invalid(at, text, `ratio ${text} is greater than max/min = ${most.toFixed(6)}`));
+  const ratioMax = fits ? Number(millisOf(high)) / Number(millisOf(low)) : Number(unitsOf(high)) / Number(unitsOf(low));
+  if (asked > ratioMax) {
+    errors.push(invalid(at, text, `ratio ${text} is greater than max/min = ${ratioMax.toFixed(6)}`));
   }
   return errors;
 }
 
-/** How the bounds of one resource stand to each other. */
+/** Checks that the min, max and default values of one resource are consistent. */
 function validateOrder(name: string, limit: LimitRangeItem, path: string): FieldError[] {
   const ofPod = limit.type === 'Pod';
   const min = limit.min?.[name];
   const max = limit.max?.[name];
-  const usual = ofPod ? undefined : limit.default?.[name];
+  const defaultLimit = ofPod ? undefined : limit.default?.[name];
   const request = ofPod ? undefined : limit.defaultRequest?.[name];
   const errors: FieldError[] = [];
   const refuse = (list: List, value: string | undefined, why: string): void =>
@@ -67,14 +67,20 @@ function validateOrder(name: string, limit: LimitRangeItem, path: string): Field
   if (isMore(request, max)) {
     refuse('defaultRequest', request, `default request value ${request} is greater than max value ${max}`);
   }
-  if (isMore(request, usual)) {
-    refuse('defaultRequest', request, `default request value ${request} is greater than default limit value ${usual}`);
+  if (isMore(request, defaultLimit)) {
+    refuse(
+      'defaultRequest',
+      request,
+      `default request value ${request} is greater than default limit value ${defaultLimit}`,
+    );
   }
-  if (isMore(min, usual)) refuse('default', min, `min value ${min} is greater than default value ${usual}`);
-  if (isMore(usual, max)) refuse('default', max, `default value ${usual} is greater than max value ${max}`);
+  if (isMore(min, defaultLimit))
+    refuse('default', min, `min value ${min} is greater than default value ${defaultLimit}`);
+  if (isMore(defaultLimit, max))
+    refuse('default', max, `default value ${defaultLimit} is greater than max value ${max}`);
   errors.push(...validateRatio(name, limit, path));
-  if (!mayOvercommit(name) && (isMore(usual, request) || isMore(request, usual))) {
-    const why = `default value ${usual} must equal to defaultRequest value ${request} in ${name}`;
+  if (!mayOvercommit(name) && (isMore(defaultLimit, request) || isMore(request, defaultLimit))) {
+    const why = `default value ${defaultLimit} must equal to defaultRequest value ${request} in ${name}`;
     refuse('defaultRequest', request, why);
   }
   return errors;
@@ -121,15 +127,15 @@ function fillIn(to: Quantities, from: Quantities | undefined): void {
   for (const [name, value] of Object.entries(from ?? {})) if (!Object.hasOwn(to, name)) setOwn(to, name, value);
 }
 
-/** For containers: `max` is the default of `default`, which is the default of `defaultRequest`, and then `min`. */
+/** For containers: `default` falls back to `max`, and `defaultRequest` falls back to `default`, then to `min`. */
 function limitRangeItemDefaults(limit: LimitRangeItem): void {
   if (limit.type !== 'Container') return;
-  const usual: Quantities = { ...limit.default };
-  fillIn(usual, limit.max);
+  const defaultLimit: Quantities = { ...limit.default };
+  fillIn(defaultLimit, limit.max);
   const request: Quantities = { ...limit.defaultRequest };
-  fillIn(request, usual);
+  fillIn(request, defaultLimit);
   fillIn(request, limit.min);
-  if (Object.keys(usual).length > 0) limit.default = usual;
+  if (Object.keys(defaultLimit).length > 0) limit.default = defaultLimit;
   if (Object.keys(request).length > 0) limit.defaultRequest = request;
 }
 
@@ -141,7 +147,7 @@ export const limitRange = kind<LimitRange>({
   validate: validateLimitRange,
   validateUpdate: validateLimitRange,
   partDefaults: { LimitRangeItem: limitRangeItemDefaults },
-  /** The only kind that may come without any name: its uid serves as one. */
+  /** LimitRange is the only kind that may be created without a name. Its UID then becomes the name. */
   prepareForCreate(object) {
     const { name, generateName } = object.metadata ?? {};
     if (!name && !generateName) object.metadata = { ...object.metadata, name: object.metadata?.uid };

@@ -14,11 +14,11 @@ const validateNamespace = (namespace: Namespace): FieldError[] => [
 function validateNamespaceStatusUpdate(namespace: Namespace, old: Namespace): FieldError[] {
   const errors = validateObjectMetaUpdate(namespace.metadata, old.metadata);
   const phase = namespace.status?.phase ?? '';
-  const going = Boolean(namespace.metadata?.deletionTimestamp);
-  if (!going && phase !== 'Active') {
+  const isDeleting = Boolean(namespace.metadata?.deletionTimestamp);
+  if (!isDeleting && phase !== 'Active') {
     errors.push(invalid('status.Phase', phase, "may only be 'Active' if `deletionTimestamp` is empty"));
   }
-  if (going && phase !== 'Terminating') {
+  if (isDeleting && phase !== 'Terminating') {
     errors.push(invalid('status.Phase', phase, "may only be 'Terminating' if `deletionTimestamp` is not empty"));
   }
   return errors;
@@ -32,7 +32,10 @@ const validateNamespaceFinalize = (namespace: Namespace, old: Namespace): FieldE
 
 const namespaceFinalizer = 'kubernetes';
 
-/** Every namespace can be selected by its name. Its finalizer is set when it is created, not on every read. */
+/**
+ * Adds a label with the namespace's name, so that selectors can match it.
+ * The finalizer is set on create, not on every read.
+ */
 function namespaceDefaults(namespace: Namespace): void {
   const meta = namespace.metadata;
   if (!meta?.name) return;
@@ -54,7 +57,7 @@ export const namespace = kind<Namespace>({
   defaults: namespaceDefaults,
   partDefaults: { NamespaceStatus: namespaceStatusDefaults },
   prepareForCreate(object) {
-    // defaults ran before `generateName` became a name
+    // defaulting ran before the name was generated from `generateName`
     namespaceDefaults(object);
     object.status = { phase: 'Active' };
     const finalizers = object.spec?.finalizers ?? [];
@@ -63,7 +66,7 @@ export const namespace = kind<Namespace>({
   },
   prepareForUpdate(object, old) {
     object.status = old.status;
-    // Only /finalize changes them.
+    // Only /finalize changes `spec.finalizers`.
     object.spec = old.spec;
   },
   resetFields: { finalize: ['status'] },

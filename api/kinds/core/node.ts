@@ -23,7 +23,7 @@ function validateNode(node: Node): FieldError[] {
   const at = 'spec.podCIDRs';
   const errors = [
     ...validateObjectMeta(node.metadata, false, nameIsDnsSubdomain),
-    // a real server reports taints below metadata, too
+    // a real server also reports taint errors under `metadata`
     ...validateTaints(node.spec?.taints, 'metadata.taints'),
     ...validateStatusResources(node),
     ...each(cidrs, at, (cidr, cidrAt) => validateCidr(cidr, cidrAt)),
@@ -93,7 +93,7 @@ function nodeStatusDefaults(status: NodeStatus): void {
   if (status.allocatable === undefined && status.capacity !== undefined) status.allocatable = { ...status.capacity };
 }
 
-/** `podCIDR` is the first of `podCIDRs`; where they differ, the older field counts. */
+/** `podCIDR` is the first of `podCIDRs`; if they differ, `podCIDR` wins. */
 function nodeSpecDefaults(spec: NodeSpec): void {
   if (spec.podCIDR && spec.podCIDRs?.[0] !== spec.podCIDR) spec.podCIDRs = [spec.podCIDR];
   if (spec.podCIDRs?.[0]) spec.podCIDR = spec.podCIDRs[0];
@@ -109,7 +109,7 @@ export const node = kind<Node>({
   validateUpdate: validateNodeUpdate,
   validateStatusUpdate: validateNodeUpdate,
   partDefaults: { NodeSpec: nodeSpecDefaults, NodeStatus: nodeStatusDefaults },
-  /** Keeps pods away until the node is ready (admission plugin TaintNodesByCondition). */
+  /** Taints the node so that no pods are scheduled until it is ready (admission plugin TaintNodesByCondition). */
   prepareForCreate(object) {
     const taints = object.spec?.taints ?? [];
     const has = taints.some(({ key, effect }) => key === notReady.key && effect === notReady.effect);

@@ -26,7 +26,7 @@ const validateClaim = (claim: PersistentVolumeClaim): FieldError[] => [
   ...validateClaimSpec(claim.spec ?? {}, 'spec'),
 ];
 
-/** Both versions with equal values in all fields that may change. Any difference that is left is forbidden. */
+/** Returns the new and old specs with all mutable fields made equal. Any remaining difference is forbidden. */
 function withoutAllowedChanges(
   claim: PersistentVolumeClaim,
   old: PersistentVolumeClaim,
@@ -99,7 +99,7 @@ function validateResourceKey(name: string, path: string): FieldError[] {
   return [notSupported(path, name, ['storage'])];
 }
 
-const basic = (text: string, path: string): FieldError[] => {
+const validateBasicQuantity = (text: string, path: string): FieldError[] => {
   const quantity = parseQuantity(text);
   return quantity.nano < 0n ? [invalid(path, unitsOf(quantity), 'must be a valid resource quantity')] : [];
 };
@@ -109,7 +109,7 @@ function validateClaimStatusUpdate(claim: PersistentVolumeClaim, old: Persistent
   const errors = validateObjectMetaUpdate(claim.metadata, old.metadata);
   if (!claim.spec?.accessModes?.length) errors.push(required('Spec.accessModes'));
   for (const [name, value] of Object.entries(status?.capacity ?? {})) {
-    errors.push(...basic(value, `status.capacity[${name}]`));
+    errors.push(...validateBasicQuantity(value, `status.capacity[${name}]`));
   }
   for (const [name, state] of Object.entries(status?.allocatedResourceStatuses ?? {})) {
     const at = 'status.allocatedResourceStatuses';
@@ -119,7 +119,7 @@ function validateClaimStatusUpdate(claim: PersistentVolumeClaim, old: Persistent
   for (const [name, value] of Object.entries(status?.allocatedResources ?? {})) {
     const at = 'status.allocatedResources';
     const wrong = validateResourceKey(name, at);
-    errors.push(...(wrong.length > 0 ? wrong : basic(value, `${at}[${name}]`)));
+    errors.push(...(wrong.length > 0 ? wrong : validateBasicQuantity(value, `${at}[${name}]`)));
   }
   return errors;
 }
@@ -127,10 +127,10 @@ function validateClaimStatusUpdate(claim: PersistentVolumeClaim, old: Persistent
 const specOf = (object: PersistentVolumeClaim): PersistentVolumeClaimSpec | undefined => object.spec;
 
 /**
- * Keeps the two fields for a source equal. The older one takes claims and snapshots only, others are dropped. Sources
- * in other namespaces (an alpha feature) are dropped, too.
+ * Keeps `dataSource` and `dataSourceRef` in sync. `dataSource` accepts only claims and snapshots; other kinds are
+ * dropped. Sources in other namespaces (an alpha feature) are dropped, too.
  */
-function settleDataSources(spec: PersistentVolumeClaimSpec | undefined, old?: PersistentVolumeClaimSpec): void {
+function normalizeDataSources(spec: PersistentVolumeClaimSpec | undefined, old?: PersistentVolumeClaimSpec): void {
   if (spec === undefined) return;
   if (spec.dataSourceRef?.namespace && !old?.dataSourceRef) delete spec.dataSourceRef;
   const hadSource = old?.dataSource !== undefined || old?.dataSourceRef !== undefined;
@@ -163,10 +163,10 @@ export const persistentVolumeClaim = kind<PersistentVolumeClaim>({
   defaults: claimDefaults,
   prepareForCreate(object) {
     object.status = { phase: 'Pending' };
-    settleDataSources(specOf(object));
+    normalizeDataSources(specOf(object));
   },
   prepareForUpdate(object, old) {
-    settleDataSources(specOf(object), specOf(old));
+    normalizeDataSources(specOf(object), specOf(old));
   },
   columns: {
     cells: (object, nowMs) => {

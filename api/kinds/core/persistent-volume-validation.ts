@@ -23,7 +23,7 @@ type SourceChecks = { [K in SourceName]: (source: Source<K>, path: string, name:
 /** In the order in which a real server checks them. */
 const sourceChecks: SourceChecks = {
   hostPath: sources.validateHostPath,
-  // a real server reports it by another name
+  // a real server uses a different field name in errors
   gcePersistentDisk: (source) => sources.validateGcePersistentDisk(source, 'spec.persistentDisk'),
   awsElasticBlockStore: sources.validateAwsElasticBlockStore,
   glusterfs: (source, path) => {
@@ -152,7 +152,7 @@ export const validatePersistentVolume = (volume: PersistentVolume): FieldError[]
   ...validateMountOptions(volume),
 ];
 
-/** A CSI volume may get the secret of its expansion later. */
+/** Returns the volume source for comparison. An update may add `controllerExpandSecretRef` to a CSI volume. */
 function sourceOf(spec: PersistentVolumeSpec, old: PersistentVolumeSpec): Record<string, unknown> {
   const source: Record<string, unknown> = {};
   for (const key of sourceNames) if (spec[key] !== undefined) source[key] = spec[key];

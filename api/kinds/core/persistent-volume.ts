@@ -32,7 +32,7 @@ export const persistentVolume = kind<PersistentVolume>({
   prepareForCreate(object) {
     object.status = { phase: 'Pending', lastPhaseTransitionTime: object.metadata?.creationTimestamp };
   },
-  /** The time of a new phase is the current one, unless the client sets it. */
+  /** On a phase change, sets the transition time to now, unless the client sets it. */
   prepareForStatusUpdate(object, old, { nowMs }) {
     const status = (object.status ??= {});
     const before = old.status ?? {};

@@ -8,7 +8,7 @@ interface Tally {
   reason: string;
   ready: number;
   restarts: number;
-  /** when the latest restart's container had ended; '' for none */
+  /** when the most recently restarted container last exited; '' if none has restarted */
   lastRestart: string;
 }
 
@@ -72,7 +72,7 @@ function tallyContainers(pod: Pod, tally: Tally): void {
       tally.ready++;
     }
   }
-  // One container is done while others run on: the pod as a whole still runs.
+  // If one container has completed but others are running, the pod is still running.
   if (tally.reason === 'Completed' && running) tally.reason = conditionIsTrue(pod, 'Ready') ? 'Running' : 'NotReady';
 }
 

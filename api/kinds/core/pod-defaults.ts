@@ -46,12 +46,12 @@ function podSpecDefaults(spec: PodSpec): void {
   spec.securityContext ??= {};
   spec.terminationGracePeriodSeconds ??= 30;
   spec.schedulerName ||= 'default-scheduler';
-  // the field's old name has the same value
+  // keep the deprecated alias `serviceAccount` in sync
   if (spec.serviceAccountName) spec.serviceAccount = spec.serviceAccountName;
   else if (spec.serviceAccount) spec.serviceAccountName = spec.serviceAccount;
 }
 
-/** `podIP` is the first of `podIPs`; where they differ, the older field counts. */
+/** `podIP` is the first of `podIPs`; if they differ, `podIP` wins. */
 function podStatusDefaults(status: PodStatus): void {
   if (status.podIP && status.podIPs?.[0]?.ip !== status.podIP) status.podIPs = [{ ip: status.podIP }];
   if (status.podIPs?.[0]?.ip) status.podIP = status.podIPs[0].ip;
@@ -79,7 +79,7 @@ function objectFieldDefaults(selector: ObjectFieldSelector): void {
   selector.apiVersion ||= 'v1';
 }
 
-/** A volume that names no source is an empty directory. */
+/** A volume without a source defaults to `emptyDir`. */
 function volumeDefaults(volume: Volume): void {
   if (Object.keys(volume).every((key) => key === 'name')) volume.emptyDir = {};
   if (volume.image !== undefined) {
@@ -107,7 +107,10 @@ function claimSpecDefaults(spec: PersistentVolumeClaimSpec): void {
   spec.volumeMode ??= 'Filesystem';
 }
 
-/** Types that pods consist of, wherever they stand: also in the templates of other kinds. */
+/**
+ * Defaults for the types nested in a pod.
+ * They apply wherever these types appear, including the templates of other kinds.
+ */
 export const podPartDefaults = {
   PodSpec: podSpecDefaults,
   PodStatus: podStatusDefaults,

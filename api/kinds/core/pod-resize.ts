@@ -34,7 +34,7 @@ function validateRemoved(now: Container | undefined, before: Container, path: st
     .map((key) => forbidden(`${path}.${key}`, `resource ${key} cannot be removed`));
 }
 
-/** The container with the old CPU and memory. Any difference that is left is forbidden. */
+/** Returns the new resources with the old CPU and memory values. Any remaining difference is forbidden. */
 function withoutAllowed(
   now: ResourceRequirements | undefined,
   before: ResourceRequirements | undefined,
@@ -54,10 +54,10 @@ const sameContainer = (now: Container, before: Container): boolean => {
 
 function validateContainers(spec: PodSpec, old: PodSpec): FieldError[] {
   const errors: FieldError[] = [];
-  const starting = spec.initContainers ?? [];
-  const startingBefore = old.initContainers ?? [];
-  for (const [i, before] of startingBefore.entries()) {
-    errors.push(...validateRemoved(starting[i], before, `spec.initContainers[${i}].resources`));
+  const initNow = spec.initContainers ?? [];
+  const initBefore = old.initContainers ?? [];
+  for (const [i, before] of initBefore.entries()) {
+    errors.push(...validateRemoved(initNow[i], before, `spec.initContainers[${i}].resources`));
   }
   for (const [i, before] of old.containers.entries()) {
     errors.push(...validateRemoved(spec.containers[i], before, `spec.containers[${i}].resources`));
@@ -65,8 +65,8 @@ function validateContainers(spec: PodSpec, old: PodSpec): FieldError[] {
   for (const [i, now] of spec.containers.entries()) {
     if (!sameContainer(now, old.containers[i] as Container)) errors.push(forbidden('spec', onlyCpuAndMemory));
   }
-  for (const [i, now] of starting.entries()) {
-    const before = startingBefore[i] as Container;
+  for (const [i, now] of initNow.entries()) {
+    const before = initBefore[i] as Container;
     if (semanticEqual(now, before)) continue;
     const refuse = (why: string): void => void errors.push(forbidden(`spec.initContainers[${i}]`, why));
     if (!sameContainer(now, before)) refuse('only cpu and memory resources for init or sidecar containers are mutable');

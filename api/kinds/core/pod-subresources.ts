@@ -5,7 +5,7 @@ import type { WriteContext } from '../write-context.ts';
 
 const specOf = ({ spec }: Pod): PodSpec => spec ?? ({} as PodSpec);
 
-/** `/ephemeralcontainers` takes only these containers from the body. */
+/** `/ephemeralcontainers` takes only the ephemeral containers from the body. */
 export function takeEphemeralContainers(object: Pod, old: Pod): void {
   const { ephemeralContainers } = specOf(object);
   const { ephemeralContainers: _, ...others } = specOf(old);
@@ -13,7 +13,10 @@ export function takeEphemeralContainers(object: Pod, old: Pod): void {
   keepMetadata(object, old);
 }
 
-/** The old containers with new resources. If the containers are not the same, validation refuses them. */
+/**
+ * Returns the old containers with the new resources.
+ * If the names differ, it returns the new containers, which validation then refuses.
+ */
 function withResources(now: Container[] | undefined, before: Container[] | undefined): Container[] | undefined {
   if (now === undefined || before === undefined) return now;
   if (now.some(({ name }, i) => before[i]?.name !== name)) return now;
@@ -34,8 +37,8 @@ export function takeResources(object: Pod, old: Pod, { features }: WriteContext)
     length(spec.initContainers) === length(before.initContainers);
   if (sameLength) {
     const next: PodSpec = { ...before, containers: withResources(spec.containers, before.containers) ?? [] };
-    const starting = withResources(spec.initContainers, before.initContainers);
-    if (starting !== undefined) next.initContainers = starting;
+    const resizedInit = withResources(spec.initContainers, before.initContainers);
+    if (resizedInit !== undefined) next.initContainers = resizedInit;
     const resources = spec.resources ?? before.resources;
     if (resources !== undefined) next.resources = { ...resources };
     if (features.has('PodLevelResourcesFixDefaulting')) defaultPodLevelResources(next, true);

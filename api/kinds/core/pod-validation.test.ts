@@ -7,7 +7,7 @@ import { validateUpdate } from '../validate.ts';
 const pod = gvkOf('Pod');
 const container = (fields: Json): Json => podWith({ containers: [{ name: 'c', image: 'i', ...fields }] });
 
-void t.test('new pods: errors of each field', (t) => {
+void t.test('validation of a new pod reports each invalid field', (t) => {
   const cases: [name: string, object: Json, errors: string[]][] = [
     ['fine', podWith({}), []],
     ['no image', podWith({ containers: [{ name: 'c' }] }), ['spec.containers[0].image: Required value']],
@@ -128,7 +128,7 @@ void t.test('new pods: errors of each field', (t) => {
   t.end();
 });
 
-void t.test('updates of pods can change few fields', (t) => {
+void t.test('a pod update can change only a few fields', (t) => {
   const old = podWith({ tolerations: [{ key: 'a', operator: 'Exists' }] });
   const changed = (change: (spec: Json) => void): string[] => {
     const now = clone(old);

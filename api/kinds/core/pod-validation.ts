@@ -61,7 +61,9 @@ export function validatePodCreate(pod: Pod): FieldError[] {
   ];
 }
 
-/** An update compares the metadata with the old ones, but checks all annotations again. */
+/**
+ * Drops metadata errors except for annotations. An update validates the rest of the metadata against the old object.
+ */
 const withoutMetadata = (errors: readonly FieldError[]): FieldError[] =>
   errors.filter(({ field }) => !/^metadata\.(?!annotations\[)/.test(field));
 
@@ -86,7 +88,7 @@ function validateDeadline(spec: PodSpec, old: PodSpec): FieldError[] {
   return [invalid(at, now, 'must be less than or equal to previous value')];
 }
 
-/** Tolerations may be added, and their seconds changed; nothing else. */
+/** An update may only add tolerations or change their `tolerationSeconds`. */
 function validateAddedTolerations(spec: PodSpec, old: PodSpec): FieldError[] {
   const at = 'spec.tolerations';
   const kept = (old.tolerations ?? []).every((before) =>
@@ -106,7 +108,7 @@ function validateRemovedGates(spec: PodSpec, old: PodSpec): FieldError[] {
   );
 }
 
-/** An update may append requirements, and change none. */
+/** An update may append requirements, but not change existing ones. */
 function onlyAdds(now: NodeSelectorTerm | undefined, before: NodeSelectorTerm): boolean {
   const lists = ['matchExpressions', 'matchFields'] as const;
   if (lists.every((key) => !before[key]?.length)) return lists.every((key) => !now?.[key]?.length);
@@ -138,7 +140,7 @@ function validateNarrowing(spec: PodSpec, old: PodSpec): FieldError[] {
   return errors;
 }
 
-/** The new spec with the old values of all fields that may change. Any difference that is left is forbidden. */
+/** Returns the new spec with all mutable fields reset to their old values. Any remaining difference is forbidden. */
 function withoutAllowedChanges(spec: PodSpec, old: PodSpec): PodSpec {
   const same = clone(spec);
   for (const [list, before] of [
@@ -153,7 +155,7 @@ function withoutAllowedChanges(spec: PodSpec, old: PodSpec): PodSpec {
   if ((old.terminationGracePeriodSeconds ?? 0) < 0 && same.terminationGracePeriodSeconds === 1) {
     same.terminationGracePeriodSeconds = old.terminationGracePeriodSeconds;
   }
-  // while scheduling gates hold it back
+  // the node selector and node affinity are mutable while the pod has scheduling gates
   if (old.schedulingGates?.length) {
     same.nodeSelector = old.nodeSelector;
     const { nodeAffinity: _, ...others } = same.affinity ?? {};
@@ -163,7 +165,7 @@ function withoutAllowedChanges(spec: PodSpec, old: PodSpec): PodSpec {
   return same;
 }
 
-/** First field that differs, as a hint: a real server prints a diff of the whole spec here. */
+/** Returns the path of the first field that differs, as a hint. A real server prints a diff of the whole spec here. */
 function firstDifference(a: unknown, b: unknown, path = 'spec'): string {
   if (a === null || b === null || typeof a !== 'object' || typeof b !== 'object') return path;
   const left = a as Record<string, unknown>;
@@ -260,7 +262,7 @@ function validateTransitions(
   });
 }
 
-const ownConditions = new Set(['PodScheduled', 'Ready', 'Initialized']);
+const builtInConditions = new Set(['PodScheduled', 'Ready', 'Initialized']);
 
 export function validatePodStatusUpdate(pod: Pod, oldPod: Pod): FieldError[] {
   const status = pod.status ?? {};
@@ -268,7 +270,7 @@ export function validatePodStatusUpdate(pod: Pod, oldPod: Pod): FieldError[] {
   const errors = [
     ...validateObjectMetaUpdate(pod.metadata, oldPod.metadata),
     ...each(status.conditions, 'status.conditions', (condition, at) =>
-      ownConditions.has(condition.type) ? [] : qualifiedName(`${at}.Type`, condition.type),
+      builtInConditions.has(condition.type) ? [] : qualifiedName(`${at}.Type`, condition.type),
     ),
     ...forbiddenIf(
       (pod.spec?.nodeName ?? '') !== (oldPod.spec?.nodeName ?? ''),

@@ -25,11 +25,11 @@ import {
 const finished = new Set(['Succeeded', 'Failed']);
 const graceSecondsDefault = 30;
 
-/** A pod without a node, or one that has ended, is removed at once. */
+/** A pod without a node, or one that has finished, is removed at once. */
 function graceSecondsOf(pod: Pod, requested: number | undefined): number {
   if (!pod.spec?.nodeName || finished.has(pod.status?.phase ?? '')) return 0;
   const seconds = requested ?? pod.spec.terminationGracePeriodSeconds ?? graceSecondsDefault;
-  // Negative means at once, but the kubelet still has to confirm.
+  // A negative value means immediately, but the kubelet still has to confirm.
   return seconds < 0 ? 1 : seconds;
 }
 
@@ -69,7 +69,7 @@ function mergeLabelKeys({ spec, metadata }: Pod): void {
   }
 }
 
-/** The first status of a pod. It says at once if scheduling gates hold the pod back. */
+/** Returns a pod's initial status, with the SchedulingGated reason if the pod has scheduling gates. */
 function firstStatus(pod: Pod, nowMs: number): PodStatus {
   const status: PodStatus = { phase: 'Pending', qosClass: qosClassOf(pod) };
   if (!pod.spec?.schedulingGates?.length) return status;
@@ -120,7 +120,7 @@ export const pod = kind<Pod>({
   },
   prepareForUpdate(object, old, { features }) {
     object.status = old.status;
-    // clients that do not know pod-level resources leave them out
+    // clients that predate pod-level resources omit them
     const kept = features.has('PodLevelResourcesFixDefaulting') ? old.spec?.resources : undefined;
     if (kept !== undefined && object.spec !== undefined) object.spec.resources ??= kept;
   },
@@ -130,7 +130,7 @@ export const pod = kind<Pod>({
     object.metadata = { ...metadata, ...(deletionTimestamp && { deletionTimestamp }) };
     if (ownerReferences) object.metadata.ownerReferences = ownerReferences;
     const qosClass = old.status?.qosClass;
-    // old kubelets left it out
+    // old kubelets omit `qosClass`
     if (object.status !== undefined && !object.status.qosClass && qosClass !== undefined)
       object.status.qosClass = qosClass;
   },

@@ -21,7 +21,7 @@ const scopes: Readonly<Record<string, readonly string[]>> = {
   CrossNamespacePodAffinity: podResources,
   VolumeAttributesClass: claimResources,
 };
-const opposites = [
+const conflictingScopes = [
   ['BestEffort', 'NotBestEffort'],
   ['Terminating', 'NotTerminating'],
 ] as const;
@@ -42,14 +42,14 @@ const validateQuantities = (list: Quantities, path: string): FieldError[] =>
     ...validateQuantityValue(name, value, `${path}[${name}]`),
   ]);
 
-/** Resources of the quota that cannot be counted in this scope. */
-const misfits = (scope: string, hard: Quantities): string[] =>
+/** Returns the quota's resources that this scope does not support. */
+const unsupportedResources = (scope: string, hard: Quantities): string[] =>
   Object.keys(hard ?? {})
     .sort()
     .filter((name) => isQuotaResource(name) && Object.hasOwn(scopes, scope) && !scopes[scope]?.includes(name));
 
-const hasOpposites = (list: readonly string[]): number =>
-  opposites.filter((pair) => pair.every((scope) => list.includes(scope))).length;
+const countConflicts = (list: readonly string[]): number =>
+  conflictingScopes.filter((pair) => pair.every((scope) => list.includes(scope))).length;
 
 function validateScopes(spec: ResourceQuotaSpec): FieldError[] {
   const list = spec.scopes ?? [];
@@ -57,9 +57,9 @@ function validateScopes(spec: ResourceQuotaSpec): FieldError[] {
   return [
     ...list.flatMap((scope) => [
       ...(Object.hasOwn(scopes, scope) ? [] : [refuse('unsupported scope')]),
-      ...misfits(scope, spec.hard).map(() => refuse('unsupported scope applied to resource')),
+      ...unsupportedResources(scope, spec.hard).map(() => refuse('unsupported scope applied to resource')),
     ]),
-    ...Array.from({ length: hasOpposites(list) }, () => refuse('conflicting scopes')),
+    ...Array.from({ length: countConflicts(list) }, () => refuse('conflicting scopes')),
   ];
 }
 
@@ -89,12 +89,12 @@ function validateScopeSelector(spec: ResourceQuotaSpec): FieldError[] {
     ...(Object.hasOwn(scopes, requirement.scopeName)
       ? []
       : [invalid(`${at}.scopeName`, requirement.scopeName ?? '', 'unsupported scope')]),
-    ...misfits(requirement.scopeName, spec.hard).map(() =>
+    ...unsupportedResources(requirement.scopeName, spec.hard).map(() =>
       invalid(at, spec.scopeSelector, 'unsupported scope applied to resource'),
     ),
     ...validateRequirement(requirement, at),
   ]);
-  const conflicts = hasOpposites(list.map(({ scopeName }) => scopeName));
+  const conflicts = countConflicts(list.map(({ scopeName }) => scopeName));
   // a real server shows the scopes here, not the selector
   return [...errors, ...Array.from({ length: conflicts }, () => invalid(at, spec.scopes, 'conflicting scopes'))];
 }

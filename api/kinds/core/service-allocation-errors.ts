@@ -1,6 +1,6 @@
 import { invalid, type FieldError } from '../../meta/field-error.ts';
 
-/** An allocator's error, in Kubernetes' words. */
+/** Errors for failed allocations, with Kubernetes' messages. */
 export const nodePortTaken = (index: number, port: number): FieldError =>
   invalid(`spec.ports[${index}].nodePort`, port, 'provided port is already allocated');
 export const nodePortOutOfRange = (index: number, port: number, range: string): FieldError =>

@@ -54,7 +54,7 @@ export function validateClusterIps(spec: ServiceSpec, old: ServiceSpec | undefin
   return errors;
 }
 
-/** The first address stays. A second one may be added, and removed if the policy says so. */
+/** The primary entry is immutable. A secondary one may be added, or removed if `ipFamilyPolicy` is `SingleStack`. */
 function validateListUpdate(
   now: readonly string[],
   old: readonly string[],

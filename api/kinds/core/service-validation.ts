@@ -21,7 +21,7 @@ import { validateClusterIps, validateClusterIpsUpdate } from './service-ips.ts';
 const affinityTimeoutMax = 86_400;
 const policies = ['Cluster', 'Local'];
 /** types with a cluster IP */
-const addressed = ['ClusterIP', 'NodePort', 'LoadBalancer'];
+const clusterIpTypes = ['ClusterIP', 'NodePort', 'LoadBalancer'];
 
 const isHeadless = (spec: ServiceSpec): boolean => spec.clusterIPs?.length === 1 && spec.clusterIPs[0] === 'None';
 const isExternal = (spec: ServiceSpec): boolean =>
@@ -149,9 +149,9 @@ function validateTraffic(spec: ServiceSpec): FieldError[] {
   if (!needsHealthCheck(spec)) {
     const why = "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'";
     if (port !== 0) errors.push(invalid('spec.healthCheckNodePort', port, why));
-    // the server allocates one later
+    // if the port is 0, the server allocates one later
   } else if (port !== 0) errors.push(...portNumber('spec.healthCheckNodePort', port));
-  if (spec.internalTrafficPolicy === undefined && addressed.includes(spec.type ?? '')) {
+  if (spec.internalTrafficPolicy === undefined && clusterIpTypes.includes(spec.type ?? '')) {
     errors.push(required('spec.internalTrafficPolicy'));
   }
   return [
@@ -184,7 +184,7 @@ function validateSpec(spec: ServiceSpec, old?: ServiceSpec): FieldError[] {
 
 const specOf = (service: Service): ServiceSpec => service.spec ?? {};
 
-/** After the server has given the service its addresses and ports. */
+/** Runs after the server has allocated the Service's IPs and ports. */
 export const validateService = (service: Service): FieldError[] => [
   ...validateObjectMeta(service.metadata, true, nameIsDnsLabel),
   ...validateSpec(specOf(service)),

@@ -43,7 +43,7 @@ function keepAllocated(service: Service, old: Service): void {
 
 const same = (a: readonly unknown[] | undefined, b: readonly unknown[] | undefined): boolean =>
   (a ?? []).join() === (b ?? []).join();
-const isOpen = ({ spec }: Service): boolean =>
+const isExternallyAccessible = ({ spec }: Service): boolean =>
   spec?.type === 'LoadBalancer' ||
   spec?.type === 'NodePort' ||
   (spec?.type === 'ClusterIP' && (spec.externalIPs?.length ?? 0) > 0);
@@ -74,7 +74,11 @@ function dropUnused(service: Service, old: Service): void {
       if (spec[field] === before[field]) delete spec[field];
     }
   }
-  if (isOpen(old) && !isOpen(service) && spec.externalTrafficPolicy === before.externalTrafficPolicy) {
+  if (
+    isExternallyAccessible(old) &&
+    !isExternallyAccessible(service) &&
+    spec.externalTrafficPolicy === before.externalTrafficPolicy
+  ) {
     delete spec.externalTrafficPolicy;
   }
   if (spec.type === 'ExternalName') delete spec.internalTrafficPolicy;
@@ -103,10 +107,10 @@ const servicePorts = (service: Service): string =>
     .map((p) => (p.nodePort ? `${p.port}:${p.nodePort}/${p.protocol ?? ''}` : `${p.port}/${p.protocol ?? ''}`))
     .join(',');
 
-/** of ClientIP affinity */
+/** the default timeout of ClientIP session affinity */
 const affinityTimeoutSeconds = 10_800;
 
-/** Cluster IPs and node ports are no defaults: the server allocates them. */
+/** Cluster IPs and node ports are not defaulted: the server allocates them. */
 function serviceDefaults(service: Service): void {
   const spec = service.spec;
   if (spec === undefined) return;

@@ -129,14 +129,14 @@ const validateEndpointSliceUpdate = (slice: EndpointSlice, old: EndpointSlice): 
   ...validateImmutable(slice.addressType, old.addressType, 'addressType', null),
 ];
 
-/** Drops a field of an older version. `nodeName` has replaced it. */
+/** Drops `deprecatedTopology`, which `nodeName` has replaced. */
 function dropTopology(object: EndpointSlice, old?: EndpointSlice): void {
   const { endpoints } = object;
   if (old !== undefined && semanticEqual(endpoints, old.endpoints)) return;
   for (const endpoint of endpoints ?? []) delete endpoint.deprecatedTopology;
 }
 
-/** of EndpointSlices */
+/** Sets the defaults of an EndpointSlice's port. */
 function endpointPortDefaults(port: EndpointPort): void {
   port.name ??= '';
   port.protocol ??= 'TCP';

@@ -26,7 +26,7 @@ const renamed = (object: KubeObject, names: ReadonlyMap<string, string>, apiVers
   apiVersion,
 });
 
-/** The newer form leaves out empty reporters. */
+/** events.k8s.io/v1 omits empty reporting fields. */
 function withoutEmptyReporter(object: KubeObject): KubeObject {
   for (const field of ['reportingController', 'reportingInstance']) if (object[field] === '') delete object[field];
   return object;
@@ -45,7 +45,7 @@ export const event = kind<Event>({
     group: '',
     version: 'v1',
     kind: 'Event',
-    // the older form always writes some fields
+    // core/v1 always writes some fields, even if they are empty
     toStored: (object) => normalizeObject(renamed(object, toOlder, 'v1'), { group: '', version: 'v1', kind: 'Event' }),
     fromStored: (object) => withoutEmptyReporter(renamed(object, toNewer, 'events.k8s.io/v1')),
   },

@@ -107,8 +107,8 @@ function validateMandatory({ metadata, spec }: PriorityLevelConfiguration): Fiel
   const exempt = name === 'exempt';
   const own = exempt ? { ...spec, exempt: fixed.exempt } : spec;
   if (semanticEqual(own, fixed)) return [];
-  const apart = exempt ? " except the 'spec.exempt' field" : '';
-  return [invalid('spec', spec, `spec of '${name}'${apart} must equal the fixed value`)];
+  const exceptionText = exempt ? " except the 'spec.exempt' field" : '';
+  return [invalid('spec', spec, `spec of '${name}'${exceptionText} must equal the fixed value`)];
 }
 
 function validatePriorityLevel(level: PriorityLevelConfiguration): FieldError[] {

@@ -25,7 +25,7 @@ const versionLabel = regexMessage(
 );
 const notAnApiVersion = `an apiVersion is ${versionLabel} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyVersion')`;
 
-/** `apps.deployments`: the resource has no dot, the group may have some. */
+/** Checks a name such as `apps.deployments`. The group may contain dots; the resource may not. */
 export const isStorageVersionName: NameCheck = (name) => {
   const dot = name.lastIndexOf('.');
   if (dot < 0) return ['name must be in the form of <group>.<resource>'];

@@ -33,7 +33,7 @@ function validatePort({ protocol, port, endPort }: NetworkPolicyPort, at: string
   return errors;
 }
 
-/** `known`: blocks of the old version, which stay valid */
+/** `known` holds the CIDRs of the old object, which stay valid. */
 function validateBlock(block: IPBlock, at: string, known: readonly string[]): FieldError[] {
   if (!block.cidr) return [required(`${at}.cidr`)];
   const errors = validateCidr(block.cidr, `${at}.cidr`, known);
@@ -61,7 +61,7 @@ function validatePeer(peer: NetworkPolicyPeer, at: string, known: readonly strin
   return errors;
 }
 
-/** All blocks of a policy. An update may keep those that newer rules refuse. */
+/** Returns all CIDRs of a policy. An update may keep those that stricter validation now refuses. */
 function blocksOf(policy: NetworkPolicy | undefined): string[] {
   const peers = [
     ...(policy?.spec?.ingress ?? []).flatMap(({ from }) => from ?? []),

@@ -67,7 +67,7 @@ void t.test('Ingress: errors equal those of a real server', (t) => {
   t.end();
 });
 
-void t.test('IngressClass: the controller is a path below a domain and cannot change', (t) => {
+void t.test('IngressClass: the controller is a domain-prefixed path and cannot change', (t) => {
   t.strictSame(clusterTexts('IngressClass', { spec: { controller: 'acme.io/foo' } }), []);
   t.strictSame(clusterTexts('IngressClass', { spec: { controller: 'foo' } }), [
     'spec.controller: Invalid value: "foo": must be a domain-prefixed path (such as "acme.io/foo")',
@@ -132,7 +132,7 @@ const cidrs: [cidrs: string[], errors: string[]][] = [
   ],
 ];
 
-void t.test('ServiceCIDR: one range a family, in canonical form; an update can add the second', (t) => {
+void t.test('ServiceCIDR: one CIDR per IP family, in canonical form; an update can add the second', (t) => {
   for (const [spec, errors] of cidrs) t.strictSame(clusterTexts('ServiceCIDR', { spec: { cidrs: spec } }), errors);
   const cidr = (...list: string[]) => ({ metadata: { name: 'x', resourceVersion: '1' }, spec: { cidrs: list } });
   const update = (after: KubeObject, before: KubeObject): string[] =>

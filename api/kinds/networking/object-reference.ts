@@ -5,7 +5,7 @@ import { dnsSubdomain, pathSegment } from '../../validation/field-checks.ts';
 export function validateObjectReference(reference: TypedLocalObjectReference, path: string): FieldError[] {
   const { apiGroup } = reference;
   return [
-    ...(typeof apiGroup === 'string' ? dnsSubdomain(`${path}.apiGroup`, apiGroup) : []), // null is none, too
+    ...(typeof apiGroup === 'string' ? dnsSubdomain(`${path}.apiGroup`, apiGroup) : []), // null also means unset
     ...pathSegment(`${path}.kind`, reference.kind),
     ...pathSegment(`${path}.name`, reference.name),
   ];

@@ -10,7 +10,7 @@ import { kind } from '../kind.ts';
 
 const unhealthyPolicies = ['AlwaysAllow', 'IfHealthyBudget'];
 
-function share(path: string, value: number | string | undefined): FieldError[] {
+function validateIntOrPercent(path: string, value: number | string | undefined): FieldError[] {
   if (value === undefined) return [];
   const errors = intOrPercent(path, value);
   return (percentOf(value) ?? 0) > 100 ? [...errors, invalid(path, value, 'must not be greater than 100%')] : errors;
@@ -28,8 +28,8 @@ function validateSpec(spec: PodDisruptionBudgetSpec): FieldError[] {
   const both = minAvailable !== undefined && maxUnavailable !== undefined;
   return [
     ...(both ? [invalid('spec', shown(spec), 'minAvailable and maxUnavailable cannot be both set')] : []),
-    ...share('spec.minAvailable', minAvailable),
-    ...share('spec.maxUnavailable', maxUnavailable),
+    ...validateIntOrPercent('spec.minAvailable', minAvailable),
+    ...validateIntOrPercent('spec.maxUnavailable', maxUnavailable),
     ...validateLabelSelector(spec.selector, 'spec.selector'),
     ...(policy === undefined || unhealthyPolicies.includes(policy)
       ? []

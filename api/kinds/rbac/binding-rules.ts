@@ -8,7 +8,7 @@ import type { ClusterRoleBinding, RoleBinding, Subject } from '../../types/rbac-
 
 const rbacGroup = 'rbac.authorization.k8s.io';
 
-/** All roles are in this group. */
+/** Defaults `roleRef.apiGroup` to the RBAC group, which all roles belong to. */
 export function bindingDefaults(binding: RoleBinding | ClusterRoleBinding): void {
   if (binding.roleRef && !binding.roleRef.apiGroup) binding.roleRef.apiGroup = rbacGroup;
 }
@@ -52,7 +52,7 @@ function validateSubject(subject: Subject, namespaced: boolean, path: string): F
 export const validateSubjects = (subjects: readonly Subject[] | undefined, namespaced: boolean): FieldError[] =>
   (subjects ?? []).flatMap((subject, index) => validateSubject(subject, namespaced, `subjects[${index}]`));
 
-/** A binding keeps its role: clients must delete it and create another one. */
+/** `roleRef` is immutable. To change it, clients must delete and recreate the binding. */
 export function validateSameRole(
   binding: RoleBinding | ClusterRoleBinding,
   old: RoleBinding | ClusterRoleBinding,
@@ -69,7 +69,7 @@ const subjectNames = (subjects: readonly Subject[] | undefined, kind: string): s
     .map((s) => (kind === 'ServiceAccount' ? `${s.namespace ?? ''}/${s.name}` : s.name))
     .join(', ');
 
-/** `kind`: as the descriptions of the columns name it */
+/** `kind` is the name that appears in the column descriptions. */
 export const bindingColumns = (
   kind: 'roleBinding' | 'clusterRoleBinding',
 ): Columns<RoleBinding | ClusterRoleBinding> => ({

@@ -16,7 +16,7 @@ const cases: { name: string; kind: string; object: KubeObject; errors: string[] 
   { name: 'a name with colons', kind: 'ClusterRole', object: cluster({ rules: [rule({})] }), errors: [] },
   { name: 'no rules at all', kind: 'ClusterRole', object: cluster({}), errors: [] },
   {
-    name: 'a name that is no path segment',
+    name: 'a name that is not a path segment',
     kind: 'ClusterRole',
     object: { metadata: { name: 'a/b' } },
     errors: [`metadata.name: Invalid value: "a/b": may not contain '/'`],

@@ -1,4 +1,4 @@
-/** Claims of devices, their templates, and the classes they name. */
+/** Validation shared by ResourceClaims, ResourceClaimTemplates and DeviceClasses. */
 import { isObject } from '../../meta/clone.ts';
 import {
   duplicate,
@@ -33,7 +33,7 @@ const effects = ['NoExecute', 'NoSchedule', 'None'];
 const notARequest =
   "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'";
 
-/** Errors of a list: too many items, invalid items, duplicates. */
+/** Validates a list: reports too many items, invalid items and duplicates. */
 export function listOf<T>(
   items: readonly T[] | undefined,
   path: string,
@@ -81,7 +81,7 @@ export function validateDeviceToleration(toleration: DeviceToleration, path: str
   return errors;
 }
 
-/** Validates the fields that a request and its alternatives share. */
+/** Validates the fields that a request and its subrequests share. */
 function validateWanted(request: ExactDeviceRequest | DeviceSubRequest, path: string): FieldError[] {
   const { allocationMode: mode = '', count = 0 } = request;
   const errors = [
@@ -113,7 +113,7 @@ function validateRequest(request: DeviceRequest, path: string): FieldError[] {
   return [...errors, ...listOf(firstAvailable, `${path}.firstAvailable`, firstAvailableMax, check, ({ name: n }) => n)];
 }
 
-/** `request` and `request/alternative` */
+/** Returns all names of the form `request` and `request/subrequest`. */
 export function requestNames(claim: DeviceClaim | undefined): ReadonlySet<string> {
   const requests = claim?.requests ?? [];
   return new Set(

@@ -50,7 +50,7 @@ export const deviceTaintRule = kind<DeviceTaintRule>({
     object.status = {};
     if (object.spec?.taint) object.spec.taint.timeAdded ??= rfc3339(nowMs);
   },
-  // tolerations for a time count from the last change of the effect
+  // `tolerationSeconds` counts from the last change of the effect
   prepareForUpdate(object, old, { nowMs }) {
     const taint = object.spec?.taint;
     const before = old.spec?.taint;

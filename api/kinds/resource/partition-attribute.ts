@@ -8,7 +8,7 @@ const identifier = '[A-Za-z_][A-Za-z0-9_]*';
 const domainBytesMax = 63;
 const idBytesMax = 32;
 
-/** Drivers may leave out their own domain in the names of attributes. */
+/** Drivers may omit their own domain from attribute names. */
 export const namedAttribute = (driver: string, { attributes }: Device, name: string): DeviceAttribute | undefined =>
   attributes?.[name] ?? (name.startsWith(`${driver}/`) ? attributes?.[name.slice(driver.length + 1)] : undefined);
 
@@ -21,7 +21,7 @@ export function validateIdentifier(id: string, path: string): FieldError[] {
 
 export function validateFullName(name: string, path: string): FieldError[] {
   const parts = name.split('/');
-  // a real server accepts these
+  // a real server accepts names with more than one slash
   if (parts.length > 2) return [];
   const id = parts.pop() ?? '';
   const [domain] = parts;

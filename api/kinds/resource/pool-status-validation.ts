@@ -16,10 +16,10 @@ import { listOf } from './device-claim-validation.ts';
 import { validateFullName } from './partition-attribute.ts';
 
 const poolsMax = 1000;
-/** the most partition types or capacities of a pool */
+/** the maximum number of partition types or capacities per pool */
 export const summaryItemsMax = 32;
 const conditionsMax = 10;
-/** the longest `validationError` */
+/** the maximum length of `validationError` */
 export const errorBytesMax = 256;
 const nameBytesMax = 253;
 
@@ -32,7 +32,7 @@ const requiredCount = (path: string, value: number | undefined): FieldError[] =>
 const driverName = (path: string, name: string | undefined): FieldError[] =>
   name ? named(path, name, isDns1123SubdomainCaseless(name)) : [required(path)];
 
-/** Names of pools are subdomains, separated by slashes. */
+/** A pool name consists of DNS subdomains, separated by slashes. */
 function poolName(path: string, name: string): FieldError[] {
   const parts = name.split('/').flatMap((part, i) => {
     if (part === '') return [invalid(path, name, `segment ${i}: must not be empty`)];
@@ -70,7 +70,7 @@ const validateShareable = (path: string, summary: ShareableSummaryStatus): Field
 const validatePool = (pool: PoolStatus, at: string): FieldError[] => [
   ...driverName(`${at}.driver`, pool.driver),
   ...(pool.poolName ? poolName(`${at}.poolName`, pool.poolName) : [required(`${at}.poolName`)]),
-  // a real server takes 0 for a missing generation, too
+  // a real server also treats generation 0 as missing
   ...(pool.generation ? atLeast(`${at}.generation`, pool.generation, 0) : [required(`${at}.generation`)]),
   ...atLeast(`${at}.resourceSliceCount`, pool.resourceSliceCount, 1),
   ...(['totalDevices', 'allocatedDevices', 'availableDevices', 'unavailableDevices'] as const).flatMap((name) =>
@@ -99,7 +99,7 @@ export function validatePoolQuery(spec: ResourcePoolStatusRequestSpec): FieldErr
   ];
 }
 
-/** The status is written once. */
+/** The status is immutable once it is set. */
 export function validatePoolStatus(request: ResourcePoolStatusRequest, old: ResourcePoolStatusRequest): FieldError[] {
   const { status } = request;
   return [

@@ -80,7 +80,7 @@ const deviceId = ({ driver, pool, device, shareID }: DeviceId): string =>
 const allocatedIds = ({ status }: ResourceClaim): Set<string> =>
   new Set((status?.allocation?.devices?.results ?? []).map(deviceId));
 
-/** Drops what drivers have reported about the devices that an update frees. */
+/** Drops the status entries of devices that an update deallocates. */
 function dropFreedDevices(claim: ResourceClaim, old: ResourceClaim): void {
   if (claim.status?.devices === undefined) return;
   const before = allocatedIds(old);

@@ -13,7 +13,7 @@ const counts: readonly Count[] = ['totalDevices', 'availableDevices', 'allocated
 const sumOf = (pools: readonly PoolStatus[], count: Count): string =>
   String(pools.reduce((sum, pool) => sum + (pool[count] ?? 0), 0));
 
-/** Asks once which devices the pools of a driver have, and how many are free. */
+/** A one-time query for the devices in a driver's pools, and how many of them are free. */
 export const resourcePoolStatusRequest = kind<ResourcePoolStatusRequest>({
   group: 'resource.k8s.io',
   version: 'v1alpha3',

@@ -18,7 +18,7 @@ import { listOf, poolName } from './device-claim-validation.ts';
 import { validateIdentifier, validatePartitionAttribute } from './partition-attribute.ts';
 
 const devicesMax = 128;
-/** where devices have taints or share counters */
+/** the lower limit that applies if any device has taints or consumes counters */
 const richDevicesMax = 64;
 const counterSetsMax = 8;
 const consumedSetsMax = 2;
@@ -93,7 +93,7 @@ const validateCapacity =
   ({ requestPolicy }: DeviceCapacity, path: string): FieldError[] =>
     requestPolicy && !shared ? [forbidden(`${path}.requestPolicy`, 'allowMultipleAllocations must be true')] : [];
 
-/** The fields that name nodes, and their errors. A slice sets exactly one of them. */
+/** Returns the node selection fields that are set, and their errors. A slice sets exactly one of them. */
 function nodeChoice(
   of: ResourceSliceSpec | Device,
   path: string,

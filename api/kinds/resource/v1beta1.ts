@@ -1,12 +1,13 @@
 /**
- * resource.k8s.io/v1beta1: devices have their properties in `basic`, and requests have those of `exactly` themselves.
+ * Converts resource.k8s.io/v1beta1, where devices keep their fields under `basic`, and requests have the fields of
+ * `exactly` inline.
  */
 import type * as V1 from '../../types/resource-v1.ts';
 import type * as Beta from '../../types/resource-v1beta1.ts';
 import { unstableForm, type UnstableForm } from '../unstable-kind.ts';
 import { deviceRequestDefaults } from './resource-claim.ts';
 
-/** Go's zero values, which a request may have or leave out */
+/** Go's zero values, which are equivalent to an omitted field */
 const isZero = (value: unknown): boolean => value === undefined || value === '' || value === 0;
 
 function requestToV1({ name, firstAvailable, ...exactly }: Beta.DeviceRequest): V1.DeviceRequest {
@@ -31,13 +32,13 @@ const claimToBeta = (spec: V1.ResourceClaimSpec = {}): Beta.ResourceClaimSpec =>
   devices: { ...spec.devices, requests: spec.devices?.requests?.map(requestToBeta) },
 });
 
-/** By kind. Classes are the same in both versions. */
+/** Conversions by kind. DeviceClasses are the same in both versions. */
 export const resourceV1beta1: Readonly<Record<string, UnstableForm>> = {
   ResourceClaim: unstableForm<V1.ResourceClaim, Beta.ResourceClaim>({
     toStable: (claim) => ({ ...claim, spec: claimToV1(claim.spec) }),
     toUnstable: (claim) => ({ ...claim, spec: claimToBeta(claim.spec) }),
     partDefaults: {
-      // alternatives have their own defaults
+      // subrequests have their own defaults
       DeviceRequest: (request: Beta.DeviceRequest) => {
         if (request.deviceClassName) deviceRequestDefaults(request);
       },

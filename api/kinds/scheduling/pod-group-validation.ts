@@ -12,7 +12,7 @@ import { dnsSubdomain } from '../../validation/field-checks.ts';
 
 const priorityMax = 1_000_000_000;
 
-/** Errors of a field that never changes: those of a new value, or that of the change. */
+/** Validates an immutable field: checks its value on create, and refuses any change on update. */
 export function validateFixed<T extends object, K extends keyof T & string>(
   object: T,
   old: T | undefined,
@@ -26,7 +26,7 @@ export function validateFixed<T extends object, K extends keyof T & string>(
   return value === undefined || value === null ? [] : validate(value, at);
 }
 
-/** Errors of an object that must have exactly one of two fields. */
+/** Checks that exactly one of the fields in `members` is set. */
 export function validateUnion(value: object | undefined, members: readonly string[], path: string): FieldError[] {
   const fields = (value ?? {}) as Record<string, object | null | undefined>;
   const set = members.filter((name) => {
@@ -66,7 +66,7 @@ function validatePolicy(
 
 type Group = Pick<PodGroupSpec, 'schedulingPolicy' | 'disruptionMode' | 'priorityClassName' | 'priority'>;
 
-/** `old` is the present version of the group; absent for a new one. */
+/** `old` is the stored version of the group; undefined on create. */
 export const validateGroup = (group: Group, old: Group | undefined, path: string): FieldError[] => [
   ...validatePolicy(group.schedulingPolicy, old?.schedulingPolicy, `${path}.schedulingPolicy`),
   ...validateFixed(group, old, 'disruptionMode', path, (mode: DisruptionMode, at) =>

@@ -13,7 +13,7 @@ const systemClasses: Readonly<Record<string, number>> = {
   'system-cluster-critical': 2_000_000_000,
 };
 
-/** The problem with a name that is reserved for the system; '' for the classes that the system creates. */
+/** Returns the error message for a class with a reserved name; '' if it matches a built-in system class. */
 function systemNameError(name: string, { value, globalDefault }: PriorityClass): string {
   const wanted = Object.hasOwn(systemClasses, name) ? systemClasses[name] : undefined;
   if (wanted === undefined) return `${name} is not a known system priority class`;

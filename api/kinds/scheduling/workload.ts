@@ -18,7 +18,7 @@ const validateController = ({ apiGroup, kind: of, name }: TypedLocalObjectRefere
 const templateNamed = (templates: readonly PodGroupTemplate[], name: string): PodGroupTemplate | undefined =>
   templates.find((template) => template.name === name);
 
-/** The list keeps its members. */
+/** An update may not add or remove templates. */
 function validateMembers(
   templates: readonly PodGroupTemplate[],
   old: readonly PodGroupTemplate[],

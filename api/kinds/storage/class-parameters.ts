@@ -1,4 +1,4 @@
-/** The parameters of storage classes and of classes of volume attributes. */
+/** Validates the parameters of StorageClasses and VolumeAttributesClasses. */
 import { invalid, required, tooLong, type FieldError } from '../../meta/field-error.ts';
 import { byteLength } from '../../meta/names.ts';
 import { qualifiedName } from '../../validation/field-checks.ts';

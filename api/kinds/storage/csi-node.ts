@@ -42,7 +42,7 @@ const validateNode = (node: CSINode): FieldError[] => [
 
 const apartFromLimits = (driver: CSINodeDriver): object => ({ ...driver, allocatable: undefined });
 
-/** An update may add and remove drivers, and change how many volumes they take. */
+/** An update may add and remove drivers, and change their volume limits. */
 const validateNodeUpdate = (node: CSINode, old: CSINode): FieldError[] => [
   ...validateNode(node),
   ...(old.spec?.drivers ?? []).flatMap((before) =>
@@ -63,7 +63,7 @@ export const csiNode = kind<CSINode>({
   prepareForCreate(object) {
     object.status = {};
   },
-  // the health of storage is a feature that Kubernetes 1.37 leaves off
+  // the storage health feature is off in Kubernetes 1.37, so the status cannot change
   prepareForStatusUpdate(object, old) {
     keepMetadata(object, old);
     object.status = old.status ?? {};

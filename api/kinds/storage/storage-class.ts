@@ -38,7 +38,7 @@ function validateTopologies(terms: TopologySelectorTerm[] | undefined, path: str
       .map(({ key, values }) => JSON.stringify([key, [...new Set(values)].sort()]))
       .sort()
       .join();
-    // a second empty term is a duplicate, too
+    // an empty term is also reported as a duplicate
     if (earlier.has(id) || list.length === 0) errors.push(duplicate(`${at}.matchLabelExpressions`, ''));
     earlier.add(id);
     return errors;

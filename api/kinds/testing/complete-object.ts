@@ -8,10 +8,10 @@ export type Json = Record<string, unknown>;
 
 export const gvkOf = (kind: string, group = ''): GroupVersionKind => ({ group, version: 'v1', kind });
 
-/** of an object that exists */
+/** the metadata of an existing object */
 export const meta = { name: 'x', namespace: 'default', uid: 'u', resourceVersion: '1' };
 
-/** The object as validation gets it: in its normal form, with defaults. */
+/** Returns the object as validation receives it: normalized and defaulted. */
 export const completeObject = (gvk: GroupVersionKind, fields: Json, metadata: Json = meta): Json =>
   applyDefaults(normalizeObject({ metadata, ...fields }, gvk), gvk);
 

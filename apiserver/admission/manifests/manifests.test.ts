@@ -23,7 +23,7 @@ spec: {policyName: ${name}, validationActions: [Deny]}
 const files = (...texts: string[]): { path: string; text: string }[] =>
   texts.map((text, i) => ({ path: `/etc/policies/${i}.yaml`, text }));
 
-void t.test('policies from files hold for all, and nobody changes them through the API', async (t) => {
+void t.test('policies from files apply to all requests, and cannot be changed through the API', async (t) => {
   const manifests = readAdmissionManifests(
     'ValidatingAdmissionPolicy',
     files(
@@ -57,7 +57,7 @@ void t.test('policies from files hold for all, and nobody changes them through t
   t.match(taken, { status: 422, text: /reserved for static manifest-based configurations/ });
 });
 
-void t.test('what is wrong in a file has its name', (t) => {
+void t.test('errors in a manifest name the file and the object', (t) => {
   const read = (text: string): unknown => readAdmissionManifests('ValidatingAdmissionPolicy', files(text));
   const good = policy('a.static.k8s.io', 'pods', 'true');
   const cases: [what: string, text: string, words: RegExp][] = [

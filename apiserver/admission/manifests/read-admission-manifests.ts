@@ -36,7 +36,7 @@ const bytesOf = new TextEncoder();
 
 const nameOf = ({ metadata }: ManifestObject | KubeObject): string => metadata?.name ?? '';
 
-/** Files work while nothing else does, so what they say may not depend on objects of the cluster. */
+/** Manifests must work even when the rest of the cluster does not, so they may not depend on API objects. */
 function problemOf(object: KubeObject): string | undefined {
   const { webhooks = [] } = object as ValidatingWebhookConfiguration;
   const byService = webhooks.find(({ clientConfig }) => clientConfig?.service !== undefined);
@@ -57,16 +57,16 @@ function complete(given: ManifestObject): KubeObject {
   const object = applyDefaults(decodeBody(body, 'application/json', gvk, 'Strict').object as KubeObject, gvk);
   const name = nameOf(object);
   if (!name.endsWith(staticSuffix)) throw new Error(`the name must end with ${staticSuffix}`);
-  // the API reserves the ending for these files
-  const asOfApi = { ...object, metadata: { ...object.metadata, name: name.slice(0, -staticSuffix.length) } };
-  const errors = validateCreate(gvk, asOfApi);
+  // validate without the suffix, because API validation reserves it for these files
+  const withoutSuffix = { ...object, metadata: { ...object.metadata, name: name.slice(0, -staticSuffix.length) } };
+  const errors = validateCreate(gvk, withoutSuffix);
   if (errors.length > 0) throw new Error(aggregateText(errors));
   const problem = problemOf(object);
   if (problem !== undefined) throw new Error(problem);
   return object;
 }
 
-/** Reads the files of a plugin's `staticManifestsDir`. Throws an error with the file and the name of what is wrong. */
+/** Reads the files of a plugin's `staticManifestsDir`. Throws an error that names the file and the invalid object. */
 export function readAdmissionManifests(
   plugin: ManifestPlugin,
   files: readonly { readonly path: string; readonly text: string }[],

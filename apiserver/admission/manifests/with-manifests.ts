@@ -3,7 +3,7 @@ import type { ObjectStore } from '../../objects/object-store.ts';
 import { isExempt } from '../matching.ts';
 import type { AdmissionManifests } from './read-admission-manifests.ts';
 
-/** Where a plugin finds its policies or webhooks for a request; undefined if none of them may have a say in it. */
+/** Where a plugin finds its policies or webhooks for a request; undefined if the request is exempt from all of them. */
 export type HookSource = (request: AdmissionRequest) => ObjectStore | undefined;
 
 function listing(store: ObjectStore, list: ObjectStore['list']): ObjectStore {
@@ -18,8 +18,8 @@ function listing(store: ObjectStore, list: ObjectStore['list']): ObjectStore {
 }
 
 /**
- * Puts the objects of files before those of the API. Only the former have a say in changes of policies and webhooks:
- * those of the API could keep everybody from repairing them.
+ * Lists policies and webhooks from files before those from the API. Only those from files apply to writes of policies
+ * and webhooks, because a broken one from the API could block its own repair.
  */
 export function hookSource(store: ObjectStore, manifests: (() => AdmissionManifests) | undefined): HookSource {
   if (manifests === undefined) return (request) => (isExempt(request) ? undefined : store);

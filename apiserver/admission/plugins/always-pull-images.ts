@@ -11,7 +11,7 @@ const containersOf = ({ spec }: Pod): (readonly [path: string, container: AnyCon
     (spec?.[list] ?? []).map((container, i) => [`spec.${list}[${i}]`, container] as const),
   );
 
-function concerns(request: AdmissionRequest): boolean {
+function appliesTo(request: AdmissionRequest): boolean {
   if (!isFor(request, '', 'pods') || request.subresource !== '' || request.operation === 'DELETE') return false;
   if (request.operation !== 'UPDATE') return true;
   const before = new Set(containersOf(request.old as unknown as Pod).map(([, { image }]) => image));
@@ -23,13 +23,13 @@ export const alwaysPullImages: AdmissionPlugin = {
   name: 'AlwaysPullImages',
   resources: ['pods'],
   mutate(request) {
-    if (!concerns(request)) return;
+    if (!appliesTo(request)) return;
     const pod = request.object as unknown as Pod;
     for (const [, container] of containersOf(pod)) container.imagePullPolicy = 'Always';
     for (const { image } of pod.spec?.volumes ?? []) if (image) image.pullPolicy = 'Always';
   },
   validate(request) {
-    if (!concerns(request)) return;
+    if (!appliesTo(request)) return;
     const pod = request.object as unknown as Pod;
     const policies = [
       ...containersOf(pod).map(([path, { imagePullPolicy }]) => [`${path}.imagePullPolicy`, imagePullPolicy] as const),

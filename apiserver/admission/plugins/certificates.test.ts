@@ -1,5 +1,5 @@
 import t from 'tap';
-import 'reflect-metadata'; // @peculiar/x509 needs it to be there first
+import 'reflect-metadata'; // @peculiar/x509 requires this import to come first
 import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import { webcrypto } from 'node:crypto';
 import type { Authorizer } from '../../authorization/authorizer.ts';
@@ -36,7 +36,7 @@ async function pem(subject: string): Promise<string> {
   return Buffer.from(made.toString('pem')).toString('base64');
 }
 
-void t.test('CertificateApproval needs the right for the signer or its domain', async (t) => {
+void t.test('CertificateApproval needs a permission for the signer or its domain', async (t) => {
   const approval = admissionRequest(resource, request(), { old: request(), subresource: 'approval', user });
   await t.resolves(admit(certificateApproval(mayOnly('approve', signerName)), approval));
   await t.resolves(admit(certificateApproval(mayOnly('approve', 'example.com/*')), approval));

@@ -10,7 +10,7 @@ const classes = (annotation: string, made: Record<string, string>) =>
   }));
 const times = { old: '2026-01-01T00:00:00Z', b: '2026-02-01T00:00:00Z', a: '2026-02-01T00:00:00Z' };
 
-void t.test('DefaultStorageClass chooses the newest default, and then the first name', async (t) => {
+void t.test('DefaultStorageClass chooses the newest default class, and breaks ties by name', async (t) => {
   const store = new FakeStore();
   store.objects.set('storage.k8s.io/storageclasses', classes('storageclass.kubernetes.io/is-default-class', times));
   const named = async (claim: object): Promise<unknown> => {
@@ -27,7 +27,7 @@ void t.test('DefaultStorageClass chooses the newest default, and then the first 
   t.equal(await named({ spec: {} }), undefined);
 });
 
-void t.test('DefaultIngressClass sets no class if there is one or the old annotation', async (t) => {
+void t.test('DefaultIngressClass skips an Ingress that has a class or the legacy annotation', async (t) => {
   const store = new FakeStore();
   const annotation = 'ingressclass.kubernetes.io/is-default-class';
   store.objects.set('networking.k8s.io/ingressclasses', classes(annotation, times));

@@ -17,7 +17,7 @@ const pod = (...resources: object[]) => ({
   spec: { containers: resources.map((own, i) => ({ name: `c${i}`, resources: own })) },
 });
 
-void t.test('LimitRanger adds missing values of containers and an annotation', async (t) => {
+void t.test('LimitRanger sets default container resources and lists them in an annotation', async (t) => {
   const limits = [
     { type: 'Container', default: { cpu: '500m', memory: '1Gi' }, defaultRequest: { cpu: '100m', memory: '200Mi' } },
   ];
@@ -87,7 +87,7 @@ const refused: [title: string, limits: object[], object: object, why: string][] 
   ],
 ];
 
-void t.test('LimitRanger refuses', async (t) => {
+void t.test('LimitRanger refuses pods that violate a LimitRange', async (t) => {
   for (const [title, limits, object, why] of refused) {
     await t.rejects(run(limits, object), { code: 403, message: `pods "p" is forbidden: ${why}` }, title);
   }

@@ -14,10 +14,10 @@ import { isFor, refusal } from '../admission.ts';
 import { type AdmissionPlugin, type AdmissionRequest } from '../../objects/admission-plugin.ts';
 
 const annotation = 'kubernetes.io/limit-ranger';
-/** above this, thousandths do not fit into 63 bits, so Kubernetes compares whole units */
+/** above this, milli-units overflow an int64, so Kubernetes compares whole units */
 const milliUnitsMax = (2n ** 63n - 1n) / 1000n;
 
-/** Converts quantities for a comparison like in Kubernetes: to thousandths, if all of them fit. */
+/** Converts quantities for comparison as Kubernetes does: to milli-units, unless one of them would overflow. */
 function comparable(...quantities: (Quantity | undefined)[]): bigint[] {
   const all = quantities.map((quantity) => quantity ?? zeroQuantity);
   const fits = all.every((quantity) => unitsOf(quantity) <= milliUnitsMax);
@@ -32,32 +32,32 @@ interface Amounts {
 function minProblem(type: string, name: string, bound: Quantity, { requests, limits }: Amounts): string {
   const request = requests.get(name);
   const limit = limits.get(name);
-  const [requested = 0n, limited = 0n, least = 0n] = comparable(request, limit, bound);
+  const [requested = 0n, limited = 0n, min = 0n] = comparable(request, limit, bound);
   const head = `minimum ${name} usage per ${type} is ${formatQuantity(bound)}`;
   if (request === undefined) return `${head}.  No request is specified`;
-  if (requested < least) return `${head}, but request is ${formatQuantity(request)}`;
-  if (limit !== undefined && limited < least) return `${head}, but limit is ${formatQuantity(limit)}`;
+  if (requested < min) return `${head}, but request is ${formatQuantity(request)}`;
+  if (limit !== undefined && limited < min) return `${head}, but limit is ${formatQuantity(limit)}`;
   return '';
 }
 
 function maxProblem(type: string, name: string, bound: Quantity, { requests, limits }: Amounts): string {
   const request = requests.get(name);
   const limit = limits.get(name);
-  const [requested = 0n, limited = 0n, most = 0n] = comparable(request, limit, bound);
+  const [requested = 0n, limited = 0n, max = 0n] = comparable(request, limit, bound);
   const head = `maximum ${name} usage per ${type} is ${formatQuantity(bound)}`;
   if (limit === undefined) return `${head}.  No limit is specified`;
-  if (limited > most) return `${head}, but limit is ${formatQuantity(limit)}`;
-  if (request !== undefined && requested > most) return `${head}, but request is ${formatQuantity(request)}`;
+  if (limited > max) return `${head}, but limit is ${formatQuantity(limit)}`;
+  if (request !== undefined && requested > max) return `${head}, but request is ${formatQuantity(request)}`;
   return '';
 }
 
 /** A claim has requests only. */
 function maxRequestProblem(type: string, name: string, bound: Quantity, { requests }: Amounts): string {
   const request = requests.get(name);
-  const [requested = 0n, most = 0n] = comparable(request, bound);
+  const [requested = 0n, max = 0n] = comparable(request, bound);
   const head = `maximum ${name} usage per ${type} is ${formatQuantity(bound)}`;
   if (request === undefined) return `${head}.  No request is specified`;
-  return requested > most ? `${head}, but request is ${formatQuantity(request)}` : '';
+  return requested > max ? `${head}, but request is ${formatQuantity(request)}` : '';
 }
 
 function ratioProblem(type: string, name: string, bound: Quantity, { requests, limits }: Amounts): string {
@@ -149,12 +149,12 @@ const aggregate = (problems: readonly string[]): string => {
 };
 
 /** Returns the kind of object to check. Pods need a check only when they are created or resized. */
-function concerns(request: AdmissionRequest): 'pods' | 'claims' | undefined {
+function kindToCheck(request: AdmissionRequest): 'pods' | 'claims' | undefined {
   const { operation, subresource, old } = request;
   if (operation === 'DELETE' || old?.metadata?.deletionTimestamp !== undefined) return undefined;
   if (isFor(request, '', 'pods')) {
-    const isLooked = operation === 'CREATE' ? subresource === '' : subresource === 'resize';
-    return isLooked ? 'pods' : undefined;
+    const isChecked = operation === 'CREATE' ? subresource === '' : subresource === 'resize';
+    return isChecked ? 'pods' : undefined;
   }
   return isFor(request, '', 'persistentvolumeclaims') && subresource === '' ? 'claims' : undefined;
 }
@@ -167,12 +167,12 @@ export const limitRanger = (store: ObjectStore): AdmissionPlugin => {
     name: 'LimitRanger',
     resources: ['pods', 'persistentvolumeclaims'],
     async mutate(request) {
-      if (concerns(request) !== 'pods') return;
+      if (kindToCheck(request) !== 'pods') return;
       for (const range of await rangesOf(request.namespace))
         applyLimitDefaults(range, request.object as unknown as Pod);
     },
     async validate(request) {
-      const what = concerns(request);
+      const what = kindToCheck(request);
       if (what === undefined) return;
       for (const range of await rangesOf(request.namespace)) {
         const problems =

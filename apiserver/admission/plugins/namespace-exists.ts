@@ -13,7 +13,7 @@ export const namespaceExists = (store: ObjectStore): AdmissionPlugin => ({
   },
 });
 
-/** Creates a missing namespace with its first object. */
+/** Creates a missing namespace when the first object is created in it. */
 export const namespaceAutoProvision = (store: ObjectStore): AdmissionPlugin => ({
   name: 'NamespaceAutoProvision',
   async mutate({ operation, namespace, entry, dryRun }) {

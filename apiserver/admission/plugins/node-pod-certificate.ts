@@ -14,7 +14,7 @@ const mountsCertificateOf = ({ spec }: Pod, signerName: string): boolean =>
     projected?.sources?.some(({ podCertificate }) => podCertificate?.signerName === signerName),
   ) === true;
 
-/** Lets a kubelet request certificates only for its own pods, from signers that these name. */
+/** Lets a kubelet request certificates only for its own pods, and only from signers that those pods use. */
 export async function checkPodCertificate(
   store: ObjectStore,
   authorizer: Authorizer,

@@ -61,7 +61,7 @@ const allowed: [title: string, resource: string, object: object, parts?: Parts][
 
 const refused: [title: string, resource: string, object: object, parts: Parts, why: string][] = [
   [
-    'a pod that is no mirror',
+    'a pod that is not a mirror',
     'pods',
     mirror({}, { annotations: {} }),
     {},
@@ -181,17 +181,17 @@ const refused: [title: string, resource: string, object: object, parts: Parts, w
   ],
 ];
 
-void t.test('NodeRestriction allows a kubelet', async (t) => {
+void t.test('NodeRestriction allows a kubelet’s permitted requests', async (t) => {
   for (const [title, resource, object, parts] of allowed) await t.resolves(run(resource, object, parts), title);
 });
 
-void t.test('NodeRestriction refuses a kubelet', async (t) => {
+void t.test('NodeRestriction refuses a kubelet’s other requests', async (t) => {
   for (const [title, resource, object, parts, message] of refused) {
     await t.rejects(run(resource, object, parts), { message, code: 403 }, title);
   }
 });
 
-void t.test('NodeRestriction treats a user with a node’s name but not its group as no node', async (t) => {
+void t.test('NodeRestriction refuses a node user with an empty node name', async (t) => {
   const nameless = { name: 'system:node:', groups: ['system:nodes'] };
   await t.rejects(run('pods', mirror(), { user: nameless }), {
     message: 'pods "p" is forbidden: could not determine node from user "system:node:"',

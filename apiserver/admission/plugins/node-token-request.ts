@@ -38,7 +38,7 @@ async function needsAudience(store: ObjectStore, pod: Pod, audience: string): Pr
   return false;
 }
 
-/** Allows a kubelet only tokens for its own pods, with audiences that these need. */
+/** Lets a kubelet request tokens only for its own pods, and only for audiences that those pods need. */
 export async function checkNodeToken(
   store: ObjectStore,
   authorizer: Authorizer,

@@ -6,7 +6,7 @@ import type { RequestInfo } from '../../request/request-info.ts';
 import { refusal } from '../admission.ts';
 import { type AdmissionPlugin, type AdmissionRequest } from '../../objects/admission-plugin.ts';
 
-const question = (more: Partial<RequestInfo>): RequestInfo => ({
+const accessCheck = (more: Partial<RequestInfo>): RequestInfo => ({
   isResourceRequest: true,
   verb: 'update',
   path: '',
@@ -27,12 +27,12 @@ function newBlocking({ object, old }: AdmissionRequest): OwnerReference[] {
   );
 }
 
-function ownerQuestion({ apiVersion, kind, name }: OwnerReference, namespace: string): RequestInfo | undefined {
+function ownerAccessCheck({ apiVersion, kind, name }: OwnerReference, namespace: string): RequestInfo | undefined {
   const [group = '', version = ''] = apiVersion.includes('/') ? apiVersion.split('/') : ['', apiVersion];
   const info = resourceForKind(group, version, kind);
   if (info === undefined) return undefined;
   const scope = info.namespaced ? namespace : '';
-  return question({ group, version, resource: info.resource, namespace: scope, name });
+  return accessCheck({ group, version, resource: info.resource, namespace: scope, name });
 }
 
 /**
@@ -48,14 +48,14 @@ export const ownerReferencesPermissionEnforcement = (authorizer: Authorizer): Ad
     if (semanticEqual(object.metadata?.ownerReferences, old?.metadata?.ownerReferences)) return;
     const { group, version, resource } = entry.info;
     if (operation === 'UPDATE') {
-      const info = question({ verb: 'delete', group, version, resource, subresource, namespace, name });
+      const info = accessCheck({ verb: 'delete', group, version, resource, subresource, namespace, name });
       const { allowed, reason } = await authorizer.authorize(user, info);
       if (!allowed) throw refusal(request, `cannot set an ownerRef on a resource you can't delete: ${reason}, <nil>`);
     }
     const blocking = newBlocking(request);
-    if (blocking.length === 0 || (await authorizer.authorize(user, question({}))).allowed) return;
+    if (blocking.length === 0 || (await authorizer.authorize(user, accessCheck({}))).allowed) return;
     for (const ref of blocking) {
-      const info = ownerQuestion(ref, namespace);
+      const info = ownerAccessCheck(ref, namespace);
       if (info === undefined) {
         const why = `cannot find RESTMapping for APIVersion ${ref.apiVersion} Kind ${ref.kind}`;
         throw refusal(request, `cannot set blockOwnerDeletion in this case because ${why}`);

@@ -37,7 +37,7 @@ const refused: [title: string, given: unknown, message: RegExp][] = [
   ['names that are none', { ...head, exemptions: { usernames: [1] } }, /^exemptions\.usernames: a list of names/],
 ];
 
-void t.test('readPodSecurityConfiguration refuses', (t) => {
+void t.test('readPodSecurityConfiguration refuses invalid configurations', (t) => {
   for (const [title, given, message] of refused)
     t.throws(() => readPodSecurityConfiguration(given), { message }, title);
   t.end();

@@ -112,7 +112,7 @@ const refused: [title: string, level: string, spec: object, why: string][] = [
   ],
 ];
 
-void t.test('PodSecurity refuses', async (t) => {
+void t.test('PodSecurity refuses pods that violate the level', async (t) => {
   for (const [title, level, spec, why] of refused) {
     const message = `pods "p" is forbidden: violates PodSecurity "${level}:latest": ${why}`;
     await t.rejects(check({ [label('enforce')]: level }, pod(spec)), { code: 403, message }, title);
@@ -185,7 +185,7 @@ void t.test('PodSecurity warns about existing pods when a namespace gets a stric
   ]);
 });
 
-void t.test('PodSecurity ignores exempt users, classes and namespaces', async (t) => {
+void t.test('PodSecurity ignores exempt users, runtime classes and namespaces', async (t) => {
   const exemptions = { usernames: ['root'], namespaces: ['default'], runtimeClasses: [] };
   const configuration = { ...podSecurityDefault, exemptions };
   const store = await storeWith({ [label('enforce')]: 'baseline' });

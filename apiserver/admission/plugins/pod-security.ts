@@ -36,7 +36,7 @@ export const podSecurityDefault: PodSecurityConfiguration = {
 };
 
 const auditPrefix = 'pod-security.kubernetes.io/';
-/** the limit of pods to check after a change of a namespace's labels; the warning mentions the rest */
+/** the maximum number of pods to check after a change of a namespace's labels; the warning mentions the rest */
 const podsCheckedMax = 3_000;
 const ignoredSubresources: ReadonlySet<string> = new Set([
   'exec',
@@ -80,7 +80,7 @@ function isSignificant(pod: Pod, old: Pod): boolean {
   });
 }
 
-/** Sorts pods so that the first of each owner comes first, because an owner's pods are similar. */
+/** Sorts pods so that one pod of each owner comes first, because an owner's pods are similar. */
 function byOwner(pods: readonly Pod[]): Pod[] {
   const seen = new Set<string>();
   const alike: Pod[] = [];
@@ -199,7 +199,7 @@ class PodSecurity implements AdmissionPlugin {
     this.#evaluate(request, policy, pod, true);
   }
 
-  /** Only warns about kinds that create pods. Their pods will be refused. */
+  /** Workloads only get warnings. The level is enforced later, on their pods. */
   async #controller(request: AdmissionRequest, template: PodTemplateSpec | undefined): Promise<void> {
     if (template === undefined || this.#isExempt(request)) return;
     const { policy } = await this.#policyFor(request);

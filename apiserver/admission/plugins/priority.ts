@@ -18,9 +18,9 @@ class Priority implements AdmissionPlugin {
   }
 
   async mutate(request: AdmissionRequest): Promise<void> {
-    if (isNewPod(request)) await this.#settle(request, request.object as unknown as Pod);
+    if (isNewPod(request)) await this.#setPodPriority(request, request.object as unknown as Pod);
     if (request.operation === 'CREATE' && request.subresource === '' && isFor(request, group, 'podgroups')) {
-      await this.#settleGroup(request, request.object as unknown as PodGroup);
+      await this.#setGroupPriority(request, request.object as unknown as PodGroup);
     }
     if (request.operation !== 'UPDATE' || request.subresource !== '' || !isFor(request, '', 'pods')) return;
     const pod = request.object as unknown as Pod;
@@ -42,7 +42,7 @@ class Priority implements AdmissionPlugin {
     throw refusal(request, `PriorityClass ${name} is already marked as default. Only one default can exist`);
   }
 
-  /** Returns the class that the object names, or else the default class, whose name it then gets. */
+  /** Returns the class that the spec names. Otherwise returns the default class, and writes its name into the spec. */
   async #classOf(
     request: AdmissionRequest,
     spec: Pick<PodGroupSpec, 'priorityClassName'>,
@@ -57,7 +57,7 @@ class Priority implements AdmissionPlugin {
     return chosen;
   }
 
-  async #settleGroup(request: AdmissionRequest, { spec }: PodGroup): Promise<void> {
+  async #setGroupPriority(request: AdmissionRequest, { spec }: PodGroup): Promise<void> {
     const value = (await this.#classOf(request, spec))?.value ?? 0;
     if (spec.priority !== undefined && spec.priority !== value) {
       const why =
@@ -68,7 +68,7 @@ class Priority implements AdmissionPlugin {
     spec.priority = value;
   }
 
-  async #settle(request: AdmissionRequest, { spec }: Pod): Promise<void> {
+  async #setPodPriority(request: AdmissionRequest, { spec }: Pod): Promise<void> {
     if (spec === undefined) return;
     const chosen = await this.#classOf(request, spec);
     const value = chosen?.value ?? 0;
@@ -89,7 +89,7 @@ class Priority implements AdmissionPlugin {
     spec.preemptionPolicy = policy;
   }
 
-  /** Returns the default class. If concurrent writes have created several, the lowest value counts. */
+  /** Returns the default class. If concurrent writes have created several, the lowest value wins. */
   async #default(): Promise<PriorityClass | undefined> {
     const all = (await this.#store.list(group, 'priorityclasses')) as unknown as readonly PriorityClass[];
     const defaults = all.filter(({ globalDefault }) => globalDefault);

@@ -18,7 +18,7 @@ export type ChangeStatus = (
   change: (current: KubeObject) => KubeObject,
 ) => Promise<void>;
 
-/** The limit of writes that wait for a quota. Further ones are refused, and clients retry. */
+/** The maximum number of writes that wait for a quota. Further ones are refused, and clients retry. */
 const waitersMax = 2_000;
 
 /**
@@ -30,8 +30,8 @@ class ResourceQuotaAdmission implements AdmissionPlugin {
   readonly #store: ObjectStore;
   readonly #changeStatus: ChangeStatus;
   readonly #nowMs: () => number;
-  /** the queue of each namespace, because writes one at a time do not conflict */
-  readonly #lines = new Map<string, { last: Promise<void>; length: number }>();
+  /** one queue per namespace, which serializes quota updates so that they do not conflict */
+  readonly #queues = new Map<string, { last: Promise<void>; length: number }>();
 
   constructor(store: ObjectStore, changeStatus: ChangeStatus, nowMs: () => number) {
     this.#store = store;
@@ -53,7 +53,7 @@ class ResourceQuotaAdmission implements AdmissionPlugin {
     const write: QuotaWrite = { evaluator, subresource, object, old, nowMs: this.#nowMs() };
     const changed = this.#check(request, quotas, write);
     if (request.dryRun || changed.length === 0) return;
-    await this.#inLine(namespace, async () => {
+    await this.#enqueue(namespace, async () => {
       for (const quota of changed) await this.#charge(request, quota, write);
     });
   }
@@ -62,7 +62,7 @@ class ResourceQuotaAdmission implements AdmissionPlugin {
     return this.#store.list('', 'resourcequotas', namespace);
   }
 
-  /** Returns the quotas to update. It checks all before any changes. */
+  /** Returns the quotas to update. It checks all quotas before any of them is changed. */
   #check(request: AdmissionRequest, quotas: readonly ResourceQuota[], write: QuotaWrite): ResourceQuota[] {
     const changed: ResourceQuota[] = [];
     for (const quota of quotas) {
@@ -83,18 +83,18 @@ class ResourceQuotaAdmission implements AdmissionPlugin {
     });
   }
 
-  async #inLine(namespace: string, work: () => Promise<void>): Promise<void> {
-    const line = this.#lines.get(namespace) ?? { last: Promise.resolve(), length: 0 };
-    if (line.length >= waitersMax) throw newInternalError('resource quota evaluation timed out');
-    this.#lines.set(namespace, line);
-    line.length++;
-    const turn = line.last.then(work);
-    line.last = turn.catch(() => {});
+  async #enqueue(namespace: string, work: () => Promise<void>): Promise<void> {
+    const queue = this.#queues.get(namespace) ?? { last: Promise.resolve(), length: 0 };
+    if (queue.length >= waitersMax) throw newInternalError('resource quota evaluation timed out');
+    this.#queues.set(namespace, queue);
+    queue.length++;
+    const turn = queue.last.then(work);
+    queue.last = turn.catch(() => {});
     try {
       await turn;
     } finally {
-      line.length--;
-      if (line.length === 0) this.#lines.delete(namespace);
+      queue.length--;
+      if (queue.length === 0) this.#queues.delete(namespace);
     }
   }
 }

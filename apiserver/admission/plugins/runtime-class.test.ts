@@ -40,7 +40,7 @@ void t.test('RuntimeClass copies overhead and scheduling to the pod', async (t) 
   t.strictSame(await admitted({ runtimeClassName: 'plain' }), { runtimeClassName: 'plain' });
 });
 
-void t.test('RuntimeClass refuses', async (t) => {
+void t.test('RuntimeClass refuses pods whose class is missing or conflicts with their spec', async (t) => {
   const head = 'pods "p" is forbidden: ';
   await t.rejects(admitted({ runtimeClassName: 'who' }), {
     message: `${head}pod rejected: RuntimeClass "who" not found`,

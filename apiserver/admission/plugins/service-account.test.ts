@@ -122,7 +122,7 @@ const refused: [title: string, object: object, account: object, message: string]
   ],
 ];
 
-void t.test('ServiceAccount refuses', async (t) => {
+void t.test('ServiceAccount refuses invalid pods', async (t) => {
   for (const [title, object, account, message] of refused) {
     await t.rejects(admitted(object, account), { message, code: 403 }, title);
   }

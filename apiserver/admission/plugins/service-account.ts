@@ -14,7 +14,7 @@ const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
 /** an hour plus seven seconds. By this number, the issuer recognizes tokens that old clients may use for longer */
 const tokenSeconds = 3607;
 const enforceAnnotation = 'kubernetes.io/enforce-mountable-secrets';
-/** how often we wait for the default account of a new namespace, which a controller creates */
+/** how many times we look up the default account of a new namespace, which a controller creates */
 const defaultTriesMax = 10;
 const retryMs = 150;
 
@@ -82,7 +82,7 @@ const containerProblem = (
   return '';
 };
 
-/** Returns a Secret that the pod uses but its account does not list; '' if there is none. */
+/** Returns an error message if the pod uses a Secret that its account does not list; '' otherwise. */
 function secretProblem(account: ServiceAccount, { spec }: Pod): string {
   const own = account.metadata?.name ?? '';
   const allowed = new Set((account.secrets ?? []).map((secret) => secret.name ?? ''));

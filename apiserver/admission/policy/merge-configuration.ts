@@ -35,7 +35,7 @@ export function mergeConfiguration(object: KubeObject, configuration: KubeObject
   const refuse = (why: string): Error => newBadRequest(`error applying patch: ${why}`);
   try {
     checkObject(configuration, schema);
-    // they would lose what the policy does not repeat
+    // replacing an atomic value would drop the parts that the policy does not repeat
     const atomic = atomicPaths(configuration, schema, '').join(', ');
     if (atomic !== '')
       throw refuse(`invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: ${atomic}`);

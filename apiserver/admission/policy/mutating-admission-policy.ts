@@ -22,7 +22,7 @@ type Binding = MutatingAdmissionPolicyBinding & KubeObject;
 
 const pluginName = 'MutatingAdmissionPolicy';
 
-const told = (policy: Policy, binding: Binding | undefined, message: string): string =>
+const denialMessage = (policy: Policy, binding: Binding | undefined, message: string): string =>
   binding === undefined
     ? `policy "${nameOf(policy)}" denied request: ${message}`
     : `policy '${nameOf(policy)}' with binding '${nameOf(binding)}' denied request: ${message}`;
@@ -49,7 +49,7 @@ interface Run {
   readonly authorization: Authorization;
 }
 
-/** Runs a policy with one binding and parameter. Returns an error text, or ''. */
+/** Runs a policy with one binding and parameter. Returns an error message, or ''. */
 const invoke = async (
   run: Run,
   { policy, binding, shown }: Invocation<Policy, Binding>,
@@ -101,7 +101,8 @@ export const mutatingAdmissionPolicy = (hooksOf: HookSource, authorizer: Authori
     };
     const problems: Problem[] = [];
     const note = (policy: Policy, binding: Binding | undefined, message: string, reason: string): void => {
-      if (policy.spec?.failurePolicy !== 'Ignore') problems.push({ text: told(policy, binding, message), reason });
+      if (policy.spec?.failurePolicy !== 'Ignore')
+        problems.push({ text: denialMessage(policy, binding, message), reason });
     };
     for (const hook of hooks) {
       if ('message' in hook) {

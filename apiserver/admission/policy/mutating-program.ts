@@ -60,7 +60,7 @@ export const conditionsOf = (
 ): ReturnType<typeof conditionsHold> =>
   conditionsHold(program.conditions, policyLookup(subject, param, program.variables, new Budget(budgetMax)));
 
-/** Applies a patch. A failed `test` is no error; the patch then does nothing. */
+/** Applies a patch. A failed `test` is not an error; the patch then does nothing. */
 const patched = (object: KubeObject, operations: readonly Record<string, unknown>[]): KubeObject => {
   let result: unknown = object;
   for (const operation of operations) {
@@ -94,8 +94,8 @@ export const mutateOnce = (
         : mergeConfiguration(object, objectJson(result.value) as KubeObject, subject.shown);
     return { object: checkedObject(next, object) };
   } catch (error) {
-    const told = error instanceof OutOfBudget || error instanceof EvaluationError || error instanceof StatusError;
-    if (!told) throw error;
+    const isExpected = error instanceof OutOfBudget || error instanceof EvaluationError || error instanceof StatusError;
+    if (!isExpected) throw error;
     return { error: error.message };
   }
 };

@@ -49,7 +49,7 @@ const install = async (
   if (binding.status !== 201) throw new Error(binding.text);
 };
 
-/** Policies count once the watch cache has them: asks until the answer is as wanted. */
+/** Repeats a request until it gets the expected response, because a policy applies only once the watch cache has it. */
 const until = async (ask: () => Promise<RestAnswer>, wanted: (answer: RestAnswer) => boolean): Promise<RestAnswer> => {
   for (let tries = 0; ; tries++) {
     const answer = await ask();
@@ -279,7 +279,7 @@ void t.test('MutatingAdmissionPolicy', async (t) => {
     const post = (body: KubeObject): Promise<RestAnswer> =>
       server.admin.request('POST', `${configMaps}?dryRun=All`, { body });
 
-    await t.test('applies configurations, and repeats each after later changes', async (t) => {
+    await t.test('applies configurations, and reinvokes a policy after later changes', async (t) => {
       await install(server, 'Mutating', 'a-last', {
         spec: {
           reinvocationPolicy: 'IfNeeded',

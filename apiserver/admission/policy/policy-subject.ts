@@ -38,7 +38,7 @@ export const namespaceFor = async (request: AdmissionRequest, store: ObjectStore
   return found;
 };
 
-/** Returns the request for policies, in one version. */
+/** Returns the request as policies see it, converted to the version `shown`. */
 export const subjectOf = async (
   request: AdmissionRequest,
   shown: ResourceEntry,
@@ -56,7 +56,7 @@ export const subjectOf = async (
 export const authorizationOf = (authorizer: Authorizer, request: AdmissionRequest): Authorization =>
   new Authorization(authorizer, request.user);
 
-/** Returns the variables of a policy's expressions. `guarded` leaves out the authorizer. */
+/** Returns the variables of a policy's expressions. */
 export const policyLookup = (
   subject: Subject,
   param: KubeObject | undefined,

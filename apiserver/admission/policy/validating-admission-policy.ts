@@ -30,7 +30,7 @@ const codes: Readonly<Record<string, number>> = {
   Invalid: 422,
 };
 
-/** the limit of failed validations in the audit log */
+/** the maximum number of failed validations in the audit log */
 const auditedFailuresMax = 50;
 
 /** Returns the name of the request, or else of the object. */
@@ -38,13 +38,13 @@ export const shownName = ({ name, object }: AdmissionRequest): string =>
   name || object?.metadata?.name || object?.metadata?.generateName || 'Unknown';
 
 const refusal = (request: AdmissionRequest, { policy, binding, message, reason }: Denial): StatusError => {
-  const through = binding === undefined ? '' : ` with binding '${nameOf(binding)}'`;
-  const told = `ValidatingAdmissionPolicy '${nameOf(policy)}'${through} denied request: ${message}`;
-  const error = newForbidden(groupResourceOf(request.entry), shownName(request), told);
+  const bindingText = binding === undefined ? '' : ` with binding '${nameOf(binding)}'`;
+  const text = `ValidatingAdmissionPolicy '${nameOf(policy)}'${bindingText} denied request: ${message}`;
+  const error = newForbidden(groupResourceOf(request.entry), shownName(request), text);
   const { status } = error;
   status.reason = reason;
   status.code = codes[reason] ?? 422;
-  status.details = { ...status.details, causes: [{ message: told }] };
+  status.details = { ...status.details, causes: [{ message: text }] };
   return error;
 };
 
@@ -88,8 +88,8 @@ class Outcome {
   }
 
   #warn(policy: Policy, binding: Binding, message: string): void {
-    const through = `ValidatingAdmissionPolicy '${nameOf(policy)}' with binding '${nameOf(binding)}'`;
-    this.#request.warn?.(`Validation failed for ${through}: ${message}`);
+    const bindingText = `ValidatingAdmissionPolicy '${nameOf(policy)}' with binding '${nameOf(binding)}'`;
+    this.#request.warn?.(`Validation failed for ${bindingText}: ${message}`);
   }
 
   #annotate(key: string, value: string): void {
@@ -100,8 +100,8 @@ class Outcome {
   publish(): void {
     for (const [key, values] of this.#annotations) this.#request.annotate?.(key, values.join(', '));
     if (this.#failures.length === 0) return;
-    const told = JSON.stringify(this.#failures.slice(0, auditedFailuresMax));
-    this.#request.annotate?.('validation.policy.admission.k8s.io/validation_failure', told);
+    const text = JSON.stringify(this.#failures.slice(0, auditedFailuresMax));
+    this.#request.annotate?.('validation.policy.admission.k8s.io/validation_failure', text);
   }
 }
 

@@ -16,7 +16,7 @@ interface Parts {
   readonly dryRun?: boolean;
 }
 
-/** `admissionRequest('apps/deployments', {…})`: a create in the namespace `default`, unless told otherwise. */
+/** `admissionRequest('apps/deployments', {…})`: a create in the namespace `default`, unless `parts` overrides that. */
 export function admissionRequest(resource: string, object: object, parts: Parts = {}): TestRequest {
   const [group = '', plural = ''] = resource.includes('/') ? resource.split('/') : ['', resource];
   const entry = kind<KubeObject>({ group, version: 'v1', plural });
@@ -37,7 +37,7 @@ export function admissionRequest(resource: string, object: object, parts: Parts 
   };
 }
 
-/** Both phases, as the chain runs them. */
+/** Runs the mutating and then the validating phase, as the chain does. */
 export async function admit(plugin: AdmissionPlugin, request: AdmissionRequest): Promise<void> {
   await plugin.mutate?.(request);
   await plugin.validate?.(request);

@@ -1,4 +1,4 @@
-/** A server of webhooks, and an API server that calls them. */
+/** Sets up a webhook server and an API server that calls it. */
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Test } from 'tap';
@@ -23,7 +23,7 @@ interface Review {
 
 type Respond = (review: Review) => object;
 
-/** An HTTPS server whose paths answer as they are told. */
+/** An HTTPS server with a configurable response for each path. */
 class WebhookServer {
   readonly seen: { path: string; review: Review }[] = [];
   readonly #server: Server;
@@ -100,12 +100,12 @@ export const setUp = async (t: Test): Promise<Setup> => {
 
 const rule = { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] };
 
-type Sort = 'mutating' | 'validating';
+type WebhookKind = 'mutating' | 'validating';
 
-/** A configuration with one webhook for config maps, at `/name`. */
+/** Creates a configuration with one webhook for ConfigMaps, at `/name`. */
 export const install = async (
   { server, hooks, ca }: Setup,
-  sort: Sort,
+  sort: WebhookKind,
   name: string,
   change: object = {},
 ): Promise<RestAnswer> => {
@@ -125,7 +125,7 @@ export const install = async (
   return made;
 };
 
-/** Resolves when the server calls no webhook any more. */
+/** Deletes all webhook configurations, and waits until the server no longer calls them. */
 export const removeAll = async (setup: Setup): Promise<void> => {
   for (const sort of ['mutating', 'validating']) {
     await setup.server.admin.request('DELETE', `${registration}/${sort}webhookconfigurations`);

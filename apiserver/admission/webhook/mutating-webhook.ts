@@ -62,8 +62,8 @@ const annotate = (
   failedOpen: boolean,
 ): void => {
   const at = `round_${request.reinvocation?.round ?? 0}_index_${hook.index}`;
-  const told = { configuration: hook.configuration, webhook: hook.webhook.name, mutated };
-  request.annotate?.(`${auditPrefix}${at}`, JSON.stringify(told));
+  const auditEntry = { configuration: hook.configuration, webhook: hook.webhook.name, mutated };
+  request.annotate?.(`${auditPrefix}${at}`, JSON.stringify(auditEntry));
   if (failedOpen) request.annotate?.(`${failedOpenPrefix}${at}`, hook.webhook.name);
 };
 

@@ -12,7 +12,7 @@ const serviceTypes: ReadonlySet<string> = new Set(['ClusterIP', 'NodePort', 'Loa
 
 const identity = (): Readonly<Record<string, string>> => ({ 'user-agent': 'kube-apiserver-admission' });
 
-/** Returns a ready endpoint of the Service, or else its cluster address. Throws the error for the caller. */
+/** Returns a ready endpoint of the Service, or else its cluster IP. Throws if it has neither. */
 const resolveService = async (
   { namespace, name, port = portDefault }: ServiceReference,
   store: ObjectStore,

@@ -83,7 +83,10 @@ const conditionsMatch = async (
   throw newForbidden(groupResourceOf(request.entry), request.name, match.error);
 };
 
-/** Returns the resource version for the webhook; undefined if it does not match the request. Throws a StatusError. */
+/**
+ * Returns the API version of the resource that the webhook sees; undefined if it does not match the request.
+ * Throws a StatusError.
+ */
 export const shouldCall = async (
   webhook: Webhook,
   request: AdmissionRequest,

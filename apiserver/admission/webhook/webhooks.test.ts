@@ -145,7 +145,7 @@ void t.test('validating webhooks', async (t) => {
     .find(({ family, internal }) => family === 'IPv4' && !internal)?.address;
 
   await t.test(
-    'of a service are asked at an endpoint of it',
+    'behind a Service are called at one of its endpoints',
     { skip: address === undefined && 'no network' },
     async (t) => {
       const inDefault = (group: string, resource: string): string => `/${group}/namespaces/default/${resource}`;

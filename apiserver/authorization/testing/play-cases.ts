@@ -42,14 +42,14 @@ export function tokenFile(seeds: readonly number[]): string {
   return ['admin,admin,0,system:masters', ...seeds.flatMap(linesOf), ''].join('\n');
 }
 
-interface Answer {
+interface HttpResult {
   readonly code: number;
   readonly body: string;
 }
 
 /** Returns the status code, the result of an access review, or the impersonated identity. */
-function verdictOf({ path }: Call, { code, body }: Answer): string {
-  // handlers of other paths differ in the methods that they take
+function verdictOf({ path }: Call, { code, body }: HttpResult): string {
+  // handlers of other paths differ in the methods that they accept
   if (code !== 403 && !/^\/apis?\/.*v1\//.test(path)) return code === 400 ? '400' : 'yes';
   if (code !== 201 || !path.endsWith('reviews')) return String(code);
   const { status } = JSON.parse(body) as { status: { allowed?: boolean; userInfo?: UserInfo } };
@@ -94,7 +94,7 @@ export class CasePlayer {
     await Promise.all(policy.map((object) => this.#put(object)));
     await Promise.all(['', 'a'].map((namespace) => this.#awaitCaches(namespace, seed)));
     const verdicts: string[] = [];
-    // each client keeps its order, because an impersonation can depend on the one before
+    // each client sends its requests in order, because an impersonation can depend on the previous one
     const play = async (client: string): Promise<void> => {
       for (const [i, each] of cases.entries()) {
         if (each.client === client) verdicts[i] = verdictOf(each, await this.#send(each, tokenOf(client, seed)));
@@ -105,7 +105,8 @@ export class CasePlayer {
   }
 
   /**
-   * Authorizers follow each kind in order. So they have the policy once a later role and a later binding are in effect.
+   * Authorizers see the changes of each kind in order.
+   * So once a later role and binding are in effect, the policy is too.
    */
   async #awaitCaches(namespace: string, seed: number): Promise<void> {
     const kind = namespace === '' ? 'ClusterRole' : 'Role';
@@ -116,8 +117,8 @@ export class CasePlayer {
     await this.#put(
       rbacObject(`${kind}Binding`, namespace, 'mark', { roleRef: roleRefOf(namespace, 'mark'), subjects }),
     );
-    const question = accessReview({ user: mark, resourceAttributes: { verb: mark, resource: 'pods', namespace } });
-    await eventually('the policy is in effect', async () => (await this.#must(question)) === 'yes');
+    const review = accessReview({ user: mark, resourceAttributes: { verb: mark, resource: 'pods', namespace } });
+    await eventually('the policy is in effect', async () => (await this.#must(review)) === 'yes');
   }
 
   #put(body: KubeObject): Promise<string> {
@@ -131,7 +132,7 @@ export class CasePlayer {
     return verdictOf(call, answer);
   }
 
-  async #send({ method, path, body, headers }: Call, token: string): Promise<Answer> {
+  async #send({ method, path, body, headers }: Call, token: string): Promise<HttpResult> {
     const head = { ':method': method, ':path': path, authorization: `Bearer ${token}` };
     const stream = this.#session.request(
       { ...head, 'content-type': 'application/json', ...headers },

@@ -1,5 +1,5 @@
 /**
- * Generates roles and bindings from few words, so that rules and requests often meet, and often just miss each other.
+ * Generates roles and bindings from a small vocabulary, so that rules often match requests, or almost match them.
  */
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { PolicyRule, Subject } from '../../../api/types/rbac-v1.ts';

@@ -26,7 +26,7 @@ const apply = (client: RestClient, path: string, body: unknown, query = 'fieldMa
   client.request('PATCH', `${path}?${query}`, { body, contentType: applyType });
 
 const managedFields = (answer: RestAnswer): ManagedFieldsEntry[] => answer.json.metadata?.managedFields ?? [];
-/** Sorted: entries are in the order of their seconds, and two writes may fall into one second or into two. */
+/** Sorted, because the server orders entries by timestamp, and two writes may or may not fall into the same second. */
 const managers = (answer: RestAnswer): string[] =>
   managedFields(answer)
     .map(({ manager = '', operation = '', subresource = '' }) =>
@@ -67,7 +67,7 @@ void t.test('server-side apply', async (t) => {
     });
     const again = await apply(admin, `${deployments}/new`, deployment('new'));
     t.equal(again.status, 200);
-    t.equal(again.json.metadata?.resourceVersion, made.json.metadata?.resourceVersion, 'the same again is no write');
+    t.equal(again.json.metadata?.resourceVersion, made.json.metadata?.resourceVersion, 'the same again is not a write');
   });
 
   await t.test('notices that another object replaced an empty one', async (t) => {
@@ -84,7 +84,7 @@ void t.test('server-side apply', async (t) => {
     t.strictSame(
       (await apply(admin, path, policy({ podSelector: {} }))).json,
       changed.json,
-      'the same again is no write',
+      'the same again is not a write',
     );
   });
 

@@ -7,7 +7,7 @@ import { formOf } from '../negotiation.ts';
 import { isDryRun } from '../request-options.ts';
 import { writeOf, type ResourceRequest } from '../resource-request.ts';
 
-/** The most concurrent deletions for one request. */
+/** The maximum number of concurrent deletions for one request. */
 const parallelDeletes = 8;
 
 /** Deletes all objects that a list would show. Ignores objects that others have deleted. */

@@ -31,7 +31,8 @@ function sendSuccess({ ctx, entry }: ResourceRequest, form: Form, code: number, 
 }
 
 /**
- * Deletes an object that cannot be read, for users who may. Finalizers, admission and other objects have no say in it.
+ * Deletes an unreadable object, if the user is authorized.
+ * It bypasses finalizers, admission and checks of other objects.
  */
 async function removeUnreadable(request: ResourceRequest, options: DeleteOptions, form: Form): Promise<void> {
   const { ctx, entry, storage, services } = request;

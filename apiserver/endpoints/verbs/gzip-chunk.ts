@@ -1,18 +1,20 @@
 import { constants, crc32, deflateRaw } from 'node:zlib';
 
 const header = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff]);
-/** An empty block, at which Go's reader hands out what it has read. zlib ends flushed data with the same. */
+/**
+ * An empty block, at which Go's reader returns the data that it has read. zlib ends flushed data with the same block.
+ */
 const flush = Buffer.from([0, 0, 0, 0xff, 0xff]);
-/** An empty last block. Go's reader waits for the next file before it hands out data that comes with the end. */
+/** An empty last block. Go's reader waits for the next file before it returns data from a last block. */
 const end = Buffer.from([1, 0, 0, 0xff, 0xff]);
 const trailerBytes = 8;
-/** shorter chunks are not worth a compressor */
+/** shorter chunks are not worth compressing */
 const compressedMin = 4 * 1024;
 
-/** Node.js 20.15 and 22.2 have the checksum. */
+/** Node.js 20.15 and 22.2 added `crc32`. */
 export const canGzipChunks = typeof crc32 === 'function';
 
-/** The block of RFC 1951 that holds bytes as they are; one holds at most 64 KiB. */
+/** Returns an uncompressed block (RFC 1951), which holds at most 64 KiB. */
 function storedBlock(bytes: Uint8Array): Buffer {
   const head = Buffer.alloc(5);
   head.writeUInt16LE(bytes.length, 1);
@@ -21,7 +23,7 @@ function storedBlock(bytes: Uint8Array): Buffer {
 }
 
 /**
- * Makes a gzip file of its own of each chunk, as kube-apiserver does: the client can read it at once, and nothing stays
+ * Turns each chunk into a separate gzip file, as kube-apiserver does: the client can read it at once, and nothing stays
  * in memory.
  */
 export function gzipChunk(chunk: Uint8Array): Buffer | Promise<Buffer> {

@@ -3,7 +3,7 @@ import { Slices } from '../../../base/time/slices.ts';
 /** the approximate size of a part */
 export const partBytes = 256 * 1024;
 
-/** Copies each text once. Joining them first would copy all of them twice. */
+/** Copies each string once. Joining them first would copy all of them twice. */
 function bytesOf(texts: readonly string[]): Buffer {
   const bytes = Buffer.allocUnsafe(texts.reduce((sum, text) => sum + Buffer.byteLength(text), 0));
   let at = 0;

@@ -1,4 +1,4 @@
-/** Encodes lists in slices. A long one takes seconds, and the server must answer other requests between. */
+/** Encodes lists in time slices. A long list takes seconds, and the server must answer other requests in between. */
 import { encodeListItem, encodeMessage, envelopeOf, protobufMediaType } from '../../../api/codec/protobuf.ts';
 import { exactJson } from '../../../api/meta/large-integer.ts';
 import { apiVersionOf, parseGroupVersion } from '../../../api/schema/schema.ts';
@@ -21,7 +21,7 @@ import { presented } from '../../objects/stored-version.ts';
  * All their parts together would make V8 collect its whole heap several times.
  */
 const wholeBytesMax = 32 * 1024 * 1024;
-/** the amount that may wait for a client */
+/** the limit of bytes buffered for a client */
 const waitingBytesMax = 4 * partBytes;
 
 function listMetadata(result: ListResult, isCustom: boolean): Record<string, unknown> {
@@ -65,7 +65,7 @@ function itemsJson(entry: ResourceEntry, items: readonly CachedObject[], slim?: 
   return known.parts;
 }
 
-/** `list` must end with an empty array of items, whose JSON comes between the two. */
+/** Returns the JSON before and after the items. `list` must end with an empty array of items. */
 function around(list: object): readonly [head: Buffer, end: Buffer] {
   return [Buffer.from(JSON.stringify(list).slice(0, -2)), Buffer.from(']}\n')];
 }

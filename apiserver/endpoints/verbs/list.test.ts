@@ -89,7 +89,7 @@ void t.test('list', async (t) => {
   });
 });
 
-void t.test('a selector finds the same objects among few and thousands', async (t) => {
+void t.test('a selector finds the same objects in a short list and in one of thousands', async (t) => {
   const client = new MemoryEtcd().client();
   const operations = Array.from({ length: 2_500 }, (_, i) => {
     const metadata = {

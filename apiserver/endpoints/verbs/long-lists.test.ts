@@ -44,7 +44,7 @@ void t.test('lists that are sent while they are encoded arrive whole', async (t)
   t.equal(again.items.length, items.length, 'a client that leaves harms no other');
 });
 
-void t.test('an audit log that wants answers gets the whole list', async (t) => {
+void t.test('an audit log that records responses gets the whole list', async (t) => {
   const events: string[] = [];
   const sink = { write: (event: string) => events.push(event) > 0, close: () => Promise.resolve() };
   const rules = [{ level: 'RequestResponse', verbs: ['list'], resources: [{ group: '', resources: ['configmaps'] }] }];

@@ -34,7 +34,7 @@ function patchKindOf(ctx: Pick<BodyContext, 'headers'>, custom: object | undefin
   const mediaType = mediaTypeOf(ctx);
   const kind = patchMediaTypes[mediaType];
   if (kind !== undefined && (custom === undefined || customPatchTypes.includes(mediaType))) return kind;
-  // like kube-apiserver, whose router refuses for built-in kinds, and whose handler refuses for custom ones
+  // like kube-apiserver, where the router rejects the type for built-in kinds, and the handler for custom kinds
   if (custom !== undefined) throw newUnsupportedMediaType([...customPatchTypes, applyMediaType]);
   throw new StatusError(415, 'UnsupportedMediaType', '415: Unsupported Media Type', {});
 }

@@ -57,7 +57,7 @@ void t.test('PUT with the resource version "0" replaces any version', async (t) 
   }
 });
 
-void t.test('PUT creates a deleted name, even if the watch cache still has the old object', async (t) => {
+void t.test('PUT recreates a deleted object, even if the watch cache still has the old object', async (t) => {
   const etcd = new MemoryEtcd();
   const client = etcd.client();
   let holdsBack = false;

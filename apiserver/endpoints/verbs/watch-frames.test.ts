@@ -9,7 +9,7 @@ import { WatchFrames } from './watch-frames.ts';
 const json: Form = { mediaType: 'application/json', as: 'object', pretty: false };
 const metadata = { name: 'a', managedFields: [{ manager: 'm' }], labels: { a: 'b' } };
 
-/** Returns what a watcher gets of a stored object, and whether the server had to decode it. */
+/** Returns a stored object as a watcher receives it, and whether the server had to decode it. */
 function sent(form: Form): { object: unknown; isDecoded: boolean } {
   const value = encodeForStore({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { k: 'v' } });
   const stored = CachedObject.decode({ key: '/a', value, createRevision: 1, modRevision: 7, version: 1, lease: '0' });

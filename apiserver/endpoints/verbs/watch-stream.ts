@@ -3,10 +3,11 @@ import type { ReplyStream } from '../../request/reply.ts';
 import { largeBytes } from '../../storage/large-bytes.ts';
 
 /**
- * The most frames that may wait for a client. Above that, its watch ends, and the client resumes from its last version.
+ * The maximum number of frames queued for a client.
+ * Above that, its watch ends, and the client resumes from its last version.
  */
 const watchQueueFramesMax = 10_000;
-/** The most bytes of the objects in the waiting frames. */
+/** The maximum total size of the objects in the queued frames. */
 const watchQueueBytesMax = 64 * 1024 * 1024;
 const chunkBytesMax = 256 * 1024;
 const pendingBytesMax = 1024 * 1024;
@@ -15,8 +16,8 @@ const pendingBytesMax = 1024 * 1024;
 export type Frame = Uint8Array | Promise<Uint8Array>;
 
 /**
- * Sends frames to one client. It encodes them only when it sends them, and writes those of one turn together. The
- * `initial` frames go first. They do not count towards the limits, because their objects are in the cache anyway.
+ * Sends frames to one client. It encodes them only when it sends them, and batches the frames of one event loop turn.
+ * The `initial` frames go first. They do not count towards the limits, because their objects are in the cache anyway.
  */
 export class WatchStream {
   readonly #stream: ReplyStream;
@@ -30,7 +31,7 @@ export class WatchStream {
   #ended = false;
   #endWhenSent = false;
 
-  /** `wrap` changes what is sent together, for example compresses it. */
+  /** `wrap` transforms each batch, for example compresses it. */
   constructor(stream: ReplyStream, initial: Iterable<() => Frame>, wrap?: (chunk: Uint8Array) => Frame) {
     this.#stream = stream;
     this.#wrap = wrap;
@@ -38,7 +39,7 @@ export class WatchStream {
     this.#schedule();
   }
 
-  /** Queues a frame of about `bytes`. Returns false if the client lags too far behind, so that the watch has ended. */
+  /** Queues a frame of about `bytes`. Returns false if the client lags too far behind, which ends the watch. */
   push(frame: () => Frame, bytes = 0): boolean {
     if (this.#ended || this.#endWhenSent) return false;
     if (this.#queue.length >= watchQueueFramesMax || this.#queuedBytes + bytes > watchQueueBytesMax) {

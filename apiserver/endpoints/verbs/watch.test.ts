@@ -32,7 +32,7 @@ const configMap = (name: string, labels: Record<string, string> = {}, data = {})
   data,
 });
 
-/** The next `count` frames of a watch, which is then left. */
+/** Reads the first `count` frames of a watch, then closes it. */
 async function frames(client: RestClient, query: string, count: number, from = path): Promise<Frame[]> {
   const abort = new AbortController();
   const seen: Frame[] = [];
@@ -214,7 +214,7 @@ void t.test('an open watch does not keep its initial objects in memory', async (
   const watching = watch(request);
   await eventually('the state is sent', () => sent.includes('first'));
 
-  // a version later, and with other events than those in the ring, only the watch could still hold it
+  // once the object has a newer version and the ring buffer has other events, only the watch could still reference it
   for (const name of ['first', 'other', 'other']) await write(name);
   for (let i = 0; i < 50 && first.deref() !== undefined; i++) {
     await sleep(10);

@@ -64,7 +64,7 @@ function begin(
 ): ReplyStream | undefined {
   const start = startOf(request.storage.store.cache, listPrefix(request), options);
   const answer = request.ctx.reply;
-  // as in kube-apiserver, only watches that begin with the whole list
+  // as in kube-apiserver, compress only watches that begin with the whole list
   const compresses =
     socket === undefined && answer.takesGzip === true && canGzipChunks && options.sendInitialEvents === true;
   if (compresses) {

@@ -4,7 +4,7 @@ import { formatIp, parseIp } from '../../../api/meta/ip.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
 import type { IPAddress } from '../../../api/types/networking-v1.ts';
 
-/** Returns the spelling for keys of the store, because clients may write an IPv6 address in several ways. */
+/** Returns the canonical form for store keys, because clients may write an IPv6 address in several ways. */
 export const canonical = (ip: string): string => {
   const parsed = parseIp(ip);
   return parsed === undefined ? ip : formatIp(parsed);
@@ -30,7 +30,7 @@ export const addressOf = (ip: string, { metadata }: Service): KubeObject => ({
   spec: { parentRef: { resource: 'services', namespace: metadata?.namespace, name: metadata?.name } },
 });
 
-/** True if API servers made it, so that it must belong to a Service. */
+/** True if an API server created it, so it must belong to a Service. */
 export const isManaged = ({ metadata }: IPAddress): boolean => metadata?.labels?.[managerLabel] === manager;
 
 /** True if the address is reserved for exactly this Service. */

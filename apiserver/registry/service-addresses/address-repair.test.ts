@@ -42,7 +42,7 @@ void t.test('planRepairs', (t) => {
   t.end();
 });
 
-void t.test('a deleted IPAddress of a Service comes back, and a ready ServiceCIDR adds addresses', async (t) => {
+void t.test('a deleted IPAddress of a Service is recreated, and a ready ServiceCIDR adds addresses', async (t) => {
   const server = await startTestServer({ serviceClusterIpRange: '10.96.0.0/29' });
   t.teardown(() => server.stop());
   const services = '/api/v1/namespaces/default/services';

@@ -8,13 +8,13 @@ const unfinishedMs = 60_000;
 
 export interface AddressRepair {
   readonly ip: string;
-  /** the Service for which the address must be reserved; undefined if nobody needs the reservation */
+  /** the Service for which the address must be reserved; undefined if the reservation is unused */
   readonly service: Service | undefined;
 }
 
 /**
  * Finds Services whose address is not reserved, so that another one could get it, and reservations without a Service.
- * Both come from people who change IPAddresses, or from other API servers that stopped half-way.
+ * Both happen if users change IPAddresses, or if another API server stops between its two writes.
  */
 export function planRepairs(
   services: readonly Service[],

@@ -27,8 +27,8 @@ export interface AddressRepairerOptions {
 }
 
 /**
- * Keeps the reserved addresses as the Services have them, also if somebody deletes an IPAddress.
- * Every API server does so.
+ * Keeps the reserved addresses in sync with the Services, even if a user deletes an IPAddress.
+ * It runs in every API server.
  */
 export function startAddressRepairer(options: AddressRepairerOptions): () => void {
   const { client, storages, clock = systemClock, log } = options;

@@ -21,7 +21,7 @@ interface Case {
   readonly served: readonly string[];
   readonly spec: ServiceSpec;
   readonly before?: ServiceSpec;
-  /** or what is wrong */
+  /** the expected fields, or the expected error */
   readonly settled: Pick<ServiceSpec, 'ipFamilyPolicy' | 'ipFamilies' | 'clusterIPs'> | RegExp;
 }
 

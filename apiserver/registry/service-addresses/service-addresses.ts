@@ -20,9 +20,9 @@ import type { ServiceRange, ServiceRanges } from './service-ranges.ts';
 
 const serviceKind = { group: '', kind: 'Service' };
 const nodePortsDefault = { first: 30_000, last: 32_767 };
-/** The random tries before a search through all. */
+/** The number of random picks before a full scan. */
 const randomPicksMax = 64;
-/** A transaction has room for few guards. With more new ports, one guard covers the keys of all ports. */
+/** A transaction allows only a few guards. With more new ports, one guard covers the keys of all ports. */
 const portGuardsMax = 32;
 
 export interface ServiceAddressesOptions {
@@ -30,7 +30,7 @@ export interface ServiceAddressesOptions {
   /** `/registry/` */
   readonly prefix: string;
   readonly ranges: ServiceRanges;
-  /** the range of node ports, with both ends */
+  /** the inclusive range of node ports */
   readonly nodePorts?: { readonly first: number; readonly last: number };
   /** the cache of Services, which shows the addresses that are probably free */
   readonly services: WatchCache;

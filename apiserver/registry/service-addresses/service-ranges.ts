@@ -9,7 +9,7 @@ const prefixes = { IPv4: { min: 8, max: 30 }, IPv6: { min: 64, max: 126 } } as c
 export class ServiceRange {
   readonly cidr: string;
   readonly family: IpFamily;
-  /** the number of addresses, with the network's own and the broadcast address */
+  /** the number of addresses, including the network and broadcast addresses */
   readonly size: number;
   readonly #block: IpBlock;
 
@@ -30,14 +30,14 @@ export class ServiceRange {
     return this.#block.at(offset);
   }
 
-  /** True for a usable address, not for the network's own or the broadcast address. */
+  /** True for a usable address, false for the network and broadcast addresses. */
   contains(ip: string): boolean {
     const offset = this.#block.offsetOf(ip);
     if (offset === undefined || offset === 0n) return false;
     return this.family === 'IPv6' || offset < this.#block.size - 1n;
   }
 
-  /** Addresses below this offset are only for Services that request them by number. */
+  /** Addresses below this offset are only for Services that request them explicitly. */
   get staticBand(): number {
     if (this.size <= 16) return 0;
     return Math.min(256, Math.max(16, Math.floor(this.size / 16)));
@@ -46,7 +46,7 @@ export class ServiceRange {
 
 /**
  * One range, or one for each family, and those that ServiceCIDRs add.
- * Services without a wish for a family use the first.
+ * Services that request no family use the first.
  */
 export class ServiceRanges {
   readonly primary: ServiceRange;

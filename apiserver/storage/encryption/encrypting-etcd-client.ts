@@ -27,7 +27,7 @@ export class EncryptingEtcdClient implements EtcdClient {
   readonly #prefix: string;
   readonly #transformers: () => Transformers;
   readonly #resourceOf: EncryptingOptions['resourceOf'];
-  /** transformers by the key up to the resource; cleared when the configuration changes */
+  /** transformers by group and resource; cleared when the configuration changes */
   readonly #known = new Map<string, ValueTransformer | undefined>();
   #knownOf: Transformers | undefined;
 

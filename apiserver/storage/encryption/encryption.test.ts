@@ -57,7 +57,7 @@ void t.test('AES-GCM has Kubernetes’ layout: nonce, ciphertext, tag, with the 
   t.end();
 });
 
-void t.test('the closest rule decides', (t) => {
+void t.test('the most specific rule wins', (t) => {
   const read = readEncryptionConfiguration(
     configuration(
       [['secrets'], gcm(['a', key(16, 1)])],
@@ -74,7 +74,7 @@ void t.test('the closest rule decides', (t) => {
   t.end();
 });
 
-const bad: readonly [what: string, document: object, words: RegExp][] = [
+const bad: readonly [what: string, document: object, message: RegExp][] = [
   ['another kind', { kind: 'Secret' }, /EncryptionConfiguration is expected/],
   ['no rules', configuration(), /resources: Required value: at least one resources is required/],
   [
@@ -107,8 +107,8 @@ const bad: readonly [what: string, document: object, words: RegExp][] = [
   ['an overlap', configuration([['secrets', '*.'], identity]), /using overlapping resources/],
 ];
 
-void t.test('errors in a configuration have Kubernetes’ words, and never show a secret', (t) => {
-  for (const [what, document, words] of bad) t.throws(() => readEncryptionConfiguration(document), words, what);
+void t.test('errors in a configuration have Kubernetes’ messages, and never show a secret', (t) => {
+  for (const [what, document, message] of bad) t.throws(() => readEncryptionConfiguration(document), message, what);
   t.end();
 });
 
@@ -155,12 +155,12 @@ void t.test('an API server on an encrypted store', async (t) => {
     current = readEncryptionConfiguration(configuration([['secrets'], gcm(['k3', key(32, 3)])]));
     const other = await startTestServer({ etcdClient: etcd.client(), encryption: () => current, log: silentLog });
     t.teardown(() => other.stop());
-    const words =
+    const message =
       /unable to transform key "\/registry\/secrets\/default\/a": no matching key was found for the provided AES/;
     for (const asked of [`${path}/a`, path]) {
       const answer = await other.admin.request('GET', asked);
       t.equal(answer.status, 500);
-      t.match(answer.json['message'], words);
+      t.match(answer.json['message'], message);
     }
     t.match((await other.admin.request('GET', path)).json, {
       reason: /^StorageReadError$/,

@@ -1,4 +1,4 @@
-/** Clients of both HTTP versions that can read slowly, and leave at each stage of a request. */
+/** Clients of both HTTP versions that can read slowly, and disconnect at any stage of a request. */
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { connect, constants, type ClientHttp2Session } from 'node:http2';
@@ -15,7 +15,7 @@ export interface Call {
   /** without it, HTTP/1.1 sends chunks */
   readonly hasLength: boolean;
   readonly readsSlowly: boolean;
-  /** the client leaves after this stage */
+  /** the client disconnects after this stage */
   readonly leavesAfter: (typeof stages)[number] | undefined;
 }
 
@@ -40,7 +40,7 @@ export interface RawClient {
 const authorization = ({ token }: Credentials): Record<string, string> =>
   token === undefined ? {} : { authorization: `Bearer ${token}` };
 
-/** Keeps one connection, until a call leaves it. */
+/** Keeps one connection, until a call disconnects. */
 export function http1Client(port: number, credentials: Credentials): RawClient {
   const agent = new Agent({ ...credentials, keepAlive: true, maxSockets: 1 });
   return {
@@ -56,7 +56,7 @@ export function http1Client(port: number, credentials: Credentials): RawClient {
   };
 }
 
-/** Leaves by turns with a reset of the stream and by closing the connection. */
+/** Disconnects by alternately resetting the stream and closing the connection. */
 export function http2Client(port: number, credentials: Credentials): RawClient {
   let session: ClientHttp2Session | undefined;
   let leaves = 0;
@@ -81,7 +81,7 @@ export function http2Client(port: number, credentials: Credentials): RawClient {
   };
 }
 
-/** Returns the answer; undefined if the client has left. */
+/** Returns the answer; undefined if the client has disconnected. */
 export async function perform(client: RawClient, call: Call): Promise<{ code: number; body: Buffer } | undefined> {
   const { method, path, body, leavesAfter } = call;
   const length = call.hasLength && { 'content-length': String(body.length) };

@@ -22,7 +22,10 @@ const applies = (target: ApiTarget): Promise<Session> =>
     return caller.send(applied(`/apis/apps/v1/namespaces/${target.namespace}/deployments`, name), body, applying);
   });
 
-/** Spreads the watchers evenly over the objects. A call changes one, and ends when all its watchers know it. */
+/**
+ * Spreads the watchers evenly over the objects.
+ * A call changes one, and ends when all its watchers have seen the change.
+ */
 const watches =
   (objects: number) =>
   async (target: ApiTarget): Promise<Session> => {

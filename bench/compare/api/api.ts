@@ -22,7 +22,7 @@ import { ControlPlane, realEtcd, realProgram } from './control-plane.ts';
 
 const members = 3;
 const namespace = 'bench';
-/** The pause in which buffers are written. */
+/** A pause that lets buffers flush. */
 const settleMs = 5000;
 
 const { values: flags } = parseArgs({

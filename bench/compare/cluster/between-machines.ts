@@ -1,6 +1,7 @@
 /**
- * Measures pods of two machines beside the bare network between them, and how long writes stop when the leader's
- * machine goes silent. The three machines are namespaces of this one, and share its cores.
+ * Compares the network between pods on two machines with the bare network between the machines, and measures how long
+ * writes stop when the leader's machine goes silent. The three machines are namespaces of this one, and share its
+ * cores.
  *
  *   npm run bench -- machines [--vxlan] [--seconds 5] [--turns 5] [--save]
  */

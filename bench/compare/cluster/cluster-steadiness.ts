@@ -1,12 +1,13 @@
 /**
  * Measures how late the event loops of a cluster's three replicas are under load. It creates large definitions one
- * after another. Then our scheduler, and after it the real kube-scheduler in the same cluster, finds nodes for pods
- * that avoid each other. Run:
+ * after another.
+ * Then our scheduler, and after it the real kube-scheduler in the same cluster, schedules pods with anti-affinity. Run:
  *
  *   npm run bench -- event-loop [--definitions 100] [--nodes 1000] [--pods 900] [--save]
  *
- * The own lateness is the CPU time of the event loop's own work, which does not depend on other work on the machine.
- * It needs kubectl, and skips kube-scheduler if it is not installed. --save writes bench/results/event-loop.json.
+ * "own lateness" is the part of the delay that the event loop's own CPU time causes, so it does not depend on other
+ * work on the machine. It needs kubectl, and skips kube-scheduler if it is not installed. --save writes
+ * bench/results/event-loop.json.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -22,7 +22,7 @@ const { values: flags } = parseArgs({
     replicas: { type: 'string', default: '3' },
     nodes: { type: 'string', default: '2' },
     runtime: { type: 'string', default: 'auto' },
-    // V8 compiles and collects at other times in each
+    // V8 compiles and collects garbage at different times in each start
     starts: { type: 'string', default: '1' },
     save: { type: 'boolean', default: false },
   },

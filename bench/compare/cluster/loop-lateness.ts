@@ -6,11 +6,12 @@ import type { LocalCluster } from '../../../testing/local-cluster.ts';
 const portStep = 10;
 
 /**
- * The own lateness is the CPU time of the event loop's own work, which does not depend on other work on the machine.
+ * "own lateness" is the part of the delay that the event loop's own CPU time causes, so it does not depend on other
+ * work on the machine.
  */
 export const latenessMetrics = { 'own lateness': delayNames[1], lateness: delayNames[0] };
 
-/** Maps each bucket's bound to how often the lateness was below it, for all replicas together. */
+/** Maps each bucket's bound to how often the delay was below it, for all replicas together. */
 export type Buckets = Map<number, number>;
 
 /** Reads how late the event loops of all replicas were since their start. */

@@ -56,7 +56,7 @@ async function readWhole(client: KubeClient, path: string): Promise<void> {
   for await (const part of await client.stream!(path)) void part;
 }
 
-/** Starts the pods by several Deployments, and waits until all are ready. */
+/** Starts the pods through several Deployments, and waits until all are ready. */
 async function runPods(client: KubeClient, count: number): Promise<void> {
   const names = Array.from({ length: workloads }, (_, i) => `web-${i}`);
   for (const app of names) {

@@ -20,7 +20,7 @@ import { median } from '../../report/summary.ts';
 import { saveResult } from '../report/save-result.ts';
 
 const replicas = 3;
-/** The pause in which the work after the start ends and buffers are written. */
+/** A pause that lets the remaining startup work finish and buffers flush. */
 const settleMs = 8000;
 
 const { values: flags } = parseArgs({

@@ -16,7 +16,7 @@ const timeoutMs = 30 * 60_000;
 const writers = 24;
 const leaseMs = 5_000;
 const lostNode = 'node-0';
-/** Nodes with this label take the pods that will be lost: at first only the node that fails, later all. */
+/** The pods that will be lost select this label. At first only the node that fails has it, later all nodes do. */
 const openNode = { 'bench/open': 'true' };
 
 export interface Sizes {
@@ -28,7 +28,7 @@ export interface Sizes {
   readonly lost: number;
 }
 
-/** Deletes pods of a silent node at once. */
+/** With these, pods of an unreachable node are deleted at once. */
 const tolerations = ['not-ready', 'unreachable'].map((key) => ({
   key: `node.kubernetes.io/${key}`,
   operator: 'Exists',
@@ -161,7 +161,7 @@ export class ControllerWork {
     });
   }
 
-  /** Counts from the moment when the controllers notice that the node is silent. */
+  /** Measures from the moment when the controllers notice that the node is unreachable. */
   async #loseNode(namespace: string): Promise<number> {
     const informers = new InformerFactory(this.#client);
     const { lister } = informers.informer<Pod>(pods, { namespace, labelSelector: 'app=lost' });

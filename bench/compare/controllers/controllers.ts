@@ -1,5 +1,5 @@
 /**
- * Measures our controllers and scheduler, and after them the real ones, on the same API server of ours with simulated
+ * Measures our controllers and scheduler, and after them the real ones, on the same Kuorum API server with simulated
  * nodes: a Deployment grows from 0 pods, it is updated, a namespace full of objects is deleted, and a node fails.
  *
  *   npm run bench -- controllers [--nodes 1000] [--pods 3000] [--objects 10000] [--lost 100] [--whole] [--limited]
@@ -33,7 +33,7 @@ const { values: flags } = parseArgs({
 });
 const [manager, scheduler] = ['kube-controller-manager', 'kube-scheduler'].map(findPeer);
 const unlimited = ['--kube-api-qps=10000', '--kube-api-burst=10000'];
-/** Both sides look for silent nodes alike. */
+/** Both sides detect unreachable nodes with the same settings. */
 const nodeFlags = ['--node-monitor-grace-period=20s', '--node-monitor-period=1s'];
 
 /** For each side, the programs with their flags. */

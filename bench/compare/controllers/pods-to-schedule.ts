@@ -40,7 +40,7 @@ export class PodsToSchedule {
 
   async create(path: string, body: object): Promise<void> {
     const { status, text } = await this.#api.request('POST', path, { body });
-    // controllers create accounts, too
+    // controllers create service accounts, too
     if (status > 299 && status !== 409) throw new Error(`${path}: ${status} ${text}`);
   }
 

@@ -1,6 +1,6 @@
 /**
  * Measures how many pods per second get a node, first from our scheduler and then from the real kube-scheduler, with
- * the same API server of ours.
+ * the same Kuorum API server.
  *
  *   npm run bench -- scheduler [--nodes 1000] [--pods 900] [--kinds plain,spread,anti] [--save]
  *

@@ -5,7 +5,7 @@ import { sleep } from '../../../base/clock.ts';
 interface CallFrame {
   readonly functionName: string;
   readonly url: string;
-  /** both begin with 0 */
+  /** line and column are zero-based */
   readonly lineNumber: number;
   readonly columnNumber: number;
 }
@@ -47,13 +47,13 @@ export async function profileOf(pid: number, work: () => Promise<unknown>): Prom
   const call = <T>(method: string, params: object = {}): Promise<T> =>
     new Promise((resolve) => {
       const id = ++calls;
-      const heard = ({ data }: MessageEvent): void => {
+      const onMessage = ({ data }: MessageEvent): void => {
         const answer = JSON.parse(String(data)) as { id: number; result: T };
         if (answer.id !== id) return;
-        socket.removeEventListener('message', heard);
+        socket.removeEventListener('message', onMessage);
         resolve(answer.result);
       };
-      socket.addEventListener('message', heard);
+      socket.addEventListener('message', onMessage);
       socket.send(JSON.stringify({ id, method, params }));
     });
   try {

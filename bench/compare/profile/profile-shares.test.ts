@@ -8,7 +8,7 @@ const node = (id: number, functionName: string, url: string, lineNumber: number)
   callFrame: { functionName, url, lineNumber, columnNumber: 0 },
 });
 
-void t.test('sharesOf assigns self time to rooms and functions, and ignores idle time', (t) => {
+void t.test('sharesOf assigns self time to subsystems and functions, and ignores idle time', (t) => {
   const profile = {
     nodes: [
       node(1, '(idle)', '', -1),
@@ -32,7 +32,7 @@ void t.test('sharesOf assigns self time to rooms and functions, and ignores idle
   t.end();
 });
 
-void t.test("table: a workload a line, the leader's microseconds by room", (t) => {
+void t.test('the table has a line for each workload, with the leader’s microseconds by subsystem', (t) => {
   const shares = (rooms: Record<string, number>) => ({
     busyPercent: 90,
     rooms: Object.entries(rooms).map(([name, percent]) => ({ name, percent })),

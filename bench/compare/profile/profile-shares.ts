@@ -15,7 +15,7 @@ export interface Shares {
 
 const functionsMax = 15;
 
-/** The rooms with the patterns of their paths. The first match counts, so the most special ones come first. */
+/** The subsystems (`rooms`) and their path patterns. The first match wins, so the most specific ones come first. */
 const rooms: readonly (readonly [name: string, path: RegExp])[] = [
   ['peers', /^(raft\/runtime\/transport|wire\/grpc\/frames\/grpc-stream)/],
   ['write-ahead log', /^raft\/runtime\/wal/],
@@ -28,10 +28,10 @@ const rooms: readonly (readonly [name: string, path: RegExp])[] = [
   ['metrics, log', /^(base\/|node_modules\/(pino|sonic-boom))/],
 ];
 
-/** Returns the path of the source for a place in the bundle. */
+/** Returns the path of the source for a position in the bundle. */
 type PathOf = (line: number, column: number) => string;
 
-function placeOf(
+function attributionOf(
   { functionName, url, lineNumber, columnNumber }: CpuProfile['nodes'][number]['callFrame'],
   pathOf: PathOf,
 ): { room: string; function: string } | undefined {
@@ -50,9 +50,9 @@ function largest(sums: ReadonlyMap<string, number>, wholeUs: number): Share[] {
     .sort((a, b) => b.percent - a.percent);
 }
 
-/** Sums up the self time by room and by function. */
+/** Sums up the self time by subsystem and by function. */
 export function sharesOf({ nodes, samples, timeDeltas }: CpuProfile, pathOf: PathOf): Shares {
-  const places = new Map(nodes.map(({ id, callFrame }) => [id, placeOf(callFrame, pathOf)]));
+  const places = new Map(nodes.map(({ id, callFrame }) => [id, attributionOf(callFrame, pathOf)]));
   const byRoom = new Map<string, number>();
   const byFunction = new Map<string, number>();
   let wholeUs = 0;

@@ -10,8 +10,8 @@ const functionsShown = 5;
 const row = (cells: readonly (string | number)[]): string => `| ${cells.join(' | ')} |`;
 
 /**
- * Returns Markdown: the leader's time for an operation with a line for each workload and a column for each room, then
- * the most expensive functions.
+ * Returns Markdown: the leader's time for an operation with a line for each workload and a column for each subsystem,
+ * then the most expensive functions.
  */
 export function profileTable(profiles: Readonly<Record<string, WorkloadProfile>>): string {
   const all = Object.entries(profiles);
@@ -24,8 +24,8 @@ export function profileTable(profiles: Readonly<Record<string, WorkloadProfile>>
     return row([name, membersUs.toFixed(1), leaderUs.toFixed(1), ...rooms.map(us)]);
   });
   const functions = all.map(([name, shares]) => {
-    const dearest = shares.functions.slice(0, functionsShown);
-    return `- **${name}**: ${dearest.map((share) => `${share.name} ${share.percent} %`).join(', ')}`;
+    const mostExpensive = shares.functions.slice(0, functionsShown);
+    return `- **${name}**: ${mostExpensive.map((share) => `${share.name} ${share.percent} %`).join(', ')}`;
   });
   const columns = ['workload', 'all members', 'leader', ...rooms];
   return [row(columns), row(['---', ...columns.slice(1).map(() => '--:')]), ...lines, '', ...functions, ''].join('\n');

@@ -26,7 +26,8 @@ import { measureBigStore } from './big-store.ts';
 import { measureFloor } from './floor.ts';
 
 /**
- * Our leader's busiest thread beside etcd's whole leader, which uses all cores: etcd needs so many of them to keep up.
+ * Compares our leader's busiest thread with etcd's whole leader process, which uses all cores.
+ * The ratio shows how many cores etcd needs to keep up.
  */
 const threadFigure = 'µs: thread / leader';
 const replicas = 3;

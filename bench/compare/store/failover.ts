@@ -8,7 +8,7 @@
  * `kuorum up`. For the fault `disk`, the figure is the longest time between two acknowledgements.
  */
 import { parseArgs } from 'node:util';
-import { converged, strikeLeader } from '../../../e2e/testing/outage.ts';
+import { converged, faultLeader } from '../../../e2e/testing/outage.ts';
 import { countingWriter, creatingWriter } from '../../../e2e/testing/writers.ts';
 import { startCluster } from '../../../testing/local-cluster.ts';
 import { summaryOf } from '../../report/summary.ts';
@@ -64,7 +64,7 @@ async function onCluster(): Promise<void> {
   const writers = [countingWriter(cluster.kubeconfig, 'counter', 20), creatingWriter(cluster.kubeconfig, 'made', 30)];
   try {
     await tryRepeatedly(async () => {
-      const outage = await strikeLeader(cluster, fault, writers);
+      const outage = await faultLeader(cluster, fault, writers);
       await cluster.run(fault === 'kill' ? 'start' : 'resume', outage.replica);
       await cluster.until('all replicas hold the same', converged);
       return Math.min(...outage.outagesMs);

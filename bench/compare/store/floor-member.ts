@@ -1,6 +1,6 @@
 /**
- * The least that a replicated put costs in Node.js: just enough HTTP/2 for the generator, a synced log, and no
- * elections, checksums, protobuf or history. Arguments: the log file, the own port, and for the leader the ports of two
+ * The minimum cost of a replicated put in Node.js: just enough HTTP/2 for the generator, a synced log, and no
+ * elections, checksums, protobuf or history. Arguments: the log file, its port, and for the leader the ports of two
  * followers. It prints a line when it listens.
  */
 import { constants, openSync, write, writeFileSync } from 'node:fs';
@@ -36,7 +36,7 @@ function append(bytes: Buffer, done: () => void): void {
   flush();
 }
 
-/** `consume` returns how many bytes it has used. The others come again with the next chunk. */
+/** `consume` returns how many bytes it has used. It gets the rest again with the next chunk. */
 function read(socket: Socket, consume: (bytes: Buffer) => number): void {
   let rest: Buffer | undefined;
   socket.on('error', () => socket.destroy());

@@ -20,8 +20,8 @@ async function withFloor(use: (target: StoreTarget) => Promise<void>): Promise<v
   try {
     // the leader comes last, and gets the ports of the others
     for (const own of [[ports[1]!], [ports[2]!], ports]) {
-      const words = [...process.execArgv, program, join(folder, own[0]!), ...own];
-      const member = spawn(process.execPath, words, { stdio: ['pipe', 'pipe', 'inherit'] });
+      const args = [...process.execArgv, program, join(folder, own[0]!), ...own];
+      const member = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] });
       members.push(member);
       await once(member.stdout, 'readable');
     }

@@ -16,7 +16,7 @@ import { fill } from './big-store.ts';
 interface Growth {
   /** the smaller size */
   readonly size: number;
-  /** pushes the clients that must stay open until the member is measured */
+  /** adds to `clients` those that must stay open until the member is measured */
   work(member: StoreMember, count: number, clients: StoreClient[]): Promise<unknown>;
 }
 
@@ -25,7 +25,7 @@ const callsEach = 10;
 const startTimeoutMs = 900_000;
 
 const growths: Record<string, Growth> = {
-  // like real names, the keys are not in order and begin alike
+  // like real names, the keys are unordered and share a prefix
   keys: {
     size: 1_000_000,
     work: (member, count) => fill(member, count, (i) => `/registry/bench/${(i * 7919) % count}`),

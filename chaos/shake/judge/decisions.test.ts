@@ -1,4 +1,4 @@
-/** Tables for the decisions of a search: when a step is over, what a run says, and what runs next. */
+/** Tables for the decisions of a search: when a step is over, which verdict a run gets, and what runs next. */
 import t from 'tap';
 import type { KubeObject } from '../../../client/types.ts';
 import type { Fault, Run, StepOutcome, Write } from '../run.ts';
@@ -135,7 +135,7 @@ void t.test('nextTurn joins the best plan with others of its type in other steps
   t.strictSame(shared(old(2), down(3), old(2), old(1), old(3)), ['3', '0', '2']);
 });
 
-void t.test('nextTurn takes turns among the types, and runs each plan once', async (t) => {
+void t.test('nextTurn rotates through the types, and runs each plan once', async (t) => {
   const plans = [old, crash, down].flatMap((faultOf) => Array.from({ length: 30 }, () => faultOf(1))).map(planOf);
   const turns: Turn[] = [];
   for (let waiting = plans; waiting.length > 0;) {
@@ -167,7 +167,7 @@ void t.test('nextTurn learns from symptoms', async (t) => {
 const manifest = { apiVersion: 'example.test/v1', kind: 'Shop', metadata: { name: 'a' } };
 const step: Step = { name: '01-apply.yaml', action: 'apply', objects: [manifest] };
 
-void t.test('missedGoals names the custom resources of the steps that are ready after no step', async (t) => {
+void t.test('missedGoals names the custom resources of the steps that are never ready', async (t) => {
   const shop = (status: object): KubeObject[] => [{ ...manifest, status } as KubeObject];
   const ready = (status: string) => shop({ conditions: [{ type: 'Ready', status, message: 'why' }] });
   const cases: Record<string, [KubeObject[][], string[], ignored?: string]> = {

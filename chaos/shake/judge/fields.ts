@@ -4,7 +4,7 @@ import type { KubeObject } from '../../../client/types.ts';
 /** An object as JSON strings by path, such as `spec.ports[http].port` → `80`. */
 export type Fields = ReadonlyMap<string, string>;
 
-/** Fields that depend on the way to a state, or that the cluster chooses freely. */
+/** Fields that depend on how a state was reached, or that the cluster chooses freely. */
 const bookkeeping = [
   /^(apiVersion|kind)$/,
   /^metadata\.(name|namespace|generateName|uid|resourceVersion|generation|creationTimestamp|managedFields)$/,

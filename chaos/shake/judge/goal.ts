@@ -7,7 +7,7 @@ import { idOf, namedOf } from './state.ts';
 
 const unfinished = /^"(fail|error|pending|creating|initiali[sz]ing|provisioning|not ?ready)/i;
 
-/** The values by which a custom resource says that its operator has not done the work, by their paths. */
+/** The values that show that the operator has not finished reconciling a custom resource, by field path. */
 const unreadyValues: Readonly<Record<string, RegExp>> = {
   'status.conditions[Ready].status': /^"(False|Unknown)"$/,
   'status.conditions[Available].status': /^"(False|Unknown)"$/,
@@ -29,9 +29,9 @@ function reasonOf(object: KubeObject, id: string, ignored: readonly Ignored[]): 
 }
 
 /**
- * The goal of the steps is that each of their custom resources is ready after at least one step. A single step may lead
- * elsewhere on purpose. `states` has the objects at the end of each step so far. Returns a line for each resource that
- * has never been ready.
+ * The goal of the steps is that each of their custom resources is ready after at least one step. A single step may
+ * leave a resource unready on purpose. `states` has the objects at the end of each step so far. Returns a line for each
+ * resource that has never been ready.
  */
 export function missedGoals(
   steps: readonly Step[],

@@ -1,6 +1,6 @@
 import { UserError } from '../../../base/user-error.ts';
 
-/** Fields that are not compared. Without a path, the whole object is not. */
+/** Fields that are not compared. Without a path, the whole object is ignored. */
 export interface Ignored {
   readonly id: RegExp;
   readonly path?: RegExp;
@@ -16,7 +16,7 @@ export function parseIgnored(lines: readonly string[], source: string): Ignored[
       .trim()
       .split(/\s+/);
     if (target === '') return [];
-    // a path alone is a field of every kind
+    // a path without a kind applies to every kind
     if (path === undefined && /^\.?(spec|status|metadata|data)\./.test(target))
       return parseIgnored([`* ${target}`], source);
     const [, kind, name = '*'] = /^([\w*]+)(?:\/(.+))?$/.exec(target) ?? [];

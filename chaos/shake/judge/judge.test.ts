@@ -79,7 +79,7 @@ for (const [name, [first, second, got, texts, acts = []]] of Object.entries(case
   });
 }
 
-void t.test('differencesOf does not ask for an object of a missed step that has a successor', async (t) => {
+void t.test('differencesOf does not expect an object of a missed step that has a successor', async (t) => {
   const old = object('Job', 'migrate-1');
   const current = object('Job', 'migrate-2');
   const clean = runOf([old, secret('x')]);

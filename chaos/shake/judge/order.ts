@@ -1,4 +1,4 @@
-/** Decides which plans run next, so that a short run finds the most. */
+/** Decides which plans run next, so that a short run finds as many bugs as possible. */
 import type { Fault } from '../run.ts';
 import type { Plan } from './plans.ts';
 
@@ -26,12 +26,12 @@ const periods: Readonly<Record<Fault['type'], number>> = {
   throttled: 4,
 };
 
-/** The first turns are short, so that each type soon has had one. */
+/** The first turns are short, so that each type gets one early. */
 const shortTurns = 10;
 const shortTurnPlansMax = 3;
 const turnPlansMax = 6;
 /** How far a plan's rank moves for each symptom that its subject has shown. */
-const lessonRanks = 2;
+const ranksPerSymptom = 2;
 
 /** Returns when a type's next turn is due. A new symptom earns it a turn, and a known one costs it one. */
 function dueOf(type: Fault['type'], turns: readonly Turn[]): number {
@@ -48,7 +48,7 @@ function dueOf(type: Fault['type'], turns: readonly Turn[]): number {
 function rankOf({ rank, subject, fault }: Plan, turns: readonly Turn[]): number {
   const suspects = turns.flatMap(({ suspect }) => (suspect?.plan.subject === subject ? [suspect.plan] : []));
   const alike = suspects.filter((plan) => plan.fault.type === fault.type).length;
-  return rank + lessonRanks * (alike > 0 ? alike : -suspects.length);
+  return rank + ranksPerSymptom * (alike > 0 ? alike : -suspects.length);
 }
 
 const lastStepOf = (fault: Fault): number => ('lastStep' in fault ? fault.lastStep : fault.step);

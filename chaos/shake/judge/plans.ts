@@ -10,18 +10,18 @@ export interface Plan {
   /** such as `after a crash that follows the creation of Secret shop` */
   readonly text: string;
   readonly fault: Fault;
-  /** its chance to find a bug, among the plans of its type: the lower, the sooner it runs */
+  /** its priority among the plans of its type. A lower rank is more likely to find a bug, and runs sooner */
   readonly rank: number;
   /** the fault's target, such as `Secret shop`. Plans with one subject tend to reach the same code */
   readonly subject: string;
 }
 
-/** An operator that counts in its status would have no end of plans. */
+/** Without this limit, an operator that keeps a counter in its status would produce endless plans. */
 const occurrencesMax = 4;
 /** How many steps an API server may lag behind. */
 const lagStepsMax = 3;
 
-/** Names a write in a way that is equal in all runs. */
+/** Returns an id for a write that is the same in all runs. */
 export const writeId = (write: Omit<Write, 'kind' | 'isConditional' | 'paths'>, naming: Naming): string =>
   `${write.step}:${write.verb}:${[write.resource, write.namespace, nameIn(naming, write.name), write.subresource].filter(Boolean).join('/')}`;
 
@@ -123,7 +123,7 @@ function oldStatePlans(run: Run, step: number, steps: readonly Step[], naming: N
       const isOfSteps = steps.some(({ objects }) => objects.some(({ kind }) => kind === one.kind));
       if (changed.includes(one) && (isOfSteps || then === step - 1))
         plans.push(plan({ step: then }, one, isOfSteps ? 0 : 3));
-      // the last turn leaves about the state of the step's end
+      // skip the last turn, whose state is about the same as at the end of the step
       const turns = isOfSteps ? Math.min(occurrencesMax, (turnsOf(run, then, one) ?? 0) - 1) : 0;
       for (let turn = 1; turn <= turns; turn++) plans.push(plan({ step: then, turn }, one, turn / 8));
     }
@@ -144,7 +144,7 @@ function missedPlans(run: Run, step: number, steps: readonly Step[]): Plan[] {
         id: `${type}:${step}${lastStep > step ? `-${lastStep}` : ''}`,
         text: type === 'down' ? `after it is down during ${during}` : `after its watches miss the events of ${during}`,
         fault: { type, step, lastStep },
-        // a state that comes and goes unseen is the classic case
+        // an intermediate state that the operator never sees is the classic case
         rank: (lastStep > step ? 0 : 1) + (step === 1 ? 2 : 0),
         subject: `step ${step}`,
       }));
@@ -161,7 +161,7 @@ export function plansOf(runs: readonly Run[], steps: readonly Step[], naming: Na
       ...stalePlans(run, index + 1, step),
     ]),
   ]);
-  // a write that only some clean runs have may not come
+  // a write that only some clean runs have may not happen in the run with the fault
   return [...grouped(all, ({ id }) => id).values()]
     .map((same) => ({ ...same[0]!, rank: same[0]!.rank + (same.length < runs.length ? 10 : 0) }))
     .sort((a, b) => a.rank - b.rank);

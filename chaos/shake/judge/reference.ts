@@ -68,7 +68,7 @@ export function referenceOf(runs: readonly Run[], ignored: readonly Ignored[]): 
 
 /**
  * Returns lines about the fields that differ by chance, because a race in the operator looks the same.
- * Passwords and certificates are no surprise.
+ * It omits passwords and certificates, which are expected to differ.
  */
 export function uncompared({ chance }: Reference): string[] {
   const fields = [...chance.keys()].filter((key) => !/^Secret \S+ data\.|\.caBundle$/.test(key));
@@ -160,7 +160,7 @@ export interface StepRange {
 
 /**
  * True if an object belongs to a state that the operator has not seen, and the last step has made its successor.
- * An operator that misses version 1 rightly makes only `migrate-2`, and not `migrate-1`.
+ * An operator that misses version 1 correctly creates only `migrate-2`, and not `migrate-1`.
  */
 function isSuperseded({ states }: Reference, { from, to }: StepRange, id: string): boolean {
   const [before, missed, last] = [from - 1, to - 1, to].map((step) => states[step]?.[0]);
@@ -170,8 +170,8 @@ function isSuperseded({ states }: Reference, { from, to }: StepRange, id: string
 }
 
 /**
- * Returns how a run differs from the reference at the end of a step, the likeliest cause first. `ranges` ends with that
- * step's.
+ * Returns how a run differs from the reference at the end of a step, the likeliest cause first.
+ * The last of `ranges` ends at that step.
  */
 export function differencesOf(
   reference: Reference,
@@ -193,7 +193,7 @@ export function differencesOf(
     const own = wanted
       ? fieldDifferences(reference, id, got, wanted)
       : [countDifference(id, got, groups[0]?.length ?? 0, made.has(id))];
-    // the operator's own objects explain what the cluster has made of them
+    // rank the objects that the operator writes first, because they explain differences in derived objects
     return own.map((one) => ({ ...one, rank: one.rank + (written.has(id.split(' ')[0]!) ? 0 : 2.5) }));
   });
   return [...actDifferences(reference, acts, steps, samples[0] ?? state), ...found]

@@ -11,7 +11,7 @@ export type State = ReadonlyMap<string, readonly Fields[]>;
 export interface Naming {
   /** names that all clean runs have */
   readonly stable: ReadonlySet<string>;
-  /** the beginnings of the others, the longest first */
+  /** the prefixes of the other names, the longest first */
   readonly prefixes: readonly string[];
 }
 
@@ -44,7 +44,7 @@ export function namedOf({ kind = '', metadata = {} }: KubeObject): Named {
   // the pods of a StatefulSet have a generateName, too
   const prefix = generateName?.slice(0, 58);
   const isGenerated = prefix !== undefined && (name === '' || name.slice(0, -5) === prefix);
-  // clean runs side by side may have the same time in a name
+  // mask timestamps in names, because parallel clean runs may get the same one
   return {
     kind,
     namespace,
@@ -61,7 +61,7 @@ export function nameIn({ stable, prefixes }: Naming, name: string): string {
 export const idOf = ({ kind, namespace, name }: Named, naming = noNaming): string =>
   `${kind} ${namespace === '' || namespace === 'default' ? '' : `${namespace}/`}${nameIn(naming, name)}`;
 
-/** Returns the words that two names begin with: `backup-` for `backup-x7k2` and `backup-xq91`. */
+/** Returns the common prefix of two names, in whole words: `backup-` for `backup-x7k2` and `backup-xq91`. */
 export function commonStart(a: string, b: string): string {
   let length = 0;
   while (length < a.length && a[length] === b[length]) length++;

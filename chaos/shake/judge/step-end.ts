@@ -11,9 +11,9 @@ export interface Timing {
 
 /** Ends a step whose state is right. */
 export const quietMsMin = 150;
-/** After this time, an operator that has just started is taken to have all its watches. */
+/** After this time, an operator that has just started is assumed to have opened all its watches. */
 export const startUpMs = 1500;
-/** A lasting fault ends after so many changes, even if the operator does not rest. */
+/** A lasting fault ends after this many changes, even if the operator never settles. */
 const lastingChangesMax = 100;
 
 export interface StepFacts {
@@ -29,7 +29,7 @@ export interface StepFacts {
   readonly isUp: boolean;
   /** true if a write has failed in a run with a fault, and has not succeeded since */
   readonly awaitsRetry: boolean;
-  /** compares with the reference, which costs CPU time. Waiting cannot undo `damaged` */
+  /** compares with the reference, which costs CPU time. A `damaged` state is permanent */
   readonly state: () => 'right' | 'wrong' | 'damaged';
 }
 

@@ -16,7 +16,7 @@ function podProblem({ metadata, spec, status = {} }: Pod): string | undefined {
 function problemOf(object: KubeObject): string | undefined {
   const { kind, metadata, spec, status } = object as KubeObject &
     Record<'spec' | 'status', Record<string, unknown> | undefined>;
-  // a volume is not the operator's, and may take its time
+  // the operator does not manage volumes, and their deletion may be slow
   if (metadata?.deletionTimestamp !== undefined && kind !== 'PersistentVolume') {
     return `is deleted, but stays; its finalizers are ${metadata.finalizers?.join(', ') ?? 'none'}`;
   }
@@ -28,7 +28,7 @@ function problemOf(object: KubeObject): string | undefined {
 }
 
 /**
- * Returns why a state cannot serve as a reference. Every fault would leave a broken state as broken as it is, and pass.
+ * Returns why a state cannot serve as a reference. If the reference is already broken, every fault would pass.
  */
 export const unhealthy = (objects: readonly KubeObject[]): string[] =>
   objects.flatMap((object) => {

@@ -1,4 +1,4 @@
-/** Decides what runs say about their plans. */
+/** Derives the verdicts of plans from their runs. */
 import type { Fault, Run } from '../run.ts';
 
 /** `suspect`: a repetition must decide. `undecided`: the plan must run again. */
@@ -11,7 +11,7 @@ export function firstVerdicts(faults: readonly Fault[], run: Pick<Run, 'injected
   const latest = injected.at(-1) ?? 0;
   return faults.map(({ type }, index) => {
     const withoutMismatch = injected.includes(index) ? 'passed' : 'not reached';
-    // an earlier fault may be the reason why a write has not come
+    // an earlier fault may be the reason why a write never happened
     if (mismatch === undefined) return injected.includes(index) || index < earliest ? withoutMismatch : 'undecided';
     if (index === latest) return 'suspect';
     // the damage of an earlier fault may show late, unless a restart has cleared the operator's memory

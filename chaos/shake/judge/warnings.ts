@@ -3,7 +3,7 @@ import type { Step } from '../steps.ts';
 
 const linesMax = 5;
 
-/** Lines that differ only in numbers and ids stand once. */
+/** Lists lines that differ only in numbers and ids once. */
 function listed(title: string, lines: readonly string[]): string[] {
   const different = [...new Map(lines.map((line) => [line.replace(/[\da-f-]*\d[\da-f-]*/g, ''), line])).values()];
   if (different.length === 0) return [];
@@ -11,7 +11,7 @@ function listed(title: string, lines: readonly string[]): string[] {
   return [[`without any fault, ${title}:`, ...different.slice(0, linesMax), ...more].join('\n  ')];
 }
 
-/** Returns what has gone wrong in clean runs. No plan tests the code that the operator does not reach because of it. */
+/** Returns the problems of clean runs. They may keep the operator from reaching some code, which no plan then tests. */
 export function warningsOf(
   runs: readonly Pick<Run, 'failedRequests' | 'errorLines' | 'writes'>[],
   steps: readonly Step[],

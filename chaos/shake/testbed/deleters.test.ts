@@ -12,7 +12,7 @@ const object = (name: string, owner?: string) => ({
   },
 });
 
-void t.test('deletersOf names who has begun each deletion', async (t) => {
+void t.test('deletersOf reports who started each deletion', async (t) => {
   const step: Step = { name: '02-delete.yaml', action: 'delete', objects: [object('a')] };
   const marked = { ...object('a'), metadata: { ...object('a').metadata, deletionTimestamp: '2026-01-02T03:04:05Z' } };
   const changes = [

@@ -17,7 +17,7 @@ export interface SeenChange extends Pick<Change, 'revision' | 'before' | 'after'
 const deletes = (step: Step, { kind, metadata }: KubeObject): boolean =>
   step.action === 'delete' && step.objects.some((one) => one.kind === kind && one.metadata.name === metadata?.name);
 
-/** Returns who has deleted each object, by the revision of that change. The store itself does not know. */
+/** Returns who has deleted each object, by the revision of that change. The store itself does not record that. */
 export function deletersOf(changes: readonly SeenChange[]): Map<number, string> {
   const deletedUids = new Set<string | undefined>();
   const deleterOf = ({ before, isOperators, step }: SeenChange): string => {

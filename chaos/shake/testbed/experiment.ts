@@ -38,12 +38,15 @@ export interface ExperimentOptions {
   readonly recording?: string;
 }
 
-/** The limit of the time until its first request, and of a step that never comes to rest. */
+/** The time limit for the operator's first request, and for a step that never settles. */
 const stepMsMax = 60_000;
 const restartDelayMs = 300;
 const failuresMax = 3;
 
-/** One run: the operator starts in a cluster with the setup, and the steps follow, each when all is at rest. */
+/**
+ * One run: the operator starts in a cluster with the setup, and the steps follow, each after the previous one has
+ * settled.
+ */
 export class Experiment {
   readonly #testbed: Testbed;
   readonly #options: ExperimentOptions;
@@ -170,7 +173,7 @@ export class Experiment {
     this.#testbed.operator.start();
   }
 
-  /** Kills the operator. Its locks go, as if their time had run out. */
+  /** Kills the operator. Removes its leader election locks, as if they had expired. */
   async #kill(): Promise<void> {
     const { operator, proxy, history } = this.#testbed;
     const { pids } = operator;
@@ -185,7 +188,7 @@ export class Experiment {
     }
   }
 
-  /** As a kubelet does. An operator that makes one pass and ends is one that polls. */
+  /** Restarts the operator, as a kubelet does. An operator that exits after each pass is treated as polling. */
   async #restartLater(): Promise<void> {
     const hadStarted = this.#hasStarted;
     const killed = this.#kill();
@@ -195,7 +198,7 @@ export class Experiment {
     if (life === this.#life) this.#testbed.operator.start();
   }
 
-  /** Resolves with the differences at the step's end, or undefined if the fault goes on. */
+  /** Resolves with the differences at the step's end, or undefined if the fault continues. */
   async #step(number: number): Promise<Difference[] | undefined> {
     const step = this.#testbed.scenario.steps[number - 1];
     const injector = this.#injector;
@@ -222,7 +225,7 @@ export class Experiment {
   }
 
   /**
-   * Resolves with the API's refusal, if it stays.
+   * Resolves with the API's error, if it persists.
    * A step may need the operator, for its webhooks, finalizers or objects.
    */
   async #perform(step: Step): Promise<string | undefined> {
@@ -294,20 +297,22 @@ export class Experiment {
     };
     for (;;) {
       const changesBefore = history.changes.length;
-      const hasRested = await this.#until(() => {
+      const hasSettled = await this.#until(() => {
         const facts = { quietMs: this.#quiet.quietMs, reactionMs: reference.reactionMs, isUp: this.#isUp() };
         const changes = history.changes.length - changesBefore;
         if (injector.isLasting) return isFaultOver({ ...facts, keepsDown: injector.keepsDown, changes }, timing);
         const awaitsRetry = faults !== undefined && this.#traffic.failedWrites.size > 0;
         return isStepOver({ ...facts, purpose, awaitsRetry, state }, timing);
       });
-      if (!injector.isLasting) return hasRested ? differences() : [this.#neverRests()];
+      if (!injector.isLasting) return hasSettled ? differences() : [this.#neverSettles()];
       await injector.end();
       this.#quiet.restart();
     }
   }
 
-  /** Returns a function that compares the present state, and does so again only after a change. */
+  /**
+   * Returns a function that compares the current state with the reference, and caches the result until the next change.
+   */
   #differencesFrom(reference: Reference): () => Difference[] {
     const { history } = this.#testbed;
     let comparedChanges = -1;
@@ -336,7 +341,7 @@ export class Experiment {
       ...(isLast && traffic.writes.length === 0 ? ['the operator changes nothing in any step'] : []),
     ];
     const missed = (): string[] => missedGoals(scenario.steps, [...this.#states, history.objects], ignored);
-    const hasRested = await this.#until(() => {
+    const hasSettled = await this.#until(() => {
       const facts = {
         step,
         quietMs: this.#quiet.quietMs,
@@ -348,7 +353,7 @@ export class Experiment {
       };
       return isCleanStepOver(facts, timing);
     });
-    const found = hasRested ? problems() : [this.#neverRests().text];
+    const found = hasSettled ? problems() : [this.#neverSettles().text];
     const where = step === 0 ? "the operator's start" : scenario.steps[step - 1]?.name;
     if (found.length > 0) throw this.#refusal(`the state after ${where} cannot serve as a reference`, found);
     if (isLast && missed().length > 0) {
@@ -360,7 +365,7 @@ export class Experiment {
     return [];
   }
 
-  #neverRests(): Difference {
+  #neverSettles(): Difference {
     const { before, after } = this.#testbed.history.changes.at(-1) ?? {};
     const id = idOf(namedOf(after ?? before ?? {}), this.#options.reference?.naming);
     return { symptom: 'no rest', text: `the cluster never comes to rest; its last change is to ${id}`, isFinal: true };

@@ -29,9 +29,9 @@ export class Injector {
   readonly injected: number[] = [];
   readonly #faults: readonly Fault[];
   readonly #stage: Stage;
-  /** the index of the present fault */
+  /** the index of the current fault */
   #index = -1;
-  /** ends a fault that lasts until the operator is at rest */
+  /** ends a fault that lasts until the operator has settled */
   #end: (() => unknown) | undefined;
   #oldRevision: number | undefined;
 
@@ -57,7 +57,7 @@ export class Injector {
     return this.isLasting && ['down', 'crash'].includes(this.#fault!.type);
   }
 
-  /** True if the fault goes on in the next step. */
+  /** True if the fault continues in the next step. */
   outlasts(step: number): boolean {
     return this.isLasting && this.#fault !== undefined && 'lastStep' in this.#fault && step < this.#fault.lastStep;
   }
@@ -81,7 +81,7 @@ export class Injector {
     if (fault.type === 'down') await this.#takeDown();
   }
 
-  /** Resolves with true if a fault has begun, so that the step must come to rest again. */
+  /** Resolves with true if a fault has begun, so that the step must settle again. */
   async afterStep(step: number): Promise<boolean> {
     const fault = this.#advance(step, true);
     const stage = this.#stage;
@@ -147,7 +147,7 @@ export class Injector {
     return (await send()).answer;
   }
 
-  /** Returns the next fault, which becomes the present one, if its time has come. */
+  /** Returns the next fault, which becomes the current one, if its time has come. */
   #advance(step: number, isAfterStep: boolean): Fault | undefined {
     const next = this.#faults[this.#index + 1];
     if (next?.step !== step || isAfterStep !== (next.type === 'old-state')) return undefined;

@@ -19,12 +19,12 @@ export interface Change {
   readonly after: KubeObject | undefined;
   /** the fields that differ; none if the object is new or gone */
   readonly paths: readonly string[];
-  /** true if the object has come or gone, or its spec, finalizers or deletion have changed */
+  /** true if the object was created or removed, or its spec, finalizers or deletion have changed */
   readonly isTurn: boolean;
 }
 
 const prefix = '/registry/';
-/** A run with more has no end. */
+/** A run with more changes is treated as endless. */
 export const changesMax = 20_000;
 
 function objectOf({ value }: KeyValue): KubeObject | undefined {
@@ -33,14 +33,14 @@ function objectOf({ value }: KeyValue): KubeObject | undefined {
   return text.startsWith('{') ? (JSON.parse(text) as KubeObject) : undefined;
 }
 
-/** On a very busy machine, calls of the store run out of time. All of ours may be repeated. */
+/** On a very busy machine, calls to the store time out. All of ours are safe to retry. */
 async function withRetries<T>(call: () => Promise<T>, tries = 10): Promise<T> {
   return tries === 1 ? call() : call().catch(() => sleep(100).then(() => withRetries(call, tries - 1)));
 }
 
-/** Follows the store, and so sees all kinds in one order. */
+/** Watches the store directly, and so sees the changes of all kinds in a single order. */
 export class History {
-  /** the changes of this run, without those of times and bookkeeping */
+  /** the changes of this run, except those that touch only timestamps and bookkeeping fields */
   changes: Change[] = [];
   revision = 0;
   readonly #store: GrpcEtcdClient;

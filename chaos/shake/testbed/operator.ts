@@ -7,18 +7,18 @@ export interface OperatorOptions {
   readonly env: NodeJS.ProcessEnv;
   /** called before each start */
   readonly prepare: () => void;
-  /** called if it ends by itself */
+  /** called if it exits on its own */
   readonly onExit: (how: string) => void;
 }
 
 const logCharactersMax = 2 * 1024 * 1024;
 
 /**
- * Our own marks, and the frames of stacks in JavaScript, Java, Go and Python, which would push the error's text out.
+ * Our own marker lines, and stack frames of JavaScript, Java, Go and Python, which would crowd out the error message.
  */
 const noise = /^(\s*$|--- kuorum shake|\s+at |\t\S+\.go:\d|\S+\.\S+\(.*\)$|\s+File ")/;
 
-/** Returns the last lines of a log that tell something. Lines that differ only in numbers stand once. */
+/** Returns the last informative lines of a log. Lines that differ only in numbers appear once. */
 export function lastLines(log: string, count: number): string[] {
   const lines = log.split('\n').map((line) => line.slice(0, 400));
   const bySort = new Map(
@@ -32,7 +32,7 @@ export function lastLines(log: string, count: number): string[] {
 
 /** `ERROR`, `"level":"error"`, `TypeError: `, klog's `E0102 `, and the like. */
 const errorLine = /\b(error|fatal|panic|failed|forbidden)\b|[a-z](Error|Exception)\b|^[EF]\d{4} /i;
-/** A line's level counts more than its words. */
+/** A line's log level takes precedence over its keywords. */
 const harmlessLevel = /\b(INFO|DEBUG|TRACE)\b|level"?[=:] ?"?(info|debug|trace)|^I\d{4} /;
 const errorLinesMax = 200;
 
@@ -49,9 +49,9 @@ export const errorLines = (log: string): string[] =>
     .filter((line) => errorLine.test(line) && !harmlessLevel.test(line) && !noise.test(line))
     .slice(0, errorLinesMax);
 
-/** The operator's process, with all that it starts. */
+/** The operator's process, with all its descendants. */
 export class Operator {
-  /** how it has ended by itself in this run, other than with 0 */
+  /** a description of each time that it exited on its own with an error in this run */
   failures: string[] = [];
   readonly #options: OperatorOptions;
   #process: ChildProcess | undefined;

@@ -26,7 +26,8 @@ function addressOf(object: KubeObject): string | undefined {
 }
 
 /**
- * Answers a query for `db-0.db.shop.svc` or `db.shop` with the address of the pod or Service that its first word names.
+ * Answers a query for `db-0.db.shop.svc` or `db.shop` with the address of the pod or Service that its first label
+ * names.
  */
 export function dnsAnswer(query: Buffer, objects: readonly KubeObject[]): Buffer {
   const { id, questions = [] } = decode(query);
@@ -61,7 +62,7 @@ async function serveNames(address: string, objects: PodPortsOptions['objects']):
     try {
       socket.send(dnsAnswer(query, objects()), from.port, from.address, () => {});
     } catch {
-      // a nameserver drops a message that is no query
+      // a nameserver drops a message that is not a query
     }
   });
   await once(socket.bind(dnsPort, address), 'listening');
@@ -69,7 +70,7 @@ async function serveNames(address: string, objects: PodPortsOptions['objects']):
 
 /**
  * Serves pods' ports and names until the process ends.
- * It listens on all addresses, so the process must have a network of its own.
+ * It listens on all addresses, so the process must have its own network namespace.
  */
 export async function servePodPorts(options: PodPortsOptions): Promise<void> {
   try {

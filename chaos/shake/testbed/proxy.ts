@@ -28,7 +28,7 @@ export interface Request {
   readonly body: Buffer;
 }
 
-/** Decides on a request that is no stream. Without an answer, the connection breaks. */
+/** Handles a request that is not a stream. If it returns no answer, the connection is broken off. */
 export type Intercept = (request: Request, forward: () => Promise<Answer>) => Promise<Answer | undefined>;
 
 interface OpenWatch {
@@ -39,13 +39,13 @@ interface OpenWatch {
 }
 
 const bodyBytesMax = 256 * 1024 * 1024;
-const ofOneConnection =
+const hopByHop =
   /^(:|(connection|keep-alive|transfer-encoding|host|te|upgrade|http2-settings|expect|accept-encoding)$)/;
 
 const passedOn = (headers: Headers): Headers =>
-  Object.fromEntries(Object.entries(headers).filter(([name]) => !ofOneConnection.test(name)));
+  Object.fromEntries(Object.entries(headers).filter(([name]) => !hopByHop.test(name)));
 
-/** Node.js joins repeated headers with commas, which would make one group of two `Impersonate-Group`s. */
+/** Node.js joins repeated headers with commas, which would merge two `Impersonate-Group` headers into one group. */
 export function distinctHeaders(rawHeaders: readonly string[]): Headers {
   const values = new Map<string, string[]>();
   for (let index = 0; index < rawHeaders.length; index += 2) {
@@ -68,7 +68,7 @@ const statusOf = (code: number, reason: string, message: string): object => ({
   code,
 });
 
-/** Clients of protobuf read errors in JSON, too. */
+/** Protobuf clients accept errors in JSON, too. */
 export const failure = (code: number, reason: string, message: string, headers: Headers = {}): Answer => ({
   code,
   headers: { 'content-type': 'application/json', ...headers },
@@ -77,11 +77,11 @@ export const failure = (code: number, reason: string, message: string, headers: 
 
 /**
  * The API server as the operator sees it, over HTTP/2 and HTTP/1.1.
- * It has no rights of its own: it passes on the operator's token.
+ * It has no credentials of its own: it forwards the operator's token.
  */
 export class Proxy {
   intercept: Intercept = (_request, forward) => forward();
-  /** called for each request, also for streams */
+  /** called for each request, including streams */
   onRequest: (request: Request) => void = () => {};
   /** called if the API server refuses a watch or a log */
   onRefusedStream: (request: Request, code: number) => void = () => {};
@@ -127,7 +127,7 @@ export class Proxy {
     return new Set([...this.#watches].map(({ resource }) => resource));
   }
 
-  /** Holds back the events of these resources, also in watches that begin later. */
+  /** Holds back the events of these resources, including in watches that begin later. */
   hold(isHeld: (resource: string) => boolean): void {
     this.#isHeld = isHeld;
     for (const { resource, source } of this.#watches) {

@@ -4,9 +4,9 @@ import { idOf, namedOf } from '../judge/state.ts';
 import type { Change, History } from './history.ts';
 import type { Traffic } from './traffic.ts';
 
-/** Each look at the threads costs CPU time, so a long quiet time has longer ticks. */
+/** Each check of the threads costs CPU time, so a long quiet time has longer ticks. */
 const tickMsAfter = (quietMs: number): number => Math.min(250, Math.max(40, quietMs / 4));
-/** The quiet time that a repeated request stands for. */
+/** The quiet time that each repeated request adds. */
 const requestMs = 25;
 /** A program that never stops computing must not block a run, so busy time counts a little. */
 const busyShare = 1 / 20;
@@ -17,7 +17,7 @@ const restlessFrom = 5;
 
 /**
  * Measures for how long the operator and the cluster have been quiet.
- * A plain timer would take a busy machine for a quiet operator, so:
+ * A plain timer would mistake a busy machine for a quiet operator, so:
  *
  *     a change, or a request that is new since the last change     back to 0
  *     a request is under way, or a thread is runnable              time counts at 1/20
@@ -25,15 +25,15 @@ const restlessFrom = 5;
  */
 export class QuietTimer {
   quietMs = 0;
-  /** the same, but never set back */
+  /** the same, but never reset */
   totalMs = 0;
-  /** the longest quiet time that a change has ended */
+  /** the longest quiet time before a change */
   pauseMs = 0;
   readonly #history: History;
   readonly #traffic: Traffic;
   readonly #isBusy: (withCluster: boolean) => boolean;
   readonly #fieldChanges = new Map<string, number>();
-  /** fields that have changed during the present quiet time */
+  /** fields that have changed during the current quiet time */
   readonly #restless = new Map<string, readonly [id: string, path: string]>();
   #seen: { changes: number; new: number; repeated: number };
   #quietSinceMs = systemClock.monotonicMs();
@@ -62,7 +62,7 @@ export class QuietTimer {
     await sleep(plannedMs);
     // if this process wakes late, it reads its sockets before it judges
     await setImmediate();
-    // one look must not stand for all the time in which the cluster may still work
+    // while the cluster may still be working, a late check counts only the planned time
     const tickMs = withCluster ? plannedMs : systemClock.monotonicMs() - beganMs;
     const { changes } = this.#history;
     const before = this.#seen;

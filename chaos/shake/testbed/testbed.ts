@@ -44,13 +44,13 @@ const setupQuietMs = 200;
 const setupMsMax = 10_000;
 const tokenSeconds = 30 * 86_400;
 
-/** A cluster with the scenario's setup, a proxy before it, and the operator. It serves one run at a time. */
+/** A cluster with the scenario's setup, a proxy in front of it, and the operator. It serves one run at a time. */
 export class Testbed {
   readonly scenario: Scenario;
   readonly history: History;
   readonly proxy: Proxy;
   readonly operator: Operator;
-  /** called if the operator ends by itself */
+  /** called if the operator exits on its own */
   onExit: (how: string) => void = () => {};
   answerRequest: (request: PortRequest) => PortAnswer | undefined = () => undefined;
   readonly #cluster: RunningCluster;
@@ -81,7 +81,7 @@ export class Testbed {
       KUBECONFIG: join(folder, 'kubeconfig'),
       KUBECACHEDIR: join(folder, 'cache'),
       TMPDIR: join(folder, 'tmp'),
-      // in a pod, clients would prefer the cluster around it
+      // if shake runs in a pod, clients would otherwise prefer the in-cluster configuration
       KUBERNETES_SERVICE_HOST: undefined,
       KUBERNETES_SERVICE_PORT: undefined,
       KUORUM_INSTANT_PODS: undefined,
@@ -118,7 +118,7 @@ export class Testbed {
     );
   }
 
-  /** Returns the cluster to its setup. The operator must be gone. */
+  /** Returns the cluster to its setup. The operator must have exited. */
   async reset(): Promise<void> {
     await this.#cluster.restore(this.#prepared!);
     await this.history.catchUp();

@@ -7,7 +7,7 @@ import { deletersOf, isDeletion } from './deleters.ts';
 import type { Change, History } from './history.ts';
 import type { Answer, Request } from './proxy.ts';
 
-/** A write before it is known what it changes. */
+/** A write whose effect is not known yet. */
 export type Attempt = Omit<Write, 'kind' | 'paths'> & {
   /** the key of its object in the store, if that exists */
   readonly key: string | undefined;
@@ -40,7 +40,7 @@ const keyFolders: Readonly<Record<string, string>> = {
 export const isKeyOf = (key: string, { resource, group }: Pick<Request['info'], 'resource' | 'group'>): boolean =>
   key.includes(`/${group}/${resource}/`) || key.includes(`/${keyFolders[resource] ?? resource}/`);
 
-/** True for answers that a correct operator gets every day: a conflict, or an object that does not exist. */
+/** True for answers that a correct operator routinely gets: a conflict, or an object that does not exist. */
 function isExpected({ verb }: Request['info'], code: number, message: string): boolean {
   const isMissingObject = code === 404 && verb !== 'create' && message.endsWith(' not found');
   return code < 400 || code === 409 || code === 410 || isMissingObject;
@@ -50,7 +50,7 @@ function actOf({ before, after, paths }: Change, isOperators: boolean): Act['wha
   const { kind } = after ?? before ?? {};
   if (before === undefined) return kind === 'Job' && isOperators ? 'created' : undefined;
   const isDeleted = isDeletion({ before, after });
-  // of objects with generated names, a surplus one may go
+  // deleting a surplus object with a generated name is harmless
   if (isDeleted && namedOf(before).name.endsWith('*')) return undefined;
   if (isDeleted) return isOperators || kind === 'PersistentVolumeClaim' ? 'deleted' : undefined;
   const { data = {} } = before as { data?: object };
@@ -136,7 +136,7 @@ export class Traffic {
     const { info, resource, url } = request;
     const id = `${info.verb} ${info.path}`;
     this.lastRequest = id;
-    if (this.#isAside(request)) return;
+    if (this.#isBackground(request)) return;
     this.counts[this.#seen.has(id) ? 'repeated' : 'new']++;
     if (this.#seen.size < requestsMax) this.#seen.add(id);
     if (info.isResourceRequest) this.#seen.add('objects');
@@ -168,9 +168,9 @@ export class Traffic {
     const { info, resource, url, body } = request;
     const { verb, subresource } = info;
     if (!writingVerbs.has(verb) || subresource === 'token' || url.searchParams.has('dryRun')) return undefined;
-    if (this.#isAside(request)) return undefined;
+    if (this.#isBackground(request)) return undefined;
     const sent = objectIn(body) as KubeObject & { preconditions?: { resourceVersion?: string } };
-    // a Namespace is not in itself
+    // a Namespace is cluster-scoped, although the request info names it as its namespace
     const namespace = info.resource === 'namespaces' ? '' : info.namespace;
     const [key, stored] = this.#history.named(info.name, namespace).find(([one]) => isKeyOf(one, info)) ?? [];
     const name = namedOf(stored ?? (info.name === '' ? sent : { metadata: { name: info.name } })).name;
@@ -178,7 +178,7 @@ export class Traffic {
     return { step: this.step, verb, resource, subresource, namespace, name, isConditional, key };
   }
 
-  /** Forwards a write. `hasChanged` is false if it has changed nothing but times. */
+  /** Forwards a write. `hasChanged` is false if it has changed nothing but timestamps. */
   async write({ info }: Request, attempt: Attempt, forward: () => Promise<Answer>) {
     const from = this.#history.changes.length;
     const answer = await forward();
@@ -192,20 +192,20 @@ export class Traffic {
     for (const change of changes) this.#own.add(change);
     const [first] = changes;
     if (first === undefined) return { answer, hasChanged: false };
-    // an update ends an object by removing its last finalizer
+    // an update deletes an object by removing its last finalizer
     const paths = first.after === undefined ? ['metadata.finalizers'] : first.paths;
     this.writes.push({ ...attempt, kind: (first.after ?? first.before)?.kind ?? '', paths });
     return { answer, hasChanged: true };
   }
 
   /** True for events, reviews and leader election, which never stop. */
-  #isAside({ info, resource, body }: Request): boolean {
+  #isBackground({ info, resource, body }: Request): boolean {
     if (sideResources.test(resource)) return true;
     if (!['leases', 'configmaps', 'endpoints'].includes(info.resource)) return false;
     const sent = objectIn(body);
     const name = info.name || (sent.metadata?.name ?? '');
-    const isAbout = info.resource === 'leases' || isLock(sent) || this.#history.isLockNamed(name, info.namespace);
-    if (isAbout && writingVerbs.has(info.verb)) this.locks.set(`${info.namespace}/${name}`, [name, info.namespace]);
-    return isAbout;
+    const isAboutLock = info.resource === 'leases' || isLock(sent) || this.#history.isLockNamed(name, info.namespace);
+    if (isAboutLock && writingVerbs.has(info.verb)) this.locks.set(`${info.namespace}/${name}`, [name, info.namespace]);
+    return isAboutLock;
   }
 }

@@ -4,7 +4,7 @@ import type { Service } from '../../../api/types/core-v1.ts';
 import { ofKind } from '../steps.ts';
 import type { Manifest } from '../steps.ts';
 
-/** controller-runtime's */
+/** controller-runtime's default */
 const portDefault = 9443;
 
 /** Returns the port on which the operator serves a Service. */
@@ -20,8 +20,8 @@ function portOf({ name, port = 443 }: NonNullable<WebhookClientConfig['service']
 }
 
 /**
- * Returns the object with its admission and conversion webhooks pointed at the operator's process, whose certificate is
- * of `ca`.
+ * Returns the object with its admission and conversion webhooks pointed at the operator's process, whose certificate
+ * `ca` has signed.
  */
 export function withLocalWebhooks(object: Manifest, setup: readonly Manifest[], ca: string): Manifest {
   if (!/^(\w+WebhookConfiguration|CustomResourceDefinition)$/.test(object.kind)) return object;

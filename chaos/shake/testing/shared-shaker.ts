@@ -13,7 +13,7 @@ const nothing = (): void => {};
 
 /**
  * Returns a function like `shakeOperator`.
- * Its operators take turns in one cluster for each folder of steps, which saves the starts.
+ * Its operators take turns in one cluster for each folder of steps, which saves cluster starts.
  */
 export function sharedShaker(t: Test): (operator: string, plans?: readonly string[]) => Promise<ShakeResult> {
   buildOnce();

@@ -2,8 +2,8 @@ import type { HTTPIngressPath, Ingress, IngressBackend, IngressRule } from '../.
 import { keyOf } from '../../../client/types.ts';
 
 /**
- * Returns how exactly a rule's host matches: 2 by its name, 1 by `*.`, 0 without a host.
- * Undefined if it is another one.
+ * Ranks how well a rule's host matches: 2 for an exact match, 1 for a wildcard, 0 for a rule without a host.
+ * Undefined if it does not match.
  */
 function hostRank({ host = '' }: Pick<IngressRule, 'host'>, wanted: string): number | undefined {
   const name = host.toLowerCase();
@@ -13,12 +13,12 @@ function hostRank({ host = '' }: Pick<IngressRule, 'host'>, wanted: string): num
   return name.startsWith('*.') && wanted.slice(wanted.indexOf('.')) === name.slice(1) ? 1 : undefined;
 }
 
-const withoutEnd = (path: string): string => path.replace(/\/+$/, '');
+const trimTrailingSlashes = (path: string): string => path.replace(/\/+$/, '');
 
 /** True if the path matches. `/foo` is a prefix of `/foo/bar`, but not of `/foobar`. */
 function matchesPath({ path = '/', pathType }: HTTPIngressPath, wanted: string): boolean {
   if (pathType === 'Exact') return wanted === path;
-  const prefix = withoutEnd(path);
+  const prefix = trimTrailingSlashes(path);
   return wanted === prefix || wanted.startsWith(`${prefix}/`);
 }
 
@@ -60,7 +60,7 @@ export function ingressBackend(
       const paths = (rule.http?.paths ?? []).filter((each) => matchesPath(each, path));
       return paths.map(({ path: own = '/', pathType, backend }) => {
         const isExact = pathType === 'Exact' ? 1 : 0;
-        return { ingress, backend, rank: [rank, isExact, withoutEnd(own).length] };
+        return { ingress, backend, rank: [rank, isExact, trimTrailingSlashes(own).length] };
       });
     });
     return defaultBackend ? [...ofRules, { ingress, backend: defaultBackend, rank: [-1] }] : ofRules;

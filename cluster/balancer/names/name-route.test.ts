@@ -52,7 +52,7 @@ const objects = {
   ],
 };
 
-const cases: readonly (readonly [host: string, path: string, leadsTo: string])[] = [
+const cases: readonly (readonly [host: string, path: string, expectedTarget: string])[] = [
   ['web.shop.localhost:6444', '/', 'web:80'],
   ['WEB.Shop.localhost.', '/', 'web:80'],
   ['9090.web.shop.localhost', '/', 'web:9090'],
@@ -91,21 +91,21 @@ const cases: readonly (readonly [host: string, path: string, leadsTo: string])[]
   ['a@b.localhost', '/', 'refused'],
   ['', '/', 'refused'],
 ];
-for (const [host, way, leadsTo] of cases) {
-  void t.test(`nameRoute: http://${host}${way} → ${leadsTo}`, (t) => {
-    const route = nameRoute(host, way, objects);
+for (const [host, urlPath, expectedTarget] of cases) {
+  void t.test(`nameRoute: http://${host}${urlPath} → ${expectedTarget}`, (t) => {
+    const route = nameRoute(host, urlPath, objects);
     const text =
       route.kind === 'service'
         ? `${route.service.metadata?.name}:${route.port.port}${route.host === undefined ? '' : ` as ${route.host}`}`
         : route.kind === 'nowhere'
           ? route.why
           : route.kind;
-    t.equal(text, leadsTo);
+    t.equal(text, expectedTarget);
     t.end();
   });
 }
 
-void t.test('localName refuses names that another site’s page can have', (t) => {
+void t.test('localName refuses host names that could belong to another website', (t) => {
   t.equal(localName('a.b.localhost:1'), 'a.b.localhost');
   for (const host of [
     undefined,

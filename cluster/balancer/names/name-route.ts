@@ -1,5 +1,5 @@
 /**
- * Finds the target of a request to the port for names.
+ * Finds the target of a request to the port that serves Services by name.
  *
  *     hello.default.localhost           →  Service hello, or the rules of Ingress hello
  *     9090.hello.default.localhost      →  port 9090 of the Service; a port's name works, too
@@ -33,7 +33,7 @@ export interface ServiceRoute {
 
 export type NameRoute =
   | ServiceRoute
-  /** refused because a web page can send this name only if its owner directs it to this machine */
+  /** a web page can send this name only if its owner points the name at this machine (DNS rebinding) */
   | { readonly kind: 'refused' }
   | { readonly kind: 'unknown' }
   | { readonly kind: 'nowhere'; readonly why: string };
@@ -46,18 +46,18 @@ const hostName = (host = ''): string =>
 
 const isMachine = (name: string): boolean => /^(localhost|127(\.\d{1,3}){3}|\[::1\])$/.test(name);
 
-/** Returns the name in a Host header. Undefined unless it means this machine, whatever a nameserver says. */
+/** Returns the name in a Host header. Undefined unless the name always refers to this machine, regardless of DNS. */
 export function localName(host: string | undefined): string | undefined {
   const name = hostName(host);
   return isMachine(name) || name.endsWith(suffix) ? name : undefined;
 }
 
-/** True for the port's own name, as opposed to that of a Service or an Ingress. */
+/** True if the host is plain localhost or a loopback address, as opposed to the name of a Service or an Ingress. */
 export const isPortItself = (host: string | undefined): boolean => isMachine(hostName(host));
 
 /**
  * True if the request comes from a page of this machine, from one that an Ingress serves at `port`, or from no page.
- * Other pages could misuse their visitors to reach Services.
+ * Other pages could use their visitors' browsers to reach Services.
  */
 export function isLocalOrigin(origin: string | undefined, ingresses: readonly Ingress[], port: number): boolean {
   if (origin === undefined) return true;
@@ -105,13 +105,13 @@ function ingressRoute(ingresses: readonly Ingress[], host: string, path: string,
   return { kind: 'nowhere', why: `no rule of Ingress ${names} is for the path ${path}` };
 }
 
-/** Returns the first host in an Ingress' rules, for which the Ingress' name stands. */
+/** Returns the first host in an Ingress' rules. A request by the Ingress' name uses this host. */
 const firstHostOf = ({ spec }: Ingress): string =>
   (spec?.rules?.find(({ host }) => host)?.host ?? '').toLowerCase().replace(/^\*/, 'any');
 
 /**
  * Follows the rules without a host, and default backends.
- * Only a controller knows all its paths, so it gets those that match no rule.
+ * An ingress controller may serve further paths, so it gets the requests that match no rule.
  */
 function hostlessRoute(name: string, path: string, objects: NamedObjects): NameRoute {
   const hostless = objects.ingresses.filter(

@@ -3,7 +3,7 @@ import { keyOf } from '../../../client/types.ts';
 import { webPortOf } from '../services/web-port.ts';
 import type { NamedObjects } from './name-route.ts';
 
-/** A page of the port for names itself, if no Service can answer. */
+/** A page that the balancer serves itself when no Service can handle the request. */
 export interface Page {
   readonly status: number;
   readonly title: string;

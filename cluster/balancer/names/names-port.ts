@@ -13,7 +13,7 @@ import type { NamedServices } from './serve-names.ts';
 interface PortFile {
   /** the cluster's own port, which never changes */
   readonly kept: number;
-  /** another port while another program uses the cluster's own */
+  /** the port in use. It differs from `kept` while another program occupies that one */
   readonly current: number;
 }
 
@@ -63,7 +63,7 @@ async function listen(layout: Layout, server: Server, log: Log): Promise<number>
 }
 
 /**
- * Lets `server` answer at the same port of ::1, too.
+ * Lets `server` also accept connections on the same port of ::1.
  * Undefined if this machine has no IPv6, or another program uses the port.
  */
 const listenAtV6 = (server: Server, port: number, log: Log): Promise<TcpServer | undefined> =>

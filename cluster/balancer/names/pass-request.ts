@@ -4,8 +4,8 @@ import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { headerBytesMax } from '../../../base/http/http-limits.ts';
 
-/** Headers that belong to one connection, not to the message. */
-const ofConnection = new Set([
+/** Hop-by-hop headers, which belong to one connection, not to the message. */
+const hopByHopHeaders = new Set([
   'connection',
   'keep-alive',
   'proxy-authenticate',
@@ -20,11 +20,11 @@ const ofConnection = new Set([
 /** Returns the client's headers as pairs of name and value. */
 function passedHeaders({ rawHeaders, headers }: IncomingMessage): [string, string][] {
   const named = (headers.connection ?? '').toLowerCase().split(',');
-  const left = new Set([...ofConnection, ...named.map((name) => name.trim())]);
+  const dropped = new Set([...hopByHopHeaders, ...named.map((name) => name.trim())]);
   const pairs = rawHeaders.flatMap((name, i): [string, string][] =>
     i % 2 === 0 ? [[name, rawHeaders[i + 1] ?? '']] : [],
   );
-  return pairs.filter(([name]) => !left.has(name.toLowerCase()));
+  return pairs.filter(([name]) => !dropped.has(name.toLowerCase()));
 }
 
 function grouped(pairs: readonly (readonly [string, string])[]): OutgoingHttpHeaders {
@@ -46,8 +46,8 @@ export const hasBody = ({ headers }: IncomingMessage): boolean =>
   headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0;
 
 /**
- * Passes a request on over `connection`, and its answer back.
- * If there is no answer, rejects without using the response. `host` is the name that the backend expects.
+ * Proxies a request over `connection`, and streams the response back.
+ * If the backend does not respond, rejects without writing to `response`. `host` is the name that the backend expects.
  */
 export async function passRequest(
   incoming: IncomingMessage,

@@ -6,7 +6,7 @@ import { endpointSlices, ingresses, services } from '../../../client/resources.t
 import type { KubeClient } from '../../../client/types.ts';
 import type { NamedObjects } from './name-route.ts';
 
-/** Follows the objects only while requests come, so names cost nothing until they are used. */
+/** The informers stop after this time without a request, so the feature costs nothing while it is unused. */
 const idleMs = 120_000;
 
 /**
@@ -17,7 +17,7 @@ export class RecentObjects {
   readonly #client: KubeClient;
   readonly #log: Log;
   #informers: InformerFactory | undefined;
-  #cancelEnd = (): void => {};
+  #cancelIdleTimer = (): void => {};
 
   constructor(client: KubeClient, log: Log) {
     this.#client = client;
@@ -26,8 +26,8 @@ export class RecentObjects {
 
   /** Rejects if no API server answers in time. */
   async get(signal: AbortSignal): Promise<NamedObjects> {
-    this.#cancelEnd();
-    this.#cancelEnd = systemClock.after(idleMs, () => void this.stop());
+    this.#cancelIdleTimer();
+    this.#cancelIdleTimer = systemClock.after(idleMs, () => void this.stop());
     this.#informers ??= new InformerFactory(this.#client, { log: this.#log });
     const factory = this.#informers;
     const known = { services: factory.informer(services), ingresses: factory.informer(ingresses) };
@@ -54,7 +54,7 @@ export class RecentObjects {
   }
 
   async stop(): Promise<void> {
-    this.#cancelEnd();
+    this.#cancelIdleTimer();
     const informers = this.#informers;
     this.#informers = undefined;
     await informers?.stop();

@@ -42,30 +42,30 @@ interface Question {
 const ask = (port: number, host: string, options: Question = {}, body?: string): Promise<Answer> =>
   new Promise((resolve, reject) => {
     const headers = { host, ...options.headers };
-    const question = request({ host: '127.0.0.1', port, agent: false, ...options, headers }, (answer) => {
+    const incoming = request({ host: '127.0.0.1', port, agent: false, ...options, headers }, (answer) => {
       const { statusCode: status = 0, headers } = answer;
       textOf(answer).then((text) => resolve({ status, headers, text }), reject);
     });
-    question.on('error', reject);
-    question.end(body);
+    incoming.on('error', reject);
+    incoming.end(body);
   });
 
 const listening = (server: Server): Promise<number> =>
   new Promise((resolve) => server.listen(0, '127.0.0.1', () => resolve((server.address() as AddressInfo).port)));
 
-/** Tells what it was asked, and echoes what comes after an upgrade. */
+/** Starts a backend that describes each request in its response, and echoes data after an upgrade. */
 async function startBackend(): Promise<{ server: Server; port: number }> {
-  const server = createServer((question, answer) => {
+  const server = createServer((incoming, answer) => {
     void (async () => {
-      const body = await textOf(question);
-      const { method, url, headers } = question;
+      const body = await textOf(incoming);
+      const { method, url, headers } = incoming;
       answer.writeHead(201, { 'set-cookie': ['a=1', 'b=2'] });
       answer.end(JSON.stringify({ method, url, headers, body }));
     })();
   });
-  server.on('upgrade', (question, socket: Socket) => {
+  server.on('upgrade', (incoming, socket: Socket) => {
     socket.write(
-      `HTTP/1.1 101 Switching Protocols\r\nupgrade: ${question.headers.upgrade}\r\nconnection: upgrade\r\n\r\n`,
+      `HTTP/1.1 101 Switching Protocols\r\nupgrade: ${incoming.headers.upgrade}\r\nconnection: upgrade\r\n\r\n`,
     );
     socket.pipe(socket);
   });
@@ -130,15 +130,15 @@ void t.test('Services open at their names under .localhost, but not for other si
   t.notOk('te' in headers, 'fields of the connection stay behind');
 
   const echoed = await new Promise<string>((resolve, reject) => {
-    const question = request({ host: '127.0.0.1', port, headers: { host, upgrade: 'echo', connection: 'Upgrade' } });
-    question.on('error', reject).on('upgrade', (_answer, socket: Socket) => {
+    const incoming = request({ host: '127.0.0.1', port, headers: { host, upgrade: 'echo', connection: 'Upgrade' } });
+    incoming.on('error', reject).on('upgrade', (_answer, socket: Socket) => {
       socket.once('data', (chunk) => {
         resolve(String(chunk));
         socket.destroy();
       });
       socket.write('hello');
     });
-    question.end();
+    incoming.end();
   });
   t.equal(echoed, 'hello', 'a WebSocket passes');
   if (hasIpv6Loopback) t.equal((await ask(port, host, { host: '::1' })).status, 201, 'browsers try ::1 first');

@@ -20,8 +20,8 @@ import type { Page } from './names-page.ts';
 import { forwardedHeaders, hasBody, passRequest } from './pass-request.ts';
 import { RecentObjects } from './recent-objects.ts';
 
-const askTimeoutMs = 10_000;
-/** The most tries, because a pod may just have ended, and the next try finds another one. */
+const apiTimeoutMs = 10_000;
+/** The maximum number of attempts. A pod may have just terminated, and a retry can reach another one. */
 const attemptsMax = 3;
 
 export interface NamesOptions {
@@ -33,8 +33,8 @@ export interface NamesOptions {
   readonly log: Log;
 }
 
-/** Answers with a page of ours, because the Service cannot. */
-class PageInstead extends Error {
+/** Thrown to respond with the balancer's own page instead of a Service's response. */
+class PageError extends Error {
   readonly page: Page;
   constructor(page: Page) {
     super(page.title);
@@ -63,14 +63,14 @@ export class NamedServices {
     }
   }
 
-  /** Passes on WebSockets and other protocols that begin as HTTP. */
+  /** Proxies WebSockets and other protocols that upgrade from HTTP. */
   async upgrade(request: IncomingMessage, client: Socket, head: Buffer): Promise<void> {
     client.on('error', () => client.destroy());
     try {
       const route = await this.#routeOf(request);
-      const there = await this.#connect(route);
+      const upstream = await this.#connect(route);
       if (client.destroyed) {
-        abort(there);
+        abort(upstream);
         return;
       }
       const { method, url, rawHeaders } = request;
@@ -80,9 +80,9 @@ export class NamedServices {
         return /^x-forwarded-(for|host|proto)$/i.test(name) ? [] : [`${name}: ${value}`];
       });
       const more = Object.entries(forwardedHeaders(request)).map(([name, value]) => `${name}: ${value}`);
-      there.write(`${[`${method} ${url} HTTP/1.1`, ...own, ...more].join('\r\n')}\r\n\r\n`, 'latin1');
+      upstream.write(`${[`${method} ${url} HTTP/1.1`, ...own, ...more].join('\r\n')}\r\n\r\n`, 'latin1');
       if (head.length > 0) client.unshift(head);
-      joinSockets(client, there);
+      joinSockets(client, upstream);
     } catch (error) {
       const page = this.#pageOf(error);
       const { body } = pageBody(page);
@@ -99,12 +99,12 @@ export class NamedServices {
 
   async #routeOf({ headers: { host, origin }, url = '/' }: IncomingMessage): Promise<ServiceRoute> {
     const { port } = this.#options;
-    const signal = timeoutSignal(askTimeoutMs);
+    const signal = timeoutSignal(apiTimeoutMs);
     const path = url.replace(/[?#].*$/s, '');
     let objects: NamedObjects = await this.#objects.get(signal);
     if (!isLocalOrigin(origin, objects.ingresses, port)) {
       const text = 'Only pages of this machine and of Ingresses at this port may send requests to Services here';
-      throw new PageInstead({ status: 403, title: 'The request comes from a page of another site', text });
+      throw new PageError({ status: 403, title: 'The request comes from a page of another site', text });
     }
     let route = nameRoute(host, path, objects);
     if (route.kind === 'unknown' || route.kind === 'refused') {
@@ -114,17 +114,17 @@ export class NamedServices {
     if (route.kind === 'service') return route;
     if (route.kind === 'refused') {
       const text = `This port serves names under .localhost and the hosts of Ingresses. Open http://localhost:${port}/ for a list`;
-      throw new PageInstead({ status: 403, title: 'Not a name of this cluster', text });
+      throw new PageError({ status: 403, title: 'Not a name of this cluster', text });
     }
     const name = localName(host);
     const links = name === undefined ? [] : knownUrls(objects, port);
     if (route.kind === 'nowhere')
-      throw new PageInstead({ status: 404, title: 'Nothing is here', text: route.why, links });
+      throw new PageError({ status: 404, title: 'Nothing is here', text: route.why, links });
     const text = 'Services open at NAME.NAMESPACE.localhost. These exist:';
     if (!isPortItself(host))
-      throw new PageInstead({ status: 404, title: `No Service or Ingress is named ${name}`, text, links });
-    if (path === '/') throw new PageInstead({ status: 200, title: 'Services of this cluster', text, links });
-    throw new PageInstead({ status: 404, title: `No Ingress without a host has the path ${path}`, text, links });
+      throw new PageError({ status: 404, title: `No Service or Ingress is named ${name}`, text, links });
+    if (path === '/') throw new PageError({ status: 200, title: 'Services of this cluster', text, links });
+    throw new PageError({ status: 404, title: `No Ingress without a host has the path ${path}`, text, links });
   }
 
   async #pass(
@@ -150,11 +150,11 @@ export class NamedServices {
         const socket = await this.#options.dial(await this.#targetOf(service, port.name, port.port, attempt));
         return isHttps(port) ? connectTls({ socket, servername: serverName, rejectUnauthorized: false }) : socket;
       } catch (error) {
-        if (error instanceof PageInstead) throw error;
+        if (error instanceof PageError) throw error;
         failure = error;
       }
     }
-    throw await this.#silence(service, messageOf(failure));
+    throw await this.#unavailablePage(service, messageOf(failure));
   }
 
   /** Returns the target of a connection. A headless Service has no address, so this chooses one of its pods. */
@@ -168,7 +168,7 @@ export class NamedServices {
       return own === undefined ? [] : ready.map(({ addresses }) => ({ host: addresses[0] ?? '', port: own }));
     });
     const target = targets[attempt % targets.length];
-    if (target === undefined) throw await this.#silence(service, 'it has no endpoints');
+    if (target === undefined) throw await this.#unavailablePage(service, 'it has no endpoints');
     return target;
   }
 
@@ -176,10 +176,10 @@ export class NamedServices {
     return this.#objects.slicesOf(metadata?.name ?? '', metadata?.namespace ?? '');
   }
 
-  async #silence(service: Service, otherwise: string): Promise<PageInstead> {
+  async #unavailablePage(service: Service, otherwise: string): Promise<PageError> {
     const silence = silenceOf(service, await this.#slicesOf(service).catch(() => []), this.#options.nodes());
     const text = `${silence?.text ?? otherwise}.`;
-    return new PageInstead({
+    return new PageError({
       status: 503,
       title: 'The Service does not answer',
       text: text[0]?.toUpperCase() + text.slice(1),
@@ -187,7 +187,7 @@ export class NamedServices {
   }
 
   #pageOf(error: unknown): Page {
-    if (error instanceof PageInstead) return error.page;
+    if (error instanceof PageError) return error.page;
     return { status: 502, title: 'The Service ended the connection', text: messageOf(error) };
   }
 

@@ -8,7 +8,7 @@ import { serviceDialer } from '../sockets/dial-service.ts';
 import { NamedServices } from './serve-names.ts';
 
 /**
- * Starts the server for names.
+ * Starts the server that routes requests to Services by host name.
  * It connects directly to the API servers, and through the balancer's own port to those added later.
  */
 export async function startNames(layout: Layout, port: number, log: Log): Promise<NamedServices> {

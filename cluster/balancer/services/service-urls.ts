@@ -15,7 +15,8 @@ function urlOf(port: ServicePort, authority: string): string {
 }
 
 /**
- * Returns `hello.default.localhost` for the port for browsers, and `metrics.hello.default.localhost` for another one.
+ * Returns `hello.default.localhost` for the Service's main web port, and a name such as
+ * `metrics.hello.default.localhost` for its other ports.
  */
 function localhostName(service: Service, port: ServicePort): string {
   const { name = '', namespace = '' } = service.metadata ?? {};
@@ -30,8 +31,8 @@ function localhostName(service: Service, port: ServicePort): string {
 function addressOf({ spec, status }: Service, { port, nodePort }: ServicePort): string | undefined {
   const balancers = spec?.type === 'LoadBalancer' ? (status?.loadBalancer?.ingress ?? []) : [];
   const balancer = balancers.find(({ ip }) => ip?.startsWith('127.'));
-  const told = balancer?.ports?.find((each) => each.port === port);
-  const open = told === undefined ? port : openAt(told);
+  const portStatus = balancer?.ports?.find((each) => each.port === port);
+  const open = portStatus === undefined ? port : openAt(portStatus);
   if (balancer !== undefined && open !== undefined) return `${balancer.ip}:${open}`;
   return nodePort ? `127.0.0.1:${nodePort}` : undefined;
 }

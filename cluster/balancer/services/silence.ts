@@ -11,7 +11,7 @@ export interface Silence {
   readonly text: string;
 }
 
-/** True for a simulated pod. On a node with real containers, these have the upper half of its addresses. */
+/** True for a simulated pod. On a node with real containers, simulated pods use the upper half of the pod CIDR. */
 function isSimulated({ addresses, nodeName }: Endpoint, nodes: readonly ClusterNode[]): boolean {
   const node = nodes.find(({ name }) => name === nodeName);
   if (node === undefined) return nodes.length === 0; // a fleet simulates all pods

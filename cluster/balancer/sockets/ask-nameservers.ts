@@ -12,7 +12,7 @@ const timeoutMs = 2500;
 const rounds = 2;
 const serversMax = 3;
 const dnsPort = 53;
-/** SERVFAIL, NOTIMP and REFUSED. Like the C library, try the next server then. */
+/** SERVFAIL, NOTIMP and REFUSED. As in libc, these make the resolver try the next server. */
 const tryNextCodes: ReadonlySet<number> = new Set([2, 4, 5]);
 
 type Ask = (query: Buffer, server: string) => Promise<Buffer>;

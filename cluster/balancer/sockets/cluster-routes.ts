@@ -26,8 +26,8 @@ export interface ClusterRanges {
 export type ClusterRoute = { readonly nodes: readonly string[] } | 'machine' | { readonly refusal: string };
 
 /**
- * Returns a function that finds addresses in `ranges`, each of which may have both families with a comma between them.
- * It also finds IPv4 addresses in IPv6 form.
+ * Returns a function that tests whether an address is in `ranges`.
+ * Each range may list both families, separated by a comma. It also matches IPv4-mapped IPv6 addresses.
  */
 export function addressesIn(...ranges: readonly string[]): (address: string) => boolean {
   const list = new BlockList();
@@ -49,6 +49,6 @@ export function routeTo(address: string, nodes: readonly ClusterNode[], ranges: 
   if (host?.kind === 'simulated')
     return { refusal: `the pods of ${host.name} are simulated: no process runs at ${address}` };
   const isOfCluster = addressesIn(ranges.podCidr, ranges.serviceCidr, ranges.nodeCidr)(address);
-  const isMadeUp = isOfCluster && !nodes.some(({ kind }) => kind === 'external');
-  return isMadeUp ? { refusal: `${address} is an address of the cluster, and no node has it` } : 'machine';
+  const isUnassigned = isOfCluster && !nodes.some(({ kind }) => kind === 'external');
+  return isUnassigned ? { refusal: `${address} is an address of the cluster, and no node has it` } : 'machine';
 }

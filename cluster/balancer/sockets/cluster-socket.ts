@@ -11,7 +11,7 @@ import { type Layout, nodesElsewhere } from '../../state/layout/layout.ts';
 import { latestLayout } from '../../state/layout/state.ts';
 import { runtimeOf } from '../../processes/runtime/choose-runtime.ts';
 import { FirstConnection } from './first-connection.ts';
-import type { Way } from './first-connection.ts';
+import type { NodeRoute } from './first-connection.ts';
 import { routeTo } from './cluster-routes.ts';
 import type { ClusterNode } from './cluster-routes.ts';
 
@@ -33,8 +33,11 @@ async function addressesOf(host: string): Promise<LookupAddress[]> {
   }
 }
 
-/** Returns the ways through the nodes in `names`. The last way needs no kubelet, because pods may outlive theirs. */
-const waysThrough = (layout: Layout, names: readonly string[], target: Target): Way[] =>
+/**
+ * Returns a route through each node in `names`, plus a last one that needs no kubelet, because pods may still run while
+ * their kubelet is down.
+ */
+const routesThrough = (layout: Layout, names: readonly string[], target: Target): NodeRoute[] =>
   [...names, 'nodes'].map((node) => ({
     node,
     dial: () => dialThrough(socketIn(layout.runDir, node), target, `${node} is not running`),
@@ -50,13 +53,13 @@ export function serveCluster(first: Layout): Promise<ConnectServer> {
       const layout = latest();
       const addresses = await addressesOf(host);
       const nodes = nodesOf(layout);
-      // the link has sockets for them, and refuses simulated pods
+      // treat nodes on other machines as real: the link process has their sockets, and refuses simulated pods itself
       nodes.push(...nodesElsewhere(layout).map((node) => ({ ...node, kind: 'real' as const })));
       for (const { address } of addresses) {
         const route = routeTo(address, nodes, layout.config.network);
         if (route === 'machine') continue;
         if ('refusal' in route) throw new DialError(403, route.refusal);
-        return connections.dial(waysThrough(layout, route.nodes, { host: address, port }));
+        return connections.dial(routesThrough(layout, route.nodes, { host: address, port }));
       }
       return dial({ host, port }, addresses);
     },

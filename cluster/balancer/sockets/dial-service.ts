@@ -9,9 +9,9 @@ import { latestLayout } from '../../state/layout/state.ts';
 import { nodesOf } from './cluster-socket.ts';
 import type { ClusterNode } from './cluster-routes.ts';
 import { FirstConnection } from './first-connection.ts';
-import type { Way } from './first-connection.ts';
+import type { NodeRoute } from './first-connection.ts';
 
-/** The most running nodes to try if they do not answer. */
+/** The maximum number of nodes to try. */
 const attemptsMax = 3;
 
 /** Returns a function that is true for the replicas' ports, also while a replica is down. */
@@ -36,7 +36,7 @@ export function serviceDialer(first: Layout): DialService {
     const owner = real.find(({ addresses }) => addresses.includes(to.host ?? ''));
     const nodes = owner === undefined ? real : [owner];
     const running = nodes.filter(({ name }) => stateOf(layout, name).state === 'running');
-    const way = (node: ClusterNode, socket: string, absent: string): Way => ({
+    const routeThrough = (node: ClusterNode, socket: string, absent: string): NodeRoute => ({
       node: node.name,
       dial: () => {
         const target = { host: to.host ?? addressFor({ to }, node.addresses) ?? '', port: to.port };
@@ -45,9 +45,9 @@ export function serviceDialer(first: Layout): DialService {
     });
     return connections.dial(
       running.length > 0
-        ? running.slice(0, attemptsMax).map((node) => way(node, node.name, `${node.name} is not running`))
-        : // kubelets may be gone, and their pods not
-          nodes.slice(0, attemptsMax).map((node) => way(node, 'nodes', 'no node runs')),
+        ? running.slice(0, attemptsMax).map((node) => routeThrough(node, node.name, `${node.name} is not running`))
+        : // pods may still run while their kubelet is down
+          nodes.slice(0, attemptsMax).map((node) => routeThrough(node, 'nodes', 'no node runs')),
     );
   };
 }

@@ -3,14 +3,17 @@ import type { AddressInfo } from 'node:net';
 import t from 'tap';
 import { dial } from '../../../node/router/dial.ts';
 import { FirstConnection } from './first-connection.ts';
-import type { Way } from './first-connection.ts';
+import type { NodeRoute } from './first-connection.ts';
 
 void t.test('FirstConnection skips failing and silent nodes, and remembers the one that answers', async (t) => {
   const server = createServer((client) => client.on('error', () => {}));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
   const tried: string[] = [];
-  const way = (node: string, connect: Way['dial']): Way => ({ node, dial: () => (tried.push(node), connect()) });
+  const way = (node: string, connect: NodeRoute['dial']): NodeRoute => ({
+    node,
+    dial: () => (tried.push(node), connect()),
+  });
   const silent = way('silent', () => new Promise(() => {}));
   const dead = way('dead', () => Promise.reject(new Error('refused')));
   const works = way('works', () => dial({ host: '127.0.0.1', port }));

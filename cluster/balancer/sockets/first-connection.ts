@@ -2,55 +2,55 @@ import type { Socket } from 'node:net';
 import { systemClock } from '../../../base/clock.ts';
 import { abort } from '../../../base/net/join-sockets.ts';
 
-/** One of several ways to a target, each through another node. */
-export interface Way {
+/** One of several routes to a target, each through another node. */
+export interface NodeRoute {
   readonly node: string;
   readonly dial: () => Promise<Socket>;
 }
 
-/** A node that is cut off never refuses a connection. After this time, the next way is tried as well. */
+/** A node that is cut off never refuses a connection. After this time, the next route is tried in parallel. */
 const timeoutMs = 1000;
 
 /**
- * Connects by the first way that works, and remembers it. So while a node is cut off, only one connection has to wait.
- * If all ways fail, it rejects with the first way's error.
+ * Connects through the first route that works, and remembers it. So while a node is cut off, only one connection has to
+ * wait. If all routes fail, it rejects with the first route's error.
  */
 export class FirstConnection {
   #lastNode = '';
 
-  dial(ways: readonly Way[]): Promise<Socket> {
-    const rest = ways.toSorted((a, b) => Number(b.node === this.#lastNode) - Number(a.node === this.#lastNode));
+  dial(routes: readonly NodeRoute[]): Promise<Socket> {
+    const rest = routes.toSorted((a, b) => Number(b.node === this.#lastNode) - Number(a.node === this.#lastNode));
     return new Promise((resolve, reject) => {
-      const failures = new Map<Way, unknown>();
+      const failures = new Map<NodeRoute, unknown>();
       let isOver = false;
       let cancel = (): void => {};
-      const attempt = async (way: Way): Promise<void> => {
+      const attempt = async (route: NodeRoute): Promise<void> => {
         try {
-          const socket = await way.dial();
+          const socket = await route.dial();
           if (isOver) {
             abort(socket);
             return;
           }
-          [isOver, this.#lastNode] = [true, way.node];
+          [isOver, this.#lastNode] = [true, route.node];
           cancel();
           resolve(socket);
         } catch (error) {
-          failures.set(way, error);
+          failures.set(route, error);
           if (isOver) return;
-          if (failures.size < ways.length) {
+          if (failures.size < routes.length) {
             tryNext();
             return;
           }
           cancel();
-          reject(failures.get(ways[0]!));
+          reject(failures.get(routes[0]!));
         }
       };
       const tryNext = (): void => {
         cancel();
-        const way = rest.shift();
-        if (way === undefined) return;
+        const route = rest.shift();
+        if (route === undefined) return;
         cancel = systemClock.after(timeoutMs, tryNext);
-        void attempt(way);
+        void attempt(route);
       };
       tryNext();
     });

@@ -1,7 +1,7 @@
 import { networkInterfaces } from 'node:os';
 
 /**
- * Returns the addresses that `network.openOn` means now.
+ * Resolves `network.openOn` to this machine's current addresses.
  * Its items are `all`, names of network interfaces, and addresses.
  */
 export const outsideAddresses = (openOn: readonly string[], interfaces = networkInterfaces()): string[] =>

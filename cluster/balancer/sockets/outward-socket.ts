@@ -8,7 +8,7 @@ import { addressesIn } from './cluster-routes.ts';
 import type { ClusterRanges } from './cluster-routes.ts';
 
 /**
- * Ranges that pods must not reach: loopback, links (with the metadata services of clouds), multicast, and invalid
+ * Ranges that pods must not reach: loopback, link-local (including cloud metadata services), multicast, and invalid
  * destinations.
  */
 export const neverForPods = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/4', '240.0.0.0/4'];
@@ -23,7 +23,7 @@ const translated = [
   '2002::/16',
   '2001::/32',
 ];
-/** The same for IPv6, with the clouds' metadata services. */
+/** The IPv6 ranges that pods must not reach, including cloud metadata services. */
 const neverForPodsV6 = ['::/127', 'fe80::/10', 'fec0::/10', 'ff00::/8', 'fd00:ec2::254/128', 'fd20:ce::254/128'];
 export const closedV6 = [...neverForPodsV6, ...translated];
 
@@ -33,15 +33,15 @@ export function outwardRefusal(ranges: ClusterRanges): (host: string) => string 
   const isForbidden = addressesIn(...neverForPods, ...neverForPodsV6);
   const isTranslated = addressesIn(...translated);
   return (host) => {
-    // names could resolve to any address, and zones to this machine's links
-    if (isIP(host) === 0 || host.includes('%')) return `${host} is no address`;
+    // names could resolve to any address, and zone IDs could select this machine's interfaces
+    if (isIP(host) === 0 || host.includes('%')) return `${host} is not an address`;
     if (isOfCluster(host)) return `${host} belongs to the cluster, which is not reached from outside`;
     if (isForbidden(host)) return `pods must not connect to ${host}`;
     return isIPv6(host) && isTranslated(host) ? `${host} stands for an IPv4 address: connect to that` : undefined;
   };
 }
 
-/** Servers for development often listen on only one of them. */
+/** Both loopback addresses, because development servers often listen on only one. */
 const localhost = [
   { address: '127.0.0.1', family: 4 },
   { address: '::1', family: 6 },

@@ -19,7 +19,7 @@ const listening = (server: Server, port = 0): Promise<number> =>
   new Promise((resolve) => server.listen(port, '127.0.0.1', () => resolve((server.address() as AddressInfo).port)));
 
 /** The answer at a port of this machine; undefined if no server answers. */
-const said = (port: number, host = '127.0.0.1'): Promise<string | undefined> =>
+const responseAt = (port: number, host = '127.0.0.1'): Promise<string | undefined> =>
   new Promise((resolve) => {
     const socket = connect({ port, host });
     let text = '';
@@ -29,7 +29,7 @@ const said = (port: number, host = '127.0.0.1'): Promise<string | undefined> =>
   });
 
 void t.test(
-  'the balancer opens and closes ports as asked, says which are taken, and keeps them between clients',
+  'the balancer opens and closes ports on request, reports ports that are in use, and keeps them between clients',
   async (t) => {
     const runDir = join(t.testdir(), 'run');
     mkdirSync(runDir);
@@ -56,16 +56,16 @@ void t.test(
 
     const refused = await client.ask([first, taken, reserved].map((port) => ({ port, to })));
     t.strictSame(refused, { [taken]: 'EADDRINUSE', [reserved]: 'EADDRINUSE' });
-    t.equal(await said(first), 'hello');
-    if (hasIpv6Loopback) t.equal(await said(first, '::1'), 'hello', 'also by IPv6');
+    t.equal(await responseAt(first), 'hello');
+    if (hasIpv6Loopback) t.equal(await responseAt(first, '::1'), 'hello', 'also by IPv6');
     t.strictSame(await client.ask([{ port: second, to }]), {});
-    t.equal(await said(second), 'hello');
-    t.equal(await said(first), undefined, 'a port that is no longer wanted closes');
-    t.equal(await said(first, '::1'), undefined);
+    t.equal(await responseAt(second), 'hello');
+    t.equal(await responseAt(first), undefined, 'a port that is no longer wanted closes');
+    t.equal(await responseAt(first, '::1'), undefined);
 
     client.close();
     await eventually('the client knows that its connection ended', () => losses === 1);
-    t.equal(await said(second), 'hello', 'ports outlive the client');
+    t.equal(await responseAt(second), 'hello', 'ports outlive the client');
     const next = newClient();
     t.strictSame(
       await next.ask([{ port: second, to: { port: taken } }]),
@@ -76,11 +76,11 @@ void t.test(
 
     await balancer.stop();
     await eventually('the client knows that the balancer ended', () => losses === 2);
-    t.equal(await said(second), undefined);
+    t.equal(await responseAt(second), undefined);
     await t.rejects(next.ask([]), { message: 'the balancer is not running' });
     balancer = await servePorts({ runDir }, options);
     t.strictSame(await next.ask([{ port: second, to }]), {});
-    t.equal(await said(second), 'hello', 'the next balancer opens them again');
+    t.equal(await responseAt(second), 'hello', 'the next balancer opens them again');
   },
 );
 
@@ -91,7 +91,7 @@ const echoed = (client: UdpSocket, port: number, text: string): Promise<string> 
     client.send(text, port, '127.0.0.1');
   });
 
-void t.test('the balancer passes datagrams to a node, and answers to their client', async (t) => {
+void t.test('the balancer forwards datagrams to a node, and replies back to their client', async (t) => {
   const runDir = join(t.testdir(), 'run');
   mkdirSync(runDir);
   const service = createSocket('udp4');

@@ -18,11 +18,14 @@ const host = '127.0.0.1';
 /** The address that programs try first for `localhost`. */
 const hostV6 = '::1';
 const portsMax = 1000;
-/** The most ports at nodes' addresses. They have a separate limit, because each NodePort needs one for each node. */
+/**
+ * The maximum number of ports on nodes' addresses.
+ * They have a separate limit, because each NodePort needs one for each node.
+ */
 const portsOfNodesMax = 4000;
-/** The most connections of all ports together. */
+/** The maximum number of connections across all ports. */
 const connectionsMax = 5000;
-const lookAtAddressesMs = 2000;
+const addressCheckMs = 2000;
 const requestBytesMax = 4 * 1024 * 1024;
 
 interface OpenPort {
@@ -40,8 +43,8 @@ export interface PortSocketOptions {
   readonly openOn?: readonly string[];
 }
 
-/** Returns an id with the address, because a port may be open at several. */
-const placeOf = (port: HostPort): string => `${port.address ?? host} ${portId(port)}`;
+/** Returns a key that includes the address, because a port may be open at several. */
+const portKeyOf = (port: HostPort): string => `${port.address ?? host} ${portId(port)}`;
 
 const listenTcp = (port: number, address: string, accept: (client: Socket) => void): Promise<Server> =>
   new Promise((resolve, reject) => {
@@ -69,11 +72,11 @@ class OpenPorts {
    * Resolves with the ports that could not be opened.
    */
   async set({ ports: wanted, owner = '' }: PortRequest): Promise<PortAnswer> {
-    const kept = new Set(wanted.map(placeOf));
-    for (const [place, open] of this.#ports) {
-      if (open.owner !== owner || kept.has(place)) continue;
+    const kept = new Set(wanted.map(portKeyOf));
+    for (const [key, open] of this.#ports) {
+      if (open.owner !== owner || kept.has(key)) continue;
       close(open);
-      this.#ports.delete(place);
+      this.#ports.delete(key);
     }
     const refused: Record<string, string> = {};
     for (const port of wanted) {
@@ -90,7 +93,7 @@ class OpenPorts {
 
   /** Opens a port if necessary. Resolves with the error's code if that fails. */
   async #ensure(wanted: HostPort, owner: string): Promise<string | undefined> {
-    const open = this.#ports.get(placeOf(wanted));
+    const open = this.#ports.get(portKeyOf(wanted));
     if (open?.owner === owner) {
       open.wanted = wanted;
       return undefined;
@@ -105,8 +108,8 @@ class OpenPorts {
     const { address = host } = wanted;
     try {
       const open = { owner, servers: new Map([[address, await this.#listen(wanted, address)]]), wanted };
-      this.#ports.set(placeOf(wanted), open);
-      await this.#openBeside(open, this.#addresses());
+      this.#ports.set(portKeyOf(wanted), open);
+      await this.#syncListeners(open, this.#addresses());
       return undefined;
     } catch (error) {
       return (error as NodeJS.ErrnoException).code ?? messageOf(error);
@@ -115,7 +118,7 @@ class OpenPorts {
 
   #listen(wanted: HostPort, at: string): Promise<{ close(): void }> {
     const { port, protocol } = wanted;
-    const id = placeOf(wanted);
+    const id = portKeyOf(wanted);
     return protocol === 'UDP'
       ? listenUdp({ port, host: at }, () => this.#dial(id))
       : listenTcp(port, at, (client) => void this.#pass(client, id));
@@ -127,20 +130,20 @@ class OpenPorts {
   }
 
   /**
-   * Opens a port of 127.0.0.1 at these addresses, and at no others.
-   * The machine may have no IPv6, or another program may use the port there.
+   * Makes a port that is open on 127.0.0.1 listen on exactly these addresses.
+   * It ignores failures: the machine may have no IPv6, or another program may use the port there.
    */
-  async #openBeside({ wanted, servers }: OpenPort, addresses: readonly string[]): Promise<void> {
+  async #syncListeners({ wanted, servers }: OpenPort, addresses: readonly string[]): Promise<void> {
     if ((wanted.address ?? host) !== host) return;
     for (const [at, server] of servers) if (!addresses.includes(at) && servers.delete(at)) server?.close();
     for (const at of addresses)
       servers.set(at, servers.get(at) ?? (await this.#listen(wanted, at).catch(() => undefined)));
   }
 
-  /** Follows the addresses of this machine's network interfaces. */
+  /** Updates the listeners to the current addresses of this machine's network interfaces. */
   async followAddresses(): Promise<void> {
     const addresses = this.#addresses();
-    for (const open of this.#ports.values()) await this.#openBeside(open, addresses);
+    for (const open of this.#ports.values()) await this.#syncListeners(open, addresses);
   }
 
   async #dial(id: string): Promise<Socket> {
@@ -158,9 +161,9 @@ class OpenPorts {
     this.#connections.add(client);
     client.once('close', () => this.#connections.delete(client));
     try {
-      const there = await this.#dial(id);
-      if (client.destroyed) abort(there);
-      else joinSockets(client, there);
+      const upstream = await this.#dial(id);
+      if (client.destroyed) abort(upstream);
+      else joinSockets(client, upstream);
     } catch {
       abort(client); // no pod of the Service answers
     }
@@ -193,7 +196,7 @@ export async function servePorts(
     }
   };
   const follow = (): void => void (last = last.then(() => ports.followAddresses()).catch(() => {}));
-  const stopFollowing = options.openOn?.length ? systemClock.every(lookAtAddressesMs, follow) : undefined;
+  const stopFollowing = options.openOn?.length ? systemClock.every(addressCheckMs, follow) : undefined;
   const server = createServer((client) => void serve(client));
   const remove = await listenUnix(server, socketIn(runDir, 'ports'));
   return {

@@ -9,7 +9,7 @@ import { makeImage } from '../../../node/images/testing/images.ts';
 import { startRegistry } from '../../../node/images/testing/registry.ts';
 import { servePulls } from './pull-socket.ts';
 
-void t.test('a store pulls images through the balancer, and gets the errors', async (t) => {
+void t.test('an image store pulls images through the balancer, and receives pull errors', async (t) => {
   const root = t.testdir();
   const runDir = join(root, 'run');
   await mkdir(runDir);

@@ -5,7 +5,7 @@ import { listenUnix, socketIn } from '../../../base/net/unix-socket.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { ownProgram } from '../../state/layout/own-program.ts';
 
-/** The most simultaneous pulls. Others wait for their turn. */
+/** The maximum number of concurrent pulls. Others wait for their turn. */
 const pullsMax = 4;
 
 /**
@@ -22,7 +22,7 @@ export async function servePulls({ runDir }: Pick<Layout, 'runDir'>): Promise<{ 
     const { file, flags } = ownProgram();
     const args = [...flags, file, 'image', 'serve-pull'];
     const child = spawn(process.execPath, args, { stdio: [socket, socket, 'inherit'] });
-    child.once('error', () => {}); // the end of the connection tells the node
+    child.once('error', () => {}); // the node notices the failure when the connection closes
     child.once('close', () => {
       running--;
       startNext();

@@ -7,9 +7,9 @@ import { onDatagram, writeDatagram } from '../../../node/router/datagrams.ts';
 import type { Target } from '../../../base/net/connect-target.ts';
 
 const flowsMax = 1000;
-/** Linux also forgets a flow with answers after this time. */
+/** Linux's conntrack also expires a UDP flow that has seen replies after this time. */
 const idleMs = 120_000;
-/** The most datagrams that wait for the connection to the node. */
+/** The maximum number of datagrams to buffer while connecting to the node. */
 const waitingMax = 16;
 
 interface Flow {

@@ -21,7 +21,7 @@ export interface UplinkPlan {
 }
 
 export interface UplinkSituation {
-  /** of a process in the network to connect */
+  /** a process in the network namespace to connect */
   readonly pid: number;
   readonly isRoot: boolean;
   /** true if pods have IPv6 addresses */
@@ -51,13 +51,13 @@ export function planUplink({ pid, isRoot, hasIpv6 }: UplinkSituation, has = isIn
   return hasIpv6 ? plans.toReversed() : plans;
 }
 
-/** Tells how pods get UDP and ping if no program is installed for them. */
+/** Returns the advice on how to enable UDP and ping for pods if no uplink program is installed. */
 export const uplinkMissing = (): string =>
-  `pods reach outside networks by TCP only. For UDP and ping run \`${installCommand('slirp4netns')}\`, then \`kuorum stop front\` and \`kuorum start front\``;
+  `pods reach outside networks by TCP only. For UDP and ping run \`${installCommand('slirp4netns')}\`, then \`kuorum stop balancer\` and \`kuorum start balancer\``;
 
 const isV6 = (range: string): boolean => range.includes(':');
 
-/** slirp4netns configures only IPv4, and announces its IPv6 router, which nodes do not listen to. */
+/** slirp4netns configures only IPv4, and sends IPv6 router advertisements, which nodes ignore. */
 const configureV6 = `for i in 1 2 3 4 5 6 7 8 9 10; do
   ip link show dev ${link} up 2>/dev/null | grep -q . && break
   sleep 0.5
@@ -78,7 +78,7 @@ table ${family} kuorum-uplink {
 }`;
 
 /**
- * Returns a shell program for the network around all nodes.
+ * Returns a shell script for the network namespace around all nodes.
  * Forbidden ranges are unreachable, and all other packets leave with the link's address.
  */
 export function routesOutward({ podCidr, serviceCidr, nodeCidr }: ClusterRanges): string {

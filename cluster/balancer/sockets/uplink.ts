@@ -11,7 +11,7 @@ import { planUplink, routesOutward, uplinkMissing } from './uplink-program.ts';
 const checkMs = 2000;
 const failuresMax = 3;
 
-/** Ends the program when the balancer ends in any way, because that closes its standard input. */
+/** A wrapper that kills the program when stdin closes, which happens however the balancer exits. */
 const untilInputEnds = `exec 3<&0
 "$@" 3<&- </dev/null & program=$!
 { read -r end <&3; kill $program; } 2>/dev/null & reader=$!
@@ -20,8 +20,8 @@ kill $reader 2>/dev/null
 exit $code`;
 
 /**
- * Connects the network around all nodes with this machine's for UDP and ping, which `outward-socket.ts` does not carry.
- * It starts a program that uses an ordinary user's sockets, again for each new network of the nodes.
+ * Connects the network namespace around all nodes to this machine's network for UDP and ping, which `outward-socket.ts`
+ * does not carry. It runs a userspace network program, and starts it again whenever that namespace is recreated.
  */
 export class Uplink {
   readonly #layout: Layout;
@@ -73,8 +73,8 @@ export class Uplink {
   #start(words: readonly string[], pid: number): void {
     const child = spawn('sh', ['-c', untilInputEnds, 'sh', ...words], { stdio: ['pipe', 'ignore', 'pipe'] });
     this.#child = child;
-    let said = '';
-    child.stderr.on('data', (chunk: Buffer) => (said = (said + chunk.toString()).slice(-1000)));
+    let stderrTail = '';
+    child.stderr.on('data', (chunk: Buffer) => (stderrTail = (stderrTail + chunk.toString()).slice(-1000)));
     child.stdin.on('error', () => {});
     child.once('error', () => {});
     child.once('close', (code) => {
@@ -84,7 +84,7 @@ export class Uplink {
       if (this.#pid !== pid || namespacesOf(this.#layout).initOf('outer').pid !== pid) return;
       this.#pid = undefined;
       this.#failures++;
-      const last = said.trim().split('\n').at(-1) ?? '';
+      const last = stderrTail.trim().split('\n').at(-1) ?? '';
       this.#log.warn({ code }, `${words[0]} ended, so pods cannot send UDP or ICMP outside the cluster: ${last}`);
     });
   }

@@ -49,7 +49,7 @@ function controllerSettings({ config, pkiDir }: Layout): ControlLoopTask['settin
   const clusterCidrs = familyItems(network.podCidr);
   const maskSizes = familiesOf(network.podCidr).map((family) => nodeBits[family]);
   return {
-    // our own nodes know their ranges, and stock kubelets do not
+    // our own nodes know their pod CIDRs, and stock kubelets do not
     ...(apiServer.address !== '' && {
       nodeRanges: { clusterCidrs, maskSizes, serviceCidrs: familyItems(network.serviceCidr) },
     }),
@@ -75,7 +75,7 @@ function cloudTask(layout: Layout): Pick<ControlLoopTask, 'cloud'> {
   };
 }
 
-/** The user's changes. */
+/** The user's overrides. */
 export interface LoopSettings extends Pick<ControlLoopTask, 'controllers' | 'schedulerName' | 'schedulerFile'> {
   readonly controllerSettings?: ControlLoopTask['settings'];
 }
@@ -93,8 +93,8 @@ const candidates: readonly Candidate[] = [
 ];
 
 /**
- * Campaigns for the Lease in the main thread, which is always responsive, and works in another thread while it holds
- * the Lease. `servers` begins with the nearest.
+ * Campaigns for the Lease in the main thread, which is always responsive, and runs the control loop in a worker thread
+ * while it holds the Lease. `servers` begins with the nearest.
  */
 async function campaign(
   { loop, user, lease }: Candidate,

@@ -12,7 +12,7 @@ function lead(behaviour: string, signal: AbortSignal, graceMs = 60_000): Promise
 }
 
 void t.test(
-  'leadInThread rejects when the thread fails or ends by itself, so that the Lease is given back',
+  'leadInThread rejects when the thread fails or ends by itself, so that the Lease is released',
   async (t) => {
     const { signal } = new AbortController();
     await t.rejects(lead('fails', signal), /a fault of a controller/);
@@ -30,7 +30,7 @@ void t.test('leadInThread resolves when the thread has stopped at the end of its
 });
 
 void t.test(
-  'leadInThread ends a thread that is still busy after its term, and this process keeps running',
+  'leadInThread terminates a thread that is still busy after its term, and this process keeps running',
   async (t) => {
     const term = new AbortController();
     const led = lead('computes', term.signal, 300);

@@ -13,11 +13,11 @@ import type { ControlLoopTask, ThreadMessage } from './task.ts';
  */
 const builtThread = (): string => join(dirname(ownProgram().file), '..', 'bin', 'run-bundle.cjs');
 
-/** V8 would let the space for new objects grow to 48 MB, of which control loops need little. */
+/** V8 would let the young generation grow to 48 MB, of which control loops need little. */
 const resourceLimits = { maxYoungGenerationSizeMb: 12 };
 
 export interface ThreadOptions {
-  /** After the term's end, another replica may lead after this time. A thread that still runs then is killed. */
+  /** Another replica may take over this long after the term ends. A thread that still runs then is killed. */
   readonly graceMs: number;
   readonly log: Log;
   /** can ask the thread for its metrics */
@@ -36,18 +36,18 @@ export async function leadInThread(task: ControlLoopTask, signal: AbortSignal, o
     workerData: { ...task, clockAheadMs: wallClockAheadMs() } satisfies ControlLoopTask,
     resourceLimits,
   });
-  const tell = (message: ThreadMessage): void => thread.postMessage(message, []);
+  const post = (message: ThreadMessage): void => thread.postMessage(message, []);
   let cancelEnd = (): void => {};
   const stop = (): void => {
-    tell('stop');
+    post('stop');
     cancelEnd = systemClock.after(graceMs, () => {
       log.warn({ graceMs }, 'the thread did not stop in time; terminating it');
       void thread.terminate();
     });
   };
-  const forgetClock = onClockFault(() => tell('clock'));
+  const forgetClock = onClockFault(() => post('clock'));
   options.monitor?.follow(thread);
-  const forgetAdvance = systemClock.onAdvance?.((advanceMs) => tell({ advanceMs }));
+  const forgetAdvance = systemClock.onAdvance?.((advanceMs) => post({ advanceMs }));
   if (signal.aborted) stop();
   else signal.addEventListener('abort', stop, { once: true });
   try {

@@ -3,7 +3,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { metric } from '../../../base/metrics/metrics-text.ts';
 import type { ThreadMessage, ThreadMetrics } from './task.ts';
 
-/** A thread that computes for longer has no metrics for this scrape. */
+/** If the thread is busy for longer, the scrape omits its metrics. */
 const answerMsMax = 2_000;
 
 /** Asks the thread of a control loop for its metrics, if this replica has one. */

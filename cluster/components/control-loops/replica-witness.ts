@@ -5,7 +5,7 @@ import { latestLayout } from '../../state/layout/state.ts';
 import { machineWith } from '../../processes/other-machines.ts';
 import { stateOf } from '../../processes/processes.ts';
 
-/** The share of a Lease's duration after which a holder without a connection has stopped its work. */
+/** The fraction of a Lease's duration after which a disconnected holder is assumed to have stopped working. */
 const silentShare = 0.7;
 /**
  * A change of the store's leader takes up to three election timeouts, until the new leader has heard from the others.
@@ -26,7 +26,7 @@ export interface WitnessOptions {
 }
 
 /**
- * Tells whether the holders of Leases still work.
+ * Detects whether the holders of Leases are still alive.
  * The store's members hear from each other three times a second, and the operating system knows which processes run.
  */
 export class ReplicaWitness implements LeaseWitness {
@@ -46,7 +46,7 @@ export class ReplicaWitness implements LeaseWitness {
     return silentMs >= silentMsMax || (!isUp && hasEnded(name));
   }
 
-  /** Returns true if there was no leader at two consecutive checks, because an election is shorter. */
+  /** Returns true if there was no leader at two consecutive checks, which is longer than an election takes. */
   isCutOff(): boolean {
     const hasLeader = this.#options.member.leader() !== '';
     const isCutOff = !hasLeader && !this.#hadLeader;

@@ -18,7 +18,7 @@ const localFactory =
       ...(portsSocket !== undefined && { openPorts: (onLost) => new PortRequests(portsSocket, onLost) }),
     });
 
-/** Starts the cloud of a cluster that `kuorum up` created. */
+/** Starts the cloud provider of a cluster that `kuorum up` created. */
 export async function startTaskCloud(task: CloudTask, client: KubeClient, log: Log): Promise<Cloud> {
   const { clusterName, clusterCidr, provider: file } = task;
   const provider = file === undefined ? localFactory(task) : await loadProvider(file);

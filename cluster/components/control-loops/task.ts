@@ -34,8 +34,8 @@ export interface CloudTask {
 }
 
 /**
- * `stop` ends the work and the thread. `clock` tells that a test has changed the process' clock. `metrics` asks for a
- * ThreadMetrics. `advanceMs` lets time pass.
+ * `stop` ends the work and the thread. `clock` signals that a test has changed the process' clock. `metrics` asks for a
+ * ThreadMetrics. `advanceMs` advances the wall clock.
  */
 export type ThreadMessage = 'stop' | 'clock' | 'metrics' | { readonly advanceMs: number };
 

@@ -19,7 +19,7 @@ import { installClockFault, shiftClockAsTold } from '../../processes/faults/cloc
 import { startTaskCloud } from './task-cloud.ts';
 import type { ControlLoopTask, ThreadMessage, ThreadMetrics } from './task.ts';
 
-/** Starts the cloud. If the provider fails to load, the cluster still works. */
+/** Starts the cloud provider. If it fails to load, the cluster still works. */
 async function cloudOf(task: ControlLoopTask, client: KubeClient, log: Log): Promise<Cloud | undefined> {
   if (task.cloud === undefined) return undefined;
   try {
@@ -78,5 +78,5 @@ parentPort?.on('message', (message: ThreadMessage) => {
 });
 installClockFault();
 advanceWallClock((workerData as ControlLoopTask).clockAheadMs ?? 0);
-// an error ends the thread, and the replica gives the Lease back
+// an error ends the thread, and the replica releases the Lease
 void run(workerData as ControlLoopTask, abort.signal).then(() => process.exit());

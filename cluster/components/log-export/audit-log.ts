@@ -40,7 +40,7 @@ export function auditToFile(layout: Layout, replica: string, log: Log): NonNulla
   const { auditPolicy } = layout.config.otlp;
   const file = new FileSink({
     path: logFileOf(layout, auditLogOf(replica)),
-    bytesMax: 0, // its component limits it like the other logs
+    bytesMax: 0, // the replica rotates it like the other logs
     backupsMax: 0,
     ageMsMax: 0,
     compress: false,

@@ -32,10 +32,10 @@ export type Outcome =
   | { readonly type: 'refused'; readonly why: string }
   | { readonly type: 'later'; readonly why: string; readonly waitMs?: number };
 
-/** A date is far away if the collector's clock is ahead of ours. */
+/** Caps Retry-After, whose date may be far in the future if the collector's clock is ahead of ours. */
 const waitMsMax = 5 * 60_000;
 
-/** Reads seconds or a date. */
+/** Parses Retry-After: seconds or a date. */
 function waitMsOf(retryAfter: string | undefined, nowMs: number): number | undefined {
   if (retryAfter === undefined) return undefined;
   const ms = /^\d+$/.test(retryAfter) ? Number(retryAfter) * 1000 : Date.parse(retryAfter) - nowMs;
@@ -92,7 +92,7 @@ export class Collector {
   }
 
   /**
-   * Resolves when the collector has taken or refused the logs. While it does not answer, or asks to wait, this tries
+   * Resolves when the collector has accepted or refused the logs. While it does not answer, or asks to wait, this tries
    * again. Rejects when `signal` aborts. `onDelay` gets the reason of each failure.
    */
   async deliver(

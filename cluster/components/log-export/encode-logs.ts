@@ -60,14 +60,14 @@ export function encodeLogs(groups: readonly LogGroup[], encoding: Encoding, nowM
   return Buffer.from(text);
 }
 
-/** Returns how many records the collector did not take, and why. Some collectors answer with an empty body. */
+/** Returns how many records the collector rejected, and why. Some collectors answer with an empty body. */
 export function rejectedIn(body: Buffer, contentType: string): { readonly records: number; readonly why: string } {
   let found: Answer = {};
   try {
     const isJson = contentType.startsWith(mediaTypes.json);
     found = isJson ? (JSON.parse(body.toString() || '{}') as Answer) : answer.decode(body);
   } catch {
-    // the status says that it took them
+    // ignore an unreadable body: the status code says that the records were accepted
   }
   const { rejectedLogRecords = 0, errorMessage = '' } = found.partialSuccess ?? {};
   return { records: Number(rejectedLogRecords), why: errorMessage };

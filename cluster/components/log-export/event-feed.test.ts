@@ -6,7 +6,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
 import { EventFeed } from './event-feed.ts';
 
-void t.test('EventFeed has each event once, also after a broken watch and a compaction', async (t) => {
+void t.test('EventFeed delivers each event once, even after a broken watch and a compaction', async (t) => {
   const server = new FakeApiServer([events]);
   const client = createKubeClient({ servers: [await server.listen()] });
   const end = new AbortController();

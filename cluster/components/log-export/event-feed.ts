@@ -8,9 +8,9 @@ import type { KubeClient } from '../../../client/types.ts';
 import { timeNsOf } from './log-record.ts';
 import type { Attributes, LogGroup } from './log-record.ts';
 
-/** Above this, the watch waits. */
+/** The watch pauses while this many events are buffered. */
 const waitingMax = 1000;
-const roomCheckMs = 100;
+const bufferCheckMs = 100;
 
 interface Noted {
   readonly revision: number;
@@ -65,10 +65,10 @@ export class EventFeed {
   readonly #client: KubeClient;
   readonly #clock: Clock;
   readonly #waiting: Noted[] = [];
-  /** the revision up to which events were noted */
+  /** the revision up to which events were buffered */
   #revision: number;
 
-  /** Begins after `revision`: 0 for all events that are there. */
+  /** Begins after `revision`: 0 for all existing events. */
   constructor(client: KubeClient, revision: number, clock: Clock) {
     this.#client = client;
     this.#revision = revision;
@@ -93,23 +93,23 @@ export class EventFeed {
         for (const event of items) listed.push(event);
         return true;
       },
-      complete: (version) => this.#noteList(listed.splice(0), Number(version), signal),
-      event: (type, event) => (type === 'DELETED' ? undefined : this.#note(event, signal)),
+      complete: (version) => this.#bufferList(listed.splice(0), Number(version), signal),
+      event: (type, event) => (type === 'DELETED' ? undefined : this.#buffer(event, signal)),
     };
     return new ListWatch(this.#client.resource(events), {}, follower, { clock: this.#clock }).run(signal);
   }
 
-  async #noteList(listed: Event[], revision: number, signal: AbortSignal): Promise<void> {
+  async #bufferList(listed: Event[], revision: number, signal: AbortSignal): Promise<void> {
     // a cluster that was restored from a backup counts from an earlier revision
     if (revision < this.#revision) this.#revision = 0;
-    for (const event of listed.sort((a, b) => revisionOf(a) - revisionOf(b))) await this.#note(event, signal);
+    for (const event of listed.sort((a, b) => revisionOf(a) - revisionOf(b))) await this.#buffer(event, signal);
     this.#revision = Math.max(this.#revision, revision);
   }
 
-  async #note(event: Event, signal: AbortSignal): Promise<void> {
+  async #buffer(event: Event, signal: AbortSignal): Promise<void> {
     const revision = revisionOf(event);
     if (revision <= this.#revision) return;
-    while (this.#waiting.length >= waitingMax) await sleep(roomCheckMs, this.#clock, signal);
+    while (this.#waiting.length >= waitingMax) await sleep(bufferCheckMs, this.#clock, signal);
     this.#waiting.push({ revision, group: eventLog(event) });
     this.#revision = revision;
   }

@@ -7,7 +7,7 @@ const settingsOf = (yaml: string, environment: Record<string, string>) =>
 
 const own = 'otlp: {endpoint: "http://collector:4318/"}';
 
-void t.test('the environment says where logs go, as for all programs with OpenTelemetry', (t) => {
+void t.test('the standard OpenTelemetry environment variables configure the export', (t) => {
   const all = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://a:4318' };
   t.equal(settingsOf('', {}), undefined);
   t.hasStrict(settingsOf('', all), {

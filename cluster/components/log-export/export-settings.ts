@@ -24,7 +24,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 const timeoutMsDefault = 10_000;
 const encodings: Readonly<Record<string, Encoding>> = { 'http/protobuf': 'protobuf', 'http/json': 'json' };
 
-/** Reads `key=value,key=value` with values as in URLs. */
+/** Reads `key=value,key=value` with percent-encoded values. */
 function pairsIn(text: string): Record<string, string> {
   const pairs = text.split(',').flatMap((pair) => {
     const at = pair.indexOf('=');
@@ -37,7 +37,7 @@ function decoded(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    return text; // it has a % of its own
+    return text; // it contains a literal %
   }
 }
 
@@ -50,7 +50,7 @@ const settingIn =
 const isDisabled = (environment: Environment): boolean =>
   environment['OTEL_SDK_DISABLED']?.toLowerCase() === 'true' || environment['OTEL_LOGS_EXPORTER'] === 'none';
 
-/** Paths are added as by OpenTelemetry's own exporters: an endpoint for logs alone is the whole URL. */
+/** Like OpenTelemetry's exporters, appends `/v1/logs` to the general endpoint, but uses the logs endpoint as it is. */
 function urlOf({ endpoint }: ClusterConfig['otlp'], environment: Environment): string | undefined {
   const ofAll = endpoint || environment['OTEL_EXPORTER_OTLP_ENDPOINT'];
   const own = endpoint ? undefined : environment['OTEL_EXPORTER_OTLP_LOGS_ENDPOINT'];
@@ -59,13 +59,13 @@ function urlOf({ endpoint }: ClusterConfig['otlp'], environment: Environment): s
 
 /**
  * Returns where the cluster sends its logs. cluster.yaml and flags override the environment.
- * Undefined if nobody has named a collector. Throws an Error that names an invalid variable.
+ * Undefined if no collector is configured. Throws an Error that names an invalid variable.
  */
 export function exportSettingsOf(otlp: ClusterConfig['otlp'], environment: Environment): ExportSettings | undefined {
   if (otlp.endpoint === '' && isDisabled(environment)) return undefined;
   const url = urlOf(otlp, environment);
   if (url === undefined) return undefined;
-  if (!/^https?:\/\//.test(url) || !URL.canParse(url)) throw new Error(`the OTLP endpoint ${url} is no URL`);
+  if (!/^https?:\/\//.test(url) || !URL.canParse(url)) throw new Error(`the OTLP endpoint ${url} is not a URL`);
   const setting = settingIn(environment);
   const protocol = setting('PROTOCOL') ?? 'http/protobuf';
   const encoding = encodings[protocol];

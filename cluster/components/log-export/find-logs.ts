@@ -35,7 +35,7 @@ export interface FoundLog extends GrowingLog {
   readonly resource: Attributes;
 }
 
-/** Returns the parts that the kubelet's rotation has set aside. */
+/** Returns the older files that the kubelet's log rotation created. */
 const rotated = (path: string) => (): string[] => {
   const folder = dirname(path);
   return existsSync(folder) ? partsOf(basename(path), readdirSync(folder)).parts.map((name) => join(folder, name)) : [];
@@ -85,7 +85,7 @@ export class LogFinder {
     const deleted = this.#deleted;
     this.#deleted = new Map();
     for (const { name: node, dir } of this.#layout.nodes) {
-      // a node with real containers has its kubelet's folder in its own
+      // a node with real containers keeps its kubelet's files in a subfolder
       const logs = join(existsSync(join(dir, 'kubelet')) ? join(dir, 'kubelet') : dir, 'logs');
       for (const name of this.#names.in(join(logs, 'pods'), nowMs)) {
         const [namespace = '', pod = '', uid = ''] = name.split('_');

@@ -1,10 +1,10 @@
 import { statSync } from 'node:fs';
 import { namesIn } from '../../state/folders/folder-content.ts';
 
-/** A change within this time after the last one may leave a folder's time the same. */
+/** A change within this time after the last one may not change the folder's mtime. */
 const settledMs = 1000;
 
-/** Lists folders again only after they have changed, because a node has many of them, which rarely change. */
+/** Caches folder listings by mtime, because a node has many log folders and they rarely change. */
 export class FolderNames {
   #known = new Map<string, { readonly names: readonly string[]; readonly mtimeMs: number }>();
   #used = new Set<string>();
@@ -21,7 +21,7 @@ export class FolderNames {
     return names;
   }
 
-  /** Forgets the folders that nobody has asked for since the last call. */
+  /** Evicts the folders that were not listed since the last call. */
   forgetUnused(): void {
     this.#known = new Map([...this.#known].filter(([folder]) => this.#used.has(folder)));
     this.#used = new Set();

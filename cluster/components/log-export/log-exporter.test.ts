@@ -34,7 +34,7 @@ const requests = loadProto(otlpLogsProto).codec<Exported>('opentelemetry.ExportL
 
 type Answer = (response: ServerResponse) => void;
 
-/** Takes logs like a collector, after the answers that a test wants first. */
+/** Starts a fake collector. It first sends the responses that the test has queued, then accepts logs. */
 async function startReceiver(t: Test) {
   const texts: string[] = [];
   const resources: Set<string> = new Set();

@@ -11,14 +11,14 @@ import type { Position } from './log-tail.ts';
 import type { PodFacts } from './pod-facts.ts';
 
 const roundMs = 1000;
-/** A collector takes up to 20 MiB, and many proxies before one take 1 MiB. */
+/** A collector accepts up to 20 MiB, but many proxies in front of one accept only 1 MiB. */
 const batchBytesMax = 1024 * 1024;
-const lookWhileWaitingMs = 10_000;
+const rescanWhileWaitingMs = 10_000;
 const warnAgainMs = 60_000;
-/** The logs that are left at the end get this time. */
+/** The time limit for flushing the remaining logs at shutdown. */
 const lastRoundMs = 2000;
 
-/** How far the export has come. */
+/** The export's checkpoint. */
 export interface Progress {
   readonly logs: Readonly<Record<string, Position>>;
   /** the revision up to which events were exported */
@@ -55,7 +55,7 @@ interface Batch {
 
 /**
  * Reads new lines from the files of all logs and delivers them. The files are the buffer: while the collector does not
- * answer, nothing is read. Lines that are deleted in the meantime are counted.
+ * answer, nothing is read. Lines that are deleted in the meantime are counted as lost.
  */
 export class LogExporter {
   readonly #options: ExporterOptions;
@@ -75,7 +75,7 @@ export class LogExporter {
     this.#events = options.progress.events;
   }
 
-  /** Exports until `signal` aborts, and then what is left, if the collector takes it soon. */
+  /** Exports until `signal` aborts, then flushes the rest for up to `lastRoundMs`. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
     const end = new AbortController();
@@ -91,7 +91,7 @@ export class LogExporter {
 
   /** Exports one batch. Returns true if there is more. */
   async #round(signal: AbortSignal): Promise<boolean> {
-    this.#look();
+    this.#scan();
     const batch = await this.#collect();
     const events = this.#options.events?.peek();
     const groups = [...batch.groups, ...(events?.groups ?? [])];
@@ -113,8 +113,8 @@ export class LogExporter {
     this.#options.save({ logs: Object.fromEntries(this.#positions), events: this.#events });
   }
 
-  /** Finds the logs, and counts what has vanished unread. */
-  #look(): void {
+  /** Finds the logs, and counts the bytes that were deleted before they were read. */
+  #scan(): void {
     const { finder, clock } = this.#options;
     this.#found = finder.find(clock.nowMs());
     const seen = new Map<string, Seen>();
@@ -176,7 +176,7 @@ export class LogExporter {
   async #deliver(groups: readonly LogGroup[], signal: AbortSignal): Promise<void> {
     const { collector, attributes, clock, log } = this.#options;
     const complete = groups.map((group) => ({ ...group, resource: { ...attributes, ...group.resource } }));
-    const cancel = clock.every(lookWhileWaitingMs, () => this.#look());
+    const cancel = clock.every(rescanWhileWaitingMs, () => this.#scan());
     let isDelayed = false;
     try {
       const outcome = await collector.deliver(complete, signal, (why) => {
@@ -193,7 +193,7 @@ export class LogExporter {
     }
   }
 
-  /** These lines are exported too, so there must be few. */
+  /** Warns about lost logs. It is rate-limited, because these warnings are exported too. */
   #warn(why?: string): void {
     const { clock, log } = this.#options;
     const { records, bytes, parts } = this.#lost;

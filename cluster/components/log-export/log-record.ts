@@ -1,4 +1,4 @@
-/** By OpenTelemetry's names. */
+/** Attributes, keyed by OpenTelemetry's names. */
 export type Attributes = Readonly<Record<string, string | number | boolean>>;
 
 export interface LogRecord {

@@ -13,7 +13,7 @@ export interface Position {
   readonly atMs: number;
 }
 
-/** A log that grows, and whose older parts are set aside. */
+/** A log that is appended to and rotated. */
 export interface GrowingLog {
   readonly path: string;
   /** returns the paths of the older parts, the oldest first */
@@ -63,8 +63,8 @@ function placeOf(parts: readonly string[], { file, offset, atMs }: Position): Pl
   };
   const same = parts.find(fits);
   if (same !== undefined) return { path: same, offset };
-  const heir = partsSince(parts.slice(0, -1), atMs)[0];
-  return heir === undefined ? { path: parts[0] ?? '', offset: 0, hasGap: true } : { path: heir, offset };
+  const successor = partsSince(parts.slice(0, -1), atMs)[0];
+  return successor === undefined ? { path: parts[0] ?? '', offset: 0, hasGap: true } : { path: successor, offset };
 }
 
 /** Returns the next bytes after a position, or from the beginning of the oldest part. Undefined if there are none. */
@@ -85,5 +85,5 @@ export function readOn(log: GrowingLog, position: Position | undefined, nowMs: n
   return undefined;
 }
 
-/** True if a chunk is as long as chunks get, so that an unfinished line in it must be too long. */
+/** True if a chunk has the maximum size. A line that does not end within such a chunk is too long. */
 export const isFull = ({ bytes }: Chunk): boolean => bytes.length === chunkBytesMax;

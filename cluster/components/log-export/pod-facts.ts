@@ -12,14 +12,17 @@ type PodMeta = Pick<ObjectMeta, 'annotations' | 'labels' | 'ownerReferences'>;
 
 const ownerKinds: ReadonlySet<string> = new Set(['ReplicaSet', 'StatefulSet', 'DaemonSet', 'Job']);
 
-/** Returns the names of the workloads above a pod. Deployments and CronJobs follow from the names below them. */
+/**
+ * Returns the names of the workloads that own a pod.
+ * It derives Deployment and CronJob names from the name of the ReplicaSet or Job.
+ */
 function workloadsOf({ labels = {}, ownerReferences = [] }: PodMeta): Record<string, string> {
   const owner = ownerReferences.find(({ controller }) => controller);
   if (owner === undefined || !ownerKinds.has(owner.kind)) return {};
   const { kind, name } = owner;
   const hash = labels['pod-template-hash'];
   const deployment = kind === 'ReplicaSet' && hash !== undefined && name.endsWith(`-${hash}`);
-  // a CronJob adds the minute of the run
+  // a CronJob appends the scheduled time, in minutes, to its Jobs' names
   const cronJob = kind === 'Job' ? /^(.+)-\d{8,}$/.exec(name)?.[1] : undefined;
   return {
     [`k8s.${kind.toLowerCase()}.name`]: name,
@@ -60,10 +63,10 @@ export function resourceOf(run: ContainerRun, meta: PodMeta): Attributes {
 
 const podsMax = 10_000;
 const answerMsMax = 2000;
-/** the time without questions after one that was not answered */
+/** how long to skip API requests after one has failed */
 const pauseMs = 10_000;
 
-/** Remembers what the API server tells about pods. */
+/** Caches pod metadata from the API server. */
 export class PodFacts {
   readonly #client: KubeClient;
   readonly #clock: Clock;
@@ -76,20 +79,22 @@ export class PodFacts {
   }
 
   async resourceOf(run: ContainerRun): Promise<Attributes> {
-    return resourceOf(run, this.#known.get(run.uid) ?? (await this.#ask(run)));
+    return resourceOf(run, this.#known.get(run.uid) ?? (await this.#fetchMetadata(run)));
   }
 
-  /** Returns nothing if no API server answers, because that is when logs matter most. */
-  async #ask({ namespace, pod, uid, folder }: ContainerRun): Promise<PodMeta> {
+  /**
+   * Returns empty metadata if no API server responds. The export must continue, because that is when logs matter most.
+   */
+  async #fetchMetadata({ namespace, pod, uid, folder }: ContainerRun): Promise<PodMeta> {
     if (this.#clock.monotonicMs() < this.#pausedUntilMs) return {};
-    const asking = this.#client.resource(pods, { metadataOnly: true }).get(pod, namespace);
+    const pending = this.#client.resource(pods, { metadataOnly: true }).get(pod, namespace);
     try {
-      const found = await Promise.race([asking, sleep(answerMsMax, this.#clock)]);
+      const found = await Promise.race([pending, sleep(answerMsMax, this.#clock)]);
       if (!found) throw new Error('no answer');
       // a new pod can have the name of a deleted one
       return this.#remember(uid, found.metadata?.uid === uid ? found.metadata : readDeletedPod(folder)?.metadata);
     } catch (error) {
-      asking.catch(() => {});
+      pending.catch(() => {});
       if (isNotFound(error)) return this.#remember(uid, readDeletedPod(folder)?.metadata);
       this.#pausedUntilMs = this.#clock.monotonicMs() + pauseMs;
       return {};

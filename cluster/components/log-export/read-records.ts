@@ -3,7 +3,7 @@ import { parseLogLine } from '../../../node/kubelet/server/log-line.ts';
 import { timeNsOf } from './log-record.ts';
 import type { Attributes, LogRecord } from './log-record.ts';
 
-/** Records from the beginning of a string, and how many of its bytes they take. */
+/** The records parsed from the start of a buffer, and the number of bytes that they consumed. */
 export interface Read {
   readonly records: readonly LogRecord[];
   readonly bytes: number;
@@ -29,13 +29,13 @@ function* linesOf(text: Buffer, isLast: boolean): Generator<Line, void, void> {
   if (isLast && from < text.length) yield { bytes: text.subarray(from), end: text.length };
 }
 
-/** A line of which more parts follow. */
+/** A partial line that later entries continue. */
 interface OpenLine {
   readonly time: string;
   readonly parts: Buffer[];
 }
 
-/** Reads a container's log. Runtimes divide long lines, whose parts become one record again. */
+/** Reads a container's log. Runtimes split long lines, so it joins the parts into one record. */
 export const containerRecords: RecordReader = (text, isLast) => {
   const records: LogRecord[] = [];
   const open = new Map<string, OpenLine>();
@@ -82,7 +82,7 @@ function recordsOf(text: Buffer, isLast: boolean, read: (line: string) => LogRec
   return { records, bytes: lines.at(-1)?.end ?? 0 };
 }
 
-/** Reads the log of one of our own processes. Node.js itself writes lines that are no JSON. */
+/** Reads the log of one of our own processes. Node.js itself writes lines that are not JSON. */
 export const componentRecords: RecordReader = (text, isLast) =>
   recordsOf(text, isLast, (line) => {
     const entry = structuredLine(line);

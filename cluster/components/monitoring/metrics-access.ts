@@ -5,7 +5,7 @@ import { createKubeClient } from '../../../client/kube-client.ts';
 import { ApiError } from '../../../client/types.ts';
 import type { ClientConfig } from '../../../client/types.ts';
 
-const knownMs = 60_000;
+const cacheTtlMs = 60_000;
 const tokensMax = 100;
 const timeoutMs = 5_000;
 
@@ -28,13 +28,13 @@ export class MetricsAccess {
     const nowMs = this.#clock.monotonicMs();
     const known = this.#known.get(key);
     if (known !== undefined && known.untilMs > nowMs) return known.code;
-    const code = await this.#ask(token);
+    const code = await this.#review(token);
     if (this.#known.size >= tokensMax) this.#known.clear();
-    this.#known.set(key, { code, untilMs: nowMs + knownMs });
+    this.#known.set(key, { code, untilMs: nowMs + cacheTtlMs });
     return code;
   }
 
-  async #ask(token: string): Promise<number> {
+  async #review(token: string): Promise<number> {
     const client = createKubeClient({
       ...this.#server,
       token,

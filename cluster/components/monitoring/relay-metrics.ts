@@ -6,7 +6,10 @@ import { type Layout, everyPlace } from '../../state/layout/layout.ts';
 import type { Part } from '../../processes/lifecycle/process-life.ts';
 import { monitoredParts, monitoredPorts, monitoringSocket } from '../../state/layout/monitored-ports.ts';
 
-/** Leads the ports of each replica's address in the nodes' network, which this process must be in, to the replica. */
+/**
+ * Forwards the metrics ports on each replica's address in the nodes' network to that replica.
+ * This process must run in that network.
+ */
 export async function relayMetrics(layout: Layout, log: Log): Promise<Part> {
   const relays: Relay[] = [];
   try {

@@ -2,7 +2,7 @@ import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import { routesOf } from './serve-metrics.ts';
 
-void t.test('only a token with the right gets metrics, and everybody gets the health', async (t) => {
+void t.test('/metrics needs an authorized token, and /healthz needs none', async (t) => {
   const codes: Record<string, number> = { 'Bearer admin': 200, 'Bearer guest': 403 };
   const codeFor = async (header = ''): Promise<number> => {
     if (header === 'Bearer late') throw new Error('no API server answers');

@@ -57,7 +57,7 @@ export async function serveMetrics(
   const { ca } = await renewedPair(layout, 'apiserver', log, 'ca');
   const access = new MetricsAccess({ servers: [replica.apiUrl], ca }, systemClock);
   const secure = (monitor: LoopMonitor): Server => {
-    // most clusters are never asked for metrics
+    // create the routes lazily, because most clusters are never scraped
     let routes: Promise<FastifyInstance> | undefined;
     const server = createHttpsServer(pair, (request, response) => {
       void (routes ??= routesOf(monitor, access, log)).then((app) => app.routing(request, response));

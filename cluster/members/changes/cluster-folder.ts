@@ -34,7 +34,7 @@ export function dataDirFor({ folder, isDefault }: ClusterFolder): string {
 
 /**
  * Gives the copy of a project its own copy of the cluster.
- * Nodes start anew, and users' kubeconfigs stay with the original.
+ * Nodes start from scratch, and users' kubeconfigs stay with the original.
  */
 async function copyCluster(folder: string, original: string, say: Say): Promise<void> {
   const from = dataBehind(folder);

@@ -9,7 +9,7 @@ import { loadState } from '../../state/layout/state.ts';
 import type { Say } from '../set-aside.ts';
 import { finishWork } from './unfinished-work.ts';
 
-/** Longer than a component's stop, and usually longer than a start. */
+/** Longer than a component takes to stop, and usually longer than it takes to start. */
 const timeoutMs = 20_000;
 const pauseMs = 100;
 
@@ -18,7 +18,7 @@ type Waiting = (pid: number) => void;
 
 async function lockCluster(dataDir: string, waitMs: number, waiting: Waiting): Promise<DataDirLock> {
   const deadline = systemClock.monotonicMs() + waitMs;
-  let isTold = false;
+  let hasNotified = false;
   for (;;) {
     try {
       return await lockDataDir(dataDir);
@@ -27,8 +27,8 @@ async function lockCluster(dataDir: string, waitMs: number, waiting: Waiting): P
       // Others fail at their first write with a clear error
       if (error instanceof DiskError) return { release: () => Promise.resolve() };
       if (!(error instanceof DataDirLockedError)) throw error;
-      if (!isTold) waiting(error.pid);
-      isTold = true;
+      if (!hasNotified) waiting(error.pid);
+      hasNotified = true;
       if (systemClock.monotonicMs() >= deadline) {
         throw new UserError(
           `another \`kuorum\` command (process ${error.pid}) is changing the cluster in ${dataDir}. ` +

@@ -9,7 +9,7 @@ import type { Say } from '../set-aside.ts';
 export const restoredDirOf = ({ dataDir }: Layout, name: string): string => `${dataDir}/${name}.restored`;
 
 /** Replaces the old stores by the restored ones. */
-export function putInPlace(layout: Layout, say: Say): void {
+export function swapInRestoredStores(layout: Layout, say: Say): void {
   for (const { name, dir } of layout.replicas) {
     if (existsSync(restoredDirOf(layout, name))) {
       const aside = setAside(dir, 'before-restore');

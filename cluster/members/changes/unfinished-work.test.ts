@@ -16,7 +16,7 @@ import { replicaRoles } from '../replica-roles.ts';
 import { changeCluster } from './cluster-lock.ts';
 import { loadState, saveState } from '../../state/layout/state.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only to catch a hang; busy machines are slow
 
 const folder = mkdtempSync(join(tmpdir(), 'kuorum-unfinished-'));
 t.teardown(() => rmSync(folder, { recursive: true, force: true }));

@@ -5,9 +5,9 @@ import type { Layout } from '../../state/layout/layout.ts';
 import type { Say } from '../set-aside.ts';
 
 /**
- * The current change of all replicas, in <data-dir>/unfinished.json. The command writes the file before the first step
- * and deletes it after the last. If it is interrupted, the next command finishes the change, because half of it would
- * leave replicas of two clusters. Steps can repeat.
+ * An in-progress change that affects all replicas, recorded in <data-dir>/unfinished.json. The command writes the file
+ * before the first step and deletes it after the last. If it is interrupted, the next command finishes the change,
+ * because a half-done change would leave replicas of two different clusters. Steps are safe to repeat.
  */
 export type Work =
   | { readonly kind: 'restore' }
@@ -17,7 +17,7 @@ const fileOf = ({ dataDir }: Layout): string => join(dataDir, 'unfinished.json')
 
 async function perform(layout: Layout, work: Work, say: Say): Promise<void> {
   // load these modules only now, because both load the whole store
-  if (work.kind === 'restore') (await import('./restored-stores.ts')).putInPlace(layout, say);
+  if (work.kind === 'restore') (await import('./restored-stores.ts')).swapInRestoredStores(layout, say);
   else {
     const { continueAlone } = await import('./continue-alone.ts');
     await continueAlone(layout, work.replica, work.highestTerm, say);

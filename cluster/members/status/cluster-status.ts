@@ -45,7 +45,7 @@ export interface ClusterStatus {
   /** the URLs of `store.endpoints`; absent if the cluster has its own store */
   readonly externalStore?: readonly string[];
   readonly front: ProcessStatus;
-  /** the process that connects real pods with the API, names and addresses outside */
+  /** the process that connects real pods with the API, DNS and outside networks */
   readonly boundary?: ProcessStatus;
   readonly replicas: readonly ReplicaStatus[];
   readonly nodes: readonly NodeStatus[];
@@ -54,7 +54,7 @@ export interface ClusterStatus {
   /** the holder of each controller's Lease, or '' if there is none; null without an answer */
   readonly leaders: Readonly<Record<string, string>> | null;
   readonly lastLeaderChange: LeaderChange | null;
-  /** the current pulls of images for this user's clusters */
+  /** the image pulls in progress for this user's clusters */
   readonly pulls: readonly PullProgress[];
   /**
    * the process that connects this machine with the others.
@@ -62,7 +62,7 @@ export interface ClusterStatus {
    */
   readonly link?: ProcessStatus;
   readonly machines?: readonly MachineStatus[];
-  /** says which losses of machines the cluster survives now */
+  /** describes which machine failures the cluster can currently survive */
   readonly losses?: string;
   /** differences between the machines, and other problems that concern several of them */
   readonly warnings?: readonly string[];
@@ -76,7 +76,7 @@ export interface MachineStatus {
   /** null without an answer, and for older versions */
   readonly version: string | null;
   readonly role: 'voter' | 'learner' | 'worker';
-  /** with their ports */
+  /** each as host:port */
   readonly addresses: readonly string[];
   readonly replicas: readonly string[];
   readonly nodes: readonly string[];
@@ -139,15 +139,18 @@ export interface NodeStatus extends ProcessStatus {
   /** the Ready condition: True, False or Unknown; null if the API does not answer or has no such node */
   readonly ready: string | null;
   readonly runtime: string | null;
-  /** why the node simulates containers without the user's wish, and which features real ones lack */
+  /**
+   * why the node simulates containers although the user did not ask for that, and which features its real containers
+   * lack
+   */
   readonly runtimeNote: string | null;
 }
 
 /** Long enough for a busy machine, on which a TLS handshake alone may take a second. */
 const askTimeoutMs = 3000;
 /**
- * Agents that repeated readiness checks share. Without them, each check would cost a TLS handshake and read the
- * authority's certificate, which slows down the start that we wait for.
+ * HTTP agents shared by repeated readiness checks. Without them, each check would cost a TLS handshake and read the CA
+ * certificate, which slows down the start that we wait for.
  */
 const agents = new Map<string, Agent>();
 
@@ -362,7 +365,7 @@ export async function clusterStatus(layout: Layout, viewing = apiView(layout)): 
   };
 }
 
-/** Returns the leading replica. If several claim to lead, the highest term counts. */
+/** Returns the leading replica. If several claim to lead, the highest term wins. */
 export async function findLeader(layout: Layout): Promise<string | undefined> {
   const answers = await Promise.all(
     layout.replicas.map(async (replica) => {

@@ -62,7 +62,7 @@ void t.test('status names each difference of versions, clocks, settings and keys
   t.end();
 });
 
-void t.test('a machine changes its keys only so that all machines read what each one writes', (t) => {
+void t.test('a machine changes its keys only if every machine can still read the others’ writes', (t) => {
   const cases: [before: string, wanted: string, other: string, obstacle: RegExp | undefined][] = [
     ['-', 'x-', '-', /^b could not read the secrets that this machine writes$/],
     ['-', '-x', '-', undefined],

@@ -5,7 +5,7 @@ import { answerOf } from '../../link/asked.ts';
 import type { Reports } from './machine-report.ts';
 import { type KeyHashes, unencrypted } from './shared-settings.ts';
 
-/** The Leases of the controllers last as long by default. */
+/** Equals the default duration of the controllers' Leases. */
 const clockGapMsMax = 5000;
 
 const keysFor = (keys: KeyHashes, resource: string): readonly string[] =>

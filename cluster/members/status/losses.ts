@@ -4,7 +4,7 @@ import type { Machine, MachineTable } from '../../state/config/machine-table.ts'
 import { answerOf } from '../../link/asked.ts';
 import type { Reports } from './machine-report.ts';
 
-/** Returns the newest table among the answers, because that of a stopped machine may be old. */
+/** Returns the newest table among the answers, because a stopped machine's table may be stale. */
 export function newestTable(own: MachineTable, reports: Reports): MachineTable {
   const heard = own.machines.flatMap(({ key, replicas }) =>
     replicas.length > 0 ? (answerOf(reports.get(key))?.facts?.table ?? []) : [],
@@ -53,7 +53,7 @@ export function lossesText({ machines }: MachineTable, reports: Reports): string
     silent.length > 0
       ? `. If a machine was reset or is gone for good, run \`kuorum machine remove ${silent[0]!.name}\` instead`
       : '';
-  const cure =
+  const advice =
     down.length > 0 ? bringBack + ifGone : missing > 0 ? invite : 'Learners vote once all of them have caught up';
-  return `The cluster does not survive the loss of ${needed.join(' or ')}. ${cure}`;
+  return `The cluster does not survive the loss of ${needed.join(' or ')}. ${advice}`;
 }

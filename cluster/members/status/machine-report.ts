@@ -26,7 +26,7 @@ export interface MachineReport {
   readonly nodes: readonly NodeStatus[];
   /** absent if the machine runs an older version */
   readonly facts?: MachineFacts;
-  /** the least distance of its clock from that of the machine that asked; negative if it is behind */
+  /** a lower bound on its clock's offset from the asking machine's clock; negative if it is behind */
   readonly clockAheadMs?: number;
 }
 
@@ -97,7 +97,7 @@ export async function askDirectly(
 
 async function askAnyWay(layout: Layout, machine: Machine): Promise<Asked<MachineReport>> {
   if (haltOf(layout.dataDir) !== undefined) return { state: 'not asked', why: 'this machine is out of the cluster' };
-  // the link also reaches machines that nobody can dial
+  // the link also reaches machines that cannot be dialed
   if (!answeringMachines(layout).includes(machine.key)) return askDirectly(layout, machine);
   try {
     return { state: 'answered', answer: await askLink<MachineReport>(layout, machine, request, askMs) };

@@ -91,11 +91,11 @@ export const noteKeysInUse = (layout: Layout, keys: KeyHashes): void =>
 
 export const notedKeys = (layout: Layout): KeyHashes | undefined => readLinkFile<KeyHashes>(fileOf(layout));
 
-/** Returns the keys that this machine's API servers last took, at their start or by a reload. */
+/** Returns the keys that this machine's API servers last loaded, at their start or by a reload. */
 export const keysInUse = async (layout: Layout): Promise<KeyHashes | undefined> =>
   notedKeys(layout) ?? configuredKeys(layout.config);
 
-/** True if the API servers reload their keys, and have not taken those of the file yet. */
+/** True if the API servers reload their keys, and have not loaded the file's current keys yet. */
 export async function hasWaitingKeys(layout: Layout): Promise<boolean> {
   if (layout.config.flags['kube-apiserver'][`${flag}-automatic-reload`] !== 'true') return false;
   const configured = await configuredKeys(layout.config);

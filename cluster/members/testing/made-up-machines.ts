@@ -26,7 +26,7 @@ const replicaStates: Readonly<Record<string, Partial<ReplicaStatus>>> = {
   damaged: { damage: { cause: 'its data was lost', repair: null } },
 };
 
-/** `a:serves b:stopped c:refused`. Machines that the text lacks give no answer. */
+/** `a:serves b:stopped c:refused`. Machines that are not listed give no answer. */
 export function reportsOf({ machines }: MachineTable, text: string): Reports {
   const states = new Map(text.split(' ').map((word) => word.split(':') as [string, string]));
   const askedOf = (name: string, numbers: readonly number[]): Asked<MachineReport> => {

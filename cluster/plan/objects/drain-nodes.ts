@@ -31,7 +31,7 @@ export interface DrainOptions {
 
 const pauseMs = 500;
 const requestsMax = 20;
-/** The time beyond a pod's grace period in which its kubelet must confirm the end. */
+/** How long after a pod's grace period the drain waits for the kubelet to confirm that the pod has terminated. */
 const confirmationMs = 30_000;
 const namedPodsMax = 10;
 
@@ -113,8 +113,8 @@ async function evictAll(client: KubeClient, names: readonly string[], options: D
 }
 
 /**
- * Cordons the nodes, evicts their pods as their disruption budgets allow, and waits until these have ended.
- * It needs only the API, so the nodes may be on any machine. If it fails, the nodes take pods again.
+ * Cordons the nodes, evicts their pods as their disruption budgets allow, and waits until the pods have terminated.
+ * It needs only the API, so the nodes may be on any machine. If it fails, it uncordons the nodes.
  */
 export async function drainNodes(
   client: KubeClient,

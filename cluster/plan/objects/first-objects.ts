@@ -14,7 +14,8 @@ const pauseMs = 1_000;
 const mayWorkLater = (error: unknown): boolean => error instanceof ApiError && (error.code === 0 || error.code >= 500);
 
 /**
- * Repeats a step while the API server does not answer it: the first seconds of a cluster are hard on a slow machine.
+ * Retries a step while the API server does not answer it: a slow machine can be overloaded in a cluster's first
+ * seconds.
  */
 export async function untilAnswered(step: () => Promise<void>, clock = systemClock): Promise<void> {
   const endMs = clock.monotonicMs() + timeoutMs;

@@ -11,7 +11,7 @@ import type { Layout } from '../../state/layout/layout.ts';
 
 /**
  * A backup has the objects of volumes, but not their files. If it was restored into another folder, this copies the
- * volumes from where they were made. Nodes report the volumes that are not there either.
+ * volumes from their original location. Nodes report any volumes that are missing there too.
  */
 export async function copyRestoredVolumes(
   client: KubeClient,
@@ -22,7 +22,7 @@ export async function copyRestoredVolumes(
   for (const { metadata, spec } of (await client.resource(persistentVolumes).list()).items) {
     const name = metadata?.name ?? '';
     const from = spec?.hostPath?.path ?? '';
-    // anybody who may create volumes chooses the path, so copy only from folders of volumes
+    // anybody who may create volumes chooses the path, so copy only from Kuorum's volume folders
     const isOurs = metadata?.annotations?.[provisionedBy] === localProvisioner && basename(from) === name;
     if (!isOurs || !/\/(node-volumes|node-\d+\/volumes)\/pvc-[-0-9a-f]+$/.test(from)) continue;
     const to = join(folder, name);

@@ -6,7 +6,7 @@ import type { KubeClient } from '../../../client/types.ts';
 const group = 'rbac.authorization.k8s.io';
 const verbs = ['get', 'list', 'watch'];
 
-/** The rights that our proxy needs in addition to those of kube-proxy's user. */
+/** The permissions that our proxy needs in addition to those of kube-proxy's user. */
 const roles: Readonly<Record<string, PolicyRule[]>> = {
   'kuorum:network-policies': [
     { apiGroups: [''], resources: ['pods', 'namespaces'], verbs },
@@ -14,7 +14,7 @@ const roles: Readonly<Record<string, PolicyRule[]>> = {
   ],
 };
 
-/** Lets the user of kube-proxy enforce NetworkPolicies. */
+/** Grants the kube-proxy user the permissions to enforce NetworkPolicies. */
 export async function ensureServiceProxyRights(client: KubeClient): Promise<void> {
   const create = Object.entries(roles).flatMap(([name, rules]) => {
     const subjects = [{ kind: 'User', apiGroup: group, name: 'system:kube-proxy' }];

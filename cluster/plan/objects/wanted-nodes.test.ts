@@ -20,7 +20,7 @@ void t.test('planNodes removes surplus nodes of the cluster, and no others', (t)
   t.end();
 });
 
-void t.test('planNodes replaces the marks of groups, and keeps all others', (t) => {
+void t.test('planNodes replaces the labels and taints from node groups, and keeps all others', (t) => {
   const [foreign, old] = ['foreign', 'old'].map((key) => ({ key, effect: 'NoSchedule' }));
   const noted = { 'kuorum.dev/group-marks': 'disk,old:NoSchedule' };
   const before = node('node-1', { disk: 'hdd', own: 'x' }, noted, { taints: [foreign, old] });

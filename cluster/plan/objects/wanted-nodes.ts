@@ -10,7 +10,7 @@ import { marksOf, taintId } from '../../state/config/node-groups.ts';
 import type { NodeMarks } from '../../state/config/node-groups.ts';
 import { cordonPatch, isDraining } from './drain-nodes.ts';
 
-/** Lists the labels and taints that came from `nodes.groups`, so that they can be taken away again. */
+/** Lists the labels and taints that came from `nodes.groups`, so that they can be removed again. */
 const marksAnnotation = 'kuorum.dev/group-marks';
 
 export type NodeStep =
@@ -18,12 +18,12 @@ export type NodeStep =
   | { readonly do: 'patch'; readonly name: string; readonly patch: object };
 
 /** False for a kubelet that the user has started, whatever its name. Nodes of a fleet have no folder for volumes. */
-export const isOfUp = ({ metadata }: Node): boolean =>
+export const isManagedByUp = ({ metadata }: Node): boolean =>
   /^node-[1-9]\d*$/.test(metadata?.name ?? '') &&
   (metadata?.labels?.[sharedVolumesLabel] !== undefined ||
     /^$|\/node-\d+\/volumes$/.test(metadata?.annotations?.[volumesFolderAnnotation] ?? '-'));
 
-/** Returns a merge patch that gives the node these marks. Labels and taints from other sources stay. */
+/** Returns a merge patch that gives the node these labels and taints. Those from other sources stay. */
 function patchOf({ metadata, spec }: Node, wanted: NodeMarks): object | undefined {
   const noted = metadata?.annotations?.[marksAnnotation];
   const former = noted?.split(',') ?? [];
@@ -47,11 +47,11 @@ function patchOf({ metadata, spec }: Node, wanted: NodeMarks): object | undefine
 
 /** Compares the API's nodes with `nodes` of cluster.yaml. */
 export const planNodes = ({ count, groups }: ClusterConfig['nodes'], all: readonly Node[]): NodeStep[] =>
-  all.filter(isOfUp).flatMap((node): NodeStep[] => {
+  all.filter(isManagedByUp).flatMap((node): NodeStep[] => {
     const name = node.metadata?.name ?? '';
     if (Number(name.slice('node-'.length)) > count) return [{ do: 'remove', name }];
     const patch = patchOf(node, marksOf(groups, name));
-    const patches = [...(patch ? [patch] : []), ...(isDraining(node) ? [cordonPatch(false)] : [])]; // of an interrupted drain
+    const patches = [...(patch ? [patch] : []), ...(isDraining(node) ? [cordonPatch(false)] : [])]; // uncordon after an interrupted drain
     return patches.map((each) => ({ do: 'patch', name, patch: each }));
   });
 
@@ -80,7 +80,7 @@ export async function ensureWantedNodes(client: KubeClient, config: ClusterConfi
   for (let round = 1; round <= roundsMax; round++) {
     const { items } = await client.resource(nodes).list();
     const own = config.machines && ownMachine(config.machines);
-    // each machine marks its own nodes, and the links remove those of former machines
+    // each machine labels and taints its own nodes, and the links remove the nodes of former machines
     const isOwn = ({ metadata }: Node): boolean => own?.nodes.some((n) => metadata?.name === `node-${n}`) === true;
     const steps = own
       ? planNodes({ ...config.nodes, count: Infinity }, items.filter(isOwn))

@@ -63,7 +63,7 @@ void t.test('planRestore writes only differences', (t) => {
   t.end();
 });
 
-void t.test('planRestore leaves what says who is alive', (t) => {
+void t.test('planRestore leaves heartbeats unchanged', (t) => {
   const lease = (renewTime: number): object => object('l', { spec: { renewTime } });
   const node = (heartbeat: number, spec: object = {}): object =>
     object('n', { spec, status: { heartbeat } }, { managedFields: [{ time: heartbeat }] });

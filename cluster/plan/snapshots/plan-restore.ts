@@ -9,14 +9,14 @@ export interface RestorePlan {
   readonly written: readonly { readonly key: string; readonly value: Uint8Array; readonly expires: boolean }[];
 }
 
-/** Any object. The types of spec and status are true only for pods, whose fields the plan reads. */
+/** Any object. The types of spec and status are accurate only for pods, whose fields the plan reads. */
 type StoredObject = Pod;
 
 const nodesPrefix = '/registry/minions/';
 const podsPrefix = '/registry/pods/';
 export const leasesPrefix = '/registry/leases/';
 
-/** These say which parts of the cluster run now. */
+/** These keys record which parts of the cluster are running now. */
 const alwaysCurrent: readonly RegExp[] = [
   /^\/registry\/(masterleases\/|create-fence$)/,
   /^\/registry\/leases\/(kube-node-lease|kube-system)\//,
@@ -24,7 +24,7 @@ const alwaysCurrent: readonly RegExp[] = [
 ];
 
 /** True for the heartbeats of the cluster's own components. */
-export const saysWhoLives = (key: string): boolean => alwaysCurrent.some((pattern) => pattern.test(key));
+export const isHeartbeatKey = (key: string): boolean => alwaysCurrent.some((pattern) => pattern.test(key));
 
 /** Undefined for encrypted values. */
 function objectOf({ value }: StoredValue): StoredObject | undefined {
@@ -58,7 +58,7 @@ function hasOtherContainers({ spec: nowSpec, status: now = {} }: Pod, { spec, st
 /**
  * True if watchers must see a deletion and a new object, because they cannot undo what they did for the current one.
  */
-function isOther(key: string, now: StoredValue, before: StoredValue): boolean {
+function mustRecreate(key: string, now: StoredValue, before: StoredValue): boolean {
   const current = objectOf(now);
   const wanted = objectOf(before);
   if (current === undefined || wanted === undefined) return false;
@@ -96,18 +96,18 @@ const isEqual = (a: StoredValue, b: StoredValue): boolean => Buffer.compare(a.va
  *     created again, being deleted, or a pod      removed, then written
  *     whose containers have changed
  *
- * Heartbeats do not go back: Leases, and the status of nodes.
+ * Heartbeats (Leases and node status) are not rolled back.
  */
 export function planRestore(now: StoredState, snapshot: StoredState): RestorePlan {
-  const removed = [...now.keys()].filter((key) => !snapshot.has(key) && !saysWhoLives(key));
+  const removed = [...now.keys()].filter((key) => !snapshot.has(key) && !isHeartbeatKey(key));
   const written: { key: string; value: Uint8Array; expires: boolean }[] = [];
   for (const [key, before] of snapshot) {
-    if (saysWhoLives(key)) continue;
+    if (isHeartbeatKey(key)) continue;
     const current = now.get(key);
     if (current !== undefined && (isEqual(current, before) || key.startsWith(leasesPrefix))) continue;
     const wanted = current && key.startsWith(nodesPrefix) ? nodeWithStatus(current, before) : before;
     if (wanted === undefined) continue;
-    if (current !== undefined && isOther(key, current, before)) removed.push(key);
+    if (current !== undefined && mustRecreate(key, current, before)) removed.push(key);
     written.push({ key, value: wanted.value, expires: before.lease !== '0' });
   }
   return { removed, written };

@@ -8,17 +8,17 @@ import { layoutOf } from '../../state/layout/layout.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { noteRestored, saveState } from '../../state/layout/state.ts';
 import { storeFlagsOf } from '../../state/layout/store-flags.ts';
-import { leasesPrefix, saysWhoLives } from './plan-restore.ts';
+import { leasesPrefix, isHeartbeatKey } from './plan-restore.ts';
 import type { StoredState } from './stored-state.ts';
 
-/** How long restored events live, as new ones by default. */
+/** The TTL of restored events, the same as the default for new ones. */
 export const eventSeconds = 3600;
 const eventLease = 1n;
 
 /** Writes the objects into a file for new clusters. It has the format of etcd's snapshots. */
 export function saveSnapshotFile(state: StoredState, file: string): Promise<void> {
-  // nobody who held a Lease lives in a new cluster
-  const kept = [...state].filter(([key]) => !saysWhoLives(key) && !key.startsWith(leasesPrefix));
+  // the holders of these Leases do not exist in a new cluster
+  const kept = [...state].filter(([key]) => !isHeartbeatKey(key) && !key.startsWith(leasesPrefix));
   const puts = kept.map(([key, { value, lease }]) => ({
     put: { key: Buffer.from(key), value, ...(lease !== '0' && { lease: eventLease }) },
   }));

@@ -21,7 +21,7 @@ import { requireOwnStore } from '../../state/config/external-store.ts';
 /** The store's default limits are 128 operations and 1.5 MB for a transaction. */
 const operationsMax = 100;
 const batchBytesMax = 1024 * 1024;
-/** A cluster without changes for this time has done what it was told. */
+/** A cluster without changes for this long counts as settled. */
 const quietMs = 200;
 const quietWithinMs = 5_000;
 const startedWithinMs = 30_000;
@@ -72,7 +72,7 @@ export class Snapshots {
   }
 
   /**
-   * Waits until the cluster has started and its controllers rest, and returns its objects. `controllers` is as in
+   * Waits until the cluster has started and its controllers are idle, and returns its objects. `controllers` is as in
    * `--controllers`.
    */
   async take(controllers: readonly string[]): Promise<StoredState> {

@@ -13,7 +13,7 @@ import { apiReadiness } from '../../members/status/cluster-status.ts';
 
 /**
  * Returns why the node is not ready, or undefined.
- * Its status may be that of an earlier kubelet, so the kubelet must answer, too.
+ * Its status may come from an earlier kubelet, so the kubelet must answer, too.
  */
 export async function nodeReadiness(client: KubeClient, name: string): Promise<string | undefined> {
   try {

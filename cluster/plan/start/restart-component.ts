@@ -44,7 +44,7 @@ export async function healthyOf(layout: Layout, replicas: readonly ReplicaPlace[
 
 /**
  * Returns the replicas that vote according to the store.
- * None on a single machine, whose roles say that, and without a majority.
+ * Returns none without a majority, or on a single machine, where the replica roles have this information.
  */
 export async function votingInStore(layout: Layout): Promise<string[]> {
   if (layout.config.machines === undefined || layout.replicas.length === 0) return [];

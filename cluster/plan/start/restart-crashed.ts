@@ -11,12 +11,12 @@ import { RestartDelays } from './restart-delays.ts';
 
 const periodMs = 2000;
 
-/** True if crashed components come back. `isService` means that `kuorum up` runs under systemd. */
+/** True if crashed components are restarted. `isService` means that `kuorum up` runs under systemd. */
 export const restartsComponents = ({ restartComponents, machines }: ClusterConfig, isService: boolean): boolean =>
   restartComponents === 'auto' ? isService || machines !== undefined : restartComponents === 'true';
 
 export interface RestarterOptions {
-  /** true for the components that this process looks after */
+  /** true for the components that this process supervises */
   readonly covers: (component: string) => boolean;
   readonly isService?: boolean;
   readonly say: (line: string) => void;
@@ -38,7 +38,7 @@ async function untilCommand({ dataDir, runDir }: Layout, isOn: () => boolean, en
 }
 
 /**
- * Starts components again that ended by themselves.
+ * Restarts components that exited on their own.
  * Several processes may do that, because each takes the cluster's lock.
  */
 export function componentRestarter(first: Layout, { covers, isService = false, say }: RestarterOptions): Part {

@@ -17,6 +17,6 @@ void t.test('the delay doubles with each crash, up to two minutes', async (t) =>
   t.strictSame(downtimes([5, 0, 5, 0, 5, 0, 5, 0, 5]), [1, 2, 4, 8, 16, 32, 64, 120, 120]);
 });
 
-void t.test('the delay starts again after ten minutes without a crash', async (t) => {
+void t.test('the delay resets after ten minutes without a crash', async (t) => {
   t.strictSame(downtimes([5, 5, 500, 700, 5]), [1, 2, 4, 1, 2]);
 });

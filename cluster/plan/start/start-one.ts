@@ -16,8 +16,9 @@ import { type Layout, allReplicas } from '../../state/layout/layout.ts';
 import { linkReadiness } from '../../processes/other-machines.ts';
 import { lastLogLines, logBytesOf, logFileOf, stateOf } from '../../processes/processes.ts';
 import { startComponent } from '../../processes/real-nodes.ts';
+import { plainName } from '../../state/layout/component-names.ts';
 
-/** Long enough for a busy machine. The end of a process is reported at once. */
+/** Long enough for a busy machine. A process that exits is reported at once. */
 const readyTimeoutMs = 180_000;
 const pollMs = 100;
 
@@ -43,21 +44,21 @@ export function startNow(layout: Layout, component: string): Start {
   return { ...start, begun };
 }
 
-/** Returns the component's own reason for its end, or the end of its log. */
+/** Returns an error with the component's exit message, or with the last lines of its log. */
 function whyEnded(layout: Layout, { component, logBytes }: Start): UserError {
   const lines = lastLogLines(layout, component, 8, logBytes);
   const path = logFileOf(layout, component);
-  const words = exitMessage(lines);
-  if (words !== undefined)
-    return new UserError(`${words.startsWith(component) ? '' : `${component}: `}${words} (log: ${path})`);
+  const exitText = exitMessage(lines);
+  if (exitText !== undefined)
+    return new UserError(`${exitText.startsWith(component) ? '' : `${component}: `}${exitText} (log: ${path})`);
   return new UserError(
-    `${component} exited while starting. Run \`kuorum doctor\` to find the cause. Last lines of ${path}:\n  ${lines.join('\n  ')}`,
+    `${plainName(component)} exited while starting. Run \`kuorum doctor\` to find the cause. Last lines of ${path}:\n  ${lines.join('\n  ')}`,
   );
 }
 
 /** Waits until `ready` confirms that the component works. If its process ends, throws with its last message. */
 export const untilReady = (layout: Layout, start: Start, ready: () => Promise<string | undefined>): Promise<number> =>
-  longWaits.during(`${start.component} to become ready`, pollUntilReady(layout, start, ready));
+  longWaits.during(`${plainName(start.component)} to become ready`, pollUntilReady(layout, start, ready));
 
 async function pollUntilReady(layout: Layout, start: Start, ready: () => Promise<string | undefined>): Promise<number> {
   const { component, atMs } = start;
@@ -65,13 +66,13 @@ async function pollUntilReady(layout: Layout, start: Start, ready: () => Promise
   let problem: string | undefined;
   while (systemClock.monotonicMs() - atMs < readyTimeoutMs) {
     if (stateOf(layout, component).state === 'stopped') throw whyEnded(layout, start);
-    refuseRemoved(layout.config); // the link may have learned it meanwhile
+    refuseRemoved(layout.config); // the link may have learned of this machine's removal meanwhile
     problem = await ready();
     if (problem === undefined) return systemClock.monotonicMs() - atMs;
     await sleep(pollMs);
   }
   throw new UserError(
-    `${component} was not ready after ${readyTimeoutMs / 1000} s (${problem ?? ''}); see \`kuorum logs ${component}\` and \`kuorum doctor\``,
+    `${plainName(component)} was not ready after ${readyTimeoutMs / 1000} s (${problem ?? ''}); see \`kuorum logs ${component}\` and \`kuorum doctor\``,
   );
 }
 
@@ -111,7 +112,7 @@ export async function endStart(layout: Layout, start: Start): Promise<number> {
   if (start.component === 'front') {
     return untilReady(layout, start, () => balancerReadiness(layout.config.port, stateOf(layout, 'front').pid));
   }
-  // without an API server, nobody can tell when the node is ready
+  // without an API server, the node's readiness cannot be checked
   const isNode = layout.nodes.some(({ name }) => name === start.component);
   if (!isNode || missingMajority(layout) !== undefined) return systemClock.monotonicMs() - start.atMs;
   const client = adminClient(

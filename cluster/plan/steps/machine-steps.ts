@@ -9,7 +9,7 @@ import { askLink } from '../../link/ask-link.ts';
 import { inTurn } from '../../members/change-lease.ts';
 import { replicaRoles } from '../../members/replica-roles.ts';
 import { withChanged, withoutMachine } from '../../members/table-changes.ts';
-import { isOfUp, removeNodes } from '../objects/wanted-nodes.ts';
+import { isManagedByUp, removeNodes } from '../objects/wanted-nodes.ts';
 import { awaitedMachines } from '../../processes/other-machines.ts';
 import { endStart, runningStart } from '../start/start-one.ts';
 import { forgetReplicas } from './member-steps.ts';
@@ -19,7 +19,7 @@ const meetingMs = 10_000;
 const removalMs = 180_000;
 const pollMs = 50;
 
-/** Returns true if `isDone` does within `meetingMs`. */
+/** Returns true if `isDone` returns true within `meetingMs`. */
 async function happensSoon(isDone: () => boolean): Promise<boolean> {
   const endMs = systemClock.monotonicMs() + meetingMs;
   for (; systemClock.monotonicMs() < endMs; await sleep(pollMs)) if (isDone()) return true;
@@ -27,7 +27,7 @@ async function happensSoon(isDone: () => boolean): Promise<boolean> {
 }
 
 /**
- * No start may wait long for other machines, because they may wait for a person.
+ * A start must not wait long for other machines, because someone may have to start them by hand.
  * The components become ready when a majority answers.
  */
 export const meetMachines: StepKind = {
@@ -56,7 +56,7 @@ export const askToRemove: StepKind<{ remover: Machine; gone: Machine; steps: rea
       await inTurn(() => askLink(layout, remover, request, removalMs), say);
     } catch (error) {
       if (error instanceof UserError) throw error;
-      // a machine that leaves cuts off its own answer
+      // a machine that leaves is disconnected before the answer arrives
       const hasLeft = (): boolean => ownMachine(loadState(layout.dataDir).config.machines!) === undefined;
       if (gone.key === layout.config.machines?.own && (await happensSoon(hasLeft))) return;
       throw new UserError(`${remover.name} did not confirm the removal (${messageOf(error)}). Run the command again`);
@@ -89,7 +89,7 @@ export const removeLeftNodes: StepKind = {
     // read the table after the Nodes, so that those of a newcomer stay
     const { machines } = await options.changeTable!();
     const known = machines.flatMap((machine) => machine.nodes.map((number) => `node-${number}`));
-    const names = items.filter(isOfUp).map(({ metadata }) => metadata?.name ?? '');
+    const names = items.filter(isManagedByUp).map(({ metadata }) => metadata?.name ?? '');
     await removeNodes(
       client(),
       names.filter((name) => !known.includes(name)),

@@ -30,7 +30,7 @@ const placeOf = (layout: Layout, name: string): ReplicaPlace => everyPlace(layou
 const peerUrlsOf = (layout: Layout, names: readonly string[]): string[] =>
   everyPlace(layout).flatMap(({ name, peerUrl }) => (names.includes(name) ? peerUrl : []));
 
-/** Comes before `save`, so that no start takes new replicas for members with data. */
+/** Comes before `save`, so that no start mistakes new replicas for members with data. */
 export const reserve: StepKind<{ replicas: readonly string[] }> = {
   text: ({ replicas }) => `record that these replicas are new: ${list(replicas)}`,
   perform: ({ replicas }, { layout }) => replicas.forEach((name) => setReplicaRole(layout, name, 'joins')),
@@ -143,13 +143,13 @@ interface Removal {
   replica: string;
   /** `elsewhere`: the replica is on another machine, so only its member is removed */
   data: 'delete' | 'set-aside' | 'elsewhere';
-  /** its role afterwards. A replica that is `gone` keeps the role `leaves` until it has lost its place */
+  /** its role afterwards. A replica that is `gone` keeps the role `leaves` until it is dropped from the layout */
   next: 'gone' | 'removed' | 'joins';
   /** the cause of a healing */
   damage?: string;
 }
 
-/** Moves damaged data aside, and deletes that of earlier healings, so that a failing disk does not fill up. */
+/** Moves damaged data aside, and deletes the data kept by earlier healings, so that a failing disk does not fill up. */
 function keepDamagedData({ dataDir }: Layout, { name, dir }: ReplicaPlace): string | undefined {
   const aside = setAside(dir, 'damaged');
   if (aside === undefined) return undefined;
@@ -182,7 +182,7 @@ export const remove: StepKind<Removal> = {
       options.detail?.(`member ${hexId(member.ID)} removed`);
     }
     if (data === 'elsewhere') return;
-    // a stop also forgets the damage, so damaged data goes first
+    // stopping also clears the damage record, so move the damaged data aside first
     const kept = damage === undefined ? undefined : (keepDamagedData(layout, place) ?? null);
     noteHealing(
       layout,
@@ -208,7 +208,7 @@ export const deleteOldData: StepKind<{ replica: string }> = {
   },
 };
 
-/** Gives up the certificates and records of replicas that have left. */
+/** Deletes the certificates and records of replicas that have left. */
 export function forgetReplicas(layout: Layout, gone: readonly string[]): void {
   for (const name of gone) {
     for (const ending of ['crt', 'key']) rmSync(join(layout.pkiDir, `${name}-etcd.${ending}`), { force: true });

@@ -53,7 +53,7 @@ export type Report = (name: string, what: string) => void;
 /** The result of an action that ends the run without an error. */
 export const skipTheRest = Symbol('skip the rest');
 
-/** A kind of step with these fields. Each action can repeat, so a new plan continues an interrupted one. */
+/** A kind of step with these fields. Each action is safe to repeat, so a new plan continues an interrupted one. */
 export interface StepKind<Fields = object> {
   /** returns the step as `--dry-run` prints it */
   text(step: Fields): string;

@@ -1,4 +1,6 @@
-/** All kinds of steps. The fields, the text and the action of each stand together in one of the other files. */
+/**
+ * All kinds of steps. The fields, the text and the action of each kind are defined together in one of the other files.
+ */
 import * as machines from './machine-steps.ts';
 import * as members from './member-steps.ts';
 import * as starts from './start-steps.ts';

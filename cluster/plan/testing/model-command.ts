@@ -1,6 +1,6 @@
 /**
  * A command in the model.
- * It gets its steps from the real planner, and yields wherever a fault or another command can come between.
+ * It gets its steps from the real planner, and yields wherever a fault or another command can interleave.
  */
 import { UserError } from '../../../base/user-error.ts';
 import { otherMachines, ownMachine, withOnlyOwnReplicas } from '../../state/config/machine-table.ts';
@@ -8,7 +8,7 @@ import type { MachineTable } from '../../state/config/machine-table.ts';
 import { layoutOf } from '../../state/layout/layout.ts';
 import { restartObstacle } from '../../members/majority.ts';
 import { withChanged, withoutMachine } from '../../members/table-changes.ts';
-import { type MemberWish, planMembers } from '../plan-members.ts';
+import { type MemberRequest, planMembers } from '../plan-members.ts';
 import { planRecovery } from '../plan-recovery.ts';
 import { planUpgrade } from '../plan-upgrade.ts';
 import { plan } from '../plan.ts';
@@ -35,9 +35,9 @@ type StepOf<K> = Extract<Step, { do: K }>;
 
 export class ModelCommand {
   readonly host: Host;
-  /** the number of faults when the present plan was made; undefined outside of a planned change of members */
+  /** the number of faults when the current plan was made; undefined outside of a planned membership change */
   faultsAtPlan: number | undefined;
-  /** true if another command has changed members or versions since the present plan was made */
+  /** true if another command has changed members or versions since the current plan was made */
   isOvertaken = false;
   readonly #world: World;
   readonly #all: () => readonly ModelCommand[];
@@ -49,7 +49,7 @@ export class ModelCommand {
     this.#all = all;
   }
 
-  *change(wish: MemberWish): Work {
+  *change(wish: MemberRequest): Work {
     yield* this.#hold();
     const store = this.#store();
     if (store.log.table) this.#world.adopt(this.host, store.log.table);

@@ -24,7 +24,7 @@ export class ModelJoins {
   }
 
   /**
-   * Types `kuorum join` on a new machine, or again on one that has.
+   * Runs `kuorum join` on a new machine, or again on one that has already run it.
    * Returns the machine if it is admitted, and must start now.
    */
   attempt(inviter: Host, trace: string[]): Host | undefined {

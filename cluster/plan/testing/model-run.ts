@@ -1,6 +1,6 @@
 /**
- * One seeded run of the model: random commands and faults, then a calm. docs/internals/machines.md has the rules that
- * it checks.
+ * One seeded run of the model: random commands and faults, then a phase without faults. docs/internals/machines.md has
+ * the rules that it checks.
  */
 import { type Random, seededRandom } from '../../../base/random.ts';
 import { UserError } from '../../../base/user-error.ts';
@@ -9,7 +9,7 @@ import { yieldsToTwin } from '../../link/conflicts.ts';
 import { nextVoterChange } from '../../members/table-changes.ts';
 import { tableOf } from '../../members/testing/made-up-machines.ts';
 import { lossesText, newestTable } from '../../members/status/losses.ts';
-import { type MemberWish, removerOf } from '../plan-members.ts';
+import { type MemberRequest, removerOf } from '../plan-members.ts';
 import { ModelCommand, StepFailure, type Work } from './model-command.ts';
 import { ModelJoins } from './model-joins.ts';
 import { askMachines, damagedOn } from './model-views.ts';
@@ -88,7 +88,7 @@ export class ModelRun {
       const choice = this.#random.below(20);
       if (choice >= 9 && this.#running.length === 0) continue;
       if (choice < 2) this.#fault(host);
-      else if (choice < 6) this.#type(host);
+      else if (choice < 6) this.#runUserCommand(host);
       else if (choice < 8) this.#duties(host);
       else if (choice < 9) this.#checkStatus(host);
       else this.#advance(this.#pick(this.#running));
@@ -102,7 +102,7 @@ export class ModelRun {
     return list[this.#random.below(list.length)];
   }
 
-  /** A client writes, and leases expire whose holders have ended or are cut off. */
+  /** A client writes, and a lease expires if its holder has ended or is cut off. */
   #write(): void {
     for (const store of this.#world.stores()) {
       const holder = this.#running.find(({ command }) => command === store.log.lease)?.command;
@@ -162,7 +162,10 @@ export class ModelRun {
     fault();
   }
 
-  /** Takes a snapshot of a machine's disk, or returns to the last one. The leader notices unless it is new. */
+  /**
+   * Takes a snapshot of a machine's disk, or rolls back to the last one.
+   * The leader detects a rollback unless it is a new leader.
+   */
   #rollBack(any: Host): void {
     const snapshot = this.#snapshot;
     const host = this.#world.hosts.find(({ key }) => key === (snapshot ?? any).key);
@@ -195,11 +198,11 @@ export class ModelRun {
     this.#running.push({ title, command, work: work(command), isDuty });
   }
 
-  #change(host: Host, wish: MemberWish, isDuty = false): void {
+  #change(host: Host, wish: MemberRequest, isDuty = false): void {
     this.#begin(host, Object.values(wish).join(' '), (command) => command.change(wish), isDuty);
   }
 
-  #type(host: Host): void {
+  #runUserCommand(host: Host): void {
     const replica = this.#pick(host.replicas)?.name;
     const upgrade = (each: Host): void => this.#begin(each, 'upgrade', (command) => command.upgrade(this.#build));
     const ofMember = (wish: 'add' | 'promote' | 'remove' | 'replace') => () =>
@@ -214,7 +217,7 @@ export class ModelRun {
     this.#pick([up, up, upgradeAll, ofMember('replace'), ofMember('add'), ...(host.table ? onSeveral : onOne)])!();
   }
 
-  /** `kuorum machine remove`, or `kuorum leave` if the choice falls on the host itself. */
+  /** `kuorum machine remove`, or `kuorum leave` if the chosen machine is the host itself. */
   #remove(host: Host, gone = this.#pick(host.table!.machines)): void {
     if (isOut(host) || !host.isLinked || gone === undefined) return;
     const peers = this.#world.peersOf(host);
@@ -311,7 +314,7 @@ export class ModelRun {
     }
   }
 
-  /** Rule 4: the faults end, and the user types only what `kuorum status` or a refusal names. */
+  /** Rule 4: the faults end, and the user runs only the commands that `kuorum status` or a refusal suggests. */
   #calm(): void {
     const world = this.#world;
     this.trace.push('the faults end');
@@ -350,7 +353,7 @@ export class ModelRun {
     if (gone && world.storeOf(host)) this.#remove(host, gone);
   }
 
-  /** Returns what is unhealthy; undefined if all is well. */
+  /** Returns the first health problem, or undefined if there is none. */
   #trouble(): string | undefined {
     const stores = this.#world.stores();
     if (stores.length === 0) return 'no majority serves';

@@ -101,7 +101,7 @@ function reportOf(world: World, host: Host, stores: readonly Store[]): MachineRe
   return { replicas: host.replicas.map(statusOf) as ReplicaStatus[], nodes: [], facts };
 }
 
-/** Returns the answers of all machines in the host's table, with its own. */
+/** Returns the answers of all machines in the host's table, including its own. */
 export function askMachines(world: World, host: Host): Reports {
   const stores = world.stores();
   const ask = (key: string): Asked<MachineReport> => {

@@ -52,12 +52,12 @@ export interface Host {
 export interface Store {
   readonly leader: Replica;
   readonly log: Log;
-  /** the members that follow the leader, with itself */
+  /** the members that follow the leader, and the leader itself */
   readonly reached: readonly Replica[];
   readonly host: Host;
 }
 
-/** Faults of former versions, which the test must find. */
+/** Bugs of earlier versions, which the test plants and must find. */
 export type Planted = 'recover asks nobody' | 'a majority obeys a recovery' | 'no lease';
 
 export class Violation extends Error {
@@ -92,7 +92,7 @@ export function stopHost(host: Host): void {
 export class World {
   hosts: Host[] = [];
   now = 0;
-  /** counts the faults, so that a command's failure can be told from bad luck */
+  /** counts the faults, to distinguish a command's own failure from one that a fault caused */
   faults = 0;
   /** the last commit of each history. All commits are acknowledged */
   readonly acknowledged: Log[] = [];
@@ -162,13 +162,13 @@ export class World {
     for (const replica of store.reached) replica.log = log;
   }
 
-  /** Lets the links exchange their news, and the members catch up. */
+  /** Lets the links exchange their tables, and the members catch up. */
   settle(): void {
     this.now++;
     for (const host of this.hosts) {
-      for (const teller of this.hosts) {
-        if (host !== teller && host.isLinked && this.canDial(host, teller) && entryOf(host, teller.key))
-          this.#hear(host, teller);
+      for (const sender of this.hosts) {
+        if (host !== sender && host.isLinked && this.canDial(host, sender) && entryOf(host, sender.key))
+          this.#handleNews(host, sender);
       }
     }
     for (const store of this.stores()) this.#replicate(store);
@@ -200,35 +200,35 @@ export class World {
     }
   }
 
-  #hear(host: Host, teller: Host): void {
+  #handleNews(host: Host, sender: Host): void {
     const own = host.table!;
-    const heard = teller.table!;
-    const entry = entryOf(host, teller.key)!;
+    const heard = sender.table!;
+    const entry = entryOf(host, sender.key)!;
     const decides = entry.replicas.length > 0;
     const works = ({ key }: Machine): boolean =>
       key === host.key ? host.replicas.some(({ runs }) => runs) : this.peersOf(host).some((peer) => peer.key === key);
     const obeys = this.planted.includes('a majority obeys a recovery');
-    if (heard.recovery?.lost.includes(host.key) === true && !obeys) this.#hearOfRecovery(host, teller, decides);
+    if (heard.recovery?.lost.includes(host.key) === true && !obeys) this.#handleRecovery(host, sender, decides);
     else if (heard.removed.includes(host.key)) {
       if (!decides || (!obeys && isOutvoted(own, entry, works))) return;
       this.adopt(host, { ...own, version: own.version + 1, machines: otherMachines(own) });
-    } else if (decides && heard.version > own.version && entryOf(teller, host.key)) {
+    } else if (decides && heard.version > own.version && entryOf(sender, host.key)) {
       if (!isRecoveredFrom(own, heard) || !isOutvoted(own, entry, works)) this.adopt(host, heard);
     }
   }
 
-  #hearOfRecovery(host: Host, teller: Host, isFromReplica: boolean): void {
+  #handleRecovery(host: Host, sender: Host, isFromReplica: boolean): void {
     if (host.replicas.length === 0) return;
     const answer = answerToRecovery({
-      recoveredAgoMs: this.now - teller.table!.recovery!.atMs,
+      recoveredAgoMs: this.now - sender.table!.recovery!.atMs,
       servedAgoMs: this.now - host.servedAt,
       isServing: this.stores().some(({ reached }) => host.replicas.some((replica) => reached.includes(replica))),
       isFromReplica,
     });
-    const hasGrown = otherMachines(teller.table).filter(isVoting).length > (teller.replicas.length > 0 ? 0 : 1);
+    const hasGrown = otherMachines(sender.table).filter(isVoting).length > (sender.replicas.length > 0 ? 0 : 1);
     if (answer === 'wait' || (answer === 'overrule' && hasGrown)) return;
-    const loser = answer === 'stop' ? host : teller;
-    if (loser === teller) for (const { log } of teller.replicas) this.overruled.add(log?.history ?? -1);
+    const loser = answer === 'stop' ? host : sender;
+    if (loser === sender) for (const { log } of sender.replicas) this.overruled.add(log?.history ?? -1);
     loser.isHalted = true;
     stopHost(loser);
   }

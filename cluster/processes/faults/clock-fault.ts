@@ -15,8 +15,8 @@ export function shiftClockAsTold(): void {
 }
 
 /**
- * Calls `action` at each SIGUSR2, after which the file must be read again. The returned function ends this.
- * Threads get no signals.
+ * Calls `action` at each SIGUSR2, after which the file must be read again. The returned function removes the listener.
+ * Worker threads do not receive signals.
  */
 export function onClockFault(action: () => void): () => void {
   if (shiftFile === '') return () => {};

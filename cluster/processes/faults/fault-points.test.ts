@@ -5,7 +5,7 @@ import { FaultPoints, faultPointNames } from './fault-points.ts';
 import { serveFaultPoints } from './fault-server.ts';
 import { parseFaultTerms } from './fault-terms.ts';
 
-void t.test('terms are read like by gofail', (t) => {
+void t.test('terms are parsed as gofail parses them', (t) => {
   const always = { chance: 1, count: Infinity, sleepMs: 0, errorCode: '' };
   const cases: Record<string, object[]> = {
     off: [{ ...always, action: 'off' }],

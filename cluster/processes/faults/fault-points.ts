@@ -54,7 +54,7 @@ export class FaultPoints {
     return this.#hits.get(point) ?? 0;
   }
 
-  /** Sets the point's action. Throws a SyntaxError for an invalid text. */
+  /** Sets the point's action. Throws a SyntaxError if `text` is invalid. */
   arm(point: FaultPoint, text: string): void {
     const steps = parseFaultTerms(text).map((term) => ({ term, left: term.count }));
     this.#armed.set(point, { text: text.trim(), steps });

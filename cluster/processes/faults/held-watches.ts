@@ -4,7 +4,7 @@ import type { ReachFaultPoint } from '../../../raft/runtime/fault-point.ts';
 type Stream = ServerStream<unknown, unknown>;
 type Reach = ReachFaultPoint<'beforeSendWatchResponse'>;
 
-/** While the fault point acts, the stream keeps its answers in order and looks like that of a slow client. */
+/** While the fault point acts, the stream holds back its responses in order, as if the client were slow. */
 function held(stream: Stream, reach: Reach): Stream {
   let waiting: Promise<unknown> | undefined;
   return {
@@ -30,7 +30,7 @@ function held(stream: Stream, reach: Reach): Stream {
   };
 }
 
-/** Returns the methods of a client port, with a fault point before the answers of watches. */
+/** Returns the methods of a client port, with a fault point before each watch response. */
 export const withHeldWatches = (methods: readonly Method[], reach: Reach): Method[] =>
   methods.map((method) =>
     method.kind === 'unary' || method.path !== '/etcdserverpb.Watch/Watch'

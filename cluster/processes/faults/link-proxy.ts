@@ -4,13 +4,13 @@ import type { AddressInfo, Server, Socket } from 'node:net';
 /**
  * How a link behaves.
  * - pass: forwards all data
- * - drop: takes no data and closes nothing, like a pulled cable. Data under way arrives when the link passes again
+ * - drop: takes no data and closes nothing, like a pulled cable. Data in flight arrives when the link passes again
  * - delay: each byte arrives `delayMs` later, in both directions
  * - reset: resets all connections, also new ones
  */
 export type LinkMode = 'pass' | 'drop' | 'delay' | 'reset';
 
-/** The most bytes that a connection holds. Then the sender waits. */
+/** The maximum number of bytes that a connection buffers. Beyond that, the sender waits. */
 const heldBytesMax = 1024 * 1024;
 
 interface Held {
@@ -32,7 +32,7 @@ class Pipe {
   constructor(from: Socket, to: Socket) {
     this.#from = from;
     this.#to = to;
-    from.on('data', (bytes: Buffer) => this.#take(bytes));
+    from.on('data', (bytes: Buffer) => this.#onData(bytes));
     to.on('drain', () => this.#flow());
     from.on('end', () => this.#hold(() => to.end()));
     from.on('close', () => this.#hold(() => to.destroy()));
@@ -50,7 +50,7 @@ class Pipe {
     this.#held = [];
   }
 
-  #take(bytes: Buffer): void {
+  #onData(bytes: Buffer): void {
     this.#heldBytes += bytes.length;
     this.#hold(() => {
       this.#heldBytes -= bytes.length;

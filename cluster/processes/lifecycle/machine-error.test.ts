@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { UserError } from '../../../base/user-error.ts';
-import { errorForPeople, machineErrorText } from './machine-error.ts';
+import { readableErrorText, machineErrorText } from './machine-error.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'kuorum-machine-'));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
@@ -40,8 +40,8 @@ void t.test('machineErrorText tells how to build a native module that does not l
   t.end();
 });
 
-void t.test('errorForPeople explains system errors inside a message', (t) => {
-  const text = (message: string): string => errorForPeople(new UserError(message));
+void t.test('readableErrorText explains system errors inside a message', (t) => {
+  const text = (message: string): string => readableErrorText(new UserError(message));
   t.equal(
     text("--to /x/file: EEXIST: file already exists, mkdir '/x/file'"),
     '--to /x/file: this is a file, but must be a folder (EEXIST). Move that file away, or use another folder',
@@ -55,7 +55,7 @@ void t.test('errorForPeople explains system errors inside a message', (t) => {
   t.end();
 });
 
-void t.test('errorForPeople keeps the stack trace of internal errors', (t) => {
-  t.match(errorForPeople(new TypeError('x is undefined')), /TypeError: x is undefined\n +at /);
+void t.test('readableErrorText keeps the stack trace of internal errors', (t) => {
+  t.match(readableErrorText(new TypeError('x is undefined')), /TypeError: x is undefined\n +at /);
   t.end();
 });

@@ -47,14 +47,14 @@ function systemText(error: NodeJS.ErrnoException & { dest?: string }): string | 
   if (limitFaults[code] !== undefined) return limitFaults[code];
   const fault = fileFaults[code];
   if (fault === undefined || error.syscall === undefined) return undefined;
-  // the error of a write names no file
+  // a write error carries no path
   const where = path ?? dest;
   return `${where === undefined ? '' : `${where}: `}${fault[0]}. ${fault[1]}`;
 }
 
 /**
- * Explains errors of the machine with the next step for the user, such as a full disk, a folder without access, or a
- * native module that does not load. Undefined for other errors, which need their stack trace.
+ * Explains machine errors such as a full disk, an inaccessible folder or a native module that does not load, and gives
+ * the user the next step. Undefined for other errors, which need their stack trace.
  */
 export function machineErrorText(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined;
@@ -67,7 +67,7 @@ export function machineErrorText(error: unknown): string | undefined {
 const rawError = /\b(E[A-Z]{2,}): [^,\n]*, \w+(?: '([^']*)')?(?: -> '[^']*')?/g;
 
 /** Replaces the system's errors in a message by explanations. It does not repeat a path. */
-export const inPlainWords = (message: string): string =>
+export const explainSystemErrors = (message: string): string =>
   message.replace(rawError, (raw, code: string, path: string | undefined, offset: number) => {
     const fault = fileFaults[code];
     if (fault === undefined) return raw;
@@ -76,7 +76,7 @@ export const inPlainWords = (message: string): string =>
   });
 
 /** Returns the text of an error for the user. It has a stack trace only if this program may be at fault. */
-export function errorForPeople(error: unknown): string {
-  if (error instanceof UserError) return inPlainWords(error.message);
+export function readableErrorText(error: unknown): string {
+  if (error instanceof UserError) return explainSystemErrors(error.message);
   return machineErrorText(error) ?? (error instanceof Error ? (error.stack ?? error.message) : messageOf(error));
 }

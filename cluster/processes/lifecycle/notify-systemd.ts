@@ -28,7 +28,7 @@ async function sendFromHere(path: string, text: string): Promise<void> {
   }
 }
 
-/** Sends by systemd's own tool, for abstract sockets and for platforms without a build of the package. */
+/** Sends with systemd-notify, for abstract sockets and for platforms without a build of node-unix-socket. */
 const sendByTool = (path: string, text: string): Promise<void> =>
   new Promise((resolve, reject) => {
     const options = { env: { ...process.env, NOTIFY_SOCKET: path }, timeout: 10_000 };

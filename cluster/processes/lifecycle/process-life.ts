@@ -28,8 +28,8 @@ async function stopAll(parts: readonly Part[], log: Log): Promise<void> {
 }
 
 /**
- * Tells systemd when all parts are ready. Runs until SIGTERM or SIGINT, and then stops the parts, the newest first, or
- * until a part fails. `moreMs` is the additional time for the stop.
+ * Tells systemd when all parts are ready. Runs until SIGTERM, SIGINT or a part's failure, and then stops the parts, the
+ * newest first. `moreMs` extends the grace period for stopping.
  */
 export async function liveUntilSignal(parts: readonly Part[], log: Log, moreMs = 0): Promise<void> {
   const signalled = new Promise<string>((resolve) => {

@@ -22,7 +22,7 @@ export interface RuntimeChoice {
   readonly note?: string;
   /** the features that real containers lack on this machine, each with its fix */
   readonly lacks?: readonly string[];
-  /** the programs that the node must not use for rules */
+  /** the programs that the node must not use for firewall rules */
   readonly refusedRules?: readonly string[];
 }
 
@@ -61,8 +61,8 @@ const noteFileOf = (node: NodePlace): string => join(node.dir, 'runtime-choice.j
 
 /**
  * Chooses the runtime for a node's start, and saves it for `up` and `status`. A runtime behind a socket belongs to the
- * first node, because two kubelets would take each other's pods for their own. If the node had real containers before,
- * throws instead of simulating them.
+ * first node, because two kubelets would mistake each other's pods for their own.
+ * If the node had real containers before, throws instead of simulating them.
  */
 export async function runtimeForNode(
   layout: Layout,
@@ -96,7 +96,10 @@ const hostNetworkNote =
   'pods with hostNetwork have the address 127.0.0.1, because this machine has no other one. ' +
   'So they cannot be endpoints of Services. Once the machine has a network, run `kuorum down` and `kuorum up`';
 
-/** Returns why the node simulates containers without the user's wish, or which features its real ones lack. */
+/**
+ * Returns why the node simulates containers although the user did not ask for that, or which features its real
+ * containers lack.
+ */
 export function runtimeNoteOf(node: NodePlace): string | undefined {
   const choice = runtimeOf(node);
   if (choice?.endpoint.startsWith('unix:') === true) {

@@ -46,7 +46,7 @@ const hasCgroupV2 = ({ exists }: MachineFacts): boolean => exists('/sys/fs/cgrou
 /** The programs without which no node starts, with Debian's packages. */
 const needed = { ip: 'iproute2', unshare: 'util-linux', nsenter: 'util-linux', mount: 'mount', tar: 'tar' };
 
-/** Returns what this machine must have before a trial makes sense. */
+/** Reports the missing programs that must be installed before a trial can run. */
 export function missingPrograms(machine: MachineFacts): Lack | undefined {
   const { has, isRoot } = machine;
   const missing = Object.entries(needed).filter(([program]) => !has(program));
@@ -57,7 +57,7 @@ export function missingPrograms(machine: MachineFacts): Lack | undefined {
     ...missing.map(([program]) => `${program} is not installed`),
   ];
   const packages = [
-    // crun refuses cgroup v1 beside v2.
+    // crun refuses hybrid cgroups (v1 mounted alongside v2).
     // The package runc replaces Docker's own, but a machine without any runc has no Docker
     ...(hasRuntime ? [] : [hasCgroupV2(machine) ? 'crun' : 'runc']),
     ...missing.map(([, name]) => name),
@@ -87,7 +87,7 @@ export function namespacesAdvice(machine: MachineFacts): string {
   );
 }
 
-/** Never advises runc beside another runc, which may be Docker's. */
+/** Never advises installing runc if one is already installed, because that one may be Docker's. */
 export function containerAdvice(machine: MachineFacts): string {
   const other = ['crun', 'runc'].find((name) => !machine.has(name));
   return other === undefined ? 'Update crun or runc' : install([other], machine);

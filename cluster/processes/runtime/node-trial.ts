@@ -9,7 +9,7 @@ import { IptablesServices } from '../../../node/proxy/iptables/iptables-services
 import { KernelServices } from '../../../node/proxy/kernel-services.ts';
 import type { ServiceBackend } from '../../../node/proxy/kernel-services.ts';
 import { hasIptables, hasNft, runNft } from '../../../node/proxy/nftables/nft.ts';
-import { isWhole, ownIds } from '../../../node/runtime/id-ranges.ts';
+import { isInitialUserNamespace, ownIds } from '../../../node/runtime/id-ranges.ts';
 import { Cgroups } from '../../../node/runtime/oci/cgroups.ts';
 import { findOciRuntime } from '../../../node/runtime/oci/find-oci-runtime.ts';
 import { makeRoot } from '../../../node/runtime/oci/root-file-system.ts';
@@ -28,9 +28,9 @@ export interface TrialReport {
   /** the runtime that ran a container, such as `crun 1.21` */
   readonly runtime?: string;
   readonly refusedRules: readonly RefusedRules[];
-  /** those of `cpu` and `memory` whose limits do not hold */
+  /** those of `cpu` and `memory` whose limits are not enforced */
   readonly unlimited: readonly string[];
-  /** true if containers can have other users than root */
+  /** true if containers can run as users other than root */
   readonly hasUsers: boolean;
 }
 
@@ -55,12 +55,12 @@ async function loadRules(families: readonly IpFamily[]): Promise<RefusedRules[]>
   const options = { families, podCidrs, log: silentLog };
   const view = { nodeName: 'trial', zone: '', isSimulated: () => false, podCidrs };
   const noServices = { services: [], service: () => undefined, slicesOf: () => [], view };
-  const ways: readonly (readonly [RefusedRules['program'], boolean, ServiceBackend])[] = [
+  const backends: readonly (readonly [RefusedRules['program'], boolean, ServiceBackend])[] = [
     ['nft', hasNft(), new KernelServices({ ...options, run: runNft })],
     ['iptables', hasIptables(), new IptablesServices(options)],
   ];
   const refused: RefusedRules[] = [];
-  for (const [program, , backend] of ways.filter(([, isThere]) => isThere)) {
+  for (const [program, , backend] of backends.filter(([, isInstalled]) => isInstalled)) {
     const error = await errorOf(backend.write([], noServices));
     if (error === undefined) break;
     refused.push({ program, reason: error.split('\n')[0] ?? '' });
@@ -69,15 +69,15 @@ async function loadRules(families: readonly IpFamily[]): Promise<RefusedRules[]>
 }
 
 /**
- * Does what pods need, with the kubelet's and the proxy's own code.
- * It leaves mounts and rules behind, so it runs in a node for this purpose.
+ * Tries the operations that pods need, with the kubelet's and the proxy's own code.
+ * It leaves mounts and rules behind, so it runs in a temporary node.
  */
 export async function runNodeTrial(families: readonly IpFamily[]): Promise<TrialReport> {
   if (process.env[trialVariable] === undefined)
     throw new UserError('this command changes the firewall, so only `kuorum doctor` runs it, in a node');
   const { uids } = await ownIds();
   const [layersError, refusedRules, container] = await Promise.all([
-    errorOf(mountLayers(!isWhole(uids))),
+    errorOf(mountLayers(!isInitialUserNamespace(uids))),
     loadRules(families),
     findOciRuntime().then(
       ({ name, version }) => ({ runtime: `${name} ${version}` }),
@@ -85,5 +85,11 @@ export async function runNodeTrial(families: readonly IpFamily[]): Promise<Trial
     ),
   ]);
   const { missing } = (await Cgroups.ofMachine()).heldLimits({ cpu: { quota: 1 }, memory: { limit: 1 } });
-  return { layersError, ...container, refusedRules, unlimited: missing, hasUsers: uids.length > 1 || isWhole(uids) };
+  return {
+    layersError,
+    ...container,
+    refusedRules,
+    unlimited: missing,
+    hasUsers: uids.length > 1 || isInitialUserNamespace(uids),
+  };
 }

@@ -19,7 +19,7 @@ interface Machine {
   trial?: object | string;
 }
 
-/** Returns all that the user reads. */
+/** Returns all the text that the user sees. */
 async function adviceOn(machine: Machine): Promise<string> {
   const { without = [], also = [], files = [v2, systemd], settings = {}, trial = {}, ...more } = machine;
   const facts = {

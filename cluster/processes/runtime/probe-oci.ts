@@ -16,7 +16,7 @@ export type OciProbe =
       /** such as `crun 1.21` */
       readonly runtime: string;
       readonly lacks: readonly Lack[];
-      /** the programs that nodes must not use for rules */
+      /** the programs that nodes must not use for firewall rules */
       readonly refusedRules: readonly string[];
     };
 
@@ -24,9 +24,9 @@ const outputLengthMax = 500;
 
 async function trialInNode(families: readonly IpFamily[]): Promise<TrialReport> {
   const { file, flags } = ownProgram();
-  const words = [process.execPath, ...flags, file, 'try-node', ...families].map(shellQuote).join(' ');
-  // the machine's /tmp may forbid programs, and the node's /run does not
-  const commands = `cd ${shellQuote(dirname(file))} && unset NODE_EXTRA_CA_CERTS && TMPDIR=/run ${words}`;
+  const commandLine = [process.execPath, ...flags, file, 'try-node', ...families].map(shellQuote).join(' ');
+  // the machine's /tmp may be mounted noexec, but the node's /run is not
+  const commands = `cd ${shellQuote(dirname(file))} && unset NODE_EXTRA_CA_CERTS && TMPDIR=/run ${commandLine}`;
   const output = await tryInNode(commands, programFolders());
   const report = /^\{.*\}$/m.exec(output)?.[0];
   if (report === undefined) throw new Error(`Kuorum does not run in it: ${output.trim().slice(0, outputLengthMax)}`);

@@ -8,7 +8,7 @@ const check =
   (): void =>
     checkNetworks({ network: { serviceCidr, podCidr, nodeCidr }, nodes: { count } });
 
-void t.test('checkNetworks refuses ranges that share addresses, by name', (t) => {
+void t.test('checkNetworks refuses overlapping ranges, and names them', (t) => {
   const both = /network\.serviceCidr \(.*\) and network\.podCidr \(.*\) overlap/;
   t.throws(check('10.0.0.0/16', '10.0.0.0/16'), both, 'equal');
   t.throws(check('10.96.0.0/16', '10.0.0.0/8'), both, 'one within the other');
@@ -68,7 +68,7 @@ void t.test('default ranges have the same families as a chosen one', (t) => {
   t.end();
 });
 
-void t.test('the usual range of pods grows with the nodes', (t) => {
+void t.test('the default pod range grows with the number of nodes', (t) => {
   const wide = (source: string, count: number): string =>
     roomFor(count, parseClusterConfig(source, 'c').network).podCidr;
   t.equal(wide('', 255), '10.244.0.0/16');

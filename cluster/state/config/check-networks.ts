@@ -5,7 +5,7 @@ import type { NetworkRanges } from './network-ranges.ts';
 const overlap = (a: string, b: string): boolean =>
   blocksOf(a).some((block) => blocksOf(b).some((other) => block.overlaps(other)));
 
-/** The ranges of loopback, of links and of multicast. */
+/** The loopback, link-local and multicast ranges. */
 const notForClusters = {
   IPv4: { range: '127.0.0.0/8', name: 'the loopback addresses of this machine' },
   IPv6: { range: '::/127', name: 'the loopback address of this machine' },

@@ -49,7 +49,7 @@ const refusals: Readonly<Record<string, [string, RegExp]>> = {
     'nodes: {offline: never}',
     /nodes\.offline must be simulate or wait, not "never"$/,
   ],
-  'a runtime that is no socket': ['nodes:\n  runtime: docker', /runtime must be auto, oci, simulated or a socket/],
+  'a runtime that is not a socket': ['nodes:\n  runtime: docker', /runtime must be auto, oci, simulated or a socket/],
 };
 
 for (const [name, [source, message]] of Object.entries(refusals)) {
@@ -72,7 +72,7 @@ void t.test('quotes and letter case do not change a value’s meaning', (t) => {
   t.end();
 });
 
-void t.test('cluster.yaml may have Windows or old Mac line ends, and ~ is the home folder', (t) => {
+void t.test('cluster.yaml may have Windows or old Mac line endings, and ~ is the home folder', (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'kuorum-config-'));
   t.teardown(() => rmSync(dir, { recursive: true, force: true }));
   const file = join(dir, 'c.yaml');

@@ -14,7 +14,7 @@ import { didYouMean } from '../../../base/text/suggest.ts';
 import { homePath } from './home-path.ts';
 import { completeNetwork } from './network-ranges.ts';
 import { adviceForOtherTool } from './other-tools.ts';
-import { isTexts } from './rule.ts';
+import { isStringOrStrings } from './rule.ts';
 import type { Outcome, Rule, TreeRule, Written, WrittenMap } from './rule.ts';
 
 type AnyRule = Rule<unknown> | TreeRule<unknown>;
@@ -34,7 +34,7 @@ interface Reading {
   values: number;
 }
 
-/** A problem may quote a value of any length. */
+/** An error message may quote a value of any length. */
 const shortened = (text: string): string => (text.length > 2000 ? `${text.slice(0, 500)}…` : text);
 
 function refuse(reading: Reading, node: Node | undefined | null, problem: string): never {
@@ -42,7 +42,7 @@ function refuse(reading: Reading, node: Node | undefined | null, problem: string
   throw new UserError(`${reading.path}:${line}: ${shortened(problem)}`);
 }
 
-/** Aliases can multiply a small file, or form a circle. */
+/** Aliases can expand a small file enormously, or form a cycle. */
 const valuesMax = 100_000;
 const depthMax = 10;
 
@@ -60,7 +60,7 @@ function writtenOf(node: unknown, reading: Reading, depth = 0): Written {
 
 function readValue(rule: AnyRule, written: Written): Outcome<unknown> {
   if ('readTree' in rule) return rule.readTree(written);
-  return isTexts(written) ? rule.read(written) : { problem: 'must be a single value or a list, not a map' };
+  return isStringOrStrings(written) ? rule.read(written) : { problem: 'must be a single value or a list, not a map' };
 }
 
 /** Returns the key's name in the schema, in any letter case. */

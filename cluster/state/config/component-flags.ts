@@ -1,5 +1,5 @@
 import { homePath } from './home-path.ts';
-import { isTexts, isWrittenMap } from './rule.ts';
+import { isStringOrStrings, isWrittenMap } from './rule.ts';
 import type { TreeRule } from './rule.ts';
 
 /** Flags without `--`. A list repeats the flag. */
@@ -12,7 +12,7 @@ export const flagMap: TreeRule<FlagMap> = {
     if (!isWrittenMap(written)) return { problem: 'must be a map of flags and their values, such as {v: 4}' };
     const value: Record<string, string | readonly string[]> = {};
     for (const [name, given] of Object.entries(written)) {
-      if (!isTexts(given)) return { problem: `has a map for ${name}; write a text or a list of texts` };
+      if (!isStringOrStrings(given)) return { problem: `has a map for ${name}; write a text or a list of texts` };
       value[name.replace(/^--/, '').toLowerCase()] = given;
     }
     return { value };

@@ -12,7 +12,7 @@ import type { Rule } from './rule.ts';
 const show = (value: string | readonly string[]): string =>
   typeof value === 'string' && /^[-+.\d]+$/.test(value) ? value : JSON.stringify(value);
 
-/** Returns undefined if the text is no integer. */
+/** Returns undefined if the value is not an integer. */
 function wholeNumber(value: string | readonly string[]): number | undefined {
   const number = typeof value === 'string' && value.trim() !== '' ? Number(value) : NaN;
   return Number.isInteger(number) ? number : undefined;
@@ -50,7 +50,7 @@ export function text(fallback: string, pattern: RegExp, what: string): Rule<stri
   };
 }
 
-/** A rule for one of some words, in any letter case. */
+/** A rule for one of the allowed words, in any letter case. */
 export function word(fallback: string, allowed: readonly string[]): Rule<string> {
   return {
     fallback,
@@ -63,7 +63,7 @@ export function word(fallback: string, allowed: readonly string[]): Rule<string>
   };
 }
 
-/** A rule for `true` and `false`, which also takes YAML's older words for them. */
+/** A rule for `true` and `false`, which also accepts yes, no, on and off from YAML 1.1. */
 export function yesOrNo(fallback: boolean): Rule<boolean> {
   return {
     fallback,
@@ -102,7 +102,7 @@ export function textList(pattern: RegExp, what: string): Rule<readonly string[]>
   };
 }
 
-/** A rule for some of a few words, as a list or with commas between them. */
+/** A rule for a subset of the allowed words, as a list or comma-separated. */
 export function words(fallback: readonly string[], allowed: readonly string[]): Rule<readonly string[]> {
   return {
     fallback,
@@ -179,7 +179,7 @@ function ranges(v4: string, v6: string): Rule<string> {
   };
 }
 
-/** TCP ports of this machine. Port 53 of its address in the cluster belongs to the cluster's nameserver. */
+/** TCP ports of this machine. Port 53 at this machine's in-cluster address is reserved for the cluster's nameserver. */
 const sharedPorts: Rule<readonly number[]> = {
   fallback: [],
   read(value) {
@@ -271,11 +271,11 @@ export const configSchema = {
     extraNames: textList(/^[a-zA-Z0-9.:*-]+$/, 'host names or addresses'),
   },
   otlp: {
-    // '': as the environment says, or nowhere
+    // '': use the environment's endpoint, or export nothing
     endpoint: text('', /^(https?:\/\/[^\s/]\S*)?$/i, 'a URL such as http://127.0.0.1:4318'),
     headers: textList(/^[^=\s]+=/, 'headers such as "api-key=secret"'),
     logs: words(exportedLogs, exportedLogs),
-    // '': our own
+    // '': the built-in policy
     auditPolicy: optionalFile,
   },
 } as const;
@@ -283,7 +283,8 @@ export const configSchema = {
 type ValuesOf<S> = { readonly [K in keyof S]: S[K] extends { readonly fallback: infer T } ? T : ValuesOf<S[K]> };
 export type ClusterConfig = ValuesOf<typeof configSchema> & {
   /**
-   * no key of cluster.yaml; absent for a cluster of one machine. The table then says which replicas and nodes run here
+   * not a key of cluster.yaml; absent for a cluster of one machine.
+   * If present, this table says which replicas and nodes run here
    */
   readonly machines?: Machines | undefined;
 };

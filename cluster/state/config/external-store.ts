@@ -25,7 +25,7 @@ export function externalTls({ store }: WithStore): ClientPem {
     } catch (error) {
       throw new UserError(`store.${key}: ${messageOf(error)}`);
     }
-    throw new UserError(`store.${key}: ${store[key]} is no PEM file`);
+    throw new UserError(`store.${key}: ${store[key]} is not a PEM file`);
   };
   return { ca: read('caFile'), cert: read('certFile'), key: read('keyFile') };
 }

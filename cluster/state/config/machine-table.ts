@@ -8,7 +8,7 @@ export interface Machine {
   readonly name: string;
   /** the hash of its public key, which identifies it at any address */
   readonly key: string;
-  /** the numbers of its replicas. A machine without any is a worker, and has no key of an authority */
+  /** the numbers of its replicas. A machine without any is a worker, and has no CA key */
   readonly replicas: readonly number[];
   readonly nodes: readonly number[];
   /** true while its replica does not vote */
@@ -17,14 +17,14 @@ export interface Machine {
   readonly isFirst: boolean;
 }
 
-/** The store has the original, and each machine a copy on its disk. */
+/** The store has the authoritative table, and each machine keeps a copy on its disk. */
 export interface MachineTable {
-  /** tells this table from another cluster's, which a restored backup may contain */
+  /** distinguishes this table from another cluster's, which a restored backup may contain */
   readonly id: string;
   /** grows with each change */
   readonly version: number;
   readonly machines: readonly Machine[];
-  /** the keys of the machines that were removed last */
+  /** the keys of the most recently removed machines */
   readonly removed: readonly string[];
   /** the last `kuorum recover` */
   readonly recovery?: Recovery | undefined;
@@ -45,7 +45,7 @@ export interface Machines extends MachineTable {
 /** The component that connects a machine with the others. */
 export const linkName = 'link';
 
-/** The ports after the API's are those for names of Services, and for other machines. */
+/** The link's offset from the API port. The port in between opens Services by name. */
 export const linkPortOffset = 2;
 
 export const linkFileOf = (dataDir: string, name: string): string => join(dataDir, linkName, name);
@@ -85,20 +85,20 @@ export function isMajority({ machines }: MachineTable, some: (machine: Machine) 
 export function refuseOnMachines(
   { machines }: { readonly machines?: Machines | undefined },
   what: string,
-  cure: string,
+  advice: string,
 ): void {
-  if (machines !== undefined) throw new UserError(`${what} does not work on a cluster of several machines. ${cure}`);
+  if (machines !== undefined) throw new UserError(`${what} does not work on a cluster of several machines. ${advice}`);
 }
 
 /** The MTU of pods and nodes. Large packets cost the link little, and the MTU between the machines does not matter. */
 export const linkedMtu = 60_000;
-/** The same with `network.vxlan`: Ethernet's, less the headers of VXLAN. */
+/** The MTU with `network.vxlan`: Ethernet's MTU minus the VXLAN headers. */
 export const vxlanMtu = 1450;
 
 export const removedText =
   'this machine was removed from the cluster. `kuorum reset` deletes its data; then it can join again';
 
-/** Says why this machine must stay down, although its table still has it. Only the user deletes the file. */
+/** This file says why this machine must stay down, although its table still has it. Only the user deletes the file. */
 export const haltFileOf = (dataDir: string): string => linkFileOf(dataDir, 'halted');
 
 export const haltOf = (dataDir: string): string | undefined =>

@@ -1,7 +1,7 @@
 import { isLabelValue, isQualifiedName } from '../../../api/meta/names.ts';
 import type { Taint } from '../../../api/types/core-v1.ts';
 import { didYouMean } from '../../../base/text/suggest.ts';
-import { isTexts, isWrittenMap } from './rule.ts';
+import { isStringOrStrings, isWrittenMap } from './rule.ts';
 import type { TreeRule, Written } from './rule.ts';
 
 export interface NodeMarks {
@@ -28,7 +28,7 @@ const ownLabel = /^((beta\.)?kubernetes\.io\/(hostname|os|arch)|kuorum\.dev\/.*)
 
 /** Returns the items of a list, or of a string with commas. A map's items are `key=value`. */
 function itemsOf(name: string, value: Written = []): string[] {
-  if (isTexts(value)) return [value].flat().flatMap((text) => text.split(',').map((item) => item.trim()));
+  if (isStringOrStrings(value)) return [value].flat().flatMap((text) => text.split(',').map((item) => item.trim()));
   const pairs = Object.entries(value);
   if (name === 'labels' && isWrittenMap(value) && pairs.every(([, text]) => typeof text === 'string')) {
     return pairs.map(([key, text]) => `${key}=${text as string}`);
@@ -40,7 +40,7 @@ function rangeOf(item: string): [number, number] {
   const [, first, last = first] = /^(?:node-)?(\d+)(?:\s*-\s*(?:node-)?(\d+))?$/i.exec(item) ?? [];
   const range: [number, number] = [Number(first), Number(last)];
   if (range[0] >= 1 && range[1] >= range[0]) return range;
-  throw new GroupError(`"${item}" is no node; write node-2, 2 or a range such as 2-4`);
+  throw new GroupError(`"${item}" is not a node; write node-2, 2 or a range such as 2-4`);
 }
 
 function pairOf(what: string, item: string): [string, string] {

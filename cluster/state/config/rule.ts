@@ -20,5 +20,5 @@ export interface TreeRule<T> {
 
 export const isWrittenMap = (value: Written): value is WrittenMap => typeof value === 'object' && !Array.isArray(value);
 
-export const isTexts = (value: Written): value is string | readonly string[] =>
+export const isStringOrStrings = (value: Written): value is string | readonly string[] =>
   typeof value === 'string' || (Array.isArray(value) && value.every((item) => typeof item === 'string'));

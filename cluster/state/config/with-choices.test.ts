@@ -10,7 +10,7 @@ const networkOf = (source: string, choices: Choices): ClusterConfig['network'] =
 const v4 = 'network: {serviceCidr: 10.96.0.0/16, podCidr: 10.244.0.0/16}';
 const dual = '10.1.0.0/16,fd01::/56';
 
-void t.test('ranges in flags override those of cluster.yaml, and the others follow their families', (t) => {
+void t.test('ranges in flags override those of cluster.yaml, and the other ranges get the same IP families', (t) => {
   t.hasStrict(networkOf(v4, { clusterCidr: dual }), {
     podCidr: dual,
     serviceCidr: '10.96.0.0/16,fd00:10:96::/112',
@@ -33,7 +33,7 @@ void t.test('ranges of cluster.yaml do not change, and are refused if their fami
   t.end();
 });
 
-void t.test('an invalid range is refused by its flag', (t) => {
+void t.test('the error for an invalid range names its flag', (t) => {
   const flags = { clusterCidr: '--cluster-cidr', serviceClusterIpRange: '--service-cluster-ip-range' };
   for (const [name, flag] of Object.entries(flags)) {
     t.throws(() => networkOf('', { [name]: 'fd00::/129' }), { message: new RegExp(`^${flag} must be an IPv4 range`) });
@@ -48,7 +48,7 @@ void t.test('the name of a cluster is a DNS label', (t) => {
   t.end();
 });
 
-void t.test('flags choose where logs go, and which', (t) => {
+void t.test('flags choose which logs are exported, and where to', (t) => {
   const otlpOf = (choices: Choices): ClusterConfig['otlp'] =>
     withChoices(parseClusterConfig('', 'c'), choices, 'flags', true).otlp;
   const url = 'http://127.0.0.1:4318';

@@ -20,7 +20,7 @@ const edits: [title: string, before: string, now: string, changed: object][] = [
   ['a new key counts, even with the default', '', 'nodes: {count: 2}', { 'nodes.count': 2 }],
   ['a deleted key gets its default', 'timeouts: {lease: 9s}', '', { 'timeouts.lease': 5000 }],
   ['another key leaves a flag alone', '', 'store: {snapshotCount: 50}', { 'store.snapshotCount': 50 }],
-  ['another spelling is no change', 'nodes: {count: 1}', '\uFEFFNodes:\r\n\r\n  Count: "1"\r\n', {}],
+  ['another spelling is not a change', 'nodes: {count: 1}', '\uFEFFNodes:\r\n\r\n  Count: "1"\r\n', {}],
 ];
 for (const [title, before, now, changed] of edits) {
   void t.test(`withEdits: ${title}`, (t) => {
@@ -32,7 +32,7 @@ for (const [title, before, now, changed] of edits) {
   });
 }
 
-void t.test('a cluster of an older version keeps what flags may have given, and says so', (t) => {
+void t.test('a cluster of an older version keeps values that flags may have set, and reports them', (t) => {
   const existing = withChoices(described('').config, { replicas: 5 }, 'flags', true);
   const now = described('replicas: 3\ntimeouts: {lease: 9s}');
   const edited = withEdits(existing, undefined, now);
@@ -42,7 +42,7 @@ void t.test('a cluster of an older version keeps what flags may have given, and 
   t.end();
 });
 
-void t.test('paths begin at the file or at the home', (t) => {
+void t.test('paths are relative to the file or to the home folder', (t) => {
   const flags = '{--audit-policy-file: a.yaml, audit-log-path: "-", runtime-config: api/all=true}';
   const { config } = described(`nodes: {writablePaths: [./src, ~/src, /srv]}\nflags: {kube-apiserver: ${flags}}`);
   t.strictSame(config.nodes.writablePaths, [join(folder, 'src'), join(homedir(), 'src'), '/srv']);
@@ -78,7 +78,7 @@ const kind =
   'kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\nnodes: [{role: control-plane}, {role: worker}, {role: worker}]';
 const refused: [string, RegExp][] = [
   ['nodes: {groups: [{labels: {a: b}}]}', /c:1: nodes.groups \(group 1\): names no nodes/],
-  ['nodes: {groups: [{nodes: 3-1}]}', /"3-1" is no node/],
+  ['nodes: {groups: [{nodes: 3-1}]}', /"3-1" is not a node/],
   ['nodes: {groups: [{nodes: 1, label: {a: b}}]}', /unknown key "label".*mean labels/],
   ['nodes: {groups: [{nodes: 1, labels: {a b: c}}]}', /the label "a b=c" is invalid/],
   ['nodes: {groups: [{nodes: 1, labels: {kubernetes.io/os: x}}]}', /sets the label kubernetes.io\/os itself/],
@@ -89,7 +89,7 @@ const refused: [string, RegExp][] = [
   ['apiVersion: k3d.io/v1alpha5\nkind: Simple\nservers: 3', /a file of k3d.*replicas: 3\nnodes:\n {2}count: 1/s],
   ['apiVersion: postgresql.cnpg.io/v1\nkind: Cluster', /a Cluster of postgresql.cnpg.io\/v1, not a configuration/],
 ];
-void t.test('mistakes in groups and flags, and files of other tools, get a helpful answer', (t) => {
+void t.test('mistakes in groups and flags, and files of other tools, get a helpful error', (t) => {
   for (const [source, message] of refused) t.throws(() => parseClusterConfig(source, 'c'), { message }, source);
   t.end();
 });

@@ -20,8 +20,8 @@ const choiceOf: Readonly<Record<string, keyof Choices>> = {
 };
 
 /**
- * Returns the cluster's configuration with the keys that its file has added, changed or lost since `before`.
- * Older versions did not note the file; then a value that a flag may have given stays.
+ * Returns the cluster's configuration with the keys that were added, changed or removed in its file since `before`.
+ * Older versions did not record the file's keys; in that case, values that a flag may have set are kept.
  */
 export function withEdits(existing: ClusterConfig, before: KeyValues | undefined, now: Description): ClusterConfig {
   const known = before ?? Object.fromEntries(Object.entries(now.given).filter(([key]) => key in choiceOf));
@@ -29,7 +29,7 @@ export function withEdits(existing: ClusterConfig, before: KeyValues | undefined
 }
 
 /**
- * Returns strings such as `--nodes 3 (the file has 2)` for the file's keys that neither hold nor are overridden by
+ * Returns strings such as `--nodes 3 (the file has 2)` for the file's keys that are neither in effect nor overridden by
  * `choices`.
  */
 export function keptFromFlags(config: ClusterConfig, given: KeyValues, choices: Choices): string[] {

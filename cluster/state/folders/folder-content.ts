@@ -31,7 +31,7 @@ export function namesIn(folder: string): string[] {
 
 const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
-/** True for a log of Kuorum. etcd's segments have similar names, but ours begin with our own word. */
+/** True for a log of Kuorum. etcd's segments have similar names, but ours begin with our own magic bytes. */
 export function isOurLog(folder: string): boolean {
   const segment = namesIn(folder).find((name) => name.endsWith('.wal'));
   if (segment === undefined) return true;

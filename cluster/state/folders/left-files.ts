@@ -8,8 +8,8 @@ const ofNode = /^(kubelet|log|run|tmp|cni-config|cni-plugins)$/;
 const ofVolumes = /^pvc-/;
 
 /**
- * Returns the folders that `rm -r` by an ordinary user has left of a cluster, because users of containers own files in
- * them. Returns none if the folder holds anything else.
+ * Returns the cluster folders that an ordinary user's `rm -r` left behind, because container users own files in them.
+ * Returns none if the folder holds anything else.
  */
 export function leftFolders(dataDir: string): string[] {
   const names = namesIn(dataDir);
@@ -21,7 +21,7 @@ export function leftFolders(dataDir: string): string[] {
   return names.every(isLeft) ? names.map((name) => join(dataDir, name)) : [];
 }
 
-/** Deletes what `leftFolders` finds. Returns false if there is nothing of a cluster, or it cannot be deleted. */
+/** Deletes what `leftFolders` finds. Returns false if it finds no such folders, or they cannot be deleted. */
 export async function deleteLeftFolders(dataDir: string): Promise<boolean> {
   const folders = leftFolders(dataDir);
   if (folders.length === 0) return false;

@@ -8,7 +8,7 @@ import { shellQuote } from '../../../base/text/shell-quote.ts';
 const root = mkdtempSync(join(tmpdir(), 'kuorum-folders-'));
 t.teardown(() => rmSync(root, { recursive: true, force: true }));
 
-/** `files`: with `KUOR` a log of ours begins, with a record's length one of an etcd. */
+/** `files`: a Kuorum log begins with `KUOR`, and an etcd log with a record's length. */
 function folder(name: string, ...files: readonly string[]): string {
   for (const file of ['', ...files]) {
     const path = join(root, name, file);

@@ -27,8 +27,8 @@ function takeOver(folder: string, options: BootstrapOptions): string {
       : [['--initial-cluster-token', initialClusterToken]]),
     ['--initial-advertise-peer-urls', initialAdvertisePeerUrls.join()],
   ];
-  const words = ['kuorum', 'snapshot', 'restore', databaseOf(folder), '--skip-hash-check', ...flags.flat()];
-  return words.map(shellQuote).join(' ');
+  const args = ['kuorum', 'snapshot', 'restore', databaseOf(folder), '--skip-hash-check', ...flags.flat()];
+  return args.map(shellQuote).join(' ');
 }
 
 /**
@@ -100,7 +100,7 @@ export function clusterFolderFault(folder: string): string | undefined {
   return undefined;
 }
 
-/** Refuses a backup that is no file. For a folder with data, the error tells how to make a backup of it. */
+/** Refuses a backup that is not a file. For a folder with data, the error tells how to make a backup of it. */
 export function checkBackupFile(file: string, flag = ' with --skip-hash-check'): void {
   const stats = statSync(file, { throwIfNoEntry: false });
   if (stats === undefined) throw new UserError(`${file}: no such file`);
@@ -119,7 +119,7 @@ export function checkBackupFile(file: string, flag = ' with --skip-hash-check'):
 }
 
 /** Suggests the folder that the user probably meant, for commands that only read data; undefined if there is none. */
-export function betterPlace(folder: string): string | undefined {
+export function suggestFolder(folder: string): string | undefined {
   const dir = resolve(folder);
   if (etcdFolderOf(dir) !== undefined) {
     const file = shellQuote(databaseOf(dir));
@@ -131,7 +131,7 @@ export function betterPlace(folder: string): string | undefined {
   return below.length === 0 ? undefined : `there is data in ${below.join(' and ')}: use that folder`;
 }
 
-/** Returns why a log must not begin here. Undefined for our own log or an empty folder. */
+/** Returns why a log must not be created here. Undefined for our own log or an empty folder. */
 export function logFolderFault(folder: string): string | undefined {
   if (!isOurLog(folder)) return `${folder} contains the log of an etcd member. Use an empty folder`;
   if (namesIn(folder).some((name) => name.endsWith('.wal')) || contentOf(folder) === undefined) return undefined;

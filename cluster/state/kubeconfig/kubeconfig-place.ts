@@ -32,7 +32,7 @@ export class KubeconfigLockedError extends UserError {
   }
 }
 
-function take(lock: string): void {
+function acquireLock(lock: string): void {
   try {
     closeSync(openSync(lock, 'wx', 0o600));
   } catch (error) {
@@ -40,7 +40,7 @@ function take(lock: string): void {
   }
 }
 
-/** Restores the owner, because a rename by root would take a user's kubeconfig away. */
+/** Restores the owner, because a write by root would otherwise leave a user's kubeconfig owned by root. */
 function giveTo(path: string, { uid, gid }: { uid: number; gid: number }): void {
   if (process.getuid?.() === 0) chownSync(path, uid, gid);
 }
@@ -52,7 +52,7 @@ function giveTo(path: string, { uid, gid }: { uid: number; gid: number }): void 
 export function changeKubeconfig(path: string, change: (source: string) => string): boolean {
   makeFolderSync(dirname(path), 0o700);
   const lock = `${path}.lock`;
-  take(lock);
+  acquireLock(lock);
   try {
     // the path may be a user's link to another file
     const target = existsSync(path) ? realpathSync(path) : path;

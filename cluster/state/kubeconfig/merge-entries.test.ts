@@ -66,7 +66,7 @@ void t.test('mergeEntry keeps the user’s additions to the entry', (t) => {
   t.end();
 });
 
-void t.test('mergeEntry refuses files that are no kubeconfig', (t) => {
+void t.test('mergeEntry refuses files that are not a kubeconfig', (t) => {
   for (const source of ['- a\n', 'clusters: {a: b}\n', 'a: [b\n']) t.throws(() => mergeEntry(source, entry), source);
   t.end();
 });

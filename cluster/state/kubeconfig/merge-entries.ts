@@ -6,13 +6,13 @@ export interface KubeconfigEntry {
   /** the name of the context and the cluster; the user is `<name>-admin` */
   readonly name: string;
   readonly server: string;
-  /** the authority's PEM in base64 */
+  /** the CA certificate's PEM in base64 */
   readonly authority: string;
   readonly certificate: string;
   readonly key: string;
 }
 
-/** Thrown if the text is no kubeconfig, or if its entries belong to another cluster. */
+/** Thrown if the text is not a kubeconfig, or if its entries belong to another cluster. */
 export class KubeconfigMergeError extends Error {
   override name = 'KubeconfigMergeError';
 }

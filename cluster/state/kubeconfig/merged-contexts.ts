@@ -77,7 +77,7 @@ interface MergeTarget {
 export async function mergeKubeconfig(layout: Layout, target: MergeTarget): Promise<MergedContext> {
   const name = target.context ?? layout.config.name;
   const entry = entryOf(layout, name);
-  // $KUBECONFIG may name the cluster's own file, as `up` suggests, but that is no target for a merge
+  // $KUBECONFIG may name the cluster's own file, as `up` suggests, but that file must not be the merge target
   const others = kubeconfigPaths().filter((path) => !isSameFile(path, layout.kubeconfig));
   const read = target.file !== undefined ? [homePath(target.file)] : others.length > 0 ? others : kubeconfigPaths({});
   const file = placeToWrite(read);

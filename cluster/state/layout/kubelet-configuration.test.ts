@@ -4,7 +4,7 @@ import { parseClusterConfig } from '../config/cluster-config.ts';
 import { keepKubeletConfiguration, kubeletConfigurationOf } from './kubelet-configuration.ts';
 import { layoutOf } from './layout.ts';
 
-/** Returns what a node gets of a cluster with this file and these flags. */
+/** Returns a node's kubelet settings in a cluster with this file and these flags. */
 function settingsOf(path: string, runtime: string, flags = '{}') {
   const source = `nodes: { kubeletConfig: '${path}', runtime: '${runtime}' }\nflags: { kubelet: ${flags} }`;
   const layout = layoutOf({ ...parseClusterConfig(source, 'c'), dataDir: join(dirname(path), 'data') });
@@ -21,7 +21,7 @@ void t.test('readKubeletConfiguration returns only the settings in the file', (t
   t.end();
 });
 
-void t.test('a relative staticPodPath begins at the file, also in the copy of a node', (t) => {
+void t.test('a relative staticPodPath is resolved from the file’s folder, also in a node’s copy of the file', (t) => {
   const folder = t.testdir({ 'k.yaml': `${head}staticPodPath: manifests\n`, manifests: {} });
   const path = join(folder, 'k.yaml');
   const staticPodPath = join(folder, 'manifests');

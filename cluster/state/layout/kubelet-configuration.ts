@@ -14,7 +14,7 @@ import { fieldsOfFlags } from './kubelet-flags.ts';
 import type { Layout, NodePlace } from './layout.ts';
 
 /** The cluster sets these fields itself, so a file must not contain them. */
-const ofCluster = [
+const clusterOwnedFields = [
   'address',
   'port',
   'tlsCertFile',
@@ -26,13 +26,13 @@ const ofCluster = [
   'podCIDR',
 ];
 /** With containerd and other runtimes behind a socket, the cluster provides no nameserver, so a file may name one. */
-const ofClusterDns = ['clusterDomain', 'clusterDNS'];
+const clusterDnsFields = ['clusterDomain', 'clusterDNS'];
 
 type Document = Readonly<Record<string, unknown>>;
 const head = { apiVersion: 'kubelet.config.k8s.io/v1beta1', kind: 'KubeletConfiguration' };
 
 /** Puts `source` before the message of an error. */
-function naming<T>(source: string, read: () => T): T {
+function withErrorPrefix<T>(source: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
@@ -50,9 +50,12 @@ function settingsIn(text: string, fieldsOfCluster: readonly string[]): KubeletSe
   return all;
 }
 
-/** Returns the checked KubeletConfiguration, with a `staticPodPath` that begins at `folder`. */
+/** Returns the checked KubeletConfiguration, with `staticPodPath` resolved relative to `folder`. */
 function checked(text: string, folder: string, runtime: string): Document {
-  const settings = settingsIn(text, runtime.startsWith('unix:') ? ofCluster : [...ofCluster, ...ofClusterDns]);
+  const settings = settingsIn(
+    text,
+    runtime.startsWith('unix:') ? clusterOwnedFields : [...clusterOwnedFields, ...clusterDnsFields],
+  );
   const document = readYamlFile(text) as Document;
   if (settings.staticPodPath === '') return document;
   const staticPodPath = resolve(folder, settings.staticPodPath);
@@ -62,34 +65,37 @@ function checked(text: string, folder: string, runtime: string): Document {
 }
 
 /**
- * Returns the KubeletConfiguration of `nodes.kubeletConfig` with `flags.kubelet` over it.
+ * Returns the KubeletConfiguration of `nodes.kubeletConfig` with `flags.kubelet` applied on top.
  * Undefined if the cluster has neither.
  */
 export function readKubeletConfiguration({ nodes, flags }: ClusterConfig): Document | undefined {
   const { kubeletConfig: path, runtime } = nodes;
   const read = (): Document => checked(yamlText(readFileSync(path)), dirname(path), runtime);
-  const file = path === '' ? undefined : naming(`nodes.kubeletConfig: ${path}`, read);
+  const file = path === '' ? undefined : withErrorPrefix(`nodes.kubeletConfig: ${path}`, read);
   if (Object.keys(flags.kubelet).length === 0) return file;
   // JSON is YAML, too
-  return naming('flags.kubelet', () =>
+  return withErrorPrefix('flags.kubelet', () =>
     checked(JSON.stringify({ ...head, ...file, ...fieldsOfFlags(flags.kubelet) }), '.', runtime),
   );
 }
 
 const copyIn = ({ dir }: NodePlace): string => join(dir, 'kubelet-config.yaml');
 
-/** Copies the file for a node, which may not see the original, and keeps the settings of its start. */
+/**
+ * Copies the file for a node, which may not be able to see the original.
+ * The copy also preserves the settings that the node started with.
+ */
 export function keepKubeletConfiguration({ config }: Layout, node: NodePlace): void {
   const document = readKubeletConfiguration(config);
   if (document === undefined) rmSync(copyIn(node), { force: true });
   else writeWholeSync(copyIn(node), JSON.stringify(document));
 }
 
-/** Returns the settings of the node's start. */
+/** Returns the settings that the node started with. */
 export const kubeletConfigurationOf = (node: NodePlace): KubeletSettings =>
   existsSync(copyIn(node))
-    ? naming(copyIn(node), () => settingsIn(readFileSync(copyIn(node), 'utf8'), ofCluster))
+    ? withErrorPrefix(copyIn(node), () => settingsIn(readFileSync(copyIn(node), 'utf8'), clusterOwnedFields))
     : localSettings;
 
-/** Returns the most time that the node takes to end its pods. */
-export const endOfPodsMs = (node: NodePlace): number => shutdownMs(kubeletConfigurationOf(node));
+/** Returns the maximum time that the node takes to shut down its pods. */
+export const podShutdownMs = (node: NodePlace): number => shutdownMs(kubeletConfigurationOf(node));

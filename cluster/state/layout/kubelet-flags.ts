@@ -30,7 +30,9 @@ const fieldOfFlag: Readonly<Record<string, FieldName>> = {
   'system-reserved': 'systemReserved',
 };
 
-/** Gives a flag's text the type of its field. Other text stays text, and the field refuses it. */
+/**
+ * Converts a flag's value to its field's type. A value that does not convert stays a string, which the field rejects.
+ */
 function typed(name: FieldName, text: string): unknown {
   const { fallback, show } = fields[name];
   const like = show(fallback as never);

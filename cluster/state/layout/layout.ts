@@ -15,7 +15,10 @@ export interface ReplicaPlace {
   readonly apiUrl: string;
   readonly clientUrl: string;
   readonly peerUrl: string;
-  /** at which pods and nodes reach this replica's metrics; one for each family. None if the nodes' range is full */
+  /**
+   * the addresses at which pods and nodes reach this replica's metrics; one for each IP family.
+   * None if the nodes' range is full
+   */
   readonly addresses: readonly string[];
 }
 
@@ -52,9 +55,9 @@ export interface Layout {
   readonly nodes: readonly NodePlace[];
   /** many simulated nodes that share one process. `nodes` is empty then */
   readonly fleet: readonly Pick<NodePlace, 'name' | 'podCidr'>[];
-  /** the program file of components that run another version, which is not saved */
+  /** the program file of each component that runs another version. Not saved to disk */
   readonly programs?: Readonly<Record<string, string | undefined>>;
-  /** additional environment for each component, which is not saved */
+  /** additional environment variables for each component. Not saved to disk */
   readonly environment?: Readonly<Record<string, Readonly<Record<string, string | undefined>>>>;
 }
 
@@ -78,7 +81,7 @@ function replicaPlace(config: ClusterConfig, number: number): ReplicaPlace {
 
 /**
  * Returns the n-th node's part of the pods' range: 10.244.0.0/16, 2 → 10.244.2.0/24.
- * Nodes share a range that cannot be divided.
+ * If a range is too small to divide, the nodes share it.
  */
 export const podCidrOf = (ranges: string, number: number): string =>
   familyItems(ranges)
@@ -103,7 +106,10 @@ export const nodePlace = ({ dataDir, network }: ClusterConfig, number: number): 
 /** The component that runs all nodes of a large simulated cluster. */
 export const fleetName = 'nodes';
 
-/** The component that connects real pods with the API, names and addresses outside. Its name is a released one. */
+/**
+ * The component that connects real pods with the API, DNS and outside networks.
+ * It keeps its older name for compatibility.
+ */
 export const routerName = 'boundary';
 /** The domain of Services' and pods' names. */
 export const clusterDomain = 'cluster.local';
@@ -112,7 +118,7 @@ const numbers = (count: number): number[] => Array.from({ length: count }, (_, i
 
 const replicasMax = 7;
 
-/** Returns the number of replicas with those that must still leave the store, after there were `before`. */
+/** Returns the number of replicas, including those that must still leave the store. `before` is the previous number. */
 export const placesOf = (config: ClusterConfig, before = 0): number =>
   hasOwnStore(config) ? Math.max(config.replicas, before) : config.replicas;
 
@@ -143,7 +149,7 @@ export function layoutOf(config: ClusterConfig, places = config.replicas): Layou
   };
 }
 
-/** Returns the places of all replicas that the cluster can grow to. */
+/** Returns the names, ports and folders of all replicas that the cluster can grow to. */
 export const everyPlace = ({ config }: Layout): ReplicaPlace[] =>
   numbers(replicasMax).map((n) => replicaPlace(config, n));
 
@@ -159,7 +165,7 @@ export const nodesElsewhere = ({ config }: Layout): NodePlace[] =>
 export const replicaNamed = ({ replicas }: Layout, name: string): ReplicaPlace =>
   replicas.find((each) => each.name === name)!;
 
-/** Returns all processes of a cluster in the order of their start: the replicas, the nodes, and the balancer. */
+/** Returns all processes of a cluster in start order: the link, the replicas, the balancer and the nodes. */
 export const componentsOf = (layout: Layout): string[] => [
   ...(layout.config.machines === undefined ? [] : [linkName]),
   ...layout.replicas.map((r) => r.name),

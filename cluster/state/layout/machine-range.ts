@@ -3,7 +3,7 @@ import type { Layout } from './layout.ts';
 
 /**
  * Returns this machine's addresses for Services of the cluster.
- * Undefined if another cloud gives the addresses, or if an external proxy does not support them.
+ * Undefined if another cloud provider assigns the addresses, or if an external proxy does not support them.
  */
 export const machineRangeOf = ({ config }: Pick<Layout, 'config'>): string | undefined =>
   config.cloud === 'local' && config.network.proxy !== 'external' ? machineRange(config.port) : undefined;

@@ -1,7 +1,7 @@
 import type { Layout, ReplicaPlace } from './layout.ts';
 import { socketIn } from '../../../base/net/unix-socket.ts';
 
-/** The ports of a replica's address in the nodes' network. They are those of a control plane that kubeadm made. */
+/** The ports of a replica's address in the nodes' network. They match those of a kubeadm control plane. */
 export const monitoredPorts = {
   'kube-apiserver': 6443,
   'kube-etcd': 2381,

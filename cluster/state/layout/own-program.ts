@@ -2,7 +2,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stampOf } from '../../../base/files/file-stamp.ts';
 
-/** The folder of this installation. A bundle lies in `dist` and has no `import.meta.url`. */
+/** The folder of this installation. A bundle is in `dist` and has no `import.meta.url`. */
 const root =
   import.meta.url === undefined
     ? dirname(__dirname)
@@ -17,8 +17,8 @@ export interface OwnProgram {
 }
 
 /**
- * Returns the `kuorum` command, which starts a cluster's processes. It is this program if that is the command, also if
- * it runs from its sources. If the cluster belongs to another program, such as a test, it is the installed command.
+ * Returns the `kuorum` command, which starts a cluster's processes. If this process is `kuorum` itself, even run from
+ * source, that is its own file. If the cluster belongs to another program, such as a test, it is the installed command.
  */
 export function ownProgram(): OwnProgram {
   const started = process.argv[1] ?? '';

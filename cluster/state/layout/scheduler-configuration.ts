@@ -9,19 +9,19 @@ import type { Layout } from './layout.ts';
 /** A KubeSchedulerConfiguration. Threads get it as text, because they cannot share its plugins. */
 export interface SchedulerFile {
   readonly text: string;
-  /** where the file's relative paths begin */
+  /** the base folder for the file's relative paths */
   readonly folder: string;
 }
 
-/** The cluster's own choices, so a file must not contain them. */
-const ofCluster = ['clientConnection', 'leaderElection'];
+/** The cluster sets these fields itself, so a file must not contain them. */
+const clusterOwnedFields = ['clientConnection', 'leaderElection'];
 
-/** Reads and checks a file. `setting` is what names it. */
+/** Reads and checks a file. `setting` is the key or flag that names the file, for error messages. */
 export function readSchedulerFile(path: string, setting: string): SchedulerFile {
   try {
     const file = { text: yamlText(readFileSync(path)), folder: dirname(path) };
     const { given } = readSchedulerConfiguration(file.text, file.folder);
-    const refused = given.filter((name) => ofCluster.includes(name));
+    const refused = given.filter((name) => clusterOwnedFields.includes(name));
     if (refused.length > 0) throw new Error(`the cluster itself sets ${refused.join(', ')}; leave that out`);
     return file;
   } catch (error) {

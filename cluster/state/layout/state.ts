@@ -9,13 +9,15 @@ import type { ClusterConfig } from '../config/config-schema.ts';
 import { DamagedStateError, readLinkFile, refuseOnMachines, tableFileOf } from '../config/machine-table.ts';
 import type { Machines } from '../config/machine-table.ts';
 import { dataBehind } from '../folders/linked-folder.ts';
-import { betterPlace } from '../folders/refuse-folder.ts';
+import { suggestFolder } from '../folders/refuse-folder.ts';
 import { layoutOf, placesOf, podCidrOf } from './layout.ts';
 import type { Layout } from './layout.ts';
 
 /** The format of <data-dir>/cluster.json, in which `kuorum up` stores the configuration for all other commands. */
 const formatVersion = 1;
-/** The format on a machine among others. Older versions refuse it, because they would start all replicas there. */
+/**
+ * The format in a cluster of several machines. Older versions refuse it, because they would start all replicas there.
+ */
 const formatOfMachines = 2;
 
 /** Clusters of older versions lack some keys. */
@@ -42,9 +44,9 @@ interface StateFile {
   readonly restored?: boolean;
   /** the preference of `nodes.runtime: auto`; absent means containerd, as in older versions */
   readonly auto?: AutoRuntime;
-  /** the number of replicas that formed the store, from which its id follows; absent means `config.replicas` */
+  /** the number of replicas that formed the store, which determines its id; absent means `config.replicas` */
   readonly founders?: number | undefined;
-  /** the number of replicas with those that leave; absent means `config.replicas` */
+  /** the number of replicas, including those that are leaving; absent means `config.replicas` */
   readonly places?: number | undefined;
 }
 
@@ -78,7 +80,7 @@ function writeState(dataDir: string, state: StateFile): void {
   writeWholeSync(join(dataDir, 'cluster.json'), `${JSON.stringify(state, null, 2)}\n`);
 }
 
-/** Replicas beyond `config.replicas` keep their places until they have left the store. */
+/** Replicas beyond `config.replicas` stay in the layout until they have left the store. */
 export function saveState(
   config: ClusterConfig,
   started = startedReplicas(config.dataDir),
@@ -161,7 +163,7 @@ export function findState(folder: string): Layout | undefined {
 export function loadState(dataDir: string): Layout {
   const layout = findState(dataDir);
   if (layout === undefined) {
-    const why = betterPlace(dataDir);
+    const why = suggestFolder(dataDir);
     const where = why === undefined ? '' : ` (${why})`;
     throw new UserError(
       `no cluster in ${dataDir}${where}; start one with \`kuorum up\`, or name the folder of an existing one with --data-dir (\`kuorum list\` shows them)`,
@@ -207,8 +209,9 @@ export function checkSameCluster(existing: Layout, wanted: ClusterConfig): void 
     is === wants ? [] : [`with ${key} ${String(is)}, which cannot change to ${String(wants)}`],
   );
   if (existing.config.replicas !== wanted.replicas || existing.config.nodes.count !== wanted.nodes.count) {
-    const cure = 'Use `kuorum invite` and `kuorum machine remove`, or let a machine leave and join with other --nodes';
-    refuseOnMachines(existing.config, 'a change of replicas or nodes.count', cure);
+    const advice =
+      'Use `kuorum invite` and `kuorum machine remove`, or let a machine leave and join with other --nodes';
+    refuseOnMachines(existing.config, 'a change of replicas or nodes.count', advice);
   }
   if (changes.length === 0) return;
   throw new UserError(

@@ -5,7 +5,9 @@ import type { KubeClient } from '../../../client/types.ts';
 import type { Layout } from '../layout/layout.ts';
 import { readPair } from './cluster-pki.ts';
 
-/** A client with all rights. It needs no kubeconfig, which takes long to parse, and which people change. */
+/**
+ * A client with admin permissions. It does not use the kubeconfig, which is slow to parse, and which users may edit.
+ */
 export const adminClient = (
   { pkiDir }: Pick<Layout, 'pkiDir'>,
   servers: readonly string[],

@@ -8,7 +8,7 @@ import { dayMs, machineTimeMs, systemClock } from '../../../base/clock.ts';
 x509.cryptoProvider.set(webcrypto as unknown as Parameters<typeof x509.cryptoProvider.set>[0]);
 
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
-/** Certificates begin earlier, because clocks may differ a little. */
+/** Certificates are backdated, because clocks may differ a little. */
 const backdateMs = 5 * 60_000;
 
 /** PEM strings of a certificate and its key. */
@@ -51,7 +51,7 @@ export interface Validity {
 
 /**
  * This machine's clock may be wrong.
- * So a certificate is also valid at all times at which the one that it replaces still was or would be.
+ * So a new certificate's validity period also covers that of the certificate that it replaces.
  */
 function validity(days: number, replaced?: Validity): { notBefore: Date; notAfter: Date } {
   const now = machineTimeMs(systemClock);
@@ -100,7 +100,7 @@ async function readIssuer(ca: KeyPair): Promise<Issuer> {
 }
 
 /**
- * The parsed authorities.
+ * A cache of parsed CAs.
  * A cluster's start issues a dozen certificates, and parsing takes a third of the time for each.
  */
 const issuers = new WeakMap<KeyPair, Promise<Issuer>>();

@@ -11,7 +11,7 @@ import type { KeyPair, Subject, Validity } from './certificate.ts';
 const caDays = 3650;
 
 /**
- * There are three authorities, because clients of the API server must not have access to the store, and only the API
+ * There are three CAs, because clients of the API server must not have access to the store, and only the API
  * servers may tell an extension API server the user of a request.
  */
 const caNames = ['ca', 'etcd-ca', 'front-proxy-ca'] as const;
@@ -133,7 +133,7 @@ export function clockWarning({ pkiDir }: Layout): string | undefined {
 
 /**
  * True if less than a third of the certificate's life remains, or if its start is in the future, its names have
- * changed, or another authority signed it.
+ * changed, or another CA signed it.
  */
 function needsRenewal(certificate: X509Certificate, ca: X509Certificate, subject: Subject, days: number): boolean {
   const { fromMs: from, toMs: to } = validityOf(certificate);
@@ -145,7 +145,7 @@ function needsRenewal(certificate: X509Certificate, ca: X509Certificate, subject
   return from > machineTimeMs(systemClock) || left < life / 3 || missing || !certificate.verify(ca.publicKey);
 }
 
-/** Returns undefined if the authority does not exist yet. */
+/** Returns undefined if the CA does not exist yet. */
 function readCa(dir: string, name: CaName): KeyPair | undefined {
   if (!existsSync(join(dir, `${name}.crt`))) return undefined;
   const pair = readPair(dir, name);
@@ -178,7 +178,7 @@ function ensureTokenKeys(dir: string, isDurable: boolean): void {
 /** Returns the names of the certificates that are missing or need renewal. */
 export function dueLeaves(layout: Layout): string[] {
   const dir = layout.pkiDir;
-  // a worker has no key of an authority
+  // a worker has no CA key
   const cas =
     layout.replicas.length === 0
       ? new Map([['ca', readFileSync(join(dir, 'ca.crt'), 'utf8')]])
@@ -193,7 +193,7 @@ export function dueLeaves(layout: Layout): string[] {
 }
 
 /**
- * Returns the certificates that this machine must make, and `sa` for the keys of tokens.
+ * Returns the certificates that this machine must make, and `sa` for the service account signing keys.
  * A worker's link renews its own. Writes nothing.
  */
 export function dueCertificates(layout: Layout): string[] {

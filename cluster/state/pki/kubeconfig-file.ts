@@ -10,7 +10,7 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
 /**
  * Returns the key in the form that k3s also writes.
- * Java clients take `BEGIN PRIVATE KEY` for an RSA key, so an EC key must name its type.
+ * Java clients mistake `BEGIN PRIVATE KEY` for an RSA key, so an EC key must name its type.
  */
 function clientKey(pem: string): string {
   const key = createPrivateKey(pem);

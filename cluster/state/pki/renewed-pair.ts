@@ -6,14 +6,14 @@ import type { Layout } from '../layout/layout.ts';
 import type { CaName } from './cluster-pki.ts';
 import type { KeyPair } from './certificate.ts';
 
-/** Returns the paths of a certificate and its key. `ca` is the authority to trust. */
+/** Returns the paths of a certificate and its key. `ca` names the CA to trust. */
 export function pairPaths({ pkiDir }: Layout, name: string, ca?: CaName): TlsPaths {
   const file = (of: string): string => join(pkiDir, of);
   return { cert: file(`${name}.crt`), key: file(`${name}.key`), ca: ca && file(`${ca}.crt`) };
 }
 
 /**
- * Reads a certificate of the cluster and its key. `current` always returns the newest. `ca` is the authority to trust.
+ * Reads a certificate of the cluster and its key. `current` always returns the newest. `ca` names the CA to trust.
  */
 export const renewedPair = (layout: Layout, name: string, log: Log, ca?: CaName): ReturnType<typeof tlsFromFiles> =>
   tlsFromFiles(pairPaths(layout, name, ca), log);

@@ -40,8 +40,8 @@ function folderOfFile(file: string | undefined, project: string): FoundFolder {
 }
 
 /**
- * Returns the cluster of a folder above.
- * The search ends at the top of a Git repository, below the home, and at folders of other users.
+ * Returns the cluster of a parent folder.
+ * The search ends at the top of a Git repository, before the home folder, and at folders of other users.
  */
 function folderAbove(): FoundFolder | undefined {
   for (let below = resolve('.'); !existsSync(join(below, '.git')); below = dirname(below)) {
@@ -69,14 +69,14 @@ function folderOfKubeconfig(): FoundFolder | undefined {
 }
 
 /**
- * How far a command looks if the current folder has no cluster.
+ * How far a command searches if the current folder has no cluster.
  * Commands that create or destroy data do not follow KUBECONFIG.
  */
 export type Search = 'here' | 'project' | 'anywhere';
 
 /**
  * Returns the folder that the flags name.
- * Else that of the current folder's cluster, of KUBECONFIG, or of a project above.
+ * Without flags, it tries the current folder's cluster, then KUBECONFIG, then the parent folders.
  */
 export function findFolder({ dataDir, file }: ClusterPlace, search: Search): FoundFolder {
   if (dataDir !== undefined) return { folder: homePath(dataDir), isDefault: false };

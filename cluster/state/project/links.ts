@@ -1,6 +1,6 @@
 /**
- * A project's `.kuorum` has no keys and no files of containers, which git, image builds and file watchers would meet.
- * It has only
+ * A project's `.kuorum` has no keys and no files of containers, which git, image builds and file watchers would pick
+ * up. It has only
  *
  *     .gitignore
  *     cluster.json → ~/.local/state/kuorum/clusters/shop-1a2b3c/cluster.json
@@ -30,7 +30,8 @@ const linksIn = (folder: string): string[] =>
   namesIn(folder).filter((name) => isOfCluster(name) && isLink(join(folder, name)));
 
 /**
- * Gives the folder a link for each file of the cluster, and no others. That of `cluster.json` may come before its file.
+ * Gives the folder a link for each file of the cluster, and no others.
+ * The link to `cluster.json` may be created before that file exists.
  */
 export function linkTo(dataDir: string, folder: string): void {
   makeFolderSync(folder, 0o755);
@@ -55,7 +56,9 @@ export function removeLinks(folder: string): void {
   for (const name of linksIn(folder)) rmSync(join(folder, name), { force: true });
 }
 
-/** Removes the folder with its .gitignore. Returns the user's files in it, which keep the folder. */
+/**
+ * Removes the folder with its .gitignore. If it contains the user's files, keeps the folder and returns their names.
+ */
 export function removeFolder(folder: string): string[] {
   const ignore = join(folder, '.gitignore');
   if (existsSync(ignore) && readFileSync(ignore, 'utf8') === ignoreAll) rmSync(ignore);

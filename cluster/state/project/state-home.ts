@@ -17,7 +17,7 @@ export function clustersFolder(): string {
   return join(isAbsolute(state) ? state : homePath('~/.local/state'), 'kuorum', 'clusters');
 }
 
-/** False without a home, or with that of another user, as after `sudo -E`. */
+/** False if there is no home folder, or it belongs to another user, as after `sudo -E`. */
 export function hasStateHome(): boolean {
   let folder = clustersFolder();
   while (!existsSync(folder)) folder = dirname(folder);
@@ -33,7 +33,7 @@ export function hasStateHome(): boolean {
 
 /**
  * Returns a name such as `shop-1a2b3c` for /home/me/shop/.kuorum.
- * It is short, because the paths of sockets have a limit.
+ * It is short, because socket paths have a length limit.
  */
 function nameFor(folder: string): string {
   const word = basename(basename(folder) === '.kuorum' ? dirname(folder) : folder).replace(/[^\w-]/g, '');

@@ -1,6 +1,6 @@
 /**
  * Addresses of a local cluster in 127.0.0.0/8.
- * Two running clusters never share one, since the port of the API is in it:
+ * Two running clusters never share one, since each address encodes the API port:
  *
  *     port 6443 = 25 · 256 + 43  →  127.25.43.0/24: nodes from 127.25.43.1 on, load balancers from 127.25.43.51 on
  */
@@ -21,7 +21,7 @@ export const machineRange = (apiPort: number): string => `${netOf(apiPort)}0/24`
 
 /**
  * The address of a node on this machine.
- * Nodes that simulate their pods have an InternalIP of loopback, and get none: nothing would answer there.
+ * Nodes that simulate their pods have a loopback InternalIP, and get no address: nothing would answer there.
  */
 export function nodeAddress({ metadata, status }: Node, apiPort: number): string | undefined {
   const number = Number(/^node-(\d+)$/.exec(metadata?.name ?? '')?.[1] ?? 0);
@@ -41,9 +41,9 @@ const portsOf = ({ spec }: Service): string[] =>
   (spec?.ports ?? []).map(({ port, protocol = 'TCP' }) => `${port}/${protocol}`);
 
 /**
- * The address of a Service: the one that it has, else one that no other Service has. With more than 200 load balancers,
- * those without a common port share one. `chosen`: addresses that the status of their Services may not show yet, by the
- * Services' keys
+ * Returns a Service's current address, or else one that no other Service uses. With more than 200 load balancers,
+ * those without a common port share one. `chosen` maps Service keys to assigned addresses that their status may not
+ * show yet.
  */
 export function balancerAddress(
   service: Service,
@@ -61,9 +61,9 @@ export function balancerAddress(
   }
   const addresses = Array.from({ length: lastBalancer - firstBalancer + 1 }, (_, i) => `${net}${firstBalancer + i}`);
   const wanted = portsOf(service);
-  const hasRoom = (address: string): boolean =>
+  const hasFreePorts = (address: string): boolean =>
     !users.get(address)?.some((other) => portsOf(other).some((port) => wanted.includes(port)));
-  const found = addresses.find((address) => !users.has(address)) ?? addresses.find(hasRoom);
+  const found = addresses.find((address) => !users.has(address)) ?? addresses.find(hasFreePorts);
   if (found === undefined) throw new Error('all addresses of this cluster have a load balancer with the same port');
   return found;
 }

@@ -14,7 +14,7 @@ const service = (name: string, ports: ServicePort[], ip?: string): Service => ({
   status: { loadBalancer: ip === undefined ? {} : { ingress: [{ ip }] } },
 });
 
-/** Plays the balancer: `taken` are ports of other programs. */
+/** Fakes the balancer: `taken` are ports of other programs. */
 function fakeBalancer(taken: readonly string[] = []) {
   const open = new Map<string, readonly HostPort[]>();
   const refusals: Error[] = [];
@@ -78,7 +78,7 @@ void t.test('balancerAddress gives each Service its own address, until Services 
   t.end();
 });
 
-void t.test('nodeAddress gives nodes of real containers an address of their own', (t) => {
+void t.test('nodeAddress gives each node with real containers its own address', (t) => {
   const node = (name: string, ip: string) => ({
     metadata: { name },
     status: { addresses: [{ type: 'InternalIP', address: ip }] },

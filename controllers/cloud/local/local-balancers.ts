@@ -19,7 +19,7 @@ export interface PortOpener {
 }
 
 export interface LocalBalancersOptions extends ProviderContext {
-  /** of the cluster's API; each cluster on this machine has another one */
+  /** the port of the cluster's API; each cluster on this machine has a different one */
   readonly apiPort: number;
   /** undefined: the cluster has no real pods. `onLost`: the balancer has ended, and all ports are closed */
   readonly openPorts?: (onLost: () => void) => PortOpener;

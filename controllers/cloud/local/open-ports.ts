@@ -12,7 +12,10 @@ export interface OpenPort {
 /** Ports to try in place of one that cannot be opened: 80 → 8080, 9080, 10080. */
 const highPorts = (port: number): number[] => [8000, 9000, 10_000, 20_000].map((more) => port + more);
 
-/** The next try after `refused`; undefined: no port is left to try. `before`: the last try, or nothing */
+/**
+ * Returns the ports to try next after `refused`, or undefined if none is left. `before` is the previous attempt, if
+ * any.
+ */
 export function nextPorts(
   { spec }: Service,
   address: string,
@@ -32,7 +35,7 @@ export function nextPorts(
   return next.every((open) => open !== undefined) ? next : undefined;
 }
 
-/** Where a port really opens, as its status tells; undefined: nowhere. */
+/** Returns the port that is actually open, according to its status; undefined if none is. */
 export function openAt({ port, error }: PortStatus): number | undefined {
   return error === undefined ? port : movedPortOf(error);
 }

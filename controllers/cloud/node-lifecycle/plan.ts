@@ -7,7 +7,7 @@ export const shutdownTaint = 'node.cloudprovider.kubernetes.io/shutdown';
 const isTainted = ({ spec }: Node): boolean => spec?.taints?.some(({ key }) => key === shutdownTaint) === true;
 
 /**
- * Whether the controller must look at the node. A ready node without the taint needs nothing, because its machine runs.
+ * Whether the controller must check the node. A ready node without the taint needs nothing, because its machine runs.
  */
 export const needsCheck = (node: Node): boolean =>
   (!isReady(node) || isTainted(node)) && !node.spec?.taints?.some(({ key }) => key === uninitializedTaint);

@@ -22,7 +22,7 @@ export function cloudNodeController(
       const metadata = await instances.metadata(node);
       if (metadata === undefined) return undefined;
       const { object, status } = planNode(node, metadata);
-      // the addresses first: without the taint, pods may come and want them
+      // write the addresses first: once the taint is gone, pods may be scheduled and need them
       if (status) await client.patch(name, 'merge', { status }, '', 'status');
       if (object) await client.patch(name, 'merge', object);
       if (object?.spec?.taints) events.event(nodes, node, 'Normal', 'Synced', 'Node synced successfully');

@@ -25,7 +25,7 @@ function isIn(cidrs: readonly string[]): (cidr: string) => boolean {
 /** the only key of the queue, because one call compares all routes */
 const all = 'routes';
 
-/** Keeps one route for each range of a node's pods. */
+/** Keeps one route for each pod CIDR of each node. */
 export function nodeRouteController(
   context: ControllerContext,
   routes: Routes,

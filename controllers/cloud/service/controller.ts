@@ -68,7 +68,7 @@ class ServiceBalancers {
       else await this.#remove(service);
     } catch (error) {
       const text = `Error syncing load balancer: ${messageOf(error)}`;
-      this.#tell(service, 'Warning', 'SyncLoadBalancerFailed', text);
+      this.#recordEvent(service, 'Warning', 'SyncLoadBalancerFailed', text);
       throw error;
     }
   }
@@ -82,29 +82,29 @@ class ServiceBalancers {
       if (known.nodes === now.nodes) return;
       await this.#balancers.update(service, current);
       this.#known.set(key, now);
-      this.#tell(service, 'Normal', 'UpdatedLoadBalancer', 'Updated load balancer with new hosts');
+      this.#recordEvent(service, 'Normal', 'UpdatedLoadBalancer', 'Updated load balancer with new hosts');
       return;
     }
     const isNew = !hasFinalizer(service);
     if (isNew) {
-      this.#tell(service, 'Normal', 'EnsuringLoadBalancer', 'Ensuring load balancer');
+      this.#recordEvent(service, 'Normal', 'EnsuringLoadBalancer', 'Ensuring load balancer');
       // the finalizer comes first, so that no load balancer is left behind
-      const isThere = await this.#changeFinalizers(service, (others) => [...others, balancerFinalizer]);
-      if (!isThere) return;
+      const stillExists = await this.#changeFinalizers(service, (others) => [...others, balancerFinalizer]);
+      if (!stillExists) return;
     }
     const status = await this.#balancers.ensure(service, current);
     const isChanged = await this.#writeStatus(service, status);
     this.#known.set(key, now);
-    if (isNew || isChanged) this.#tell(service, 'Normal', 'EnsuredLoadBalancer', 'Ensured load balancer');
+    if (isNew || isChanged) this.#recordEvent(service, 'Normal', 'EnsuredLoadBalancer', 'Ensured load balancer');
   }
 
   async #remove(service: Service): Promise<void> {
-    this.#tell(service, 'Normal', 'DeletingLoadBalancer', 'Deleting load balancer');
+    this.#recordEvent(service, 'Normal', 'DeletingLoadBalancer', 'Deleting load balancer');
     await this.#balancers.delete(service);
     this.#known.delete(keyOf(service));
     if (!service.metadata?.deletionTimestamp) await this.#writeStatus(service, {});
     await this.#changeFinalizers(service, (others) => others);
-    this.#tell(service, 'Normal', 'DeletedLoadBalancer', 'Deleted load balancer');
+    this.#recordEvent(service, 'Normal', 'DeletedLoadBalancer', 'Deleted load balancer');
   }
 
   /** `change` gets all finalizers but ours. Resolves with false if the Service is gone. */
@@ -136,7 +136,7 @@ class ServiceBalancers {
     return true;
   }
 
-  #tell(service: Service, type: EventType, reason: string, message: string): void {
+  #recordEvent(service: Service, type: EventType, reason: string, message: string): void {
     this.#events.event(services, service, type, reason, message);
   }
 }

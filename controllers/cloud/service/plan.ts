@@ -18,7 +18,8 @@ export const balancerInput = ({ spec, metadata }: Service): string =>
 
 /**
  * Nodes that may get a Service's traffic.
- * Each node answers for itself with `externalTrafficPolicy: Local`, ready or not.
+ * With `externalTrafficPolicy: Local`, this includes nodes that are not ready, because each node reports its own
+ * health.
  */
 export const nodesFor = ({ spec }: Service, nodes: readonly Node[]): Node[] =>
   nodes.filter(

@@ -29,7 +29,7 @@ void t.test('volumes are attached to their pods’ nodes, unless the driver need
   await eventually('one is there', () => attachments().length > 0);
   t.match(attachments(), [
     {
-      // sha256 of volume, driver and node, one behind the other
+      // sha256 of volume, driver and node, concatenated
       metadata: { name: /^csi-[0-9a-f]{64}$/ },
       spec: { attacher: 'disks', nodeName: 'n1', source: { persistentVolumeName: 'pv-disks' } },
     },

@@ -36,7 +36,7 @@ const attachmentFor = (source: CSIPersistentVolumeSource, volume: string, nodeNa
 
 /**
  * The wanted attachments by name, one for each volume of a pod on a node. A pod disappears only after its node has
- * unmounted its volumes. It may end before that, so then the node's status decides.
+ * unmounted its volumes. It may finish earlier; in that case the node's `volumesInUse` decides.
  */
 function wantedAttachments(input: AttachmentInput): Map<string, VolumeAttachment> {
   const wanted = new Map<string, VolumeAttachment>();

@@ -4,7 +4,9 @@ import { signingToken } from '../bootstrap-token.ts';
 const signaturePrefix = 'jws-kubeconfig-';
 const contentKey = 'kubeconfig';
 
-/** Returns a detached signature of a string by a token: the header and the signature, without the content. */
+/**
+ * Signs a string with a token, and returns the detached signature: the header and the signature, without the content.
+ */
 export type SignText = (text: string, tokenId: string, tokenSecret: string) => Promise<string>;
 
 /** Returns the map with the signatures of exactly the tokens that may sign; undefined if it needs no change. */

@@ -57,9 +57,9 @@ class Schedules {
     await Promise.all(surplus.map(({ metadata }) => this.#delete(cronJob, metadata ?? {})));
     const gone = await this.#goneOf(cronJob, owned);
     const { status: observed, notes } = observedStatus(cronJob, owned, (uid) => gone.has(uid));
-    this.#tell(cronJob, notes);
+    this.#recordEvents(cronJob, notes);
     const plan = planStart(cronJob, observed, this.#clock.nowMs(), this.#zone);
-    this.#tell(cronJob, plan.notes);
+    this.#recordEvents(cronJob, plan.notes);
     let status = observed;
     try {
       if (plan.dueMs !== undefined) status = await this.#startJob(cronJob, observed, plan.dueMs);
@@ -104,14 +104,14 @@ class Schedules {
   async #createJob(cronJob: CronJob, wanted: Job): Promise<Job | undefined> {
     try {
       const job = await this.#jobClient.create(wanted);
-      this.#tell(cronJob, [
+      this.#recordEvents(cronJob, [
         { type: 'Normal', reason: 'SuccessfulCreate', message: `Created job ${job.metadata?.name ?? ''}` },
       ]);
       return job;
     } catch (error) {
       if (!isAlreadyExists(error)) {
         const message = `Error creating job: ${messageOf(error)}`;
-        this.#tell(cronJob, [{ type: 'Warning', reason: 'FailedCreate', message }]);
+        this.#recordEvents(cronJob, [{ type: 'Warning', reason: 'FailedCreate', message }]);
         throw error;
       }
       // We may have created it before a restart, or for an earlier time in the same minute.
@@ -123,15 +123,17 @@ class Schedules {
   async #delete(cronJob: CronJob, { name = '', namespace, uid }: ObjectReference): Promise<void> {
     try {
       await this.#jobClient.delete(name, namespace, { propagationPolicy: 'Background', preconditions: { uid } });
-      this.#tell(cronJob, [{ type: 'Normal', reason: 'SuccessfulDelete', message: `Deleted job ${name}` }]);
+      this.#recordEvents(cronJob, [{ type: 'Normal', reason: 'SuccessfulDelete', message: `Deleted job ${name}` }]);
     } catch (error) {
       if (isNotFound(error)) return;
-      this.#tell(cronJob, [{ type: 'Warning', reason: 'FailedDelete', message: `Deleted job: ${messageOf(error)}` }]);
+      this.#recordEvents(cronJob, [
+        { type: 'Warning', reason: 'FailedDelete', message: `Deleted job: ${messageOf(error)}` },
+      ]);
       throw error;
     }
   }
 
-  #tell(cronJob: CronJob, notes: readonly Note[]): void {
+  #recordEvents(cronJob: CronJob, notes: readonly Note[]): void {
     for (const { type, reason, message } of notes) this.#recorder.event(cronJobs, cronJob, type, reason, message);
   }
 }

@@ -7,7 +7,7 @@ import type { CronJob, CronJobStatus, Job } from '../../../api/types/batch-v1.ts
 import { cronJobs } from '../../../client/resources.ts';
 import { controllerRef } from '../claim.ts';
 
-/** After more missed times, a warning suggests to check the clock. */
+/** Beyond this many missed start times, a warning suggests checking the clock. */
 const missedTimesMax = 100;
 /** we check this long after a due time, in case the clock was set back slightly */
 const clockSkewMs = 100;
@@ -38,7 +38,7 @@ export function surplusHistory({ spec }: CronJob, jobs: readonly Job[]): Job[] {
   return [...surplus('Complete', spec?.successfulJobsHistoryLimit), ...surplus('Failed', spec?.failedJobsHistoryLimit)];
 }
 
-/** Computes the status from the Jobs. `isGone` tells if an active Job that is missing there was deleted. */
+/** Computes the status from the Jobs. `isGone` tells if an active Job that is missing from `jobs` was deleted. */
 export function observedStatus(
   cronJob: CronJob,
   jobs: readonly Job[],

@@ -9,7 +9,7 @@ const waitingMs = 24 * hourMs;
 const isOlder = (time: string | undefined, ageMs: number, nowMs: number): boolean =>
   time !== undefined && nowMs - Date.parse(time) > ageMs;
 
-/** True if the request can be deleted. `expiryMs` is the end of its certificate; undefined if unknown. */
+/** True if the request can be deleted. `expiryMs` is when its certificate expires; undefined if unknown. */
 export function isOutdated(request: CertificateSigningRequest, expiryMs: number | undefined, nowMs: number): boolean {
   const { conditions = [], certificate } = request.status ?? {};
   if (conditions.length === 0) return isOlder(request.metadata?.creationTimestamp, waitingMs, nowMs);

@@ -3,7 +3,7 @@ import { certificateSigningRequests } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { idleController } from '../idle-controller.ts';
 import { reconciler } from '../reconciler.ts';
-import { certificateSeconds, isToSign, signerProblem, withFailure } from './plan.ts';
+import { certificateSeconds, needsSigning, signerProblem, withFailure } from './plan.ts';
 
 /** Signs approved requests for this cluster's own signers: client, kubelet and legacy certificates. */
 export function csrSigningController(context: ControllerContext): Controller {
@@ -14,7 +14,7 @@ export function csrSigningController(context: ControllerContext): Controller {
     name: 'certificatesigningrequest-signing',
     workers: 5,
     for: certificateSigningRequests,
-    only: isToSign,
+    only: needsSigning,
     async reconcile(asked) {
       const { signerName, expirationSeconds, usages = [], request } = asked.spec;
       // loaded on demand, because the modules are large

@@ -3,7 +3,7 @@ import type { CertificateSigningRequest } from '../../../api/types/certificates-
 import type { RequestedCertificate } from '../certificate-request.ts';
 import { recognitionsOf } from '../csr-approving/plan.ts';
 import { isOutdated } from '../csr-cleaner/plan.ts';
-import { certificateSeconds, isToSign, signerProblem, signers } from './plan.ts';
+import { certificateSeconds, needsSigning, signerProblem, signers } from './plan.ts';
 
 const asked = (more: Partial<RequestedCertificate> = {}): RequestedCertificate => ({
   commonName: 'system:node:n',
@@ -77,17 +77,17 @@ const request = (conditions: object[], more: object = {}, spec: object = {}) =>
   }) as CertificateSigningRequest;
 const approved = { type: 'Approved', status: 'True', lastUpdateTime: '1970-01-01T00:00:00Z' };
 
-void t.test('isToSign is true for approved requests of our signers without a certificate', (t) => {
-  t.ok(isToSign(request([approved])));
-  t.notOk(isToSign(request([])));
-  t.notOk(isToSign(request([approved, { type: 'Denied', status: 'True' }])));
-  t.notOk(isToSign(request([approved, { type: 'Failed', status: 'True' }])));
-  t.notOk(isToSign(request([approved], { certificate: 'x' })));
-  t.notOk(isToSign(request([approved], {}, { signerName: 'example.com/s' })));
+void t.test('needsSigning is true for approved requests of our signers without a certificate', (t) => {
+  t.ok(needsSigning(request([approved])));
+  t.notOk(needsSigning(request([])));
+  t.notOk(needsSigning(request([approved, { type: 'Denied', status: 'True' }])));
+  t.notOk(needsSigning(request([approved, { type: 'Failed', status: 'True' }])));
+  t.notOk(needsSigning(request([approved], { certificate: 'x' })));
+  t.notOk(needsSigning(request([approved], {}, { signerName: 'example.com/s' })));
   t.end();
 });
 
-void t.test('certificateSeconds is at least ten minutes, and at most the authority’s remaining life', (t) => {
+void t.test('certificateSeconds is at least ten minutes, and at most the configured maximum', (t) => {
   t.equal(certificateSeconds(undefined, 1000), 1000);
   t.equal(certificateSeconds(5, 1000), 600);
   t.equal(certificateSeconds(700, 1000), 700);

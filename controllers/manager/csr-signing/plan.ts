@@ -25,7 +25,7 @@ const isFailed = ({ status }: CertificateSigningRequest): boolean =>
   status?.conditions?.some(({ type, status: value }) => type === 'Failed' && value === 'True') ?? false;
 
 /** True if the request is approved, for one of our signers, and neither signed nor failed. */
-export const isToSign = (request: CertificateSigningRequest): boolean =>
+export const needsSigning = (request: CertificateSigningRequest): boolean =>
   isApproved(request) &&
   !isFailed(request) &&
   !request.status?.certificate &&
@@ -46,7 +46,7 @@ const usageProblem = (usages: readonly string[], auth: 'client auth' | 'server a
 const isNodesOnly = ({ organizations }: RequestedCertificate): boolean =>
   organizations.length === 1 && organizations[0] === nodeGroup;
 
-/** Returns the reason why this is no valid request for a kubelet's client certificate; '' if it is. */
+/** Returns the reason why this is not a valid request for a kubelet's client certificate; '' if it is. */
 export function kubeletClientProblem(asked: RequestedCertificate, usages: readonly string[]): string {
   if (!isNodesOnly(asked)) return 'subject organization is not system:nodes';
   if (asked.dnsNames.length > 0) return 'DNS subjectAltNames are not allowed';
@@ -88,10 +88,10 @@ export function signerProblem(signerName: string, asked: RequestedCertificate, u
   }
 }
 
-/** The certificate's lifetime: the requested one, but at least ten minutes and at most `most`. */
-export function certificateSeconds(asked: number | undefined, most: number): number {
-  if (asked === undefined) return most;
-  return Math.min(Math.max(asked, secondsMin), most);
+/** The certificate's lifetime: the requested one, but at least ten minutes and at most `maxSeconds`. */
+export function certificateSeconds(asked: number | undefined, maxSeconds: number): number {
+  if (asked === undefined) return maxSeconds;
+  return Math.min(Math.max(asked, secondsMin), maxSeconds);
 }
 
 /** Returns the request with a condition that explains the failure. */

@@ -4,7 +4,7 @@ import { createPrivateKey, randomBytes, webcrypto } from 'node:crypto';
 
 x509.cryptoProvider.set(webcrypto as unknown as Parameters<typeof x509.cryptoProvider.set>[0]);
 
-/** The certificate and key of the signing authority, as PEM. */
+/** The certificate and key of the signing CA, as PEM. */
 export interface SigningAuthority {
   readonly cert: string;
   readonly key: string;
@@ -19,7 +19,7 @@ export interface SigningOrder {
 
 /** certificates start this much earlier, because clocks differ */
 const backdateMs = 5 * 60_000;
-/** shorter certificates do not lose the backdated five minutes at their end */
+/** for lifetimes below this, the five backdated minutes are not subtracted from the expiry */
 const shortMs = 8 * 3_600_000;
 const san = '2.5.29.17';
 

@@ -11,7 +11,7 @@ void t.test('a DaemonSet has a pod on every node, including new ones, and rolls 
   for (const name of ['n1', 'n2']) create(nodes, { metadata: { name } });
   const selector = { matchLabels: { app: 'web' } };
   create(daemonSets, { metadata: { name: 'agent' }, spec: { selector, template: template('web:1') } });
-  /** plays scheduler and kubelets */
+  /** fakes the scheduler and the kubelets */
   const runPods = (): void => {
     for (const pod of list(pods)) {
       if (pod.spec?.nodeName) continue;

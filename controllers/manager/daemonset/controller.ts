@@ -118,7 +118,7 @@ class Daemons {
     return waits.length === 0 ? undefined : Math.min(...waits);
   }
 
-  /** Returns the remaining delay before an ended pod is replaced. After 0, the next delay is longer. */
+  /** Returns the remaining delay before a finished pod is replaced. Each time it returns 0, the next delay grows. */
   #untilRetryMs(set: DaemonSet, pod: Pod, nowMs: number): number {
     const node = nodeOf(pod) ?? '';
     const retries = this.#retries.get(keyOf(set)) ?? new Map<string, Retry>();

@@ -1,4 +1,4 @@
-import { nodeSuitsPod } from '../../../api/pods/node-selection.ts';
+import { nodeMatchesPod } from '../../../api/pods/node-selection.ts';
 import { untoleratedTaint } from '../../../api/pods/tolerations.ts';
 import type { DaemonSet } from '../../../api/types/apps-v1.ts';
 import type { Node, Pod, Toleration } from '../../../api/types/core-v1.ts';
@@ -68,10 +68,10 @@ export function suitability(set: DaemonSet): (node: Node) => { mayRun: boolean; 
   const tolerations = daemonTolerations(set);
   const pod: Pod = { spec: { ...template, containers: [] } };
   return (node) => {
-    const isMeant = !template?.nodeName || template.nodeName === node.metadata?.name;
-    if (!isMeant || !nodeSuitsPod(node, pod)) return { mayRun: false, mayStay: false };
-    const keepsOut = untoleratedTaint(node.spec?.taints, tolerations, ['NoSchedule', 'NoExecute']);
-    const sendsAway = untoleratedTaint(node.spec?.taints, tolerations, ['NoExecute']);
-    return { mayRun: !keepsOut, mayStay: !sendsAway };
+    const matchesNodeName = !template?.nodeName || template.nodeName === node.metadata?.name;
+    if (!matchesNodeName || !nodeMatchesPod(node, pod)) return { mayRun: false, mayStay: false };
+    const blockingTaint = untoleratedTaint(node.spec?.taints, tolerations, ['NoSchedule', 'NoExecute']);
+    const evictingTaint = untoleratedTaint(node.spec?.taints, tolerations, ['NoExecute']);
+    return { mayRun: !blockingTaint, mayStay: !evictingTaint };
   };
 }

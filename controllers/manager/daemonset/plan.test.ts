@@ -13,7 +13,7 @@ const node = (name: string, taints: Taint[] = [], labels: Record<string, string>
 });
 const three = [node('a'), node('b'), node('c')];
 
-/** `a` on node a, up and new; `ao` old, `ax` not ready, `ad` on its way out, `af` failed, `ap` not scheduled yet */
+/** `a` on node a, up and new; `ao` old, `ax` not ready, `ad` terminating, `af` failed, `ap` not scheduled yet */
 const podOf = (text: string, i: number): Pod => ({
   metadata: {
     name: text,

@@ -37,7 +37,7 @@ export interface DaemonPlan {
 
 const createdAt = (pod: Pod): string => `${pod.metadata?.creationTimestamp ?? ''} ${pod.metadata?.name ?? ''}`;
 
-function placesOf({ set, pods, nodes, hash }: DaemonView): Place[] {
+function podsByNode({ set, pods, nodes, hash }: DaemonView): Place[] {
   const suits = suitability(set);
   const oldestFirst = [...pods].sort((a, b) => (createdAt(a) < createdAt(b) ? -1 : 1));
   const byNode = grouped(oldestFirst, nodeOf);
@@ -75,15 +75,15 @@ function limitsOf({ set }: DaemonView, desired: number): { maxSurge: number; max
 /** Plans one pod per node. A surging update keeps the old pod until the new one is available. */
 export function planDaemons(view: DaemonView): DaemonPlan {
   if (view.set.metadata?.deletionTimestamp) return { create: [], delete: [] };
-  const places = placesOf(view);
-  const desired = places.filter(({ mayRun }) => mayRun).length;
+  const perNode = podsByNode(view);
+  const desired = perNode.filter(({ mayRun }) => mayRun).length;
   const limits = limitsOf(view, desired);
-  const doomed = places.flatMap((place) => doomedAt(view, place, limits.maxSurge > 0));
-  const empty = places.filter(({ mayRun, pods, old, current }) =>
+  const doomed = perNode.flatMap((nodePods) => doomedAt(view, nodePods, limits.maxSurge > 0));
+  const empty = perNode.filter(({ mayRun, pods, old, current }) =>
     limits.maxSurge > 0 ? mayRun && old.length + current.length === 0 : mayRun && pods.length === 0,
   );
   const isRolling = view.set.spec?.updateStrategy?.type !== 'OnDelete';
-  const settled = places.filter(({ mayStay, pods }) => mayStay && pods.length > 0);
+  const settled = perNode.filter(({ mayStay, pods }) => mayStay && pods.length > 0);
   const update = !isRolling
     ? { create: [], delete: [] }
     : limits.maxSurge > 0
@@ -95,7 +95,7 @@ export function planDaemons(view: DaemonView): DaemonPlan {
   };
 }
 
-/** Returns pods that must go regardless of the strategy. */
+/** Returns pods that must be deleted regardless of the strategy. */
 function doomedAt(view: DaemonView, { mayRun, mayStay, pods, old, current }: Place, isSurging: boolean): Pod[] {
   const live = [...old, ...current];
   if (!mayStay) return live;
@@ -113,45 +113,50 @@ function doomedAt(view: DaemonView, { mayRun, mayStay, pods, old, current }: Pla
 }
 
 /** Replaces unavailable old pods at once, and available ones within `maxUnavailable`. */
-function planReplacement(view: DaemonView, places: readonly Place[], mayMiss: number): DaemonPlan {
+function planReplacement(view: DaemonView, perNode: readonly Place[], mayMiss: number): DaemonPlan {
   const isUp = isUpIn(view);
-  const down = places.filter(({ mayRun, old, current }) => mayRun && ![...old, ...current].some(isUp));
-  const outdated = places.flatMap(({ old, current }) => (current.length === 0 ? old.slice(0, 1) : []));
-  const well = outdated.filter(isUp).slice(0, Math.max(0, mayMiss - down.length));
-  return { create: [], delete: [...outdated.filter((pod) => !isUp(pod)), ...well] };
+  const down = perNode.filter(({ mayRun, old, current }) => mayRun && ![...old, ...current].some(isUp));
+  const outdated = perNode.flatMap(({ old, current }) => (current.length === 0 ? old.slice(0, 1) : []));
+  const available = outdated.filter(isUp).slice(0, Math.max(0, mayMiss - down.length));
+  return { create: [], delete: [...outdated.filter((pod) => !isUp(pod)), ...available] };
 }
 
 /**
- * Creates a new pod beside each old one. On nodes that no longer accept new pods, the old pod goes when enough others
- * are available: the number of available pods never falls below the number of nodes that need one.
+ * Creates a new pod beside each old one. On nodes that no longer accept new pods, the old pod is deleted when enough
+ * others are available: the number of available pods never falls below the number of nodes that need one.
  */
-function planSurge(view: DaemonView, places: readonly Place[], maxSurge: number, desired: number): DaemonPlan {
+function planSurge(view: DaemonView, perNode: readonly Place[], maxSurge: number, desired: number): DaemonPlan {
   const isUp = isUpIn(view);
-  const outdated = places.filter(({ old, current, mayRun }) => mayRun && old.length > 0 && current.length === 0);
-  const surging = places.filter(
+  const outdated = perNode.filter(({ old, current, mayRun }) => mayRun && old.length > 0 && current.length === 0);
+  const surging = perNode.filter(
     ({ mayRun, old, current }) => mayRun && old.length > 0 && current.length > 0 && !current.some(isUp),
   );
   const down = outdated.filter(({ old }) => !isUp(old[0]));
-  const well = outdated.filter(({ old }) => isUp(old[0])).slice(0, Math.max(0, maxSurge - surging.length));
-  const replaced = places.filter(({ current }) => current.some(isUp)).flatMap(({ old }) => old);
-  const unmeant = places.filter(({ mayRun, current }) => !mayRun && !current.some(isUp)).flatMap(({ old }) => old);
-  const spare = places.filter(({ old, current }) => [...old, ...current].some(isUp)).length - desired;
-  const unneeded = [...unmeant.filter((pod) => !isUp(pod)), ...unmeant.filter(isUp).slice(0, Math.max(0, spare))];
-  return { create: [...down, ...well].map(({ node }) => node), delete: [...replaced, ...unneeded] };
+  const available = outdated.filter(({ old }) => isUp(old[0])).slice(0, Math.max(0, maxSurge - surging.length));
+  const replaced = perNode.filter(({ current }) => current.some(isUp)).flatMap(({ old }) => old);
+  const misscheduled = perNode
+    .filter(({ mayRun, current }) => !mayRun && !current.some(isUp))
+    .flatMap(({ old }) => old);
+  const spare = perNode.filter(({ old, current }) => [...old, ...current].some(isUp)).length - desired;
+  const unneeded = [
+    ...misscheduled.filter((pod) => !isUp(pod)),
+    ...misscheduled.filter(isUp).slice(0, Math.max(0, spare)),
+  ];
+  return { create: [...down, ...available].map(({ node }) => node), delete: [...replaced, ...unneeded] };
 }
 
 export function daemonSetStatus(view: DaemonView, collisionCount: number): DaemonSetStatus {
-  const places = placesOf(view);
-  const wanted = places.filter(({ mayRun }) => mayRun);
-  const held = wanted.filter(({ pods }) => pods.length > 0);
-  const count = (holds: (pod: Pod) => boolean): number => held.filter(({ pods }) => pods.some(holds)).length;
+  const perNode = podsByNode(view);
+  const wanted = perNode.filter(({ mayRun }) => mayRun);
+  const scheduled = wanted.filter(({ pods }) => pods.length > 0);
+  const count = (holds: (pod: Pod) => boolean): number => scheduled.filter(({ pods }) => pods.some(holds)).length;
   const numberAvailable = count(isUpIn(view));
   return {
     desiredNumberScheduled: wanted.length,
-    currentNumberScheduled: held.length,
-    numberMisscheduled: places.filter(({ mayRun, pods }) => !mayRun && pods.length > 0).length,
+    currentNumberScheduled: scheduled.length,
+    numberMisscheduled: perNode.filter(({ mayRun, pods }) => !mayRun && pods.length > 0).length,
     numberReady: count(isPodReady),
-    updatedNumberScheduled: held.filter(({ old, current }) => old.length === 0 && current.length > 0).length,
+    updatedNumberScheduled: scheduled.filter(({ old, current }) => old.length === 0 && current.length > 0).length,
     numberAvailable,
     numberUnavailable: wanted.length - numberAvailable,
     observedGeneration: view.set.metadata?.generation,

@@ -11,7 +11,7 @@ const nodeNames = ['a', 'b', 'c', 'd', 'e'];
 const effects = [undefined, undefined, undefined, 'NoSchedule', 'NoExecute'];
 const serves = (pod: Pod): boolean => isPodActive(pod) && isPodReady(pod);
 
-/** A DaemonSet whose user, nodes and pods do what they like. */
+/** A DaemonSet whose user, nodes and pods behave randomly. */
 class Simulation {
   readonly log: string[] = [];
   readonly #random: Random;
@@ -49,7 +49,7 @@ class Simulation {
     this.log.push(`taint ${name} ${effect ?? 'no more'}`);
   }
 
-  /** Nodes that are to have a pod, and how many of them have one that serves. */
+  /** Counts the nodes that should have a pod, and how many of them have a serving pod. */
   #count(): { desired: number; served: number; serving: number } {
     const suits = suitability(this.#set);
     const meant = this.#nodes.filter((node) => suits(node).mayRun).map(({ metadata }) => metadata?.name);
@@ -57,7 +57,7 @@ class Simulation {
     return { desired: meant.length, served: meant.filter((name) => served.has(name)).length, serving: served.size };
   }
 
-  /** One sync of the controller; why it broke a promise, if so. */
+  /** Runs one sync of the controller. Returns the guarantee that it violated, if any. */
   sync(): string | undefined {
     const before = this.#count();
     const plan = planDaemons({ set: this.#set, pods: this.#pods, nodes: this.#nodes, hash: this.#hash, nowMs: 0 });
@@ -95,7 +95,10 @@ class Simulation {
     this.log.push(`create ${name}`);
   }
 
-  /** Scheduler and kubelets: pods are bound where they are let in, start, and go when they are deleted. */
+  /**
+   * Fakes the scheduler and the kubelets: pods are bound to nodes that admit them, start, and disappear when they are
+   * deleted.
+   */
   live(mayBreak: boolean): void {
     const suits = suitability(this.#set);
     const chance = (): boolean => !mayBreak || this.#random.below(3) === 0;
@@ -118,7 +121,7 @@ class Simulation {
     );
   }
 
-  /** Every node that is to have a pod has a new one, and there are no others but those that may stay. */
+  /** True if every node that should have a pod has an updated one, and all other pods are allowed to stay. */
   get isRolledOut(): boolean {
     const { desired, served } = this.#count();
     const isNew = (pod: Pod): boolean => pod.metadata?.labels?.['controller-revision-hash'] === this.#hash;
@@ -149,7 +152,7 @@ function faultOf(seed: number): string | undefined {
   return simulation.isRolledOut ? undefined : explain('the update does not come to its end');
 }
 
-void t.test('a DaemonSet keeps its promises in random histories, and finally rolls out', (t) => {
+void t.test('a DaemonSet keeps its guarantees in random histories, and finally rolls out', (t) => {
   const seeds = Array.from({ length: 300 }, (_, i) => i + 1);
   t.equal(
     seeds.map(faultOf).find((fault) => fault !== undefined),

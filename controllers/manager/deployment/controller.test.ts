@@ -64,7 +64,7 @@ void t.test('a stuck rollout exceeds its deadline, and can recover', async (test
   await eventually('complete', () => condition('Progressing')?.reason === 'NewReplicaSetAvailable');
 });
 
-void t.test("a name that another template's ReplicaSet has is avoided", async (test) => {
+void t.test('a name collision with another template’s ReplicaSet is resolved', async (test) => {
   const { store, create, deployment, available, list } = await start(test);
   const taken = newReplicaSet(web(1), 1n).metadata?.name ?? '';
   create(replicaSets, {

@@ -28,7 +28,7 @@ import { sameTemplate } from './template-hash.ts';
 
 const matcherOf = ({ spec }: Deployment): LabelMatcher => matcherOfSelector(spec?.selector);
 
-/** Rolls out the pods of Deployments by ReplicaSets, one for each template. */
+/** Rolls out the pods of Deployments through ReplicaSets, one for each template. */
 export function deploymentController(context: ControllerContext): Controller {
   const rollouts = new Rollouts(context);
   return reconciler(context, {

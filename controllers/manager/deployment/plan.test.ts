@@ -182,7 +182,7 @@ void t.test('planScale', (test) => {
   test.end();
 });
 
-void t.test('planCleanup keeps the history limit and never takes a set with pods', (test) => {
+void t.test('planCleanup keeps the history limit and never deletes a set with pods', (test) => {
   const old = [
     set('a', 0, { revision: 3 }),
     set('b', 0, { revision: 1 }),

@@ -34,11 +34,11 @@ const minAvailableOf = (deployment: Deployment): number =>
 export function newSetReplicas(deployment: Deployment, newReplicas: number, all: readonly ReplicaSet[]): number {
   const wanted = wantedReplicas(deployment);
   if (!isRollingUpdate(deployment)) return wanted;
-  const room = wanted + fenceposts(deployment).maxSurge - sum(all, replicasOf);
-  return room <= 0 ? newReplicas : newReplicas + Math.min(room, wanted - newReplicas);
+  const headroom = wanted + fenceposts(deployment).maxSurge - sum(all, replicasOf);
+  return headroom <= 0 ? newReplicas : newReplicas + Math.min(headroom, wanted - newReplicas);
 }
 
-/** Grows or shrinks the new ReplicaSet; undefined if its size is right or there is no room. */
+/** Grows or shrinks the new ReplicaSet; undefined if its size is right or maxSurge allows no more pods. */
 export function planNewSet(deployment: Deployment, newSet: ReplicaSet, old: readonly ReplicaSet[]): Resize | undefined {
   const wanted = wantedReplicas(deployment);
   const current = replicasOf(newSet);

@@ -19,7 +19,7 @@ interface Model {
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, n) => total + n, 0);
 
 /**
- * A Deployment whose ReplicaSets follow late, whose pods break by chance, and whose user changes everything at any
+ * A Deployment whose ReplicaSets lag behind, whose pods fail at random, and whose user changes everything at any
  * time.
  */
 class Simulation {
@@ -39,7 +39,7 @@ class Simulation {
     return this.models.find(({ set }) => set.metadata?.name === this.#version.name);
   }
 
-  /** Pods that serve, and will once the ReplicaSets have followed. */
+  /** The number of pods that serve now, and will still serve once the ReplicaSets have caught up. */
   get #kept(): number {
     return sum(this.models.map(({ set, serving }) => Math.min(serving, replicasOf(set))));
   }
@@ -84,7 +84,7 @@ class Simulation {
     this.log.push(`back to ${this.#version.name}`);
   }
 
-  /** One sync of the Deployment controller; why it broke a promise, if so. */
+  /** Runs one sync of the Deployment controller. Returns the guarantee that it violated, if any. */
   sync(): string | undefined {
     const kept = this.#kept;
     const size = this.#size;
@@ -142,7 +142,7 @@ class Simulation {
     }
   }
 
-  /** Pods start to serve or break, and the ReplicaSet controller follows the set's size: broken ones go first. */
+  /** Pods start to serve or break, and the ReplicaSet controller applies the set's size, deleting broken pods first. */
   follow(model: Model, mayBreak: boolean): void {
     const { set, isBad } = model;
     const starting = isBad ? 0 : mayBreak ? this.#random.below(model.broken + 1) : model.broken;
@@ -159,7 +159,7 @@ class Simulation {
   }
 }
 
-/** Why a promise was broken in the run of this seed. */
+/** Returns the guarantee that the run with this seed violated, if any. */
 function faultOf(seed: number): string | undefined {
   const random = seededRandom(seed);
   const simulation = new Simulation(random);
@@ -189,7 +189,7 @@ function faultOf(seed: number): string | undefined {
   return simulation.isRolledOut ? undefined : explain('a good version is not rolled out in the end');
 }
 
-void t.test('a Deployment keeps its promises in random histories, and finally rolls out a good version', (t) => {
+void t.test('a Deployment keeps its guarantees in random histories, and finally rolls out a good version', (t) => {
   const seeds = Array.from({ length: 1500 }, (_, i) => i + 1);
   t.equal(
     seeds.map(faultOf).find((fault) => fault !== undefined),

@@ -36,7 +36,7 @@ type NewCondition = Pick<DeploymentCondition, 'status' | 'reason' | 'message'> &
 
 /**
  * Sets a condition. If status and reason are the same, nothing changes.
- * If only the status is, its transition time stays.
+ * If only the status is the same, its transition time stays.
  */
 export function setCondition(
   conditions: readonly DeploymentCondition[],
@@ -153,7 +153,7 @@ export function rolloutStatus(
   });
   if (!hasProgressDeadline(deployment)) conditions = without(conditions, 'Progressing');
   else if (!(status.replicas === status.updatedReplicas && current?.reason === reasons.available)) {
-    // Scaling a complete Deployment is no rollout, so its condition stays.
+    // Scaling a complete Deployment is not a rollout, so its condition stays.
     if (isComplete(deployment, status)) {
       conditions = setCondition(conditions, progress('True', reasons.available, 'has successfully progressed.'), now);
     } else if (isProgressing(deployment.status ?? {}, status)) {

@@ -78,7 +78,7 @@ class DeviceTaintEvictor {
   readonly #podClient: ResourceClient<Pod>;
   readonly #ruleClient: ResourceClient<DeviceTaintRule>;
   readonly #reportLater: (rule: string) => void;
-  /** the uids of pods whose time to leave has not come */
+  /** the uids of pods whose eviction is not due yet */
   readonly #waiting = new Set<string>();
   /** by the uid of a rule, the number of pods that it has evicted */
   readonly #evicted = new Map<string, number>();
@@ -150,7 +150,7 @@ class DeviceTaintEvictor {
     for (const rule of rules) this.#evicted.set(rule, (this.#evicted.get(rule) ?? 0) + 1);
   }
 
-  /** More pods may follow, so the status of the rules is not written for each. */
+  /** More pods may follow, so the rules' status is written later, not once per pod. */
   #reportEviction({ rules }: Eviction): void {
     for (const rule of this.rules.lister.list())
       if (rules.has(rule.metadata?.uid ?? '')) this.#reportLater(keyOf(rule));

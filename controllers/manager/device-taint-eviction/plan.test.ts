@@ -73,7 +73,7 @@ void t.test('evictionOf', (t) => {
   t.end();
 });
 
-void t.test('ruleStatus tells how far the eviction is, and what a rule without an effect would do', (t) => {
+void t.test('ruleStatus reports the eviction’s progress, and what a rule without an effect would do', (t) => {
   const now = '2026-01-02T00:00:00Z';
   const conditionOf = (rule: DeviceTaintRule, claim: ResourceClaim, evictedPods = 0) =>
     ruleStatus(rule, viewOf([sliceOf([])], claim, [rule], evictedPods), now)?.conditions?.[0];

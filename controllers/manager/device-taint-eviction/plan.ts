@@ -43,7 +43,7 @@ export function selects({ spec }: DeviceTaintRule, { driver, pool, device }: Nam
 
 /**
  * Returns the devices of a pool.
- * A driver that changes a pool publishes new slices first; the highest generation counts.
+ * A driver that changes a pool publishes new slices first; the highest generation wins.
  */
 export function devicesOf(slices: readonly ResourceSlice[]): Device[] {
   const generation = Math.max(...slices.map(({ spec }) => spec.pool.generation));
@@ -56,7 +56,7 @@ const tolerates = (toleration: DeviceToleration, taint: DeviceTaint): boolean =>
   (toleration.operator === 'Exists' || (toleration.value ?? '') === (taint.value ?? ''));
 
 /**
- * Returns the time at which pods must stop to use a device because of a taint; undefined if the pod tolerates it
+ * Returns the time at which pods must stop using a device because of a taint; undefined if the pod tolerates it
  * forever.
  */
 function dueMsOf(
@@ -72,7 +72,7 @@ function dueMsOf(
   return isForever ? undefined : addedMs + Math.max(0, seconds) * 1000;
 }
 
-/** Merges the taints of all devices that a claim has got. */
+/** Merges the taints of all devices allocated to a claim. */
 function evictionOfClaim({ status }: ResourceClaim, view: DeviceView): Eviction | undefined {
   const rules = new Set<string>();
   let dueMs = Infinity;

@@ -12,7 +12,7 @@ export interface RuleView extends DeviceView {
   readonly pods: readonly Pod[];
   readonly claims: readonly ResourceClaim[];
   readonly slices: readonly ResourceSlice[];
-  /** since this controller runs */
+  /** the number of pods evicted since this controller started */
   readonly evictedPods: number;
 }
 
@@ -55,7 +55,7 @@ function stateOf(rule: DeviceTaintRule, view: RuleView): Pick<Condition, 'status
   return { status: 'True', reason: 'PodsPendingEviction', message };
 }
 
-/** Returns the status that tells how far the eviction by a rule is; undefined if it says so already. */
+/** Returns a rule's status with the progress of its eviction; undefined if the status is already up to date. */
 export function ruleStatus(rule: DeviceTaintRule, view: RuleView, now: string): DeviceTaintRule['status'] | undefined {
   const { status, reason, message } = stateOf(rule, view);
   const evicted = `${counted(view.evictedPods, 'pod', 'pods')} evicted since starting the controller.`;

@@ -17,7 +17,7 @@ export interface OwnerScale {
   readonly replicas: number;
 }
 
-/** Finds out how many pods the owners of pods want. Owners can be of any kind that has a scale, also custom ones. */
+/** Finds the desired replica counts of pods' owners. Owners can be of any kind that has a scale, also custom ones. */
 export class OwnerScales {
   readonly #client: ControllerContext['client'];
   readonly #served: ServedKinds;

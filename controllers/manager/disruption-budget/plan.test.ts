@@ -5,7 +5,7 @@ import { failedStatus, planBudget } from './plan.ts';
 import type { BudgetView } from './plan.ts';
 
 const now = '2026-01-02T00:00:00Z';
-/** `a` ready, `bx` not, `cd` on its way out, `du` without a controller */
+/** `a` ready, `bx` not ready, `cd` terminating, `du` without a controller */
 const podOf = (text: string): Pod => ({
   metadata: {
     name: text,

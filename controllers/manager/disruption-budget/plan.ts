@@ -7,7 +7,7 @@ import { resolveIntOrPercent } from '../deployment/fenceposts.ts';
 import { isPodReady } from '../pod-state.ts';
 import type { OwnerScale } from './owner-scales.ts';
 
-/** A granted eviction counts for this long, unless we see the pod leave earlier. */
+/** A granted eviction expires after this time, unless we see the pod's deletion earlier. */
 const evictionMs = 2 * 60_000;
 const disruptionAllowed = 'DisruptionAllowed';
 
@@ -15,7 +15,7 @@ export interface BudgetView {
   readonly budget: PodDisruptionBudget;
   /** the selected pods */
   readonly pods: readonly Pod[];
-  /** the wanted numbers of pods, by the uid of the pods' owner; only used if `needsScales` */
+  /** the desired replica counts, by the uid of the pods' owner; only used if `needsScales` */
   readonly scales: ReadonlyMap<string, OwnerScale>;
   readonly nowMs: number;
   readonly correct?: CorrectTime;
@@ -24,7 +24,7 @@ export interface BudgetView {
 
 export interface BudgetPlan {
   readonly status: PodDisruptionBudgetStatus;
-  /** the time until the next granted eviction no longer counts */
+  /** the time until the next granted eviction expires */
   readonly recheckMs?: number;
   /** pods without a controller, for which a percentage is impossible */
   readonly unmanaged: readonly Pod[];
@@ -70,7 +70,7 @@ export const failedStatus = (view: BudgetView, message: string): PodDisruptionBu
   ),
 });
 
-/** True if the budget counts from the number of pods that should be there, not of those that are. */
+/** True if the budget is relative to the desired number of pods, not to the number of existing ones. */
 export const needsScales = ({ spec }: PodDisruptionBudget): boolean =>
   spec?.maxUnavailable !== undefined || typeof spec?.minAvailable === 'string';
 

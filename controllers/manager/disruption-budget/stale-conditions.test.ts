@@ -13,7 +13,7 @@ const podOf = (reason: string, more: Pod = {}): Pod => ({
   },
 });
 
-void t.test('staleFromMs: an announced deletion counts for two minutes', (t) => {
+void t.test('staleFromMs: a DisruptionTarget condition becomes stale after two minutes', (t) => {
   t.equal(staleFromMs(podOf('EvictionByEvictionAPI')), Date.parse('2026-01-01T00:02:00Z'));
   t.equal(staleFromMs(podOf('TerminationByKubelet')), undefined);
   t.equal(staleFromMs(podOf('x', { metadata: { deletionTimestamp: 'now' } })), undefined);

@@ -7,12 +7,12 @@ import { isPodFinished, podCondition } from '../pod-state.ts';
 import { reconciler } from '../reconciler.ts';
 
 const type = 'DisruptionTarget';
-/** A client that announces a deletion deletes the pod within this time. */
+/** A client that sets DisruptionTarget is expected to delete the pod within this time. */
 const announcedMs = 2 * 60_000;
 
 /**
- * Returns the time (ms since 1970) from which the pod's announced deletion no longer counts; undefined if there is
- * none. Kubelets may take long to stop a pod after they have announced it.
+ * Returns the time (ms since 1970) at which the pod's DisruptionTarget condition becomes stale, or undefined if it
+ * never does. A kubelet's condition is exempt, because stopping a pod can take a long time.
  */
 export function staleFromMs(pod: Pod, correct = asStored): number | undefined {
   const condition = podCondition(pod, type);
@@ -21,7 +21,7 @@ export function staleFromMs(pod: Pod, correct = asStored): number | undefined {
   return correct(pod.metadata?.uid ?? '', Date.parse(condition.lastTransitionTime ?? '') || 0) + announcedMs;
 }
 
-/** Takes back the condition DisruptionTarget of pods that were not deleted after all. */
+/** Resets the DisruptionTarget condition of pods that were not deleted after all. */
 export function staleConditionController(context: ControllerContext): Controller {
   const { client, clock } = context;
   return reconciler(context, {

@@ -17,17 +17,19 @@ const overCapacityAnnotation = 'endpoints.kubernetes.io/over-capacity';
 const headlessLabel = 'service.kubernetes.io/headless';
 const managedByLabel = 'endpoints.kubernetes.io/managed-by';
 
-interface Placed {
+interface AddressEntry {
   readonly address: EndpointAddress;
   readonly ready: boolean;
 }
 
 interface Group {
   readonly ports: EndpointPort[];
-  readonly placed: Placed[];
+  readonly placed: AddressEntry[];
 }
 
-/** Computes the Endpoints object. It leaves out terminating pods, which EndpointSlices contain with a mark. */
+/**
+ * Computes the Endpoints object. It leaves out terminating pods, which EndpointSlices include and mark as terminating.
+ */
 export function desiredEndpoints(service: Service, pods: readonly Pod[], current: Endpoints | undefined): Endpoints {
   const family = service.spec?.ipFamilies?.[0] ?? 'IPv4';
   const publishAll = service.spec?.publishNotReadyAddresses === true;
@@ -75,13 +77,13 @@ function addressOf(service: Service, pod: Pod, ip: string): EndpointAddress {
 }
 
 /** If not all addresses fit, ready ones come first. */
-function capped(groups: readonly { ports: EndpointPort[]; placed: Placed[] }[]): {
+function capped(groups: readonly { ports: EndpointPort[]; placed: AddressEntry[] }[]): {
   subsets: EndpointSubset[];
   isOver: boolean;
 } {
-  const byIp = (a: Placed, b: Placed): number => (a.address.ip < b.address.ip ? -1 : 1);
+  const byIp = (a: AddressEntry, b: AddressEntry): number => (a.address.ip < b.address.ip ? -1 : 1);
   let left = addressesMax;
-  const take = (placed: Placed[], ready: boolean): EndpointAddress[] => {
+  const take = (placed: AddressEntry[], ready: boolean): EndpointAddress[] => {
     const taken = placed
       .filter((p) => p.ready === ready)
       .sort(byIp)

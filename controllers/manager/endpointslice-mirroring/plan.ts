@@ -13,7 +13,7 @@ const skipMirrorLabel = 'endpointslice.kubernetes.io/skip-mirror';
 const leaderAnnotation = 'control-plane.alpha.kubernetes.io/leader';
 const notMirrored = new Set([triggerAnnotation, lastAppliedAnnotation]);
 
-/** True for Endpoints that belong to a service without a selector and are no lock object. */
+/** True for Endpoints that belong to a service without a selector and are not a leader election lock. */
 export function isMirrored(endpoints: Endpoints | undefined, service: Service | undefined): endpoints is Endpoints {
   const { labels, annotations } = endpoints?.metadata ?? {};
   return (

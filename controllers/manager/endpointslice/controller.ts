@@ -59,8 +59,8 @@ class ServiceEndpoints {
     this.#spread.delete(key);
   }
 
-  /** Tells the user when hints for all zones begin or end, and why. */
-  #tellSpread(key: string, service: Service, problem: string | undefined): void {
+  /** Records an event, with the reason, when topology-aware hints are enabled or disabled. */
+  #reportSpread(key: string, service: Service, problem: string | undefined): void {
     const now = isSpread(service) ? (problem ?? '') : undefined;
     const before = this.#spread.get(key);
     if (now === before) return;
@@ -82,7 +82,7 @@ class ServiceEndpoints {
     const shares = isSpread(service) ? zoneSharesOf(this.#nodes.list()) : undefined;
     const pods = podsOf(service, this.#pods);
     const { spreadProblem, ...plan } = planSlices(service, pods, this.slices.of(key), { nodeOf, shares });
-    this.#tellSpread(key, service, spreadProblem);
+    this.#reportSpread(key, service, spreadProblem);
     const triggerTime = this.#triggerTimes.next(service, pods);
     const timed = (slices: EndpointSlice[]): EndpointSlice[] =>
       slices.map((slice) => withTriggerTime(slice, triggerTime));

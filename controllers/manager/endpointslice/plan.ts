@@ -42,7 +42,10 @@ export interface SlicePlan {
   readonly remove: EndpointSlice[];
 }
 
-/** Gives the ready endpoints of each address type hints for all zones. Returns the reason if that is impossible. */
+/**
+ * Adds hints that spread the ready endpoints of one address type over all zones.
+ * Returns the reason if that is impossible.
+ */
 function addSpreadHints(
   groups: ReadonlyMap<string, Group>,
   addressType: string,

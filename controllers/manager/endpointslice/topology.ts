@@ -10,17 +10,19 @@ import { parseQuantity } from '../../../api/meta/quantity.ts';
 import type { Node, Service } from '../../../api/types/core-v1.ts';
 import type { Endpoint } from '../../../api/types/discovery-v1.ts';
 
-/** zone → its part of all CPUs, from 0 to 1. Undefined if nodes in two zones at least do not tell theirs. */
+/**
+ * zone → its share of all CPUs, from 0 to 1. Undefined if a node reports no zone or CPU, or with fewer than two zones.
+ */
 export type ZoneShares = ReadonlyMap<string, number> | undefined;
 
 export const zoneLabel = 'topology.kubernetes.io/zone';
 const olderAnnotation = 'service.kubernetes.io/topology-aware-hints';
 const annotation = 'service.kubernetes.io/topology-mode';
 const excludedLabels = ['node-role.kubernetes.io/control-plane', 'node-role.kubernetes.io/master'];
-/** An endpoint may get so much more traffic than the average. */
+/** The fraction by which an endpoint's traffic may exceed the average. */
 const overloadMax = 0.2;
-/** Zones that lack less than half an endpoint keep what they have. */
-const lackMin = 0.5;
+/** A zone that is short by less than half an endpoint gets no more endpoints. */
+const deficitMin = 0.5;
 
 export function isSpread({ metadata }: Service): boolean {
   const { [olderAnnotation]: older, [annotation]: mode } = metadata?.annotations ?? {};
@@ -43,7 +45,7 @@ export function zoneSharesOf(nodes: readonly Node[]): ZoneShares {
   return new Map([...nanos].map(([zone, nano]) => [zone, Number(nano) / Number(all)] as const));
 }
 
-/** The zones to serve, one for each endpoint in its order, or the reason why there are none. */
+/** The zone that each endpoint serves, in the order of the endpoints, or the reason why there are none. */
 export type SpreadZones = { readonly zones: readonly string[] } | { readonly problem: string };
 
 export function spreadOver(shares: ZoneShares, endpoints: readonly Pick<Endpoint, 'zone'>[]): SpreadZones {
@@ -61,8 +63,8 @@ export function spreadOver(shares: ZoneShares, endpoints: readonly Pick<Endpoint
   }
   const zones = endpoints.map(({ zone = '' }) => zone);
   if (zones.includes('')) return { problem: 'One or more endpoints do not have a zone specified' };
-  /** how many endpoints a zone has too few, or too many if negative */
-  const lacks = new Map(
+  /** each zone's deficit of endpoints; negative for a surplus */
+  const deficits = new Map(
     [...new Set([...shares.keys(), ...zones])].map((zone) => {
       const share = shares.get(zone) ?? 0;
       const wanted = Math.max(share * endpoints.length, least(share));
@@ -70,11 +72,11 @@ export function spreadOver(shares: ZoneShares, endpoints: readonly Pick<Endpoint
     }),
   );
   for (;;) {
-    const sorted = [...lacks].sort(([a, x], [b, y]) => x - y || (a < b ? -1 : 1));
+    const sorted = [...deficits].sort(([a, x], [b, y]) => x - y || (a < b ? -1 : 1));
     const [from, surplus] = sorted[0] ?? ['', 0];
-    const [to, lack] = sorted.at(-1) ?? ['', 0];
-    if (Math.min(-surplus, lack) < lackMin || Math.max(-surplus, lack) < 1) return { zones };
+    const [to, deficit] = sorted.at(-1) ?? ['', 0];
+    if (Math.min(-surplus, deficit) < deficitMin || Math.max(-surplus, deficit) < 1) return { zones };
     zones[zones.lastIndexOf(from)] = to;
-    lacks.set(from, surplus + 1).set(to, lack - 1);
+    deficits.set(from, surplus + 1).set(to, deficit - 1);
   }
 }

@@ -15,13 +15,13 @@ const owned = (name: string, uid = 'no-such-uid') => ({
 });
 
 void t.test(
-  'a cluster-scoped object that names a namespaced owner costs neither its life nor others theirs',
+  'a cluster-scoped object that names a namespaced owner is not deleted, and causes no other deletions',
   async (test) => {
     const { server, store, create } = await startCluster(test, options);
     await eventually('watches', () =>
       server.requests.some((line) => line.includes(`${list}?`) && /watch=true/.test(line)),
     );
-    // The owner's event does not come: its dependents are heard of first.
+    // The owner's event does not arrive, so the collector sees its dependents first.
     server.intercept = refuseList;
     server.dropWatches();
     const uid = create(configMaps, { metadata: { name: 'owner' } }).metadata?.uid;
@@ -66,7 +66,7 @@ void t.test('a kind that cannot be listed delays foreground deletion, and other 
   await eventually('gone too', () => !store.find(secrets, 'default', 'foreground'));
 });
 
-void t.test("an owner's kind that is new is looked for at once", async (test) => {
+void t.test('an unknown owner kind triggers discovery at once', async (test) => {
   const settings = { discoveryPeriodMs: 3_600_000 };
   const { server, store, create } = await startCluster(test, { ...options, settings });
   const batch = '/apis/batch/v1';

@@ -17,16 +17,16 @@ import { ownerState, planItem } from './plan.ts';
 import type { ClassifiedOwner, OwnerState } from './plan.ts';
 
 const workers = 10;
-/** the cache of missing owners' uids; a uid is never reused, so entries stay valid */
+/** the size of the cache of missing owners' uids; a uid is never reused, so entries stay valid */
 const absentOwnersMax = 1_000;
 /** how long deletions wait for the first lists, as in kube-controller-manager, because a kind may stay broken */
 const syncMsMax = 30_000;
-const unsyncedAgain = { requeueAfterMs: 200 };
+const retryUnsynced = { requeueAfterMs: 200 };
 /**
  * Retries if an owner exists but its watch has not shown it yet.
  * While a watch reconnects, an object can appear and disappear unseen.
  */
-const unseenAgain = { requeueAfterMs: 5_000 };
+const retryUnseen = { requeueAfterMs: 5_000 };
 /**
  * An unknown kind of owner starts a discovery, unless the last one was this recent. kube-controller-manager waits for
  * the next regular one.
@@ -39,7 +39,7 @@ type Action = () => Promise<Requeue>;
 export const garbageCollectorController = (context: ControllerContext): Controller =>
   new GarbageCollector(context).controller;
 
-/** Follows the owners of all objects in a graph. Keys of both queues are uids. */
+/** Tracks the owners of all objects in a graph. Both queues are keyed by uid. */
 class GarbageCollector {
   readonly controller: Controller;
   readonly #context: ControllerContext;
@@ -92,20 +92,20 @@ class GarbageCollector {
 
   async #whenSynced(action: Action, waitMsMax = Infinity): ReturnType<Action> {
     const isEarly = this.#context.clock.monotonicMs() < (this.#startedMs ?? 0) + waitMsMax;
-    return isEarly && !this.#monitors.isSynced ? unsyncedAgain : action();
+    return isEarly && !this.#monitors.isSynced ? retryUnsynced : action();
   }
 
   #changed(ref: ResourceRef, object: KubeObject): void {
-    this.#take(this.#graph.upsert(ref, apiVersionOf(ref), ref.kind, object.metadata ?? {}));
+    this.#applyEffects(this.#graph.upsert(ref, apiVersionOf(ref), ref.kind, object.metadata ?? {}));
   }
 
   #removed(uid: string): void {
     if (this.#absent.size >= absentOwnersMax) this.#absent.clear();
     this.#absent.add(uid);
-    this.#take(this.#graph.remove(uid));
+    this.#applyEffects(this.#graph.remove(uid));
   }
 
-  #take(effects: Effects): void {
+  #applyEffects(effects: Effects): void {
     for (const uid of effects.examine) this.#examine.enqueue(uid);
     for (const uid of effects.orphan) this.#orphan.enqueue(uid);
     for (const misplaced of effects.misplaced) this.#reportMisplaced(misplaced);
@@ -130,18 +130,18 @@ class GarbageCollector {
     if (node.isBeingDeleted && !node.isDeletingDependents) return;
     // Foreground deletion needs all lists first, because each may have a dependent.
     const { isSynced } = this.#monitors;
-    if (node.isDeletingDependents && !isSynced) return unsyncedAgain;
+    if (node.isDeletingDependents && !isSynced) return retryUnsynced;
     const isVirtual = node.ref === undefined;
     const ref = node.ref ?? this.#resolve(node.identity.apiVersion, node.identity.kind);
     const live = await this.#read(ref, node.identity.namespace, node.identity.name);
     if (live?.uid !== uid) {
-      // We searched a virtual owner only in one dependent's namespace, so let each dependent search in its own.
+      // We looked for the virtual owner in only one dependent's namespace, so each dependent must check its own.
       if (isVirtual) for (const dependent of node.dependents) this.#examine.enqueue(dependent);
       // The object is gone, and we missed the event.
       else this.#removed(uid);
       return;
     }
-    if (!node.ref) return unseenAgain;
+    if (!node.ref) return retryUnseen;
     if (node.isDeletingDependents) {
       // If not synced, the deletion started during the read, and its event has queued the object again.
       if (isSynced) await this.#deleteDependentsFirst(node, ref, live);
@@ -178,11 +178,11 @@ class GarbageCollector {
     if (!namespace && this.#monitors.refOf(reference.apiVersion, reference.kind)?.namespaced)
       return { reference, state: 'solid' };
     const isKnownAbsent = this.#absent.has(reference.uid) && !this.#graph.get(reference.uid)?.ref;
-    const state: OwnerState = isKnownAbsent ? 'dangling' : await this.#look(reference, namespace ?? '');
+    const state: OwnerState = isKnownAbsent ? 'dangling' : await this.#readOwnerState(reference, namespace ?? '');
     return { reference, state };
   }
 
-  async #look(reference: OwnerReference, namespace: string): Promise<OwnerState> {
+  async #readOwnerState(reference: OwnerReference, namespace: string): Promise<OwnerState> {
     const ref = this.#resolve(reference.apiVersion, reference.kind);
     return ownerState(reference, await this.#read(ref, namespace, reference.name));
   }

@@ -39,7 +39,7 @@ void t.test('the graph: removing an owner examines its dependents, all the way d
   test.end();
 });
 
-void t.test('the graph: an owner that was never seen is a virtual node to be checked, until it comes', (test) => {
+void t.test('the graph: an owner that was never seen is a virtual node to be checked, until it appears', (test) => {
   const { g, put } = graph();
   test.strictSame(examined(put(meta('p', [owner('r')]))), ['r']);
   test.equal(g.get('r')?.ref, undefined);
@@ -51,7 +51,7 @@ void t.test('the graph: an owner that was never seen is a virtual node to be che
 });
 
 void t.test(
-  'the graph: foreground deletion examines the dependents, and the owner when one that blocks is gone or let go',
+  'the graph: foreground deletion examines the dependents, and the owner when a blocking one is gone or released',
   (test) => {
     const { g, put } = graph();
     put(meta('r'));

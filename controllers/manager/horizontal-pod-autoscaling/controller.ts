@@ -123,14 +123,14 @@ class Autoscalers {
   }
 
   async #report(autoscaler: HorizontalPodAutoscaler, { status, events }: Pick<Plan, 'status' | 'events'>) {
-    const tell = (type: 'Normal' | 'Warning', reason: string, message: string): void =>
+    const recordEvent = (type: 'Normal' | 'Warning', reason: string, message: string): void =>
       this.#recorder.event(horizontalPodAutoscalers, autoscaler, type, reason, message);
-    for (const { type, reason, message } of events) tell(type, reason, message);
+    for (const { type, reason, message } of events) recordEvent(type, reason, message);
     if (sameStatus(autoscaler.status, status)) return;
     try {
       await this.#context.client.resource(horizontalPodAutoscalers).updateStatus({ ...autoscaler, status });
     } catch (error) {
-      tell('Warning', 'FailedUpdateStatus', messageOf(error));
+      recordEvent('Warning', 'FailedUpdateStatus', messageOf(error));
     }
   }
 }

@@ -6,7 +6,7 @@ export type FetchedMetric =
   | { readonly samples: Samples }
   /** the values of an object, or of an external metric */
   | { readonly values: readonly bigint[] }
-  /** the reason, in the words of Kubernetes' client */
+  /** the error message, worded as in Kubernetes' client */
   | { readonly error: string };
 
 export type FetchedMetrics = ReadonlyMap<MetricSpec, FetchedMetric>;

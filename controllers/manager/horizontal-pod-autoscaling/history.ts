@@ -1,5 +1,6 @@
 /**
- * The memory of an autoscaler. A new leader begins without it, and so keeps the current replicas for the first window.
+ * An autoscaler's recent recommendations and changes.
+ * A new leader starts without them, and so keeps the current replicas for the first window.
  */
 export interface History {
   /** the replicas that the metrics asked for, before limits, the oldest first */
@@ -20,7 +21,7 @@ export interface ScaleChange {
 
 /** The longest window and the longest period of a policy that the API accepts. */
 const keptMs = 3_600_000;
-/** More than one a second for an hour. */
+/** Enough for more than one entry a second for an hour. */
 const entriesMax = 4_000;
 
 const recent = <T extends { readonly atMs: number }>(entries: readonly T[], nowMs: number): T[] =>

@@ -11,7 +11,7 @@ const percent = (value: number, periodSeconds = 60): HPAScalingPolicy => ({ type
 interface Case {
   readonly up?: HPAScalingRules;
   readonly down?: HPAScalingRules;
-  /** changes of replicas with the seconds since then */
+  /** earlier replica changes, each with its age in seconds */
   readonly changes?: readonly (readonly [by: number, secondsAgo: number])[];
   readonly recommended?: readonly (readonly [replicas: number, secondsAgo: number])[];
 }

@@ -1,6 +1,6 @@
 /**
- * Turns what the metrics ask for into what the autoscaler may do now: windows, policies, and the least and most
- * replicas.
+ * Limits the replica count that the metrics propose, by stabilization windows, scaling policies, and the minimum and
+ * maximum replicas.
  */
 import type { HorizontalPodAutoscalerBehavior, HPAScalingRules } from '../../../api/types/autoscaling-v2.ts';
 import type { History, ScaleChange } from './history.ts';
@@ -63,8 +63,8 @@ const tooFastDown: Reason = {
 };
 
 /**
- * Goes up no further than the lowest recommendation of the window for up, and down no further than the highest of the
- * window for down:
+ * Scales up no further than the lowest recommendation in the scale-up window, and down no further than the highest in
+ * the scale-down window:
  *
  *     recommended   5  9  7  2  (now 2, current 7)      window for down covers all of them → 9 → stays at 7
  */
@@ -88,14 +88,14 @@ const changeDuring = (changes: readonly ScaleChange[], periodSeconds: number, no
 
 /**
  * Returns the furthest number of replicas that the policies allow in one direction.
- * They count from the start of their period.
+ * Each policy is relative to the replica count at the start of its period.
  */
 function furthest(rules: HPAScalingRules, isUp: boolean, current: number, { changes }: History, nowMs: number): number {
   if (rules.selectPolicy === 'Disabled') return current;
   const allowed = (rules.policies ?? []).map(({ type, value, periodSeconds }) => {
     const before = current - changeDuring(changes, periodSeconds, nowMs);
     if (type === 'Pods') return isUp ? before + value : before - value;
-    // Up is rounded up, because one replica could otherwise never become two.
+    // Round up when scaling up, because one replica could otherwise never become two.
     return isUp ? Math.ceil(before * (1 + value / 100)) : Math.trunc(before * (1 - value / 100));
   });
   const isSmallest = rules.selectPolicy === 'Min';
@@ -118,7 +118,10 @@ function withRates({ current, desired }: Move, limits: Limits, history: History,
   return [desired, withinRange];
 }
 
-/** Without a behaviour, an autoscaler doubles at most, or goes to 4, and goes down at once. */
+/**
+ * Without a behaviour, scaling up is limited to twice the replicas or 4, whichever is more.
+ * Scaling down has no rate limit.
+ */
 function withoutRates({ current, desired }: Move, { least, most }: Limits): [number, Reason] {
   const rate = Math.max(2 * current, 4);
   const highestAllowed = Math.min(most, rate);

@@ -1,5 +1,5 @@
 /**
- * Computes what each metric of an autoscaler asks for, and its part of the status.
+ * Computes the replica count that each metric of an autoscaler proposes, and the metric's status.
  * The messages are those of kube-controller-manager.
  */
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
@@ -32,7 +32,7 @@ export interface MetricProposal {
 
 /** A metric that gives no proposal. */
 export interface MetricFailure {
-  /** of the event, and of the condition ScalingActive */
+  /** the reason of the event and of the ScalingActive condition */
   readonly reason: string;
   /** the text of the event */
   readonly why: string;
@@ -50,8 +50,8 @@ const milliOf = (text: string): bigint => millisOf(parseQuantity(text));
 const amount = (milli: bigint, resource?: string): string =>
   formatQuantity({ nano: milli * 1_000_000n, format: resource === 'memory' ? 'BinarySI' : 'DecimalSI' });
 
-/** Runs a calculation, and puts `before` in front of its error. */
-function explained<T>(before: string, calculate: () => T): T {
+/** Runs a calculation, and prefixes its error message with `before`. */
+function withErrorPrefix<T>(before: string, calculate: () => T): T {
   try {
     return calculate();
   } catch (error) {
@@ -85,7 +85,7 @@ function forResource(
   const { averageValue, averageUtilization } = target;
   const unable = `unable to get metrics for resource ${resource}`;
   if (averageValue !== undefined) {
-    const proposal = explained(`failed to get ${resource} usage: `, () =>
+    const proposal = withErrorPrefix(`failed to get ${resource} usage: `, () =>
       proposeForAverage(view, samplesOf(fetched, unable), milliOf(averageValue), resource === 'cpu'),
     );
     return { proposal, name: `${resource} resource`, current: { averageValue: amount(proposal.usage, resource) } };
@@ -94,7 +94,7 @@ function forResource(
     const which = 'neither an average utilization target nor an average value (usage) target was set';
     throw new Error(`invalid resource metric source: ${which}`);
   }
-  const proposal = explained(`failed to get ${resource} utilization: `, () =>
+  const proposal = withErrorPrefix(`failed to get ${resource} utilization: `, () =>
     proposeForUtilization(view, samplesOf(fetched, unable), of, averageUtilization),
   );
   const name = `${resource}${container === undefined ? '' : ' container'} resource utilization (percentage of request)`;
@@ -147,7 +147,7 @@ function ofObject(
   }
   const { averageValue } = target;
   if (target.type !== 'AverageValue' || averageValue === undefined) throw new Error(noTarget('object'));
-  const { replicas, usage } = explained(`failed to get ${metric.name} object metric: `, () =>
+  const { replicas, usage } = withErrorPrefix(`failed to get ${metric.name} object metric: `, () =>
     proposeForShare(view, totalIn(fetched, unable), milliOf(averageValue)),
   );
   return { replicas, name: withSelector(metric), status: statusWith({ averageValue: amount(usage) }) };
@@ -166,13 +166,13 @@ function ofExternal(
     external: { metric, current },
   });
   if (averageValue !== undefined) {
-    const { replicas, usage } = explained(`failed to get ${metric.name} external metric: `, () =>
+    const { replicas, usage } = withErrorPrefix(`failed to get ${metric.name} external metric: `, () =>
       proposeForShare(view, totalIn(fetched, unable), milliOf(averageValue)),
     );
     return { replicas, name: withSelector(metric), status: statusWith({ averageValue: amount(usage) }) };
   }
   if (value === undefined) throw new Error(noTarget('external'));
-  const { replicas, usage } = explained(`failed to get external metric ${metric.name}: `, () =>
+  const { replicas, usage } = withErrorPrefix(`failed to get external metric ${metric.name}: `, () =>
     proposeForValue(view, totalIn(fetched, unable), milliOf(value)),
   );
   return { replicas, name: withSelector(metric), status: statusWith({ value: amount(usage) }) };
@@ -180,7 +180,7 @@ function ofExternal(
 
 interface Source {
   readonly reason: string;
-  /** the missing thing, for the summary of all metrics */
+  /** describes the metric that failed, for the summary of all metrics */
   readonly what: string;
   readonly selector?: MetricIdentifier['selector'];
   calculate(): MetricProposal;
@@ -225,7 +225,7 @@ export function metricOutcome(
     return { reason: 'InvalidMetricSourceType', why, error: why };
   }
   try {
-    matcherOfSelector(source.selector); // throws for a wrong one
+    matcherOfSelector(source.selector); // throws for an invalid selector
     return source.calculate();
   } catch (error) {
     const why = messageOf(error);

@@ -13,7 +13,7 @@ const query = { namespace: 'shop', selector: 'app=web' };
 const target = { type: 'AverageValue', averageValue: '10' };
 const groupOf = (name: string, version: string) => ({ versions: [{ version }], preferredVersion: { version }, name });
 
-/** Answers GET requests from a table. Everything else is 404, as for APIs that nobody serves. */
+/** Answers GET requests from a table. Everything else is 404, as for an API that is not served. */
 function clientWith(answers: Readonly<Record<string, object>>): { metrics: MetricsClient; asked: string[] } {
   const asked: string[] = [];
   const client = {

@@ -35,7 +35,7 @@ const windowMsDefault = 60_000;
 const msOf = (time: string): number => parseTime(time).seconds * 1000;
 const milliOf = (quantity: string): bigint => millisOf(parseQuantity(quantity));
 
-/** Adds up the containers, or takes one of them. Undefined if one was not measured. */
+/** Returns the usage of all containers, or of the named one. Undefined if a container has no metrics. */
 export function sampleOf(pod: PodMetrics, resource: string, container: string | undefined): Sample | undefined {
   const counted = pod.containers.filter(({ name }) => container === undefined || name === container);
   const amounts = counted.flatMap(({ usage }) => usage[resource] ?? []);
@@ -44,8 +44,8 @@ export function sampleOf(pod: PodMetrics, resource: string, container: string | 
   return { value, atMs: msOf(pod.timestamp), windowMs: goDurationMs(pod.window) ?? 0 };
 }
 
-/** Words an error of a request as client-go does, if the server has sent no text of its own. */
-function wordsOf(error: unknown, resource: string): string {
+/** Formats a request error as client-go does, if the server sent no message of its own. */
+function clientGoMessageOf(error: unknown, resource: string): string {
   if (!(error instanceof ApiError) || error.status !== undefined) return messageOf(error);
   if (error.code === 404) return `the server could not find the requested resource (get ${resource})`;
   if (error.code === 503) return `the server is currently unable to handle the request (get ${resource})`;
@@ -174,7 +174,7 @@ export class MetricsClient {
     try {
       ({ items = [] } = await this.#client.request<{ readonly items?: readonly T[] }>('GET', path));
     } catch (error) {
-      const why = `unable to fetch metrics from ${which} metrics API: ${wordsOf(error, resource)}`;
+      const why = `unable to fetch metrics from ${which} metrics API: ${clientGoMessageOf(error, resource)}`;
       throw new Error(why, { cause: error });
     }
     if (needsSome && items.length === 0) throw new Error(`no metrics returned from ${which} metrics API`);

@@ -42,11 +42,11 @@ const cases: Record<string, readonly [expected: number, situation: Situation]> =
     4,
     { pods: times(2, { use: 100, isReady: false, changedSecondsAgo: 60 }) },
   ],
-  'kubernetes#72775: the CPU time of a start is no load': [
+  'kubernetes#72775: the CPU time of a start is not load': [
     1,
     { wanted: 1, pods: [{ use: 50 }, { use: 900, startedSecondsAgo: 10, isReady: false }] },
   ],
-  'kubernetes#84142: a surge of idle pods without samples is no reason for more': [
+  'kubernetes#84142: a surge of idle pods without samples is not a reason for more': [
     1,
     { wanted: 1, pods: [{ use: 1 }, { phase: 'Running' }, { phase: 'Running' }] },
   ],
@@ -70,12 +70,12 @@ const cases: Record<string, readonly [expected: number, situation: Situation]> =
   ],
 };
 
-void t.test('planAutoscaler compares the use of pods with their requests', (t) => {
+void t.test('planAutoscaler compares the usage of pods with their requests', (t) => {
   for (const [title, [expected, situation]] of Object.entries(cases)) t.equal(replicasOf(situation), expected, title);
   t.end();
 });
 
-void t.test('the scale alone decides if it is outside the limits, or zero', (t) => {
+void t.test('metrics are ignored if the replica count is outside the limits, or zero', (t) => {
   const planFor = (wanted: number): Plan => planAutoscaler(viewOf({ wanted, spec: { minReplicas: 2 } }));
   t.strictSame(planFor(12).rescale, { replicas: 10, reason: 'Current number of replicas above Spec.MaxReplicas' });
   t.strictSame(planFor(1).rescale, { replicas: 2, reason: 'Current number of replicas below Spec.MinReplicas' });

@@ -44,7 +44,7 @@ export interface AutoscalerView {
   readonly settings: AutoscalerSettings;
   readonly nowMs: number;
   readonly correct?: CorrectTime;
-  /** the same moment by a clock that never jumps, for the history */
+  /** the same moment on the monotonic clock, for the history */
   readonly elapsedMs: number;
 }
 
@@ -53,7 +53,7 @@ export interface SelectorProblem {
   readonly event: string;
   /** the event's text */
   readonly why: string;
-  /** of the condition ScalingActive */
+  /** the reason and message of the ScalingActive condition */
   readonly condition: Reason;
 }
 
@@ -72,25 +72,25 @@ export interface Plan {
 }
 
 const warning = (reason: string, message: string): PlannedEvent => ({ type: 'Warning', reason, message });
-const leastOf = ({ spec }: HorizontalPodAutoscaler): number => spec?.minReplicas ?? 1;
+const minReplicasOf = ({ spec }: HorizontalPodAutoscaler): number => spec?.minReplicas ?? 1;
 const currentOf = ({ spec }: Scale): number => spec?.replicas ?? 0;
 
 /** True if this autoscaler has scaled its target to zero, and so may start it again. */
 const hasScaledToZero = ({ status }: HorizontalPodAutoscaler): boolean =>
   status?.conditions?.some(({ type, status: state }) => type === 'ScaledToZero' && state === 'True') === true;
-const canMeasureNothing = ({ spec }: HorizontalPodAutoscaler): boolean =>
+const canMeasureWithoutPods = ({ spec }: HorizontalPodAutoscaler): boolean =>
   spec?.metrics?.some(({ type }) => type === 'Object' || type === 'External') === true;
 
 /** Zero replicas mean that a user has paused the target, unless the autoscaler did it. */
 const isPaused = (autoscaler: HorizontalPodAutoscaler, scale: Scale): boolean =>
   currentOf(scale) === 0 &&
-  !(hasScaledToZero(autoscaler) && (leastOf(autoscaler) !== 0 || canMeasureNothing(autoscaler)));
+  !(hasScaledToZero(autoscaler) && (minReplicasOf(autoscaler) !== 0 || canMeasureWithoutPods(autoscaler)));
 
-/** False if the scale alone decides: the target is paused, or outside the least and most replicas. */
+/** False if metrics do not matter: the target is paused, or its replica count is outside the minimum and maximum. */
 export function needsMetrics(autoscaler: HorizontalPodAutoscaler, scale: Scale): boolean {
   const current = currentOf(scale);
   if (current === 0) return !isPaused(autoscaler, scale);
-  return current >= leastOf(autoscaler) && current <= (autoscaler.spec?.maxReplicas ?? 0);
+  return current >= minReplicasOf(autoscaler) && current <= (autoscaler.spec?.maxReplicas ?? 0);
 }
 
 /** Collects the changes of one plan. */
@@ -137,7 +137,7 @@ class Draft {
 export function planAutoscaler(view: AutoscalerView): Plan {
   const { autoscaler, scale } = view;
   const current = currentOf(scale);
-  const least = leastOf(autoscaler);
+  const least = minReplicasOf(autoscaler);
   const most = autoscaler.spec?.maxReplicas ?? 0;
   const draft = new Draft(view);
   draft.set('AbleToScale', true, {
@@ -183,7 +183,7 @@ function combine(view: AutoscalerView): Combined {
   const [first, ...others] = proposals;
   const best = others.reduce((most, each) => (each.replicas > (most?.replicas ?? 0) ? each : most), first);
   const suffices = best !== undefined && (failures.length === 0 || best.replicas >= currentOf(scale));
-  // Clients find the status of a metric by its position, so a failed one keeps an empty place.
+  // Clients find the status of a metric by its position, so a failed one keeps an empty entry.
   const statuses = outcomes.map((outcome) => ('error' in outcome ? { type: '' } : outcome.status));
   return { best: suffices ? best : undefined, statuses, failures };
 }
@@ -219,14 +219,14 @@ function planByMetrics(view: AutoscalerView, draft: Draft): Plan {
   return draft.plan(replicas, statuses, replicas === current ? undefined : why);
 }
 
-/** Applies windows, policies and limits, and tells them in the conditions. */
+/** Applies windows, policies and limits, and reports their effect in the conditions. */
 function withinLimits(
   { autoscaler, scale, settings, elapsedMs }: AutoscalerView,
   draft: Draft,
   desired: number,
 ): number {
   const current = currentOf(scale);
-  const least = leastOf(autoscaler);
+  const least = minReplicasOf(autoscaler);
   const {
     replicas,
     able,
@@ -281,7 +281,7 @@ function withZeroCondition(
   replicas: number,
   now: string,
 ): HorizontalPodAutoscalerCondition[] {
-  const isZero = replicas === 0 && leastOf(autoscaler) === 0 && canMeasureNothing(autoscaler);
+  const isZero = replicas === 0 && minReplicasOf(autoscaler) === 0 && canMeasureWithoutPods(autoscaler);
   const reason = isZero
     ? { reason: 'ScaledToZero', message: 'the HPA controller scaled the workload to zero' }
     : { reason: 'NotScaledToZero', message: 'the HPA controller did not scale the workload to zero' };

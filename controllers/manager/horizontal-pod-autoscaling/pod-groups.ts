@@ -3,7 +3,7 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import { asStored } from '../../../base/time/stored-times.ts';
 import type { CorrectTime } from '../../../base/time/stored-times.ts';
 
-/** The use of a pod, in thousandths of the unit. */
+/** A pod's usage, in milli-units. */
 export interface Sample {
   readonly value: bigint;
   /** the end of the window over which the value is an average */
@@ -15,7 +15,7 @@ export interface Sample {
 export type Samples = ReadonlyMap<string, Sample>;
 
 export interface ReadinessSettings {
-  /** during this time after its start, a pod's use of the CPU may belong to its start */
+  /** for this long after a pod starts, its CPU usage may be caused by startup */
   readonly cpuInitializationMs: number;
   /** a pod that became unready during this time after its start has never been ready */
   readonly initialReadinessMs: number;
@@ -25,7 +25,7 @@ export interface ReadinessSettings {
 export interface PodGroups {
   /** the number of pods whose samples count */
   readonly ready: number;
-  /** pods that wait for a node or have not finished their start */
+  /** pods that wait for a node or are still starting */
   readonly unready: ReadonlySet<string>;
   /** pods without a sample */
   readonly missing: ReadonlySet<string>;
@@ -37,7 +37,7 @@ const msOf = (time: string): number => parseTime(time).seconds * 1000;
 
 export const readyCondition = ({ status }: Pod) => status?.conditions?.find(({ type }) => type === 'Ready');
 
-/** True if the use of the CPU says nothing about the pod's normal work. */
+/** True if the pod's CPU usage does not yet reflect its normal load. */
 function isStarting(pod: Pod, sample: Sample, settings: ReadinessSettings, nowMs: number): boolean {
   const condition = readyCondition(pod);
   const startTime = pod.status?.startTime;
@@ -50,7 +50,7 @@ function isStarting(pod: Pod, sample: Sample, settings: ReadinessSettings, nowMs
   return isUnready && startedMs + settings.initialReadinessMs > changedMs;
 }
 
-/** Groups an autoscaler's pods by how their samples count. `isCpu` is true for the use of the CPU. */
+/** Groups an autoscaler's pods by how their samples count. `isCpu` is true if the metric is CPU usage. */
 export function groupPods(
   pods: readonly Pod[],
   samples: Samples,

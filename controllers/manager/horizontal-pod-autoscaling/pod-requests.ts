@@ -3,7 +3,7 @@ import { aggregateResources } from '../../../api/pods/pod-level-resources.ts';
 import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 
-/** Returns the requests of a pod that sets them as a whole; undefined for others. */
+/** Returns the request of a pod with pod-level requests; undefined for other pods. */
 function ofWholePod({ spec, metadata }: Pod, resource: string): bigint | undefined {
   const requests = spec?.resources?.requests;
   if (spec === undefined || requests === undefined || Object.keys(requests).length === 0) return undefined;

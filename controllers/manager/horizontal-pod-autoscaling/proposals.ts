@@ -4,7 +4,7 @@ import { groupPods, readyCondition } from './pod-groups.ts';
 import type { ReadinessSettings, Samples } from './pod-groups.ts';
 import { requestOf } from './pod-requests.ts';
 
-/** How far the ratio of use and target may be from 1 before the number of replicas changes. */
+/** How far the ratio of usage to target may be from 1 before the number of replicas changes. */
 export interface Tolerances {
   readonly down: number;
   readonly up: number;
@@ -33,12 +33,12 @@ interface Measured extends Omit<Proposal, 'replicas'> {
   readonly ratio: number;
 }
 
-/** How to compare the use of pods with a target. */
+/** How to compare the usage of pods with a target. */
 interface Measure {
   readonly isCpu: boolean;
-  /** throws if the use cannot be compared */
+  /** throws if the usage cannot be compared */
   measure(values: ReadonlyMap<string, bigint>): Measured;
-  /** the use of a pod without a sample, when the others use less than the target */
+  /** the usage to assume for a pod without a sample, when the others use less than the target */
   assumed(pod: string): bigint;
 }
 
@@ -52,7 +52,7 @@ const noPods = 'no pods returned by selector while calculating replica count';
 
 /**
  * Compares the average of the pods with the target.
- * Pods that nobody could measure are assumed to be on the safe side, and never turn the direction:
+ * Pods without metrics get a conservative value, and never reverse the direction of scaling:
  *
  *     4 pods, target 100m   |  samples               |  assumed     |  ratio  |  proposal
  *     all measured          |  200m 200m 200m 200m   |              |  2      |  8
@@ -75,9 +75,9 @@ function proposeFor(view: PodsView, samples: Samples, by: Measure): Proposal {
   if (countsUnready) for (const name of unready) values.set(name, 0n);
   const { ratio: complete } = by.measure(values);
   const replicas = rounded(complete * values.size);
-  const turns = (ratio < 1 && complete > 1) || (ratio > 1 && complete < 1);
+  const reverses = (ratio < 1 && complete > 1) || (ratio > 1 && complete < 1);
   const contradicts = (complete < 1 && replicas > wanted) || (complete > 1 && replicas < wanted);
-  return { ...measured, replicas: isWithin(tolerances, complete) || turns || contradicts ? wanted : replicas };
+  return { ...measured, replicas: isWithin(tolerances, complete) || reverses || contradicts ? wanted : replicas };
 }
 
 export interface ResourceTarget {
@@ -139,7 +139,7 @@ export function proposeForShare({ present, tolerances }: PodsView, usage: bigint
   return { replicas, usage: (usage + shares - 1n) / shares };
 }
 
-/** Adds up the values of an external metric, as far as Kubernetes' numbers go. */
+/** Adds up the values of an external metric, capped at the maximum of int64. */
 export function totalOf(values: readonly bigint[]): bigint {
   const total = sumOf(values);
   return total > int64Max ? int64Max : total;

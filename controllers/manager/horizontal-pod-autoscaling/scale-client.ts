@@ -25,7 +25,7 @@ export async function readScale(
   return { path, scale: await client.request<Scale>('GET', path) };
 }
 
-/** Writes the number of replicas, again if somebody else has just changed the target. */
+/** Writes the number of replicas, and retries on a conflict. */
 export async function writeScale(client: KubeClient, { path, scale }: TargetScale, replicas: number): Promise<void> {
   let latest = scale;
   for (let tries = 1; ; tries++) {

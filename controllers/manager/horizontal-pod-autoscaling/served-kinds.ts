@@ -16,7 +16,7 @@ interface Group {
   readonly versions: readonly APIResourceList[];
 }
 
-/** Finds the resource of a kind, and remembers the server's lists for a while. */
+/** Finds the resource of a kind, and caches the discovery results for a while. */
 export class ServedKinds {
   readonly #client: KubeClient;
   readonly #clock: Clock;
@@ -27,7 +27,7 @@ export class ServedKinds {
     this.#clock = clock;
   }
 
-  /** Throws with the text of kubectl if the server does not have the kind. */
+  /** Throws with kubectl's message if the server does not have the kind. */
   async resourceOf(group: string, kind: string): Promise<ResourceRef> {
     const found = refIn(await this.#group(group, keptMs), group, kind);
     const latest = found ?? refIn(await this.#group(group, missingKeptMs), group, kind);

@@ -13,7 +13,7 @@ import type { JobView } from './view.ts';
  *     2. the tracking finalizer is taken off these pods                    they may be deleted now
  *     3. pods without it are added to the counters, and their uids dropped   the next write
  *
- * Succeeded pods of an Indexed Job need no uids: their indexes stand in completedIndexes.
+ * Succeeded pods of an Indexed Job need no uids: their indexes are in completedIndexes.
  */
 const uncountedMax = 500;
 
@@ -21,7 +21,7 @@ export interface Accounting {
   readonly status: JobStatus;
   /** pods that lose their finalizer once the status is written */
   readonly release: readonly Pod[];
-  /** more pods have ended than the status can name at once, so the Job is not finished yet */
+  /** more pods have ended than the status can list at once, so the Job is not finished yet */
   readonly isPartial: boolean;
 }
 
@@ -138,7 +138,8 @@ export interface Suspension {
 }
 
 /**
- * The condition after a Job was suspended or resumed; undefined without a change. The deadline counts only active time.
+ * The condition after a Job was suspended or resumed; undefined without a change.
+ * Time spent suspended does not count toward the deadline.
  */
 export function suspensionOf({ job }: JobView, now: string): Suspension | undefined {
   const { conditions = [], ...status } = job.status ?? {};

@@ -8,7 +8,7 @@ const maxMs = 600_000;
 
 /**
  * The failures of a Job since its last success.
- * They are only in memory, so a new leader starts again, as in Kubernetes.
+ * They are only in memory, so a new leader starts from zero, as in Kubernetes.
  */
 export interface Backoff {
   readonly failures: number;
@@ -36,7 +36,7 @@ export function nextBackoff(before: Backoff, succeeded: readonly Pod[], failed: 
 
 const parsed = (time: string | undefined): number | undefined => Date.parse(time ?? '') || undefined;
 
-/** The pod's end, from the first source that has a time: containers, readiness, deletion, creation. */
+/** When the pod finished, from the first source that has a time: containers, readiness, deletion, creation. */
 export function finishedMs(pod: Pod): number {
   const { creationTimestamp, deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata ?? {};
   const ready = podCondition(pod, 'Ready');

@@ -40,7 +40,7 @@ void t.test('a Job creates pods until enough succeed, and counts each once', asy
   await eventually('told', () => list(events).some((event) => (event as { reason?: string }).reason === 'Completed'));
 });
 
-void t.test('a pod that is deleted before its count is a failure, and then disappears', async (test) => {
+void t.test('a pod that is deleted before it is counted counts as a failure, and then disappears', async (test) => {
   const { list, store, condition, job } = await start(test, { backoffLimit: 0 });
   await eventually('a pod', () => list(pods).length === 1);
   store.delete(pods, 'default', list(pods)[0]?.metadata?.name ?? '', undefined);
@@ -49,7 +49,7 @@ void t.test('a pod that is deleted before its count is a failure, and then disap
   await eventually('gone', () => list(pods).length === 0);
 });
 
-void t.test('a finished Job is deleted after its time', async (test) => {
+void t.test('a finished Job is deleted after its TTL', async (test) => {
   const { list, end, job, condition } = await start(test, { ttlSecondsAfterFinished: 1 });
   await eventually('a pod', () => list(pods).length === 1);
   list(pods).forEach((pod) => end(pod, 'Succeeded'));

@@ -10,7 +10,7 @@ import { reconciler } from '../reconciler.ts';
 import { watch } from '../watch.ts';
 import { isJobFinished, isTracked, trackingFinalizer } from './view.ts';
 
-/** Removes the finalizer of Jobs from a pod, so that it can disappear. */
+/** Removes the Job tracking finalizer from a pod, so that it can disappear. */
 export async function releasePod(client: ResourceClient<Pod>, pod: Pod): Promise<void> {
   const { name = '', namespace } = pod.metadata ?? {};
   const change = { metadata: { '$deleteFromPrimitiveList/finalizers': [trackingFinalizer] } };

@@ -225,11 +225,11 @@ void t.test('an ended pod is counted once, even if the controller dies at any st
     release.map(({ metadata }) => metadata?.name),
     ['a', 'b'],
   );
-  // it died after the first write: both are still tracked, and named already
+  // the controller died after the first write: both pods are still tracked, and already listed in the status
   const again = view({ ...of, status }, [done('a'), failed('b'), pod('c')]);
   test.strictSame([again.succeeded, again.failed], [1, 1]);
   test.strictSame(accountFor(again, undefined, countsOf(again), status, now).status, status);
-  // it died after the finalizer of one was taken off
+  // the controller died after it removed the finalizer of one pod
   const counted = countReleased(status, new Set(['b', 'c']));
   test.hasStrict(counted, { succeeded: 1, failed: 0, uncountedTerminatedPods: { failed: ['b'] } });
   const last = view({ ...of, status: counted }, [done('a', { isCounted: true }), failed('b'), pod('c')]);
@@ -237,7 +237,7 @@ void t.test('an ended pod is counted once, even if the controller dies at any st
   test.end();
 });
 
-void t.test('finishedStatus waits for pods that are not counted, or still stop', (test) => {
+void t.test('finishedStatus waits for pods that are not counted, or are still terminating', (test) => {
   const verdict = { outcome: 'Complete', reason: 'CompletionsReached', message: 'm' } as const;
   test.equal(finishedStatus({ terminating: 1 }, verdict, now), undefined);
   test.equal(finishedStatus({ uncountedTerminatedPods: { failed: ['a'] } }, verdict, now), undefined);
@@ -259,7 +259,7 @@ void t.test('suspensionOf stops and restarts the clock of the deadline', (test) 
   test.end();
 });
 
-void t.test('only failures after the last success delay', (test) => {
+void t.test('only failures after the last success add to the backoff', (test) => {
   const cases: [string, Pod[], Pod[], number][] = [
     ['none', [], [], 2],
     ['another failure', [], [failed('a')], 3],
@@ -273,7 +273,7 @@ void t.test('only failures after the last success delay', (test) => {
   test.end();
 });
 
-void t.test('jobPod has its index in all places, and its number of failures', (test) => {
+void t.test('jobPod sets the index in every field that needs it, and the failure count', (test) => {
   const of = job({ backoffLimitPerIndex: 3, template: { spec: { containers: [{ name: 'c' }] } } });
   const made = jobPod(of, { index: 7, replaces: failed('a', { index: 7, failures: 1 }) });
   test.match(made, {

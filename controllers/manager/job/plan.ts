@@ -22,7 +22,7 @@ import type { JobView } from './view.ts';
 const podsPerSyncMax = 500;
 
 /**
- * The end of a Job.
+ * How and why a Job ends.
  * The status first gets an interim condition with the reason, because the pods that show the reason go away.
  */
 export interface Verdict {

@@ -16,10 +16,10 @@ const completed: Verdict = { outcome: 'Complete', reason: 'CompletionsReached', 
 const uidOf = ({ metadata }: Pod): string => metadata?.uid ?? '';
 const timeOf = (ms: number): string => new Date(ms).toISOString();
 
-/** The controller dies before it can write what is next. */
+/** The controller dies before its next write. */
 class Death extends Error {}
 
-/** A Job whose pods end by chance and are deleted by others, and whose controller may die between any two writes. */
+/** A Job whose pods finish at random and are deleted by others, and whose controller may die between any two writes. */
 class Simulation {
   readonly log: string[] = [];
   readonly #random: Random;
@@ -29,7 +29,7 @@ class Simulation {
   #nowMs = 1e12;
   #writesLeft = Infinity;
   #backoff: Backoff = noBackoff;
-  /** pods that ran after the last creation */
+  /** the number of pods running right after the last creation */
   #sideBySide = 0;
   /** the true outcomes, by uid or by index */
   readonly #succeeded = new Set<string | number>();
@@ -65,7 +65,7 @@ class Simulation {
     if (this.#writesLeft-- <= 0) throw new Death();
   }
 
-  /** One sync, broken off after so many writes; why it broke a promise, if so. */
+  /** Runs one sync and aborts it after `writes` writes. Returns the violated guarantee, if any. */
   sync(writes = Infinity): string | undefined {
     this.#writesLeft = writes;
     try {
@@ -141,7 +141,7 @@ class Simulation {
     this.log.push(`delete ${uidOf(pod)}`);
   }
 
-  /** Pods end; others delete some. */
+  /** Lets pods finish, and lets other clients delete some. */
   live(mayFail: boolean): void {
     this.#nowMs += mayFail ? this.#random.below(60_000) : 3_600_000;
     for (const pod of this.#pods) {
@@ -153,7 +153,7 @@ class Simulation {
         continue;
       }
       const hasSucceeded = fate > 1 && isPodActive(pod);
-      // without its finalizer a pod was surplus, whatever became of it
+      // a pod without its finalizer was surplus, so its outcome does not count
       if (hasSucceeded && isTracked(pod)) this.#succeeded.add(indexOf(this.#job, pod) ?? uidOf(pod));
       this.#change(pod, {}, { phase: hasSucceeded ? 'Succeeded' : 'Failed' });
       this.log.push(`${uidOf(pod)} ${hasSucceeded ? 'succeeds' : 'fails'}`);

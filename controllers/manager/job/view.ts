@@ -70,7 +70,7 @@ export function indexOf(job: Job, pod: Pod): number | undefined {
 export const indexesOf = (job: Job, pods: readonly Pod[]): IndexSet =>
   IndexSet.of(pods.flatMap((pod) => indexOf(job, pod) ?? []));
 
-/** A deleted pod counts as failed too, because its kubelet may never report the end. */
+/** A deleted pod counts as failed too, because its kubelet may never report that it terminated. */
 export const isPodFailed = (job: Job, { status, metadata }: Pod): boolean =>
   status?.phase === 'Failed' ||
   (!waitsForFailure(job) && metadata?.deletionTimestamp !== undefined && status?.phase !== 'Succeeded');

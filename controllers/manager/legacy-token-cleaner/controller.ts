@@ -12,8 +12,8 @@ import { fateOf, isTrackedLongEnough } from './plan.ts';
 const periodMs = 24 * 3_600_000;
 
 /**
- * Invalidates and later deletes the tokens that old versions of Kubernetes created for each service account, if nobody
- * uses them.
+ * Invalidates and later deletes the tokens that old versions of Kubernetes created for each service account, if they
+ * are unused.
  */
 export function legacyTokenCleanerController(context: ControllerContext): Controller {
   const { client, clock, informers, log, settings } = context;
@@ -57,7 +57,7 @@ export function legacyTokenCleanerController(context: ControllerContext): Contro
       try {
         await carryOut(secret, fate);
       } catch (error) {
-        // Somebody has just used or changed it.
+        // A client has just used or changed it.
         if (isNotFound(error) || isConflict(error)) continue;
         log.warn(
           { secret: keyOf(secret), error: messageOf(error) },

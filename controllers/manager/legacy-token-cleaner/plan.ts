@@ -22,9 +22,8 @@ export interface TokenUse {
 }
 
 /**
- * Decides about the Secret of a token that Kubernetes before 1.24 created by itself. Nobody used it for a year: it
- * becomes invalid. Nobody missed it for another year: it is deleted. Accounts list such Secrets, but not those that
- * people created.
+ * Decides what happens to a token Secret that Kubernetes before 1.24 generated. It is invalidated after a year without
+ * use, and deleted after another year. Service accounts list generated Secrets, but not those that users created.
  */
 export function fateOf(secret: Secret, use: TokenUse): 'keep' | 'invalidate' | 'delete' {
   const { creationTimestamp, deletionTimestamp, labels, name } = secret.metadata ?? {};

@@ -103,7 +103,7 @@ void t.test('planRemoval: the folder goes first, then the volume', (t) => {
   t.end();
 });
 
-void t.test('removalsOf refuses names that lead out of the folder', (t) => {
+void t.test('removalsOf refuses names that escape the folder', (t) => {
   const names = [name, '..', 'pvc-..', `${name}/..`, `x${name}`];
   const annotations = Object.fromEntries(names.map((each) => [removalAnnotation(each), 'remove']));
   t.strictSame(removalsOf(annotations, 'remove'), [name]);

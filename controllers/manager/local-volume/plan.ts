@@ -40,7 +40,7 @@ function refusal({ spec }: PersistentVolumeClaim): string | undefined {
 const isShared = ({ metadata }: Node): boolean => metadata?.labels?.[sharedVolumesLabel] !== undefined;
 
 /** The label of the nodes that can use the volume. */
-function placeOf(node: Node): { key: string; values: string[] } {
+function affinityLabelOf(node: Node): { key: string; values: string[] } {
   if (isShared(node)) return { key: sharedVolumesLabel, values: [node.metadata?.labels?.[sharedVolumesLabel] ?? ''] };
   return { key: hostnameLabel, values: [node.metadata?.labels?.[hostnameLabel] ?? node.metadata?.name ?? ''] };
 }
@@ -93,7 +93,7 @@ export function planProvision(
         claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name, uid },
         hostPath: { path: `${folder}/${volumeName}`, type: 'DirectoryOrCreate' },
         nodeAffinity: {
-          required: { nodeSelectorTerms: [{ matchExpressions: [{ ...placeOf(node), operator: 'In' }] }] },
+          required: { nodeSelectorTerms: [{ matchExpressions: [{ ...affinityLabelOf(node), operator: 'In' }] }] },
         },
       },
     },

@@ -12,7 +12,7 @@ import { reconciler } from '../reconciler.ts';
 import { isEmptied, namespaceConditions } from './plan.ts';
 
 const finalizerName = 'kubernetes';
-/** The first retry, because objects with a grace period are gone soon. Finalizers may take longer. */
+/** A short retry delay, because objects with a grace period are gone soon. Finalizers may take longer. */
 const soonMs = 500;
 const laterMs = 2_000;
 const parallelResources = 8;
@@ -31,7 +31,8 @@ export function namespaceController(context: ControllerContext): Controller {
     for: namespaces,
     only: isLeaving,
     async reconcile(_, name, signal) {
-      // Read it live: the cache may show a deleted namespace whose name a new one has, and we would empty that.
+      // Read it live: the cache may still show a deleted namespace after its name was reused, and we would empty the
+      // new one.
       const namespace = await ifFound(client.get(name));
       return namespace && isLeaving(namespace) ? ifFound(emptier.empty(namespace, name, signal)) : undefined;
     },

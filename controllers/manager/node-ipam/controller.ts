@@ -12,7 +12,7 @@ export type ChooseRanges = (node: Node) => Promise<readonly string[] | undefined
 const rangesOf = ({ spec }: Node): readonly string[] => spec?.podCIDRs ?? (spec?.podCIDR ? [spec.podCIDR] : []);
 const needsRanges = (node: Node): boolean => rangesOf(node).length === 0 && !node.metadata?.deletionTimestamp;
 
-/** Writes into each new node the ranges that `choose` finds. */
+/** Assigns each new node the pod CIDRs that `choose` returns. */
 export function rangeController(context: ControllerContext, choose: ChooseRanges): Controller {
   const client = context.client.resource(nodes);
   const events = context.recorder('cidrAllocator');

@@ -39,6 +39,6 @@ void t.test('RangePool divides ranges of IPv6, and refuses what cannot be divide
   t.equal(pool.take('b'), 'fd00:244:0:1::/64');
   t.throws(() => new RangePool('fd00:244::/32', 64), /ranges of \/64 from fd00:244::\/32: choose from \/32 to \/48/);
   t.throws(() => new RangePool('10.244.0.0/16', 8), /choose from \/16 to \/32/);
-  t.throws(() => new RangePool('10.244.0.0', 24), /"10\.244\.0\.0" is no IP range/);
+  t.throws(() => new RangePool('10.244.0.0', 24), /"10\.244\.0\.0" is not an IP range/);
   t.end();
 });

@@ -13,7 +13,7 @@ const partBitsMax = 16;
 /** Throws for a range that cannot be divided into parts with a prefix of `bits`. */
 export function checkDivision(cidr: string, bits: number): IpBlock {
   const range = IpBlock.parse(cidr);
-  if (range === undefined) throw new Error(`"${cidr}" is no IP range`);
+  if (range === undefined) throw new Error(`"${cidr}" is not an IP range`);
   const mostBits = Math.min(range.addressBits, range.bits + partBitsMax);
   if (bits >= range.bits && bits <= mostBits) return range;
   throw new Error(`nodes cannot get ranges of /${bits} from ${cidr}: choose from /${range.bits} to /${mostBits}`);

@@ -36,7 +36,7 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
 }
 
 interface SilentNode {
-  /** with the conditions that it gets */
+  /** the node with its new conditions */
   readonly node: Node;
   readonly silentMs: number;
 }
@@ -62,19 +62,19 @@ class NodeMonitor {
     informers.informer(nodes).addHandlers({
       deleted: (node) => {
         this.#health.delete(keyOf(node));
-        this.#tell(node, 'RemovingNode', 'Removing Node', 'from');
+        this.#recordEvent(node, 'RemovingNode', 'Removing Node', 'from');
       },
     });
   }
 
-  /** Checks signs of life, and decides which nodes' pods may be evicted. Returns the nodes that are not ready. */
+  /** Checks heartbeats, and decides which nodes' pods may be evicted. Returns the nodes that are not ready. */
   async check(signal: AbortSignal): Promise<Node[]> {
     const { clock, settings } = this.#context;
     const nowMs = clock.monotonicMs();
     const now = rfc3339(clock.nowMs());
     const silent: SilentNode[] = [];
     const all = this.#nodes.list().map((node) => {
-      const silentMs = nowMs - this.#listen(node, nowMs).heardAtMs;
+      const silentMs = nowMs - this.#updateHealth(node, nowMs).heardAtMs;
       const conditions = silentConditions(node, silentMs, settings.nodeMonitorGraceMs, now);
       if (!conditions) return node;
       const marked = { ...node, status: { ...node.status, conditions } };
@@ -98,16 +98,16 @@ class NodeMonitor {
     return all.filter((node) => readyStatus(node) !== 'True');
   }
 
-  #listen(node: Node, nowMs: number): Health {
+  #updateHealth(node: Node, nowMs: number): Health {
     const name = node.metadata?.name ?? '';
-    if (!this.#health.has(name)) this.#tell(node, 'RegisteredNode', 'Registered Node', 'in');
+    if (!this.#health.has(name)) this.#recordEvent(node, 'RegisteredNode', 'Registered Node', 'in');
     const lease = this.#leases.get(name, 'kube-node-lease');
     const health = heard(this.#health.get(name), signOf(node, lease?.spec?.renewTime), nowMs);
     this.#health.set(name, health);
     return health;
   }
 
-  #tell(node: Node, reason: string, what: string, where: string): void {
+  #recordEvent(node: Node, reason: string, what: string, where: string): void {
     const name = node.metadata?.name ?? '';
     this.#recorder.event(nodes, node, 'Normal', reason, `Node ${name} event: ${what} ${name} ${where} Controller`);
   }

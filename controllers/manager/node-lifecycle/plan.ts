@@ -6,7 +6,9 @@ const monitored = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
 /** The time after its creation within which a node must report. */
 const startupGraceMs = 60_000;
 
-/** Any change of these fields is a sign of life. We compare their times only with each other, never with our clock. */
+/**
+ * Any change of these fields counts as a heartbeat. We compare their times only with each other, never with our clock.
+ */
 export interface Sign {
   readonly readyHeartbeat: string;
   readonly leaseRenewTime: string;
@@ -14,7 +16,7 @@ export interface Sign {
 
 export interface Health {
   readonly sign: Sign;
-  /** the last change by our monotonic clock */
+  /** the time of the last change, on our monotonic clock */
   readonly heardAtMs: number;
 }
 
@@ -31,7 +33,7 @@ export function signOf(node: Node, leaseRenewTime: string | undefined): Sign {
 export const heard = (before: Health | undefined, sign: Sign, nowMs: number): Health =>
   before && semanticEqual(before.sign, sign) ? before : { sign, heardAtMs: nowMs };
 
-/** The conditions of a node after its grace period without a sign of life; undefined if they have not changed. */
+/** The conditions of a node after its grace period without a heartbeat; undefined if they have not changed. */
 export function silentConditions(
   node: Node,
   silentMs: number,

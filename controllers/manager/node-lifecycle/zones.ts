@@ -9,7 +9,7 @@ const unhealthyShare = 0.55;
 const largeZoneNodes = 50;
 const secondaryRate = 0.01;
 
-/** A rate limit for evictions in a zone. It saves up permission for at most one node. */
+/** A rate limit for evictions in a zone. It is a token bucket with a burst of one node. */
 export interface ZoneBudget {
   readonly tokens: number;
   readonly atMs: number;
@@ -18,10 +18,10 @@ export interface ZoneBudget {
 export interface EvictionInput {
   readonly nodes: readonly Node[];
   readonly budgets: ReadonlyMap<string, ZoneBudget>;
-  /** nodes that were allowed before; their taint may still be on its way */
+  /** nodes whose eviction was allowed before; their taint may not be visible yet */
   readonly allowed: ReadonlySet<string>;
   readonly nowMs: number;
-  /** nodes a second */
+  /** nodes per second */
   readonly rate: number;
 }
 

@@ -80,8 +80,8 @@ export function persistentVolumeController(context: ControllerContext): Controll
       const claimBefore = claim && claims.get(name, namespace);
       if (claim && claimBefore) await write(client, persistentVolumeClaims, claimBefore, claim);
     } catch (error) {
-      // If the object is gone, the watch tells us.
-      // After a conflict it may have told us before, so the queue must retry.
+      // If the object is gone, the watch reports that.
+      // After a conflict, the watch event may have arrived already, so the queue must retry.
       if (isNotFound(error)) return;
       throw error;
     }

@@ -22,8 +22,8 @@ export interface Told {
 }
 
 /**
- * The wanted state of a volume and its claim. The volume is written first: the first claim in its claimRef gets it.
- * Absent fields stay unchanged.
+ * The wanted state of a volume and its claim.
+ * The volume is written first, so the first claim to be written to its claimRef wins. Absent fields stay unchanged.
  */
 export interface Binding {
   readonly volume?: PersistentVolume;

@@ -4,10 +4,10 @@ import { deleteExactly } from '../delete-exactly.ts';
 import { periodicController } from '../periodic.ts';
 
 const periodMs = 5 * 60_000;
-/** Kubelets take their certificate long before. */
+/** Kubelets fetch their certificate long before a request is this old. */
 const ageMsMax = 15 * 60_000;
 
-/** Deletes old requests for certificates of pods, whatever came of them. */
+/** Deletes old PodCertificateRequests, regardless of their outcome. */
 export function podCertificateCleanerController(context: ControllerContext): Controller {
   const { client, clock, informers } = context;
   const requests = informers.informer(podCertificateRequests, { mayBeUnknown: true }).lister;

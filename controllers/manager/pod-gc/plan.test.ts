@@ -27,7 +27,7 @@ const podOf = (
 });
 const namesOf = (pods: readonly Pod[]): string => pods.map(({ metadata }) => metadata?.name).join(' ');
 
-void t.test('planPodGc finds pods that nobody else will delete', (t) => {
+void t.test('planPodGc finds pods that no other component will delete', (t) => {
   const pods = [
     podOf('runs', 'broken'),
     podOf('ends', 'silent', { deleted: true }),

@@ -18,14 +18,15 @@ export interface PodGcPlan {
   readonly missingNodes: Set<string>;
   /** pods on nodes that have been missing long enough. The caller confirms each node with the server */
   readonly orphaned: Pod[];
-  /** deleted pods that no kubelet will finish: they have no node, or its administrator says that it has failed */
+  /** deleted pods that no kubelet will finish: they have no node, or their node is out of service */
   readonly abandoned: Pod[];
   /** finished pods beyond the limit: evicted ones, then the oldest */
   readonly excess: Pod[];
 }
 
 /**
- * True for a node that does not answer and has the taint by which administrators say that nothing runs there any more.
+ * True for a node that is not ready and has the out-of-service taint, which administrators set when nothing runs there
+ * any more.
  */
 const isOutOfService = (node: Node): boolean =>
   !isReady(node) && (node.spec?.taints ?? []).some(({ key }) => key === 'node.kubernetes.io/out-of-service');

@@ -13,7 +13,7 @@ import type { OpenApiDocument } from './schemas.ts';
 import { typeWarnings } from './type-check.ts';
 import type { MatchedKind } from './type-check.ts';
 
-/** Reads what the server says about group versions, each once. */
+/** Reads the discovery and OpenAPI documents of group versions, each only once. */
 class ServedTypes {
   readonly #client: KubeClient;
   readonly #read = new Map<string, Promise<unknown>>();
@@ -51,7 +51,7 @@ async function matchedKinds(policy: ValidatingAdmissionPolicy, types: ServedType
   return kinds;
 }
 
-/** Writes into the status of policies which expressions do not fit the kinds that the policy matches. */
+/** Type-checks each policy's expressions against the kinds that it matches, and writes the warnings to its status. */
 export function policyStatusController(context: ControllerContext): Controller {
   return reconciler(context, {
     name: 'validatingadmissionpolicy-status',

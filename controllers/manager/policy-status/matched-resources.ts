@@ -1,6 +1,6 @@
 import type { ValidatingAdmissionPolicy } from '../../../api/types/admissionregistration-v1.ts';
 
-/** Checking more kinds would take long, and a policy for so many knows little of their fields. */
+/** Checking more kinds would be slow, and a policy that matches so many kinds rarely uses their own fields. */
 const kindsMax = 10;
 
 export interface MatchedResource {

@@ -17,7 +17,7 @@ export interface OpenApiDocument {
 
 const refOf = ({ $ref, allOf }: DocumentNode): string | undefined => $ref ?? allOf?.[0]?.$ref;
 
-/** A type that contains itself, as JSON schemas do, ends with an object without fields. */
+/** In a recursive type, such as a JSON schema, the first repetition becomes an object without fields. */
 function resolve(node: DocumentNode, document: OpenApiDocument, within: readonly string[]): SchemaNode {
   const ref = refOf(node);
   if (ref !== undefined) {

@@ -38,7 +38,7 @@ void t.test('typeWarnings names fields that a matched kind does not have', (t) =
   t.strictSame(
     warningsOf({ validations: [{ expression: fine }, { expression: 'object.spec.next.next.replicas > 0' }] }),
     [
-      // types that contain themselves are known to their first repetition
+      // recursive types are resolved up to their first repetition
       [
         'spec.validations[1].expression: apps/v1, Kind=Deployment: ERROR: <input>:1:17: undefined field ',
         "'next'\n | object.spec.next.next.replicas > 0\n | ................^\n",

@@ -7,13 +7,13 @@ export interface DevicePool {
   readonly driver: string;
   readonly name: string;
   readonly slices: readonly ResourceSlice[];
-  /** the names of the devices that claims have */
+  /** the names of the devices that are allocated to claims */
   readonly inUse: ReadonlySet<string>;
   /** the capacity of shared devices that claims use, by its name */
   readonly consumed: QuantityList;
 }
 
-/** The devices that claims have, without those that administrators only watch. */
+/** The devices that are allocated to claims, except for allocations with admin access. */
 const usedDevices = (claims: readonly ResourceClaim[]): DeviceRequestAllocationResult[] =>
   claims.flatMap(({ status }) => status?.allocation?.devices?.results ?? []).filter(({ adminAccess }) => !adminAccess);
 

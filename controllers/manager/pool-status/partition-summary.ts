@@ -15,7 +15,7 @@ interface Partitions {
   readonly devices: Device[];
 }
 
-/** Takes what a device needs. Returns false, and takes nothing, if too little is left. */
+/** Deducts the counters that a device consumes. Returns false, and deducts nothing, if too little is left. */
 function take(left: Counters, device: Device): boolean {
   const uses = usesOf(device);
   const fits = uses.every(([name, amount]) => {
@@ -69,9 +69,9 @@ function partitionsOf(
 }
 
 /**
- * Counts the partitions of each type, and how many of them still fit beside what is in use. A slice names the attribute
- * with the type; `fallback` is for pools in which none does. Returns the problem if there is one, and undefined for a
- * pool without types.
+ * Counts the partitions of each type, and how many of them can still be allocated, given the devices in use. A slice
+ * names the attribute with the type; `fallback` is for pools in which none does. Returns the problem if there is one,
+ * and undefined for a pool without types.
  */
 export function partitionSummary(
   pool: DevicePool,

@@ -88,7 +88,7 @@ class Replicas {
     return waitMs === undefined ? undefined : { requeueAfterMs: waitMs };
   }
 
-  /** Counts pods whose containers still end, also those that we have deleted and the cache does not show so yet. */
+  /** Counts terminating pods, including those whose deletion by us is not in the cache yet. */
   #countTerminating(set: ReplicaOwner, deleted: readonly Pod[]): number {
     const doomed = new Set(deleted);
     const isLeaving = (pod: Pod): boolean =>

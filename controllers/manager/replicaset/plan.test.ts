@@ -40,7 +40,7 @@ function pod(
 }
 
 void t.test('podsToDelete has Kubernetes’ order', (test) => {
-  // each: the pod to go, and one that stays, which differs in one thing
+  // each case: the pod to delete, and a pod to keep that differs in one respect
   const cases: [string, Pod, Pod][] = [
     ['not assigned', pod('x', { node: '' }), pod('a')],
     ['pending before running', pod('x', { phase: 'Pending' }), pod('a')],

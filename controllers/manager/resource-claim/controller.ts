@@ -28,8 +28,8 @@ const templateIndex = 'resourceClaimTemplate';
 const goneMax = 500;
 
 /**
- * Creates the claims of pods from templates, reserves claims for pods that somebody else has scheduled, and frees the
- * devices when no pod uses them any more. Keys are `pod:namespace/name` and `claim:namespace/name`.
+ * Creates the claims of pods from templates, reserves claims for pods that were bound without our scheduler, and frees
+ * the devices when no pod uses them any more. Keys are `pod:namespace/name` and `claim:namespace/name`.
  */
 export function resourceClaimController(context: ControllerContext): Controller {
   const allocator = new PodClaims(context);
@@ -59,7 +59,7 @@ export function resourceClaimController(context: ControllerContext): Controller 
 const claimKeysOf = (pod: Pod): string[] =>
   claimsOfPod(pod).map(({ name }) => `claim:${pod.metadata?.namespace}/${name}`);
 
-/** A pod that is over frees its claims, and another may need some. */
+/** A finished pod frees its claims. Any other pod may need claims. */
 function workFor(pod: Pod): string[] {
   if (isPodOver(pod)) return claimKeysOf(pod);
   return pod.spec?.resourceClaims?.length && !pod.metadata?.deletionTimestamp ? [`pod:${keyOf(pod)}`] : [];
@@ -74,7 +74,7 @@ class PodClaims {
   readonly #recorder: EventRecorder;
   /** claims that we created and the cache does not show yet, by the uid of their pod and the entry */
   readonly #created = new Map<string, string>();
-  /** the uids of pods whose deletion we have seen, so that we need not ask for them */
+  /** the uids of pods whose deletion we have seen, so that we need not ask the server about them */
   readonly #gone = new Set<string>();
 
   constructor({ client, informers, recorder }: ControllerContext) {

@@ -11,14 +11,14 @@ import { isPodFinished } from '../pod-state.ts';
 
 /** names the pod's entry for which a claim was created */
 export const entryAnnotation = 'resource.kubernetes.io/pod-claim-name';
-/** leaves room for a random end */
+/** leaves room for a random suffix */
 const baseLengthMax = 57;
 
 /** True if no container of the pod runs or will run. */
 export const isPodOver = (pod: Pod): boolean =>
   isPodFinished(pod) || (pod.metadata?.deletionTimestamp !== undefined && !pod.spec?.nodeName);
 
-/** Shortens both names alike, so that the end tells them apart. */
+/** Truncates both names proportionally, so that a part of each remains. */
 function baseNameOf(pod: string, entry: string): string {
   const full = `${pod}-${entry}-`;
   if (full.length <= baseLengthMax) return full;

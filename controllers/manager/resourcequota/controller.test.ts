@@ -6,7 +6,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
 import { startCluster } from '../testing/cluster.ts';
 
-/** until a quota that was written is looked at once more, and a little */
+/** slightly longer than the delay before a written quota is checked again */
 const quietMs = 2500;
 
 void t.test(
@@ -42,7 +42,7 @@ void t.test('a kind that cannot be listed does not delay other quotas', async (t
   await eventually('counted when the list is in', () => JSON.stringify(used('q1')) === '{"count/configmaps":"0"}');
 });
 
-void t.test('a charge for a deleted pod is returned', async (test) => {
+void t.test('the quota usage of a deleted pod is released', async (test) => {
   const controllers = ['resourcequota-controller'];
   const { create, store, patch } = await startCluster(test, { controllers, leaderElect: false });
   const quota = (): ResourceQuota => store.get(resourceQuotas, 'default', 'q');

@@ -7,7 +7,7 @@ import { plannedStatus } from './plan.ts';
 import { QuotaUsage, secondCheckMs } from './quota-usage.ts';
 
 /**
- * Counts the use of quotas: when a quota is new or changed, when a counted object is deleted or needs less, and
+ * Recomputes the usage of quotas: when a quota is new or changed, when a counted object is deleted or needs less, and
  * periodically. Admission counts new objects.
  */
 export function resourceQuotaController(context: ControllerContext): Controller {

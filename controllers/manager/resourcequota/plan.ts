@@ -8,7 +8,7 @@ import {
 import type { ResourceQuota, ResourceQuotaStatus } from '../../../api/types/core-v1.ts';
 
 /**
- * Computes a quota's status; undefined if it has not changed. `counted` has the use of all names that could
+ * Computes a quota's status; undefined if it has not changed. `counted` has the usage of all names that could
  * be counted; others keep their last value.
  */
 export function plannedStatus(quota: ResourceQuota, counted: QuantityList): ResourceQuotaStatus | undefined {

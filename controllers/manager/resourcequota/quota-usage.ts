@@ -23,7 +23,7 @@ export class QuotaUsage implements Source {
   readonly #context: ControllerContext;
   readonly #quotas: Lister<ResourceQuota>;
   readonly #counted: CountedResources;
-  /** caches of kinds whose use is more than their number */
+  /** caches of kinds whose quota usage is more than an object count */
   readonly #listed = new Map<string, Lister<KubeObject>>();
   #enqueue: Enqueue = () => {};
 

@@ -46,7 +46,7 @@ export function labelsOf({ spec }: Pod, volume: string): string[] {
   return [...new Set(options.map(textOf))];
 }
 
-/** A pod without a label, or one that chose so, has the label of each file changed. */
+/** If a pod has no label or the `Recursive` policy, each file of the volume is relabelled. */
 export function useOf({ metadata, spec }: Pod, label: string): VolumeUse {
   const isRecursive = label === '' || spec?.securityContext?.seLinuxChangePolicy === 'Recursive';
   const pod = `${metadata?.namespace}/${metadata?.name}`;
@@ -72,7 +72,7 @@ function messageFor(property: string, own: string, otherValue: string, { pod }: 
   return `${property} "${own}" conflicts with ${who}. ${end}`;
 }
 
-/** Returns what the two pods should be told if they cannot use the same volume on one node. */
+/** Returns the events for two pods if they cannot use the same volume on one node. */
 export function conflictsOf(a: VolumeUse, b: VolumeUse): Conflict[] {
   const pairs = [
     [a, b],

@@ -4,7 +4,7 @@ import { IpBlock } from '../../../base/net/ip-block.ts';
 import { asStored } from '../../../base/time/stored-times.ts';
 
 export const finalizer = 'networking.k8s.io/service-cidr-finalizer';
-/** API servers may allocate from a deleted range for so long, until they have seen its deletion. */
+/** API servers may allocate from a deleted range for this long, until they have seen its deletion. */
 const noticeMs = 10_000;
 
 const blocksOf = ({ spec }: ServiceCIDR): IpBlock[] => (spec?.cidrs ?? []).flatMap((cidr) => IpBlock.parse(cidr) ?? []);

@@ -133,7 +133,7 @@ class Members {
     return true;
   }
 
-  /** Restores what a pod needs to be found and to start: its labels, and claims that somebody has deleted. */
+  /** Restores what a pod needs to be found and to start: its labels, and claims that were deleted. */
   async #keepMember(set: StatefulSet, pod: Pod): Promise<void> {
     const ordinal = ordinalOf(set, pod) ?? 0;
     const { name = '', namespace, uid, deletionTimestamp } = pod.metadata ?? {};

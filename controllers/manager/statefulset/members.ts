@@ -13,7 +13,7 @@ const identityLabels = (name: string, ordinal: number): Record<string, string> =
   'apps.kubernetes.io/pod-index': String(ordinal),
 });
 
-/** Returns the labels to restore if somebody has changed the pod's name in them; undefined if it is right. */
+/** Returns the labels to restore if the pod-name label was changed; undefined if it is correct. */
 export function lostIdentity({ metadata }: Pod, ordinal: number): Record<string, string> | undefined {
   const labels = identityLabels(metadata?.name ?? '', ordinal);
   const key = 'statefulset.kubernetes.io/pod-name';

@@ -76,8 +76,8 @@ function planSurplus(set: StatefulSet, surplus: readonly Pod[], isUp: (pod: Pod)
   if (isParallel(set)) return stay.map((pod) => ({ action: 'delete', pod }));
   const [last] = surplus;
   if (!last || isLeaving(last)) return [];
-  const firstUnwell = surplus.findLast((pod) => !isUp(pod));
-  return isUp(last) || last === firstUnwell ? [{ action: 'delete', pod: last }] : [];
+  const firstUnhealthy = surplus.findLast((pod) => !isUp(pod));
+  return isUp(last) || last === firstUnhealthy ? [{ action: 'delete', pod: last }] : [];
 }
 
 function planUpdate({ set, update }: SetView, wanted: readonly Pod[], isUp: (pod: Pod) => boolean): Step[] {
@@ -90,9 +90,9 @@ function planUpdate({ set, update }: SetView, wanted: readonly Pod[], isUp: (pod
     .reverse();
   const budget = Math.max(0, limit - wanted.filter((pod) => !isUp(pod)).length);
   // Unavailable pods can be replaced at once.
-  const unwell = isParallel(set) ? outdated.filter((pod) => !isUp(pod)) : [];
-  const well = outdated.filter((pod) => !unwell.includes(pod)).slice(0, budget);
-  return [...unwell, ...well].map((pod) => ({ action: 'delete', pod }));
+  const unhealthy = isParallel(set) ? outdated.filter((pod) => !isUp(pod)) : [];
+  const healthy = outdated.filter((pod) => !unhealthy.includes(pod)).slice(0, budget);
+  return [...unhealthy, ...healthy].map((pod) => ({ action: 'delete', pod }));
 }
 
 export function statefulSetStatus(view: SetView, collisionCount: number): StatefulSetStatus {

@@ -9,7 +9,7 @@ import { isWanted, ordinalOf, planPods, revisionOf } from './plan.ts';
 const serves = (pod: Pod): boolean => isPodActive(pod) && isPodReady(pod);
 const nameOf = ({ metadata }: Pod): string => metadata?.name ?? '';
 
-/** A StatefulSet that is scaled and updated while its pods come, break and go. */
+/** A StatefulSet that is scaled and updated while its pods start, fail and disappear. */
 class Simulation {
   readonly log: string[] = [];
   readonly #random: Random;
@@ -52,7 +52,7 @@ class Simulation {
     return this.#pods.filter((pod) => serves(pod) && isWanted(this.#set, ordinalOf(this.#set, pod) ?? 0)).length;
   }
 
-  /** One sync of the controller; why it broke a promise, if so. */
+  /** Runs one sync of the controller. Returns the violated guarantee, if any. */
   sync(): string | undefined {
     const update = `v${this.#version}`;
     const steps = planPods({ set: this.#set, pods: this.#pods, current: this.#current, update, nowMs: 0 });
@@ -68,7 +68,7 @@ class Simulation {
     return after < Math.min(before, least) ? `${after} pods serve, not ${least}` : undefined;
   }
 
-  /** An update may take several at once, all else may not. */
+  /** Only an update may delete several pods at once. */
   #isUpdating(doomed: readonly Pod[]): boolean {
     return doomed.every(
       (pod) => revisionOf(pod) !== `v${this.#version}` && isWanted(this.#set, ordinalOf(this.#set, pod) ?? 0),
@@ -132,7 +132,7 @@ function faultOf(seed: number): string | undefined {
   return simulation.isRolledOut ? undefined : explain('the update does not come to its end');
 }
 
-void t.test('a StatefulSet keeps its promises in random histories, and finally rolls out', (t) => {
+void t.test('a StatefulSet keeps its guarantees in random histories, and finally rolls out', (t) => {
   const seeds = Array.from({ length: 1500 }, (_, i) => i + 1);
   t.equal(
     seeds.map(faultOf).find((fault) => fault !== undefined),

@@ -60,7 +60,7 @@ void t.test('a deleted class stays while a claim names it', async (test) => {
   await eventually('gold is gone', () => names(volumeAttributesClasses).length === 0);
 });
 
-void t.test('a bound claim tells whether pods use it', async (test) => {
+void t.test('a bound claim reports whether pods use it', async (test) => {
   const { create, store, remove, patch } = await start(test);
   create(persistentVolumeClaims, { metadata: { name: 'data' }, status: { phase: 'Bound' } });
   const unused = (): string | undefined => {

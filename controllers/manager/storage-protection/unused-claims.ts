@@ -12,7 +12,7 @@ import { changed, watch } from '../watch.ts';
 const type = 'Unused';
 const claimIndex = 'persistentVolumeClaim';
 
-/** Returns the claims that a pod names, on a node or not. */
+/** Returns the claims that a pod references, whether or not it is scheduled. */
 const claimKeysOf = (pod: Pod): string[] => claimNamesOf(pod).map((name) => `${pod.metadata?.namespace}/${name}`);
 
 /** True if the pod's containers have ended, so that it only waits for its removal. */
@@ -27,7 +27,7 @@ const mayUse = (pod: Pod, claim: PersistentVolumeClaim): boolean => {
   return names.includes(claim.metadata?.name) || controllerOf(claim)?.uid === pod.metadata?.uid;
 };
 
-/** Returns the condition that tells whether pods use a claim; undefined if it says so already. */
+/** Returns the claim's new Unused condition; undefined if the current one is correct. */
 export function unusedCondition(
   claim: PersistentVolumeClaim,
   users: readonly Pod[],
@@ -42,7 +42,7 @@ export function unusedCondition(
   return { type, status, reason, message, lastTransitionTime: now };
 }
 
-/** Maintains the condition Unused of bound claims, by which people find volumes that nobody needs. */
+/** Maintains the Unused condition of bound claims, which helps users find volumes that are no longer needed. */
 export function unusedClaimController(context: ControllerContext): Controller {
   const { client, clock, informers } = context;
   const podInformer = informers.informer(pods);

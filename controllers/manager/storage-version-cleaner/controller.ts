@@ -9,7 +9,7 @@ import { cleanedStatus } from './plan.ts';
 const periodMs = 10_000;
 const servers = { namespace: 'kube-system', labelSelector: `${identityLabel}=${identityValue}` };
 
-/** Removes from StorageVersions what API servers have reported that have no Lease any more. */
+/** Removes the StorageVersion entries of API servers that no longer have a Lease. */
 export function storageVersionCleanerController(context: ControllerContext): Controller {
   const { client, clock, informers } = context;
   const { lister } = informers.informer(storageVersions, { mayBeForbidden: true });

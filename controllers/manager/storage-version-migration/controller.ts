@@ -14,12 +14,13 @@ const pageItems = 500;
 /** A resource that is this new may not be served yet. */
 const unservedMsMax = 60_000;
 
-/** The server is busy or away, or a list took too long for its history: the migration starts again later. */
-const isPassing = (error: unknown): boolean =>
+/** True if the server is busy or unreachable, or a list's continue token expired. The migration then restarts later. */
+const isTransient = (error: unknown): boolean =>
   isExpired(error) || (error instanceof ApiError && (error.code === 0 || error.code === 429 || error.code >= 500));
 
 /**
- * Writes all objects of a resource again, so that the store holds them in its present version and with its present key.
+ * Rewrites all objects of a resource, so that they are stored in the current storage version and with the current
+ * encryption key.
  */
 export function storageVersionMigratorController(context: ControllerContext): Controller {
   const migrations = context.informers.informer(storageVersionMigrations, { mayBeUnknown: true });
@@ -73,7 +74,7 @@ class Migrator {
     try {
       await this.#rewriteAll(ref, signal);
     } catch (error) {
-      if (signal.aborted || isPassing(error)) throw error;
+      if (signal.aborted || isTransient(error)) throw error;
       await this.#finish(running, 'Failed', `migration encountered unhandled error: ${messageOf(error)}`);
       return;
     }
@@ -91,10 +92,10 @@ class Migrator {
         if (signal.aborted) return;
         const { name = '', namespace, uid, resourceVersion } = metadata ?? {};
         try {
-          // this changes nothing, but the server writes objects that it would store in another form today
+          // this changes nothing, but the server rewrites objects whose stored form is outdated
           await objects.patch(name, 'merge', { metadata: { uid, resourceVersion } }, namespace);
         } catch (error) {
-          // somebody else has just written or deleted it
+          // another client has just written or deleted it
           if (!isConflict(error) && !isNotFound(error)) throw error;
         }
       }
@@ -106,7 +107,7 @@ class Migrator {
     return ifFound(this.#context.client.resource(customResourceDefinitions).get(name));
   }
 
-  /** The definition is the one from before: a version that was added or chosen since may have new objects. */
+  /** `definition` was read before the migration. If it has changed since, objects may be stored in another version. */
   async #forgetOldVersions(definition: CustomResourceDefinition): Promise<void> {
     const stored = definition.spec.versions.filter(({ storage }) => storage).map(({ name }) => name);
     const client = this.#context.client.resource(customResourceDefinitions);

@@ -9,7 +9,7 @@ const migration = (name: string, status?: StorageVersionMigration['status'], age
   status,
 });
 
-void t.test('nextMigration continues the one that runs, then takes the oldest that is not over', (t) => {
+void t.test('nextMigration continues a running migration, or else picks the oldest unfinished one', (t) => {
   const done = migration('done');
   const ended = { ...done, status: finalStatus(done, 'Succeeded', 'Migration completed', now) };
   const failed = { ...migration('failed'), status: finalStatus(done, 'Failed', 'why', now) };

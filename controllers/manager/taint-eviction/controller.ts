@@ -18,7 +18,7 @@ const disruption = {
 /** A lost node may have a hundred pods, which should all be replaced at once. */
 const workers = 50;
 
-/** Deletes pods that do not tolerate a NoExecute taint of their node, or no longer. */
+/** Deletes pods that do not tolerate a NoExecute taint of their node, or whose toleration has expired. */
 export function taintEvictionController(context: ControllerContext): Controller {
   const { client, clock, informers } = context;
   const recorder = context.recorder('taint-eviction-controller');

@@ -26,7 +26,7 @@ class FakeInformer implements Informer<KubeObject> {
   async stop(): Promise<void> {}
 }
 
-/** Informers whose events a test makes itself, at once and one by one. */
+/** Informers whose events a test triggers itself, synchronously and one at a time. */
 export class FakeInformers extends InformerFactory {
   readonly #informers = new Map<string, FakeInformer>();
 
@@ -45,15 +45,15 @@ export class FakeInformers extends InformerFactory {
   set<T extends KubeObject>(ref: ResourceRef<T>, object: T): void {
     const { lister, handlers } = this.informer(ref) as unknown as FakeInformer;
     const before = lister.set(object);
-    for (const told of handlers) {
-      if (before) told.updated?.(before, object);
-      else told.added?.(object);
+    for (const handler of handlers) {
+      if (before) handler.updated?.(before, object);
+      else handler.added?.(object);
     }
   }
 
   delete<T extends KubeObject>(ref: ResourceRef<T>, object: T): void {
     const { lister, handlers } = this.informer(ref) as unknown as FakeInformer;
     lister.delete(keyOf(object));
-    for (const told of handlers) told.deleted?.(object);
+    for (const handler of handlers) handler.deleted?.(object);
   }
 }

@@ -10,13 +10,13 @@ import { watch } from '../watch.ts';
 
 const signerName = 'kubernetes.io/kube-apiserver-serving';
 
-/** The bundle for these certificates. Its name changes with them, so that pods never see a half of both. */
+/** The bundle for these certificates. Its name changes with them, so that pods never see a mix of old and new. */
 export function bundleOf(trustBundle: string): ClusterTrustBundle {
   const hash = createHash('sha256').update(trustBundle).digest('hex').slice(0, 24);
   return { metadata: { name: `${signerName.replace('/', ':')}:${hash}` }, spec: { signerName, trustBundle } };
 }
 
-/** Publishes the authority of the API server's certificate as a ClusterTrustBundle, for projected volumes. */
+/** Publishes the CA of the API server's certificate as a ClusterTrustBundle, for projected volumes. */
 export function trustBundleController(context: ControllerContext): Controller {
   const { rootCa } = context.settings;
   if (rootCa === undefined) return idleController;

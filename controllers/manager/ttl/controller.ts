@@ -9,7 +9,7 @@ import { TtlSteps } from './plan.ts';
 
 const annotation = 'node.alpha.kubernetes.io/ttl';
 
-/** Tells kubelets by an annotation of their nodes how long they may cache Secrets and ConfigMaps. */
+/** Annotates nodes to tell their kubelets how long they may cache Secrets and ConfigMaps. */
 export function ttlController(context: ControllerContext): Controller {
   const { lister } = context.informers.informer(nodes);
   const steps = new TtlSteps();

@@ -1,6 +1,6 @@
 /**
  * How long kubelets may use a Secret or ConfigMap that they have read, by the size of the cluster.
- * The ranges overlap so that a single node changes nothing.
+ * The ranges overlap so that adding and removing one node does not make the TTL flap.
  */
 const steps = [
   { nodesMin: 0, nodesMax: 100, ttlSeconds: 0 },

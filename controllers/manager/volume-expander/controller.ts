@@ -10,8 +10,8 @@ import { expanderOf } from './plan.ts';
 const resizerAnnotation = 'volume.kubernetes.io/storage-resizer';
 
 /**
- * Tells the owners of claims that are to grow who will do that, and the drivers that replaced old plugins that it is
- * their task.
+ * Records an event on each claim that waits for expansion.
+ * If a CSI driver replaced the volume's in-tree plugin, it also annotates the claim for that driver's resizer.
  */
 export function volumeExpanderController(context: ControllerContext): Controller {
   const { client, informers } = context;

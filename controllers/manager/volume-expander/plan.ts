@@ -17,11 +17,11 @@ const replacedPlugins = {
 export interface Expander {
   /** a message for the claim's owner */
   readonly message: string;
-  /** the CSI driver whose resizer must be told */
+  /** the CSI driver whose resizer must be notified */
   readonly driver?: string;
 }
 
-/** Says who expands a volume. Kubernetes has no plugin of its own left that does. */
+/** Returns which component expands a volume. Kubernetes no longer has an in-tree plugin that does. */
 export function expanderOf({ spec }: PersistentVolume): Expander {
   for (const [field, [plugin, driver]] of Object.entries(replacedPlugins)) {
     if (spec?.[field as keyof typeof replacedPlugins] === undefined) continue;

@@ -23,13 +23,13 @@ export interface PodBinderOptions {
   readonly requests: BackgroundWork;
   readonly clock: Clock;
   readonly log: Log;
-  /** the pod has given its room back */
+  /** called when the pod's resources were released */
   readonly onRoom: (pod: PodInfo) => void;
-  /** a pod waits again */
+  /** called when a pod is requeued */
   readonly onRetry: () => void;
 }
 
-/** Binds pods to the nodes that they have in the cache, as soon as their volumes and devices are ready. */
+/** Binds pods to their assumed nodes, as soon as their volumes and devices are ready. */
 export class PodBinder {
   readonly #options: PodBinderOptions;
   /**
@@ -68,7 +68,7 @@ export class PodBinder {
     await this.#preparing.below(1);
   }
 
-  /** Ends the pod's reservations: they are used, or given back. */
+  /** Ends the pod's reservations: they are either committed or released. */
   #endReservations(uid: string, isBound: boolean): void {
     const reserved = this.#reserved.get(uid);
     this.#reserved.delete(uid);
@@ -106,14 +106,14 @@ export class PodBinder {
     } catch (error) {
       if (isNotFound(error)) {
         this.#endReservations(uid, false);
-        this.#giveRoomBack(uid);
+        this.#releaseResources(uid);
         waiting.remove(pod); // the pod was deleted; the watch will confirm it
       } else this.#failed(pod, node, error);
     }
   }
 
-  /** Frees the pod's room, and wakes pods that were refused because of it. */
-  #giveRoomBack(uid: string): void {
+  /** Releases the pod's resources in the cache, and wakes pods that were refused because of it. */
+  #releaseResources(uid: string): void {
     const forgotten = this.#options.cache.forget(uid);
     if (forgotten) this.#options.onRoom(forgotten);
   }
@@ -122,8 +122,9 @@ export class PodBinder {
     const { waiting, recorderOf, log, onRetry } = this.#options;
     const uid = pod.metadata?.uid ?? '';
     this.#endReservations(uid, isConflict(error));
-    this.#giveRoomBack(uid);
-    // After a conflict the pod is already bound, perhaps by this request if its answer was lost. The watch will tell.
+    this.#releaseResources(uid);
+    // After a conflict the pod is already bound, perhaps by this request if its answer was lost.
+    // The watch will report the binding.
     if (!isConflict(error) && waiting.has(pod)) {
       log.warn({ pod: keyOf(pod), node, error: messageOf(error) }, 'could not bind the pod to its node; trying again');
       recorderOf(pod).event(pods, pod, 'Warning', 'FailedScheduling', `binding rejected: ${messageOf(error)}`);

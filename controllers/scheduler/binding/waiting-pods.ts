@@ -14,7 +14,7 @@ export interface WaitingPodsOptions {
   readonly clock: Clock;
 }
 
-/** Pods without a node. Each waits in the queue alone, or its group does once it is ready. */
+/** Pods without a node. A single pod is queued on its own. A pod group is queued as a whole once it is ready. */
 export class WaitingPods {
   readonly #options: WaitingPodsOptions;
   /** by group and uid, in the order of their arrival; also those that are being bound */

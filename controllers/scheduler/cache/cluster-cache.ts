@@ -222,7 +222,7 @@ export class ClusterCache implements ClusterView {
     if (members?.size === 0) this.#groups.delete(group);
   }
 
-  /** Pods may arrive before their node. It counts them, but accepts no new pods until it exists. */
+  /** Pods may arrive before their node. A placeholder counts them, but accepts no new pods until the node exists. */
   #nodeInfo(name: string): NodePods {
     const known = this.#nodes.get(name);
     if (known) return known;

@@ -25,7 +25,7 @@ export const isGroupReady = (group: PodGroup, waiting: readonly Pod[], scheduled
 const policyOf = ({ spec }: Pod): string => spec?.preemptionPolicy ?? 'PreemptLowerPriority';
 
 /**
- * Returns why the pods cannot be scheduled together, in Kubernetes' words; undefined if they can. `pods` includes
+ * Returns why the pods cannot be scheduled together, as Kubernetes' message; undefined if they can. `pods` includes
  * scheduled ones.
  */
 export function groupFault(group: PodGroup, pods: readonly Pod[]): string | undefined {

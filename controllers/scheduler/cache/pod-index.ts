@@ -6,11 +6,11 @@ import type { NamespaceLabels, PodQuery, PodTraits } from '../pod-query.ts';
 import { TopologyCounts } from './topology-counts.ts';
 import type { StatedTerm } from '../framework.ts';
 
-/** The limit of queries with current counts; the least recently used are dropped first. */
+/** The maximum number of queries whose counts are kept up to date; the least recently used are dropped first. */
 const queriesMax = 2_000;
 
 /** Pods that are equal for all queries, for example those of a ReplicaSet. */
-interface Likes {
+interface EquivalentPods {
   readonly traits: PodTraits;
   readonly counts: TopologyCounts;
   /** the queries that match these pods */
@@ -30,7 +30,7 @@ interface CountedQuery {
 export class PodIndex {
   readonly #namespaceLabels: NamespaceLabels;
   readonly #nodeLabels = new Map<string, Labels>();
-  readonly #likes = new Map<string, Likes>();
+  readonly #equivalents = new Map<string, EquivalentPods>();
   readonly #queries = new Map<string, CountedQuery>();
   readonly #queryIndex = new QueryIndex<CountedQuery>();
   readonly #terms = new Map<string, StatedTerm>();
@@ -41,18 +41,18 @@ export class PodIndex {
   }
 
   add(pod: PodInfo, node: string): void {
-    const likes = this.#likes.get(pod.traits.id) ?? this.#newLikes(pod);
-    likes.counts.add(node, 1);
-    for (const { counts } of likes.queries) counts.add(node, 1);
+    const equivalent = this.#equivalents.get(pod.traits.id) ?? this.#newEquivalent(pod);
+    equivalent.counts.add(node, 1);
+    for (const { counts } of equivalent.queries) counts.add(node, 1);
     for (const term of pod.terms) this.#statedTerm(term).counts.add(node, 1);
   }
 
   remove(pod: PodInfo, node: string): void {
-    const likes = this.#likes.get(pod.traits.id);
-    if (likes === undefined) return;
-    likes.counts.add(node, -1);
-    for (const { counts } of likes.queries) counts.add(node, -1);
-    if (likes.counts.isEmpty) this.#likes.delete(pod.traits.id);
+    const equivalent = this.#equivalents.get(pod.traits.id);
+    if (equivalent === undefined) return;
+    equivalent.counts.add(node, -1);
+    for (const { counts } of equivalent.queries) counts.add(node, -1);
+    if (equivalent.counts.isEmpty) this.#equivalents.delete(pod.traits.id);
     for (const { id } of pod.terms) {
       const term = this.#terms.get(id);
       term?.counts.add(node, -1);
@@ -93,7 +93,7 @@ export class PodIndex {
       return known.counts;
     }
     const counted: CountedQuery = { query, counts: this.#newCounts() };
-    for (const { traits, counts, queries } of this.#likes.values()) {
+    for (const { traits, counts, queries } of this.#equivalents.values()) {
       if (!queryMatches(query, traits, this.#namespaceLabels)) continue;
       queries.add(counted);
       for (const [node, amount] of counts.nodes()) counted.counts.add(node, amount);
@@ -114,11 +114,11 @@ export class PodIndex {
     return new TopologyCounts((node) => this.#nodeLabels.get(node));
   }
 
-  #newLikes({ traits }: PodInfo): Likes {
+  #newEquivalent({ traits }: PodInfo): EquivalentPods {
     const queries = new Set(this.#queryIndex.matching(traits, this.#namespaceLabels));
-    const likes = { traits, counts: this.#newCounts(), queries };
-    this.#likes.set(traits.id, likes);
-    return likes;
+    const equivalent = { traits, counts: this.#newCounts(), queries };
+    this.#equivalents.set(traits.id, equivalent);
+    return equivalent;
   }
 
   #statedTerm(term: AffinityTerm): StatedTerm {
@@ -135,7 +135,7 @@ export class PodIndex {
     if (counted === undefined) return;
     this.#queries.delete(id);
     this.#queryIndex.delete(counted);
-    for (const { queries } of this.#likes.values()) queries.delete(counted);
+    for (const { queries } of this.#equivalents.values()) queries.delete(counted);
   }
 }
 

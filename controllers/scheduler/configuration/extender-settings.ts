@@ -10,10 +10,10 @@ export interface ExtenderSettings {
   readonly prioritizeVerb?: string;
   readonly preemptVerb?: string;
   readonly bindVerb?: string;
-  /** the factor for its scores, which go to 10 */
+  /** the factor for its scores, which range up to 10 */
   readonly weight: number;
   readonly timeoutMs: number;
-  /** true if it knows the nodes, so that their names are enough */
+  /** true if it caches the nodes, so that their names are enough */
   readonly nodeCacheCapable: boolean;
   /** true if decisions continue without it while it fails */
   readonly ignorable: boolean;
@@ -35,7 +35,7 @@ export interface ExtenderTls {
 
 const timeoutMsDefault = 5_000;
 
-/** Data has priority over files. */
+/** Inline data takes precedence over files. */
 function readPem(section: Section, name: 'ca' | 'cert' | 'key', folder: string): string | undefined {
   const data = section.text(`${name}Data`, '');
   const file = section.text(`${name}File`, '');
@@ -59,7 +59,7 @@ function readTls(extender: Section, folder: string): ExtenderTls | undefined {
     key: readPem(section, 'key', folder),
   };
   section.end();
-  // as in Kubernetes: without an authority, the server is not verified
+  // as in Kubernetes: without a CA, the server is not verified
   return isSecure && tls.ca === undefined ? { ...tls, insecure: true } : tls;
 }
 

@@ -20,7 +20,7 @@ function pluginSet(points: Section, point: string): PluginSet {
   const read = (list: 'enabled' | 'disabled'): Choice[] =>
     set.sections(list).map((each) => {
       const name = each.text('name', '');
-      // Kubernetes' default weight belongs to its own list only
+      // a listed plugin gets weight 1; Kubernetes' default weights apply only to the default list
       const weight = each.integer('weight', 1) || 1;
       each.end();
       if (!Object.hasOwn(knownPlugins, name) && !(list === 'disabled' && name === '*'))
@@ -43,7 +43,7 @@ function merged({ enabled, disabled }: PluginSet): Choice[] {
   return [...kept, ...enabled.filter(({ name }) => !defaults.includes(name))];
 }
 
-/** Plugins of the point itself have priority over those for all points. */
+/** Plugins listed for the extension point take precedence over those from `multiPoint`. */
 function chosenAt(everywhere: readonly Choice[], { enabled, disabled }: PluginSet): Choice[] {
   if (disabled.has('*')) return [...enabled];
   const own = new Set(enabled.map(({ name }) => name));
@@ -54,7 +54,8 @@ function chosenAt(everywhere: readonly Choice[], { enabled, disabled }: PluginSe
 }
 
 /**
- * Points that other settings cover: a plugin that filters also prepares that, and one that is on reserves and binds.
+ * Extension points that follow from others: a filter plugin also runs its preFilter, and an enabled plugin also
+ * reserves and binds.
  */
 const coveredBy: Readonly<Record<string, string>> = {
   preFilter: 'filter',
@@ -109,7 +110,7 @@ function configuredPlugins(profile: Section, ignored: readonly string[]): (name:
 
 const percentMax = 100;
 
-/** The rest of the file, which applies to all profiles. `name` is empty if each needs its own. */
+/** The rest of the file, which applies to all profiles. `name` is empty if each profile must set its own. */
 export interface ProfileDefaults {
   readonly name: string;
   readonly percentageOfNodesToScore: number;

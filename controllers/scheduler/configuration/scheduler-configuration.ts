@@ -43,7 +43,7 @@ function readElection(section: Section): ElectionSettings {
   return election;
 }
 
-/** The client has no limit of its own requests, and chooses the format itself. */
+/** Our client has no rate limit and chooses the content type itself, so those fields are ignored. */
 function readConnection(section: Section): string | undefined {
   const kubeconfig = section.text('kubeconfig', '') || undefined;
   for (const name of ['acceptContentTypes', 'contentType', 'qps', 'burst']) section.raw(name);
@@ -52,7 +52,7 @@ function readConnection(section: Section): string | undefined {
 }
 
 /**
- * Relative paths in the file begin in `folder`, by default that of the process, as in Kubernetes.
+ * Relative paths in the file are resolved against `folder`, by default the working directory, as in Kubernetes.
  * Throws an error that names the first wrong, unknown or unsupported field.
  */
 export function readSchedulerConfiguration(source: string, folder = ''): SchedulerConfiguration {

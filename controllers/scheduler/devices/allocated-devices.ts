@@ -4,7 +4,7 @@ import type { AllocationResult } from '../../../api/types/resource-v1.ts';
 /** Amounts of a shared device's capacity, by name. */
 export type Capacity = QuantityList;
 
-/** The devices that claims have, by driver/pool/name. */
+/** The devices that are allocated to claims, by driver/pool/name. */
 export class AllocatedDevices {
   /** devices that belong to one claim */
   readonly #whole = new Set<string>();
@@ -14,7 +14,7 @@ export class AllocatedDevices {
   constructor(allocations: Iterable<AllocationResult>) {
     for (const { devices } of allocations) {
       for (const { driver, pool, device, adminAccess, shareID, consumedCapacity } of devices?.results ?? []) {
-        // administrators look at devices that others use
+        // admin access does not consume a device
         if (adminAccess) continue;
         const id = `${driver}/${pool}/${device}`;
         if (shareID === undefined) this.#whole.add(id);
@@ -26,7 +26,7 @@ export class AllocatedDevices {
   isTaken(id: string): boolean {
     return this.#whole.has(id);
   }
-  /** returns undefined if nobody shares the device */
+  /** returns undefined if the device has no shared allocations */
   capacityOf(id: string): Capacity | undefined {
     return this.#shared.get(id);
   }

@@ -9,7 +9,10 @@ import type {
 import type { Choice } from './device-search.ts';
 import type { Wish } from './device-requests.ts';
 
-/** Returns the configurations of classes and of the claim. Those for all requests name none. */
+/**
+ * Returns the configurations of classes and of the claim.
+ * A configuration that applies to all requests lists no requests.
+ */
 function configOf(claim: ResourceClaim, wishes: readonly Wish[]): DeviceAllocationConfiguration[] {
   const found: DeviceAllocationConfiguration[] = [];
   for (const deviceClass of new Set(wishes.map((wish) => wish.deviceClass))) {
@@ -74,7 +77,7 @@ const resultOf = ({ wish, device, takes }: Choice, newId: () => string): DeviceR
   };
 };
 
-/** Writes the chosen devices as the claim's status has them. */
+/** Converts the chosen devices to the allocation for the claim's status. */
 export function allocationOf(
   claim: ResourceClaim,
   choices: readonly Choice[],

@@ -16,7 +16,7 @@ import type { ExtendedNeeds } from './extended-resources.ts';
 import { devicesOn, podDevices, unavailableOn } from './pod-devices.ts';
 
 const conflictsMax = 5;
-/** how often to see whether devices are late */
+/** how often to check whether device preparation has timed out */
 const recheckMs = 5_000;
 
 /** Writes the devices that a pod gets into the status of its claims, before the pod is bound. */
@@ -107,7 +107,7 @@ export class ClaimBinder implements ReservePlugin {
     await this.#client.resource(pods).patch(pod.metadata?.name ?? '', 'strategic', body, metadata.namespace, 'status');
   }
 
-  /** Writes the allocation, if there is a new one, and that the pod uses the claim. */
+  /** Writes the allocation, if there is a new one, and reserves the claim for the pod. */
   async #write(claim: ResourceClaim, pod: Pod, allocation: AllocationResult | undefined): Promise<ResourceClaim> {
     let latest = claim;
     for (let attempt = 1; ; attempt++) {
@@ -168,7 +168,9 @@ export class ClaimBinder implements ReservePlugin {
     });
   }
 
-  /** Takes the pod out of the claim. A claim that the scheduler made for extended resources goes. */
+  /**
+   * Removes the pod's reservation from the claim. Deletes a claim that the scheduler created for extended resources.
+   */
   async #release(pod: Pod, claim: ResourceClaim): Promise<void> {
     const { name = '', namespace, uid } = claim.metadata ?? {};
     if (claim.metadata?.generateName?.endsWith('-extended-resources-')) {
@@ -192,7 +194,7 @@ export class ClaimBinder implements ReservePlugin {
   }
 
   /**
-   * Frees the devices of a claim that the pod can use on no node, so that the next attempt finds others.
+   * Frees the devices of a claim that the pod cannot use on any node, so that the next attempt finds others.
    * Returns undefined if there is nothing to free.
    */
   freeFor({ pod, requests }: PodInfo, nodes: readonly NodeInfo[]): (() => Promise<void>) | undefined {

@@ -24,7 +24,7 @@ export interface DeviceListers {
 
 const implicitPrefix = 'deviceclass.resource.kubernetes.io/';
 
-/** The newer class provides a resource that two name, and the first by name if both are as old. */
+/** If two classes name the same resource, the newer one provides it. With equal ages, the first by name wins. */
 const isPreferred = (a: DeviceClass, b: DeviceClass): boolean => {
   const made = a.metadata?.creationTimestamp ?? '';
   const other = b.metadata?.creationTimestamp ?? '';
@@ -60,7 +60,7 @@ export class ClusterDevices {
     return this.#listers.deviceClasses.get(name);
   }
 
-  /** Returns the class whose devices are this extended resource. */
+  /** Returns the class whose devices provide this extended resource. */
   providerOf(resource: string): DeviceClass | undefined {
     this.#providers ??= this.#findProviders();
     return this.#providers.get(resource);

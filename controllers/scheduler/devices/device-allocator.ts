@@ -28,8 +28,8 @@ export class DeviceAllocator {
   }
 
   /**
-   * Returns the devices for each claim if the node has them, or else the reason in Kubernetes' words.
-   * Throws if a claim, or a class that it names, is wrong.
+   * Returns the devices for each claim if the node has them, or else Kubernetes' failure message.
+   * Throws if a claim, or a class that it names, is invalid.
    */
   allocate(node: Node, claims: readonly ResourceClaim[]): AllocationResult[] | string {
     const pools = this.#offered.poolsFor(node);

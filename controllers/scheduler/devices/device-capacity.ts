@@ -12,7 +12,10 @@ import type { Capacity } from './allocated-devices.ts';
 const nanoPerMilli = 1_000_000n;
 const nanoPerUnit = 1_000_000_000n;
 
-/** Rounds a request up to the next step of the range; thousandths count only if a part of the range has any. */
+/**
+ * Rounds a request up to the next step of the range.
+ * Uses milli-units only if min, max, step or the request is fractional.
+ */
 function roundedUp(asked: Quantity, range: CapacityRequestPolicyRange): Quantity {
   const min = parseQuantity(range.min ?? '0');
   if (compareQuantities(asked, min) < 0) return min;
@@ -25,7 +28,10 @@ function roundedUp(asked: Quantity, range: CapacityRequestPolicyRange): Quantity
   return { nano: min.nano + steps * step.nano, format: step.format };
 }
 
-/** Returns what a request takes of the capacity: without an amount the default of its policy, or else all. */
+/**
+ * Returns the capacity that a request consumes.
+ * Without an amount, that is the policy's default, or else the whole capacity.
+ */
 function taken(asked: string | undefined, { value, requestPolicy: policy }: DeviceCapacity): Quantity {
   if (asked === undefined) return parseQuantity(policy?.default ?? value);
   const amount = parseQuantity(asked);
@@ -46,7 +52,9 @@ function violates(amount: Quantity, { requestPolicy: policy }: DeviceCapacity): 
   return (values?.length ?? 0) > 0 && !values!.some((each) => compareQuantities(amount, parseQuantity(each)) === 0);
 }
 
-/** Returns what a request takes of the device; undefined if the device lacks it, with the amounts that others use. */
+/**
+ * Returns the capacity that a request consumes on the device; undefined if it does not fit next to the `used` amounts.
+ */
 export function capacityFor(
   request: CapacityRequirements | undefined,
   device: Device,

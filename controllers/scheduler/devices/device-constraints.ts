@@ -12,7 +12,7 @@ function attributeOf({ device, slice }: OfferedDevice, name: string): string | u
   return known && JSON.stringify(known);
 }
 
-/** Tells whether a device suits those that a claim already has. */
+/** Checks whether a device satisfies a constraint, given the devices already chosen for the claim. */
 export class ConstraintCheck {
   readonly #attribute: string;
   readonly #distinct: boolean;
@@ -29,7 +29,7 @@ export class ConstraintCheck {
 
   /**
    * `names` are those of the request: `gpu`, and for an alternative also `gpu/large`.
-   * Returns false if the device does not suit.
+   * Returns false if the device violates the constraint.
    */
   add(names: readonly string[], device: OfferedDevice): boolean {
     if (!this.#concerns(names)) return true;

@@ -8,8 +8,8 @@ import type { DevicePool, OfferedDevice } from './device-pools.ts';
 type Counters = Map<string, Quantity>;
 
 /**
- * The counters that a pool's devices share, such as the memory of a GPU that is divided.
- * Devices that claims have use it up.
+ * The counters that a pool's devices share, such as the memory of a partitioned GPU.
+ * Allocated devices consume these counters.
  */
 export class PoolCounters {
   readonly #allocated: AllocatedDevices;
@@ -25,7 +25,7 @@ export class PoolCounters {
     const left = this.#leftOf(pool);
     const uses = usesOf(device);
     for (const [name, amount] of uses) left.set(name, subtractQuantities(left.get(name) ?? zeroQuantity, amount));
-    // a pool that others have overused gives nothing more
+    // nothing more is allocated from a pool that is already overcommitted
     if ([...left.values()].every((amount) => compareQuantities(amount, zeroQuantity) >= 0)) return true;
     this.#add(left, uses);
     return false;

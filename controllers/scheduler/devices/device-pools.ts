@@ -28,14 +28,14 @@ export interface DevicePool {
 export const poolIdOf = ({ spec }: ResourceSlice): string => `${spec.driver}/${spec.pool.name}`;
 export const deviceIdOf = (slice: ResourceSlice, { name }: Device): string => `${poolIdOf(slice)}/${name}`;
 
-interface Place {
+interface NodeSelection {
   readonly nodeName?: string;
   readonly allNodes?: boolean;
   readonly nodeSelector?: NodeSelector;
 }
 
-/** Returns undefined for a place of an unknown kind. */
-function isAt({ nodeName, allNodes, nodeSelector }: Place, node: Node): boolean | undefined {
+/** Returns undefined for an unknown kind of node selection. */
+function isAt({ nodeName, allNodes, nodeSelector }: NodeSelection, node: Node): boolean | undefined {
   if (nodeName) return nodeName === node.metadata?.name;
   if (allNodes) return true;
   return nodeSelector && nodeMatchesSelector(node, nodeSelector);

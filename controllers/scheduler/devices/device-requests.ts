@@ -15,22 +15,22 @@ import { capacityFor } from './device-capacity.ts';
 import { deviceIdOf, isDeviceAt } from './device-pools.ts';
 import type { DevicePool, OfferedDevice } from './device-pools.ts';
 
-/** The most devices of a claim. */
+/** The maximum number of devices per claim. */
 export const devicesPerClaimMax = 32;
 
 /** One way to fulfil a request of a claim. */
 export interface Wish {
   /** `gpu`, or `gpu/large` for an alternative */
   readonly name: string;
-  /** the request in messages */
+  /** identifies the request in messages */
   readonly place: string;
-  /** the names by which constraints may mean it */
+  /** the names by which constraints may refer to it */
   readonly names: readonly string[];
   readonly spec: ExactDeviceRequest & DeviceSubRequest;
   readonly deviceClass: DeviceClass;
   readonly count: number;
   readonly isForAll: boolean;
-  /** the devices to try, in order; for all devices, those that are needed */
+  /** the devices to try, in order; in allocation mode `All`, the devices that are required */
   readonly candidates: readonly OfferedDevice[];
   selects(device: OfferedDevice): boolean;
 }

@@ -11,7 +11,7 @@ import { isTolerated } from './device-taints.ts';
 export interface Choice {
   readonly wish: Wish;
   readonly device: OfferedDevice;
-  /** the part of a shared device */
+  /** the capacity that it consumes of a shared device */
   readonly takes?: Capacity;
 }
 
@@ -21,11 +21,11 @@ export interface Need {
   readonly wishes: readonly Wish[];
 }
 
-/** The most devices to try on one node; the search would otherwise take exponential time. */
+/** The maximum number of devices to try on one node; the search would otherwise take exponential time. */
 const triesMax = 200_000;
 
 /**
- * Chooses a device for each need, and takes choices back when a later need finds none:
+ * Chooses a device for each need, and backtracks when a later need finds none:
  *
  *     a: any GPU   b: a GPU with 80 GB      →   a takes the large one, b finds none, a takes the small one, b the large one
  */
@@ -96,7 +96,7 @@ export class DeviceSearch {
     return false;
   }
 
-  /** Administrators may use a device that others have, but each only once. */
+  /** A request with admin access may get a device that other claims have, but only once per claim. */
   #isFree(claim: number, { spec }: Wish, { id }: OfferedDevice): boolean {
     const owners = this.#owners.get(id) ?? [];
     return spec.adminAccess ? !owners.includes(claim) : owners.length === 0 && !this.#allocated.isTaken(id);
@@ -111,7 +111,7 @@ export class DeviceSearch {
     const takes = capacityFor(spec.capacity, device.device, this.#allocated.capacityOf(id), ...shares);
     if (takes === undefined || !isTolerated(device.device, spec.tolerations)) return undefined;
     const isShared = device.device.allowMultipleAllocations === true;
-    // the first share has used the counters for all
+    // only the first allocation of a shared device consumes its counters
     const usesCounters = !isShared || (shares.length === 0 && this.#allocated.capacityOf(id) === undefined);
     if (usesCounters && !this.#counters.take(device)) return undefined;
     const checks = this.#constraints[claim]!;

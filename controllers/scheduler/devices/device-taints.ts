@@ -6,14 +6,14 @@ import type {
   ResourceSlice,
 } from '../../../api/types/resource-v1.ts';
 
-const isMeant = ({ deviceSelector: selector }: DeviceTaintRule['spec'], { spec }: ResourceSlice): boolean =>
+const selectsSlice = ({ deviceSelector: selector }: DeviceTaintRule['spec'], { spec }: ResourceSlice): boolean =>
   selector !== undefined &&
   (selector.driver === undefined || selector.driver === spec.driver) &&
   (selector.pool === undefined || selector.pool === spec.pool.name);
 
 /** Adds the taints of rules to the devices that they select. */
 export function withRules(slice: ResourceSlice, rules: readonly DeviceTaintRule[]): ResourceSlice {
-  const own = rules.filter(({ spec }) => isMeant(spec, slice));
+  const own = rules.filter(({ spec }) => selectsSlice(spec, slice));
   if (own.length === 0) return slice;
   const tainted = (device: Device): Device => {
     const more = own.flatMap(({ spec: { deviceSelector, taint } }) =>

@@ -18,7 +18,7 @@ export interface ExtendedNeeds {
   readonly mappings: readonly ContainerExtendedResourceRequest[];
 }
 
-const isBrief = (container: Container, i: number, inits: number): boolean =>
+const isPlainInit = (container: Container, i: number, inits: number): boolean =>
   i < inits && container.restartPolicy !== 'Always';
 
 function needsFor(pod: Pod, resource: string, deviceClass: DeviceClass): ExtendedNeeds {
@@ -34,16 +34,16 @@ function needsFor(pod: Pod, resource: string, deviceClass: DeviceClass): Extende
     return { name: `container-${i}-request-${names.indexOf(resource)}`, count };
   };
   for (const [i, container] of containers.entries()) {
-    if (isBrief(container, i, inits.length) || wanted(container) === 0) continue;
+    if (isPlainInit(container, i, inits.length) || wanted(container) === 0) continue;
     const device = named(i, wanted(container));
     own.set(i, device);
     map(container, device.name);
   }
-  // containers that end before others start use their devices first, and share what is still missing
+  // init containers reuse the devices of later containers, and share one extra request for the rest
   let extra: Device | undefined;
   const sharing: ContainerExtendedResourceRequest[] = [];
   for (const [i, container] of containers.entries()) {
-    if (!isBrief(container, i, inits.length)) continue;
+    if (!isPlainInit(container, i, inits.length)) continue;
     let missing = wanted(container);
     for (const [at, device] of own) {
       if (at < i || missing <= 0) continue;

@@ -31,7 +31,7 @@ export interface PodDevices {
   readonly extended: ReadonlyMap<string, DeviceClass>;
   /** extended resources that only device plugins provide */
   readonly pluginsOnly: readonly string[];
-  /** a claim for extended resources from an earlier attempt, which must go first */
+  /** a claim for extended resources from an earlier attempt, which must be deleted first */
   readonly left?: ResourceClaim;
   readonly allocator?: DeviceAllocator;
 }
@@ -99,7 +99,7 @@ export const unavailableOn = (
     return (selector && !nodeMatchesSelector(node, selector)) || bindingState(claim, nowMs, boundMs) === 'failed';
   });
 
-/** Finds devices on the node, or returns the reason why it has none. Throws if a claim is wrong. */
+/** Finds devices on the node, or returns the reason why it has none. Throws if a claim is invalid. */
 export function devicesOn(
   node: Node,
   { pod, open, extended, pluginsOnly, allocator }: PodDevices,

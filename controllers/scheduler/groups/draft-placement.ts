@@ -18,7 +18,7 @@ export interface DraftPlacementOptions {
   readonly log: Log;
 }
 
-/** Pods of a group that have nodes in the cache only, until it is clear whether all of them get theirs. */
+/** Pods of a group that are tentatively assumed on nodes, until it is clear whether the whole group fits. */
 export class DraftPlacement {
   readonly #options: DraftPlacementOptions;
   readonly #placed: PlacedPod[] = [];
@@ -39,7 +39,7 @@ export class DraftPlacement {
     this.#placed.push({ info, node: node.name, reserved });
   }
 
-  /** Gives everything back. */
+  /** Releases all reservations and assumed pods. */
   undo(): void {
     for (const { info, reserved } of this.#placed.splice(0).reverse()) {
       void reserved?.unreserve();

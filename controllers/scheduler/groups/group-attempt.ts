@@ -23,8 +23,8 @@ function shortfall({ minCount, scheduled }: GroupCounts, remaining: number): str
 }
 
 /**
- * Yields one pod after another. The caller finds a node for it and reserves the room, or returns why there is none.
- * The attempt ends as soon as the group can no longer be complete:
+ * Yields one pod after another. The caller finds a node for it and reserves its resources, or returns why there is
+ * none. The attempt ends as soon as the group can no longer be complete:
  *
  *     minCount 3, room for one:  a → node, b → no room, c → no room, d is not tried
  */
@@ -46,7 +46,7 @@ export function* attemptGroup(
   return { refusal: placed === 0 ? unschedulable : undefined, refused };
 }
 
-/** Returns what the status of a pod says after a failed attempt. `preemption` tells whether evictions help. */
+/** Returns the message for a pod's status after a failed attempt. `preemption` tells whether evictions help. */
 export function refusalOf(
   pod: PodInfo,
   wasPlaced: boolean,

@@ -22,7 +22,7 @@ export interface GroupAttempt {
   readonly group: PodGroup;
   /** the pods without a node */
   readonly pods: readonly PodInfo[];
-  /** the number of the others */
+  /** the number of pods that already have a node */
   readonly scheduled: number;
   readonly profile: Profile;
   /** the first node to check */
@@ -117,7 +117,7 @@ export class GroupPlacement implements GroupProbe {
     }
   }
 
-  /** Pods that have a node in the cache do not count on a planned one, too. */
+  /** Assumed pods must not also count on their nominated node. */
   #choiceFor({ pod }: PodInfo): ChooseOptions {
     const { cache, nominations, random } = this.#options;
     const { profile, startAt } = this.#attempt;

@@ -21,7 +21,7 @@ const whole: PodGroup = {
 interface Case {
   /** `name priority node group` */
   readonly placed: readonly (readonly [string, number, string, string?])[];
-  /** the greatest number of pods beside which the group fits */
+  /** the group fits if at most this many other pods remain */
   readonly room: number;
   readonly expected: string;
 }

@@ -18,9 +18,9 @@ export interface GroupPreemption {
   readonly planned: readonly PlannedPod[];
 }
 
-/** Tries the group in the cache as it is, and leaves it so. */
+/** Tests whether the group fits in the current cache, and leaves the cache unchanged. */
 export interface GroupProbe {
-  /** returns the nodes of its pods, or why the group has no room */
+  /** returns the nodes of its pods, or why the group does not fit */
   place(): readonly PlannedPod[] | string;
   /** true if the pods fit on these nodes together */
   fits(planned: readonly PlannedPod[]): boolean;

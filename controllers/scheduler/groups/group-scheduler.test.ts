@@ -73,7 +73,7 @@ void t.test('a gang waits for its group and for minCount pods; later ones follow
   t.strictSame(bound().length, 5, 'there is no room for a later pod');
 });
 
-void t.test('of two gangs that compete for the room one gets all, and the other one follows', async (t) => {
+void t.test('if two gangs compete for capacity, one is bound completely and the other follows later', async (t) => {
   const { group, member, bound, store } = await start(t, 'n1');
   for (const gang of ['x', 'y']) group(gang, 2);
   for (const name of ['x1', 'y1', 'x2', 'y2']) member(name, name[0]!);

@@ -43,7 +43,7 @@ export interface GroupSchedulerOptions extends GroupPlacementOptions {
   readonly onRetry: () => void;
 }
 
-/** Gives nodes to the pods of a group together, or to none of them. */
+/** Schedules the pods of a group together, or not at all. */
 export class GroupScheduler {
   readonly #options: GroupSchedulerOptions;
   #startAt = 0;
@@ -52,7 +52,7 @@ export class GroupScheduler {
     this.#options = options;
   }
 
-  /** Tries a group that the queue has given out. */
+  /** Tries a group that was popped from the queue. */
   async schedule(group: PodGroup): Promise<void> {
     const { cache, queue, waiting, profiles, clock } = this.#options;
     const key = keyOf(group);
@@ -94,7 +94,7 @@ export class GroupScheduler {
     }
     const placed = new Set(draft.placed.map(({ info }) => info));
     draft.undo();
-    // a probe of evictions must not wait for extenders, because the cache lacks the victims meanwhile
+    // a preemption dry run must not wait for extenders, because the cache lacks the victims meanwhile
     await this.#refuse(attempt, placed, outcome, interested.length === 0 ? placement : undefined);
   }
 
@@ -111,7 +111,7 @@ export class GroupScheduler {
     waiting.follow(keyOf(group));
   }
 
-  /** Tells why no pod is bound, and makes room for the group if that is possible. */
+  /** Reports why no pod was bound, and preempts other pods for the group if possible. */
   async #refuse(
     attempt: GroupAttempt,
     placed: ReadonlySet<PodInfo>,

@@ -13,7 +13,7 @@ const triesMax = 5;
 
 export type GroupState = Pick<Condition, 'reason' | 'message'> & { readonly isScheduled: boolean };
 
-/** Returns the changed condition; undefined if there is nothing to write. Once a group was scheduled, that stays. */
+/** Returns the changed condition; undefined if there is nothing to write. Once the condition is True, it stays True. */
 export function nextCondition(group: PodGroup, state: GroupState, now: string): Condition | undefined {
   const before = group.status?.conditions?.find((condition) => condition.type === type);
   const status = state.isScheduled ? 'True' : 'False';

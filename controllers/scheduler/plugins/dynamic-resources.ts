@@ -10,7 +10,7 @@ interface State extends PodDevices {
   readonly nowMs: number;
 }
 
-/** Throws for a wrong claim, which ends the decision. */
+/** Throws for an invalid claim, which ends the decision. */
 function devicesFor(node: Node, state: State): DeviceGrant | string {
   try {
     return devicesOn(node, state);
@@ -36,10 +36,10 @@ export const dynamicResourcesFilter = (boundMs?: number): FilterPlugin<State> =>
   },
 });
 
-/** the most alternatives of a request */
+/** the maximum number of alternatives per request */
 const alternativesMax = 8;
 
-/** Returns more for requests that get an earlier one of their alternatives. */
+/** Returns a higher score for requests that get an earlier one of their alternatives. */
 function preferenceOf({ spec }: ResourceClaim, allocation: AllocationResult | undefined): number {
   const given = new Set(allocation?.devices?.results?.map(({ request }) => request));
   const requests = (spec?.devices?.requests ?? []).flatMap(({ name, firstAvailable = [] }) =>

@@ -59,9 +59,9 @@ export const interPodAffinityFilter: FilterPlugin<FilterState> = {
   },
   isHelpedBy(refused, other, view) {
     const labelsOf: NamespaceLabels = (namespace) => view.namespaceLabels(namespace);
-    const says = (one: PodInfo, about: PodInfo): boolean =>
+    const selects = (one: PodInfo, about: PodInfo): boolean =>
       one.terms.some(({ kind, query }) => kind !== 'prefers' && queryMatches(query, about.traits, labelsOf));
-    return says(refused, other) || says(other, refused);
+    return selects(refused, other) || selects(other, refused);
   },
   filter(state, node) {
     if (!affinityHolds(state, node)) return "node(s) didn't match pod affinity rules";
@@ -70,11 +70,11 @@ export const interPodAffinityFilter: FilterPlugin<FilterState> = {
     return undefined;
   },
   update({ pod, wanted, avoided, forbidden, namespaceLabels }, node, other, sign) {
-    const isMeant = (query: PodQuery, by: PodInfo): boolean => queryMatches(query, by.traits, namespaceLabels);
-    if (wanted && isMeant(wanted.query, other)) for (const tally of wanted.tallies) tally.add(node, sign);
-    for (const { query, tally } of avoided) if (isMeant(query, other)) tally.add(node, sign);
+    const matchesPod = (query: PodQuery, by: PodInfo): boolean => queryMatches(query, by.traits, namespaceLabels);
+    if (wanted && matchesPod(wanted.query, other)) for (const tally of wanted.tallies) tally.add(node, sign);
+    for (const { query, tally } of avoided) if (matchesPod(query, other)) tally.add(node, sign);
     for (const { id, key, query } of ofKind(other, 'refuses')) {
-      if (!isMeant(query, pod)) continue;
+      if (!matchesPod(query, pod)) continue;
       const tally = forbidden.get(id) ?? new DomainTally(key);
       forbidden.set(id, tally);
       tally.add(node, sign);
@@ -106,12 +106,13 @@ export const interPodAffinityScore = (
       .termsAbout(pod)
       .filter(({ kind }) => kind !== 'refuses')
       .map(({ key, kind, weight, counts }) => ({ key, counts, weight: kind === 'needs' ? requiredWeight : weight }));
-    const draws = [...own, ...others]
+    const weightedTallies = [...own, ...others]
       .filter(({ counts, weight }) => weight !== 0 && !counts.isEmpty)
       .map(({ key, weight, counts }) => ({ weight, tally: new DomainTally(key, counts.by(key)) }));
-    return draws.length === 0 ? undefined : draws;
+    return weightedTallies.length === 0 ? undefined : weightedTallies;
   },
-  score: (draws, node) => draws.reduce((sum, { tally, weight }) => sum + weight * tally.at(node), 0),
+  score: (weightedTallies, node) =>
+    weightedTallies.reduce((sum, { tally, weight }) => sum + weight * tally.at(node), 0),
   normalize(_, scores) {
     const max = Math.max(...scores);
     const min = Math.min(...scores);

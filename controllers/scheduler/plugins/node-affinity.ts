@@ -11,7 +11,7 @@ interface Required {
   readonly names: ReadonlySet<string> | undefined;
 }
 
-/** Returns the nodes that a term names: those of DaemonSets do. Undefined if it names none. */
+/** Returns the nodes that a term selects by name, as the terms of DaemonSet pods do. Undefined if it names none. */
 function namesOf({ matchFields = [] }: NodeSelectorTerm): ReadonlySet<string> | undefined {
   const lists = matchFields.filter(({ key, operator }) => key === 'metadata.name' && operator === 'In');
   if (lists.length === 0) return undefined;
@@ -25,7 +25,7 @@ function namedNodes({ spec }: Pod): ReadonlySet<string> | undefined {
   return new Set(named.flatMap((names) => [...(names ?? [])]));
 }
 
-/** `added` nodes are those that the administrator allows all pods of the profile. */
+/** `added` is a node affinity that the administrator adds to all pods of the profile. */
 export const nodeAffinityFilter = (added?: NodeSelector): FilterPlugin<Required> => ({
   name: 'NodeAffinity',
   wakenBy: ['node-added', 'node-changed'],

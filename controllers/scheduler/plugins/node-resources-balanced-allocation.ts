@@ -9,7 +9,7 @@ const shareOf = (name: string, wanted: Amounts, { allocatable, requested }: Node
 
 /**
  * Returns a higher score, from 50 to 100, if the used shares of the resources are closer to each other.
- * Runs for each node, so it makes no lists.
+ * Runs for each node, so it allocates no arrays.
  */
 function balance(resources: readonly string[], wanted: Amounts, node: NodeInfo): number {
   let count = 0;
@@ -24,7 +24,7 @@ function balance(resources: readonly string[], wanted: Amounts, node: NodeInfo):
     sum += share;
   }
   if (count < 2) return scoreMax;
-  // exactly half the distance of two shares
+  // the standard deviation of two shares is exactly half their difference
   if (count === 2) return Math.trunc((1 - Math.abs(first - last) / 2) * scoreMax);
   let squares = 0;
   for (const name of resources) {
@@ -38,7 +38,7 @@ const nothing: Amounts = {};
 
 interface State {
   readonly requests: Amounts;
-  /** without special resources that the pod does not need */
+  /** without extended resources that the pod does not need */
   readonly resources: readonly string[];
 }
 

@@ -12,8 +12,8 @@ interface Need {
 type Needs = readonly Need[];
 
 /**
- * Returns all insufficient resources in a fixed order; undefined without an array if there are none, which is the usual
- * case.
+ * Returns all insufficient resources in a fixed order; undefined if there are none, which avoids an allocation in the
+ * usual case.
  */
 function lacking(needs: Needs, { pods, allocatable, requested }: NodeInfo): string[] | undefined {
   let reasons: string[] | undefined;
@@ -25,7 +25,7 @@ function lacking(needs: Needs, { pods, allocatable, requested }: NodeInfo): stri
   return reasons;
 }
 
-/** `ignored` resources are somebody else's concern, for example an extender's. */
+/** `ignored` resources are checked elsewhere, for example by an extender. */
 export const resourcesFitFilter = (ignored: (resource: string) => boolean = () => false): FilterPlugin<Needs> => ({
   name: 'NodeResourcesFit',
   wakenBy: ['node-added', 'node-changed', 'pod-removed', 'devices-changed'],

@@ -10,7 +10,7 @@ type VolumesByDriver = Map<string, Set<string>>;
 interface State {
   readonly wanted: VolumesByDriver;
   readonly storage: StorageListers;
-  /** also those of pods that have ended */
+  /** attached volumes by node, including those of pods that have finished */
   readonly attached: ReadonlyMap<string, VolumesByDriver>;
 }
 

@@ -69,11 +69,11 @@ function constraintsFor(
   view: ClusterView,
 ): Constraint[] {
   if (pod.spec?.topologySpreadConstraints?.length) return constraintsOf(pod, when);
-  const meant = defaults.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === when);
-  const selector = meant.length === 0 ? undefined : view.spreadSelector(pod);
+  const applicable = defaults.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === when);
+  const selector = applicable.length === 0 ? undefined : view.spreadSelector(pod);
   if (selector === undefined || selector.empty) return [];
   const query = queryOf(selector, pod);
-  return meant.map((constraint) => ({ ...constraintOf(constraint, pod), selector, query }));
+  return applicable.map((constraint) => ({ ...constraintOf(constraint, pod), selector, query }));
 }
 
 type CountsNode = (constraint: Constraint, node: Node) => boolean;
@@ -149,8 +149,8 @@ export const podTopologySpreadFilter = (
   update({ spreads, view, countsNode }, node, other, sign) {
     const isEligible = spreads.every(({ constraint }) => node.labels[constraint.key] !== undefined);
     for (const { constraint, domains } of isEligible ? spreads : []) {
-      const isMeant = queryMatches(constraint.query, other.traits, (namespace) => view.namespaceLabels(namespace));
-      if (isMeant && countsNode(constraint, node.node)) domains.add(node.labels[constraint.key] ?? '', sign);
+      const isMatch = queryMatches(constraint.query, other.traits, (namespace) => view.namespaceLabels(namespace));
+      if (isMatch && countsNode(constraint, node.node)) domains.add(node.labels[constraint.key] ?? '', sign);
     }
   },
 });

@@ -11,7 +11,7 @@ import { podTopologySpreadScore } from './pod-topology-spread.ts';
 
 const names = ['n1', 'n2', 'n3'];
 
-/** Returns the nodes that a pod may get, over many throws of the dice. */
+/** Returns the nodes that a pod may get, over many random runs. */
 function choicesFor(spec: Partial<PodSpec>, add: (stored: StoredObjects) => void): string[] {
   const stored = new StoredObjects();
   add(stored);
@@ -26,7 +26,7 @@ function choicesFor(spec: Partial<PodSpec>, add: (stored: StoredObjects) => void
   return [...new Set(choices.map(String))].sort();
 }
 
-void t.test('new volumes come where their driver has the most room', (t) => {
+void t.test('new volumes go to the node where their driver has the most free capacity', (t) => {
   const claims = ['a', 'b'].map((name) => ({
     metadata: { name, namespace: 'd' },
     spec: { storageClassName: 'fast', resources: { requests: { storage: '10Gi' } } },
@@ -53,7 +53,7 @@ void t.test('new volumes come where their driver has the most room', (t) => {
   t.end();
 });
 
-void t.test('a pod comes where its claim gets the alternative that it names first', (t) => {
+void t.test('a pod goes to the node where its claim gets its first alternative', (t) => {
   const claim = { metadata: { name: 'gpu', namespace: 'd', uid: 'c' } };
   const firstAvailable = ['large', 'small'].map((name) => ({ name, deviceClassName: name }));
   const choices = choicesFor({ resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }, (stored) => {

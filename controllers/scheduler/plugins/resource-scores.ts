@@ -7,7 +7,7 @@ export interface WeightedResource {
 }
 export const cpuAndMemory: readonly WeightedResource[] = ['cpu', 'memory'].map((name) => ({ name, weight: 1 }));
 
-/** A point of a function that is linear between its points. */
+/** A point of a piecewise linear function. */
 export interface ShapePoint {
   /** percent */
   readonly utilization: number;
@@ -16,7 +16,7 @@ export interface ShapePoint {
 }
 const shapeScoreMax = 10;
 
-/** Returns the function's value, from 0 to 100, for used percent of a resource. */
+/** Returns the function's value, from 0 to 100, for a resource's utilization in percent. */
 export function shapeScore(shape: readonly ShapePoint[], used: number): number {
   const scaled = (point: ShapePoint | undefined): number => (point?.score ?? 0) * (scoreMax / shapeScoreMax);
   const at = shape.findIndex(({ utilization }) => used <= utilization);
@@ -52,7 +52,7 @@ export interface CountedResource extends WeightedResource {
   readonly isAssumed: boolean;
 }
 
-/** Returns what the pod wants of each resource, without special ones that it does not need. */
+/** Returns what the pod wants of each resource, without extended resources that it does not need. */
 export const countedFor = (
   resources: readonly WeightedResource[],
   { requests, assumedRequests }: PodInfo,

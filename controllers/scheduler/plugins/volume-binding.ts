@@ -30,8 +30,8 @@ interface Use {
 const bytesOf = (quantity: string | undefined): number => amountOf('storage', quantity ?? '0');
 
 /**
- * Returns by storage class how much the pod's waiting claims take: of free volumes, or else of what drivers can
- * provide.
+ * Returns the requested size and the capacity for the pod's waiting claims, per storage class.
+ * The capacity is that of free volumes, or else what the driver can provision.
  */
 function usesOf(state: PodVolumes, node: Node): Use[] {
   const found = decideClaims(state, node);
@@ -57,7 +57,7 @@ const mostFree: readonly ShapePoint[] = [
   { utilization: 100, score: 0 },
 ];
 
-/** Prefers nodes where the pod's new volumes leave the most room. */
+/** Prefers nodes where the pod's new volumes leave the most free capacity. */
 export const volumeBindingScore = (shape = mostFree): ScorePlugin<PodVolumes> => ({
   name: 'VolumeBinding',
   weight: 1,

@@ -24,7 +24,7 @@ interface Writable {
   readonly readOnly?: boolean;
 }
 
-/** True if both name the same disk. Two readers do not disturb each other, except on AWS. */
+/** True if both name the same disk. Two read-only mounts do not conflict, except on AWS. */
 function disksClash(a: Volume, b: Volume): boolean {
   const isWritten = (x: Writable, y: Writable): boolean => !(x.readOnly && y.readOnly);
   const gce = a.gcePersistentDisk;
@@ -49,8 +49,8 @@ const clashesWith = (disks: readonly Volume[], { pod }: PodInfo): boolean =>
   (pod.spec?.volumes ?? []).some((used) => disks.some((disk) => disksClash(disk, used)));
 
 /**
- * Only one pod in the whole cluster may use a claim with the access mode ReadWriteOncePod, and one pod of a node a disk
- * that it writes.
+ * Only one pod in the whole cluster may use a claim with the access mode ReadWriteOncePod.
+ * A writable disk may be used by only one pod per node.
  */
 export const volumeRestrictions: FilterPlugin<State> = {
   name: 'VolumeRestrictions',

@@ -13,7 +13,7 @@ const keys = [zone, region, ...Object.keys(renamed)];
 /** The values of a label that a node may have. */
 type Place = readonly [key: string, values: readonly string[]];
 
-const placesOf = ({ metadata }: PersistentVolume): Place[] =>
+const allowedLabelsOf = ({ metadata }: PersistentVolume): Place[] =>
   keys.flatMap((key) => {
     const value = metadata?.labels?.[key];
     const values = value?.split('__').map((each) => each.trim());
@@ -36,7 +36,7 @@ export const volumeZone: FilterPlugin<State> = {
       return name ? [name] : [];
     });
     const missing = names.find((name) => storage.volumes.get(name) === undefined);
-    const places = names.flatMap((name) => placesOf(storage.volumes.get(name) ?? {}));
+    const places = names.flatMap((name) => allowedLabelsOf(storage.volumes.get(name) ?? {}));
     return places.length === 0 && missing === undefined ? undefined : { places, missing };
   },
   refusesAll: ({ missing }) => (missing === undefined ? undefined : `persistentvolume "${missing}" not found`),

@@ -2,7 +2,7 @@
  * The verdicts of plugins that look at other pods, computed from complete lists each time, as a reference for tests.
  */
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
-import { nodeSuitsPod } from '../../../api/pods/node-selection.ts';
+import { nodeMatchesPod } from '../../../api/pods/node-selection.ts';
 import { untoleratedTaint } from '../../../api/pods/tolerations.ts';
 import type { Node, Pod, PodAffinityTerm, TopologySpreadConstraint } from '../../../api/types/core-v1.ts';
 
@@ -23,7 +23,7 @@ const placed = ({ nodes, pods }: PlainCluster, key: string): { pod: Pod; domain:
     return domain === undefined ? [] : [{ pod, domain }];
   });
 
-function means(cluster: PlainCluster, owner: Pod, term: PodAffinityTerm, other: Pod): boolean {
+function termSelects(cluster: PlainCluster, owner: Pod, term: PodAffinityTerm, other: Pod): boolean {
   const own = owner.metadata?.labels ?? {};
   const labels = other.metadata?.labels ?? {};
   const namespace = other.metadata?.namespace ?? '';
@@ -47,7 +47,7 @@ const requiredOf = (pod: Pod, side: 'podAffinity' | 'podAntiAffinity'): readonly
 
 export function affinityRefusal(cluster: PlainCluster, pod: Pod, node: Node): string | undefined {
   const near = requiredOf(pod, 'podAffinity');
-  const isNear = (other: Pod): boolean => near.every((term) => means(cluster, pod, term, other));
+  const isNear = (other: Pod): boolean => near.every((term) => termSelects(cluster, pod, term, other));
   const withIt = (key: string): Pod[] =>
     placed(cluster, key)
       .filter(({ domain }) => domain === labelOf(node, key))
@@ -57,11 +57,11 @@ export function affinityRefusal(cluster: PlainCluster, pod: Pod, node: Node): st
   if (near.some(({ topologyKey }) => labelOf(node, topologyKey) === undefined)) return 'affinity';
   if (!isFirst && near.some(({ topologyKey }) => !withIt(topologyKey).some(isNear))) return 'affinity';
   const isAvoided = (term: PodAffinityTerm): boolean =>
-    withIt(term.topologyKey).some((other) => means(cluster, pod, term, other));
+    withIt(term.topologyKey).some((other) => termSelects(cluster, pod, term, other));
   if (requiredOf(pod, 'podAntiAffinity').some(isAvoided)) return 'anti-affinity';
   const isRefused = cluster.pods.some((other) =>
     requiredOf(other, 'podAntiAffinity').some(
-      (term) => means(cluster, other, term, pod) && withIt(term.topologyKey).includes(other),
+      (term) => termSelects(cluster, other, term, pod) && withIt(term.topologyKey).includes(other),
     ),
   );
   return isRefused ? 'existing' : undefined;
@@ -69,7 +69,7 @@ export function affinityRefusal(cluster: PlainCluster, pod: Pod, node: Node): st
 
 /** before normalization */
 export function affinityScore(cluster: PlainCluster, pod: Pod, node: Node): number {
-  const drawsOf = (owner: Pod, withRequired: boolean): { term: PodAffinityTerm; weight: number }[] => {
+  const weightedTermsOf = (owner: Pod, withRequired: boolean): { term: PodAffinityTerm; weight: number }[] => {
     const preferred = (side: 'podAffinity' | 'podAntiAffinity', sign: number) =>
       (owner.spec?.affinity?.[side]?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map((one) => ({
         term: one.podAffinityTerm,
@@ -80,11 +80,11 @@ export function affinityScore(cluster: PlainCluster, pod: Pod, node: Node): numb
   };
   let sum = 0;
   const add = (owner: Pod, meant: Pod, other: Pod): void => {
-    for (const { term, weight } of drawsOf(owner, owner === other)) {
+    for (const { term, weight } of weightedTermsOf(owner, owner === other)) {
       const isHere = placed(cluster, term.topologyKey).some(
         (one) => one.pod === other && one.domain === labelOf(node, term.topologyKey),
       );
-      if (isHere && means(cluster, owner, term, meant)) sum += weight;
+      if (isHere && termSelects(cluster, owner, term, meant)) sum += weight;
     }
   };
   for (const other of cluster.pods) {
@@ -112,7 +112,7 @@ function spreads(pod: Pod, constraint: TopologySpreadConstraint, other: Pod): bo
 }
 
 const countsFor = (pod: Pod, constraint: TopologySpreadConstraint, node: Node): boolean =>
-  (constraint.nodeAffinityPolicy === 'Ignore' || nodeSuitsPod(node, pod)) &&
+  (constraint.nodeAffinityPolicy === 'Ignore' || nodeMatchesPod(node, pod)) &&
   (constraint.nodeTaintsPolicy !== 'Honor' ||
     !untoleratedTaint(node.spec?.taints, pod.spec?.tolerations, ['NoSchedule', 'NoExecute']));
 

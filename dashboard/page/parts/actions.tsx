@@ -7,7 +7,7 @@ import { ask, welcome } from '../live.ts';
 import { changeQuery, go, href, moment } from '../route.ts';
 import { Differences } from './differences.tsx';
 
-const words: Readonly<Record<Wish['type'], string>> = {
+const labels: Readonly<Record<Wish['type'], string>> = {
   scale: 'Scale',
   restart: 'Restart',
   rollback: 'Roll back',
@@ -20,7 +20,7 @@ interface ReviewProps {
   readonly close: () => void;
 }
 
-/** Shows what a change would do, as the API server answers a dry run, and makes it after a click. */
+/** Shows the result of a server-side dry run of a change, and applies the change after a click. */
 export function Review({ view: { link }, wish, close }: ReviewProps) {
   const draft = useSignal<Draft | undefined>(undefined);
   const failure = useSignal('');
@@ -106,7 +106,7 @@ export function Actions({ view }: { view: ObjectView }) {
       <div class="actions">
         {wishesFor(view.link.kind).map((type) => (
           <button key={type} type="button" class="action" onClick={() => choose(type)}>
-            {words[type]}
+            {labels[type]}
           </button>
         ))}
         <button type="button" class="action" onClick={() => (open.value = 'delete')}>

@@ -2,7 +2,7 @@ import { useComputed } from '@preact/signals';
 import { ageText } from '../../../diagnosis/model/age.ts';
 import { nowMs } from '../now.ts';
 
-/** The browser takes 20 ms to prepare its first text of a date, so it comes with the pointer. */
+/** The browser takes 20 ms to format its first date, so we set the tooltip only on hover. */
 const nameTime = ({ currentTarget }: { currentTarget: HTMLTimeElement }): void => {
   currentTarget.title = new Date(currentTarget.dateTime).toLocaleString();
 };

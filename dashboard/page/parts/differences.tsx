@@ -6,7 +6,7 @@ const shortPath = (path: string): string =>
     start.endsWith('[') ? 'condition [' : '',
   );
 
-/** YAML of several lines stands below its field. */
+/** Multi-line YAML is shown below its field. */
 const classOf = (text: string): string | undefined => (text.includes('\n') ? 'block' : undefined);
 
 export const Differences = ({ of, isShort = false }: { of: readonly Difference[]; isShort?: boolean }) => (

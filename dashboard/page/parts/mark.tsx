@@ -14,7 +14,7 @@ const words: Readonly<Record<Shape, string>> = { good: 'well', wait: 'waiting', 
 export const isDone = (state: string): boolean => /^(Completed?|Succeeded)$/.test(state);
 
 /**
- * A state as a shape and a colour, so that nobody needs to tell colours apart. `state` is its word, such as
+ * A state as a shape and a colour, so that users need not tell colours apart. `state` is the state's name, such as
  * `Completed`.
  */
 export function Mark({ level, state = '', label }: { level: Level; state?: string; label?: string }) {

@@ -3,7 +3,7 @@ import type { ObjectLink } from '../../../diagnosis/model/object.ts';
 import type { UseRange } from '../../model/use.ts';
 import { useTopic } from '../use-topic.ts';
 
-/** The plot, and the room for the labels around it. */
+/** The size of the plot, and the margins for its labels. */
 const width = 260;
 const height = 56;
 const margin = { left: 60, top: 8, bottom: 18 };
@@ -30,7 +30,7 @@ interface CurveProps {
   readonly title: string;
   readonly values: Values;
   readonly text: (value: number) => string;
-  /** the least value at the top of the axis */
+  /** the minimum for the top of the axis */
   readonly unit: number;
   /** the label of the oldest value */
   readonly start: string;

@@ -48,7 +48,7 @@ function Entry({ change, withName }: { change: ChangeView; withName: boolean }) 
   );
 }
 
-/** The last changes as differences. `uid` shows the life of one object. */
+/** The last changes as differences. With `uid`, it shows the history of one object. */
 export function ChangesView({ uid = '' }: { uid?: string }) {
   const isWhole = useSignal(uid !== '');
   const count = useSignal(countStep);

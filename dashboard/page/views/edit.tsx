@@ -11,7 +11,7 @@ export function EditView({ view }: { view: ObjectView }) {
   const box = useRef<HTMLDivElement>(null);
   const editor = useRef<EditorView>(undefined);
   const reviewed = useSignal<string | undefined>(undefined);
-  // the text of the user stays while the object changes
+  // keep the user's text even if the object changes
   useEffect(() => {
     if (box.current === null) return undefined;
     const label = `YAML of ${view.link?.name ?? ''}. Press Escape and then Tab to leave`;

@@ -10,7 +10,7 @@ import { Notice } from '../parts/notice.tsx';
 import { changeQuery, moment, namespace, objectHref, route } from '../route.ts';
 import { useTopic } from '../use-topic.ts';
 
-/** Rows beyond the visible part, so that scrolling finds them there. */
+/** Extra rows outside the viewport, so that they are ready when the user scrolls. */
 const spareRows = 15;
 const filterPauseMs = 120;
 
@@ -19,9 +19,9 @@ const stateColumns = new Set(['Status', 'Ready', 'Phase', 'State', 'Condition'])
 function CellText({ column, cell, status }: { column: TableColumn; cell: Cell; status: string }) {
   if (cell === null || cell === '') return <>–</>;
   if (column.type === 'time') return <Age since={String(cell)} />;
-  // `0/1` of a pod that has failed or completed is no wait
-  const isTold = column.name === 'Ready' && (isDone(status) || levelOfWord('Status', status) !== 'good');
-  const isState = stateColumns.has(column.name) && !isTold;
+  // do not show `0/1` as waiting for a pod that has failed or completed
+  const isShownByStatus = column.name === 'Ready' && (isDone(status) || levelOfWord('Status', status) !== 'good');
+  const isState = stateColumns.has(column.name) && !isShownByStatus;
   const level = isState ? levelOfWord(column.name, String(cell)) : 'good';
   return level === 'good' && !(isState && isDone(String(cell))) ? (
     <>{String(cell)}</>
@@ -169,7 +169,7 @@ function useVisibleRows() {
     const from = Math.max(0, Math.floor(element.scrollTop / rowPx) - spareRows);
     const count = Math.ceil(element.clientHeight / rowPx) + 2 * spareRows;
     const old = view.value;
-    // move in steps, so that scrolling a row asks for nothing
+    // move in steps, so that scrolling by one row sends no request
     const isNear = Math.abs(old.from - from) < spareRows / 2 && old.count === count;
     if (isNear && old.rowPx === rowPx && old.widthPx === element.clientWidth) return;
     view.value = { from, count, rowPx, widthPx: element.clientWidth };

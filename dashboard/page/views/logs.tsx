@@ -6,7 +6,7 @@ import type { LogLine } from '../../model/log-lines.ts';
 import { subscribe } from '../live.ts';
 import { LogText } from '../parts/log-text.tsx';
 
-/** Older lines leave the page. */
+/** The page drops older lines. */
 const linesMax = 4000;
 const hues = [205, 330, 95, 265, 30, 165, 300, 60];
 
@@ -31,7 +31,7 @@ function useLog(kind: string, namespace: string, name: string, previous: boolean
 
 const timeText = (at: string): string => at.slice(11, 19);
 
-/** The merged logs of a pod, or of all pods of a workload. New pods join. */
+/** The merged logs of a pod, or of all pods of a workload. New pods are added as they appear. */
 export function LogsView({ kind, namespace, name }: { kind: string; namespace: string; name: string }) {
   const previous = useSignal(false);
   const filter = useSignal('');

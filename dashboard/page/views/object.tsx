@@ -175,7 +175,7 @@ const Path = ({ view, kind }: { view: View; kind: string }) => (
   </p>
 );
 
-/** One object: how it is, what belongs to it, what happened to it. */
+/** Shows one object: its state, the objects that it owns, and its history. */
 export function ObjectView({ kind, namespace, name }: { kind: string; namespace: string; name: string }) {
   const reveals = route.value.query['reveal'] === 'yes';
   const request = { kind, namespace, name, at: moment.value, reveals };

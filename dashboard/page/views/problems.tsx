@@ -5,7 +5,7 @@ import { isFault } from '../../../diagnosis/model/problems.ts';
 import { ProblemEntries } from '../parts/problem-entries.tsx';
 import { problems } from '../problems.ts';
 
-/** Returns the text beside the title. It calls nothing well before the proxy has checked it. */
+/** Returns the text beside the title. It reports no object as healthy before the proxy has checked it. */
 const summary = ({ problems: all, isReady, pods, objects }: ProblemList): string => {
   const problems = all.filter(isFault);
   if (isReady && problems.length === 0) {
@@ -21,12 +21,12 @@ const summary = ({ problems: all, isReady, pods, objects }: ProblemList): string
 /** The first page: each problem is a sentence, and a click shows its cause. */
 export function ProblemsView() {
   const list = problems.value;
-  const isWell = list?.isReady === true && !list.problems.some(isFault);
+  const isHealthy = list?.isReady === true && !list.problems.some(isFault);
   const notes = list?.problems.filter((problem) => !isFault(problem)) ?? [];
   return (
     <section class="problems">
       <header class="title">
-        <h1>{isWell ? 'Nothing is wrong' : 'What is wrong now'}</h1>
+        <h1>{isHealthy ? 'Nothing is wrong' : 'What is wrong now'}</h1>
         <p class="count" role="status">
           {list && summary(list)}
         </p>

@@ -27,7 +27,7 @@ const Group = ({ group: { name, wanted, pods } }: { group: RolloutGroup }) => (
   </li>
 );
 
-/** Shows the frames one after the other, with the pauses that they had, but never long ones. */
+/** Shows the frames one after the other, with their original pauses, but shortens long ones. */
 function usePlayer({ frames }: Rollout) {
   const frame = useSignal(0);
   const isPlaying = useSignal(false);

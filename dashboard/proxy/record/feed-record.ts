@@ -16,23 +16,23 @@ import { oldestVersion } from './oldest-version.ts';
 import { changedMs, readPast } from './read-past.ts';
 import type { Knows } from '../../../diagnosis/record/record-view.ts';
 
-/** The kinds that tell what is wrong: they come first. */
+/** The kinds that reveal problems. They are loaded first. */
 const urgent = new Set(['pods', 'nodes', 'deployments.apps', 'replicasets.apps', 'events']);
 const definitions = new Set(['customresourcedefinitions.apiextensions.k8s.io', 'apiservices.apiregistration.k8s.io']);
 /** A new definition needs a moment until the server lists its kind. */
 const discoveryPauseMs = 1500;
-/** Objects to take over in a turn of the event loop. */
+/** The number of objects to import in one turn of the event loop. */
 const sliceObjects = 25;
-/** Until another try, if the server fails to answer. */
+/** The retry delay if the server fails to answer. */
 const retryMs = 5000;
 /** An extension API server that hangs must not keep the page waiting. */
 const slowKindMs = 10_000;
 
-/** Takes the objects of one kind over into the record. */
+/** Imports the objects of one kind into the record. */
 class KindFeed implements Follower<AnyObject> {
   /** the version of the first list */
   version = '';
-  /** the objects of the first list, which may still arrive */
+  /** the number of objects in the first list, including those still to arrive */
   total = 0;
   readonly #kind: KindInfo;
   readonly #record: ClusterRecord;
@@ -59,7 +59,7 @@ class KindFeed implements Follower<AnyObject> {
     for (let from = 0; from < items.length; from += sliceObjects) {
       const slice = items.slice(from, from + sliceObjects);
       for (const { metadata } of slice) this.#seen.add(metadata?.uid ?? '');
-      this.#takeOver(slice.map(this.typed));
+      this.#importObjects(slice.map(this.typed));
       await this.#pause();
     }
     return true;
@@ -82,7 +82,7 @@ class KindFeed implements Follower<AnyObject> {
   /** Items of lists lack these fields. */
   readonly typed = (item: AnyObject): AnyObject => ({ apiVersion: this.#apiVersion, kind: this.#kind.kind, ...item });
 
-  #takeOver(objects: readonly AnyObject[]): void {
+  #importObjects(objects: readonly AnyObject[]): void {
     if (this.#kind.id === 'events') for (const event of objects) this.#record.putEvent(event);
     else if (!this.isListed) this.#record.putListed(this.#kind.id, objects);
     // in a later list, only the object itself tells when it changed
@@ -95,16 +95,16 @@ export interface FeedState {
   /** kinds that the user may see only in the kubeconfig's namespace */
   readonly inNamespace: ReadonlySet<string>;
   readonly namespace: string;
-  /** false until all kinds are there, or have had their time */
+  /** false until all kinds are listed or have timed out */
   readonly isReady: boolean;
   readonly knows: Knows;
-  /** false until the history before the start is there, or unknown */
+  /** false until the history from before the start has been read, or found to be unavailable */
   readonly hasPast: boolean;
   /** how many pods there are; 0 before the first answer */
   readonly pods: number;
 }
 
-/** V8 gives the room for new objects back only if few were made in the last seconds. */
+/** V8 shrinks its young generation only if few objects were allocated in the last seconds. */
 const quietMs = 10_000;
 
 /**

@@ -2,13 +2,13 @@ import { isExpired } from '../../../client/api-errors.ts';
 import type { KubeList, KubeObject } from '../../../client/types.ts';
 import type { ApiAccess } from '../api-access.ts';
 
-/** The store keeps forgetting while we read, so we leave out this part of its history. */
+/** Compaction continues while we read, so we skip this fraction of the history. */
 const spare = 0.15;
 const stepsMax = 40;
 
 /**
- * Finds the oldest version between `low` and `high` that `isThere`, in about 2·log(high - low) steps.
- * It looks back from the newest, in steps that double: the history is short, and the versions before it are many.
+ * Finds the oldest version up to `high` for which `isThere` is true, in a logarithmic number of steps.
+ * It searches back from the newest version in growing steps, because the history is only a small part of all versions.
  */
 export async function oldestOf(high: number, isThere: (version: number) => Promise<boolean>): Promise<number> {
   let known = high;

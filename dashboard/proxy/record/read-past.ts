@@ -6,7 +6,7 @@ import { ClusterRecord } from '../../../diagnosis/record/cluster-record.ts';
 
 const pageItems = 200;
 /**
- * The server repeats its history at once, and ends the watch after this time.
+ * The server replays its history at once, and ends the watch after this time.
  * A busy one may have sent only a part, or nothing.
  */
 const watchSeconds = 1;
@@ -14,7 +14,7 @@ const watchesMax = 20;
 const attemptsMax = 3;
 /** This message of API servers names the oldest version from which a watch may begin. */
 const tooOld = /^too old resource version: \d+ \((\d+)\)/;
-/** Stores forget earlier versions after five minutes. */
+/** Stores compact old versions after five minutes. */
 const historyMsMax = 300_000;
 
 /** Returns when an object was written last, as far as its fields say; 0 if they do not. */
@@ -44,7 +44,7 @@ export interface PastRequest {
   readonly until: number;
   /**
    * the versions in that list which are newer than `from`.
-   * The history contains them, so it is complete when they have come
+   * The history contains them, so it is complete once they have all arrived
    */
   readonly wanted: readonly number[];
   /** runs between slices of the work */
@@ -77,7 +77,7 @@ async function* eventsOf(request: PastRequest): AsyncGenerator<PastEvent, void, 
       const { message } = event.object as { readonly message?: string };
       const oldest = event.type === 'ERROR' ? Number(tooOld.exec(message ?? '')?.[1]) : 0;
       if (oldest > version && oldest < until) throw new HistoryBeginsLater(oldest);
-      // the store has forgotten this part meanwhile
+      // the store has compacted this part meanwhile
       if (event.type === 'ERROR' || versionOf(event.object) > until) return;
       version = versionOf(event.object);
       wanted.delete(version);

@@ -15,19 +15,19 @@ export interface Cause {
   readonly advice: string;
   /** the field that is wrong, as a path such as `spec.containers.0.image` */
   readonly field?: string;
-  /** the container whose last lines tell more */
+  /** the container whose last log lines give more detail */
   readonly log?: { readonly container: string; readonly previous: boolean };
-  /** it only says that a program has failed; its log and its settings may say why */
+  /** true if the cause only says that a program has failed; its log and its settings may say why */
   readonly isVague?: boolean;
   /** a note that also explains why the object is not in its wanted state, such as a paused rollout */
   readonly explainsState?: boolean;
-  /** the advice holds whatever mistake the container's log reveals */
+  /** true if the advice stays the same, regardless of any mistake found in the container's log */
   readonly isAdviceFinal?: boolean;
   /** the end of the advice, which stays if a mistake replaces the rest */
   readonly lastAdvice?: string;
   /** RFC 3339; when it began, if the object's conditions do not tell */
   readonly since?: string;
-  /** a pod that waits for a node: each node's reason tells more */
+  /** true for an unscheduled pod, where each node's rejection reason gives more detail */
   readonly wantsNode?: boolean;
   /**
    * Marks a symptom. The object joins the problem of an object that it owns, or of one of these uids, if there is one.
@@ -86,10 +86,10 @@ export interface EventNote {
 export const lastEvent = (events: readonly EventNote[], ...reasons: readonly string[]): EventNote | undefined =>
   events.findLast(({ reason }) => reasons.includes(reason));
 
-/** A pattern in a message, the words for it, and the advice. Both may use the pattern's groups: `$1`. */
+/** A pattern in a message, its description, and the advice. Both may use the pattern's groups: `$1`. */
 export type Rule = readonly [pattern: RegExp, what: string, advice: string, field?: string];
 
-/** Returns the cause of the first rule that matches. `prefix` comes before its words. */
+/** Returns the cause of the first rule that matches. `prefix` comes before its description. */
 export function causeByRules(rules: readonly Rule[], prefix: string, message: string): Cause | undefined {
   for (const [pattern, what, advice, field] of rules) {
     const groups = pattern.exec(message);

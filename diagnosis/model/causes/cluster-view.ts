@@ -89,7 +89,7 @@ export interface Reference {
   /** '' for kinds without namespaces */
   readonly namespace: string;
   readonly name: string;
-  /** where the name stands */
+  /** the path of the field that contains the name */
   readonly field?: string;
 }
 
@@ -107,7 +107,7 @@ function alternativeTo({ kind, namespace, name }: Reference, cluster: ClusterVie
   return namespace === '' && here.length > 0 && here.length <= namedMax ? ` It has ${here.join(', ')}.` : '';
 }
 
-/** The cause for a reference to an object that is known to be absent. `effect` is such as `cannot start`. */
+/** The cause for a reference to an object that is known to be absent. `effect` is a phrase such as `cannot start`. */
 export function absenceCause(effect: string, reference: Reference, cluster: ClusterView): Cause {
   const { kind, namespace, name, field } = reference;
   const place = namespace === '' ? 'The cluster' : `The namespace ${namespace}`;
@@ -128,7 +128,7 @@ export function missingCause(effect: string, reference: Reference, cluster: Clus
 }
 
 /**
- * An event or a status may be older than the object that it calls absent.
+ * An event or a status may be older than the object that it reports as missing.
  * Returns another cause if that object exists by now.
  */
 export function rechecked(cause: Cause, namespace: string, cluster: ClusterView): Cause {

@@ -20,7 +20,7 @@ export interface PodContainer {
   readonly cluster: ClusterView;
 }
 
-/** A container that is not ready for this long is more than slow. */
+/** A container that is not ready for this long counts as broken, not just slow. */
 const startMsMax = 60_000;
 /** A restarted container counts as crashing until it has lived twice as long as before, or this long. */
 const stableMs = 120_000;
@@ -206,7 +206,7 @@ function runningCause(own: PodContainer): Cause | undefined {
   const events = cluster.events(pod);
   if (last !== undefined && last.reason !== 'Unknown') {
     const livedMs = msBetween(last.startedAt, last.finishedAt);
-    // a container that ends after a long life, or as after SIGTERM, was rather stopped with its node
+    // a container that exits after a long run, or with the exit code of a SIGTERM, was probably stopped with its node
     const wasAsked = [0, 143].includes(last.exitCode ?? 0) && livedMs >= 10_000 && !events.some(isProbeKill);
     const hasCrashed = (livedMs < crashMsMax && !wasAsked) || last.reason === 'OOMKilled';
     if (hasCrashed && runsMs < Math.min(stableMs, 2 * livedMs + 15_000)) return exitCause(own);

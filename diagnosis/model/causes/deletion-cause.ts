@@ -9,9 +9,9 @@ import type { ClusterView } from './cluster-view.ts';
 import { nodeDownCause } from './pod-causes.ts';
 import { usersOf } from './volume-causes.ts';
 
-/** A deletion may take this long. A pod's time begins after its grace period. */
+/** A deletion may take this long. For a pod, this time starts after its grace period. */
 export const deletionMsMax = 10_000;
-/** A longer grace period is worth a word. */
+/** A longer grace period is worth reporting. */
 const graceMsMax = 120_000;
 const effect = 'cannot be deleted';
 

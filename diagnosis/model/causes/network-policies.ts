@@ -91,7 +91,7 @@ export function blocksDns(pod: Pod, cluster: ClusterView): boolean {
 
 function dnsCause(pod: Pod, policy: NetworkPolicy, cluster: ClusterView): Cause | undefined {
   const policies = policiesOf(pod, 'Egress', cluster);
-  // the first one speaks for all
+  // report the problem only once, for the first policy
   if (nameOf(policies[0] ?? {}) !== nameOf(policy) || !blocksDns(pod, cluster)) return undefined;
   const rules = policies.flatMap(({ spec }) => spec?.egress ?? []);
   const why =

@@ -70,7 +70,7 @@ export function needsCheck(object: AnyObject): boolean {
   return [...containerStatuses, ...initContainerStatuses].some(({ restartCount }) => restartCount > 0);
 }
 
-/** Returns when an object broke, as far as it says. */
+/** Returns when an object broke, as far as its fields show. */
 export function brokenSince(object: AnyObject): string {
   const { deletionTimestamp, creationTimestamp, managedFields = [] } = object.metadata ?? {};
   const written = managedFields.filter(({ subresource }) => subresource !== 'status').map(({ time }) => time ?? '');

@@ -205,7 +205,7 @@ const cases: readonly Case[] = [
   },
   { name: 'a power cut of the node', state: ended(137, 'Unknown'), what: 'starts again after a stop of its node' },
   {
-    name: 'a restart of the cluster is no crash, even while the pod is not ready',
+    name: 'a restart of the cluster is not a crash, even while the pod is not ready',
     state: { running: { startedAt: ago(2) } },
     restarts: 2,
     last: { terminated: { exitCode: 0, reason: 'Completed', startedAt: ago(90), finishedAt: ago(20) } },

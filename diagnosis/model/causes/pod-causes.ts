@@ -153,7 +153,7 @@ function runningCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   );
 }
 
-/** A failed pod stays until somebody deletes it. That is no fault once its replacement has worked for a while. */
+/** A failed pod stays until it is deleted. That is not a fault once its replacement has worked for a while. */
 function isReplaced(pod: Pod, cluster: ClusterView): boolean {
   const owner = pod.metadata?.ownerReferences?.find(({ kind }) => kind === 'ReplicaSet');
   const set = owner && cluster.get(kindIds.ReplicaSet, namespaceOf(pod), owner.name);

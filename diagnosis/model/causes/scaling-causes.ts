@@ -144,14 +144,14 @@ export function budgetCause(budget: PodDisruptionBudget, cluster: ClusterView): 
     failure?.reason === 'SyncFailed'
       ? (failure.message ?? '')
       : `It demands ${desiredHealthy} healthy pods, and ${currentHealthy} of ${expectedPods} are healthy.`;
-  const unwell = pods.filter((pod) => briefOf(pod as AnyObject).level !== 'good').map(uidOf);
+  const unhealthy = pods.filter((pod) => briefOf(pod as AnyObject).level !== 'good').map(uidOf);
   const cause = warning(
     'blocks node drains: it allows no eviction',
     why,
     `${field === 'minAvailable' ? 'Lower' : 'Raise'} ${field}, or run more replicas.`,
     { field: `spec.${field}` },
   );
-  if (desiredHealthy < expectedPods && unwell.length > 0)
-    return { ...cause, advice: 'Look at its pods that are not ready.', follows: unwell };
+  if (desiredHealthy < expectedPods && unhealthy.length > 0)
+    return { ...cause, advice: 'Look at its pods that are not ready.', follows: unhealthy };
   return unobserved(cause);
 }

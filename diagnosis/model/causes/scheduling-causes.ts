@@ -9,11 +9,11 @@ import type { Cause, Rule } from './cause.ts';
 import { listOf, missingCause, msSince, nameOf, someOf, uidOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 
-/** A scheduler that runs answers within this time. */
+/** A running scheduler responds within this time. */
 const answerMsMax = 10_000;
 const effect = 'cannot start: ';
 
-/** `2 Insufficient cpu` → `2 have too little free cpu`. Unknown reasons stay in Kubernetes' words. */
+/** `2 Insufficient cpu` → `2 have too little free cpu`. Unknown reasons keep Kubernetes' wording. */
 const refusalWords: readonly (readonly [RegExp, string])[] = [
   [/^Insufficient (.+)$/, 'too little free $1'],
   [/^Too many pods$/, 'no place for another pod'],
@@ -166,7 +166,7 @@ export function selectionCause(pod: Pod, nodes: readonly Node[]): Cause | undefi
   );
 }
 
-/** Returns why the nodes that a pod selects are closed to it. */
+/** Returns the taint that keeps a pod off the nodes that it selects, as a cause. */
 export function taintCause(pod: Pod, nodes: readonly Node[]): Cause | undefined {
   const selected = nodes.filter(nodeSelectionOf(pod));
   const tainted = selected.flatMap((node) => {

@@ -18,7 +18,7 @@ import { containersIn, servicesIn, settingsOf } from './spec-references.ts';
 export const sliceKind = 'endpointslices.discovery.k8s.io';
 const workloadKinds = ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps', 'jobs.batch', 'cronjobs.batch'];
 
-/** Says which labels the pods have that a selector was probably meant for. */
+/** Describes the labels of the pods that a selector was probably meant to match. */
 export function nearMiss(selector: LabelMatcher, namespace: string, cluster: ClusterView): string {
   const start = `No pod in ${namespace} has ${selector.toString()}.`;
   const [elsewhere] = cluster.pods('', selector);
@@ -98,7 +98,7 @@ const portsOf = ({ spec }: Pod): PodPort[] =>
     ports.map(({ containerPort, name, protocol = 'TCP' }) => ({ number: containerPort, name, protocol })),
   );
 
-/** Returns the port of a pod to which a Service sends; undefined for a name that the pod lacks. */
+/** Returns the port of a pod that a Service targets; undefined for a name that the pod lacks. */
 function targetIn(pod: Pod, { port, targetPort = port, protocol = 'TCP' }: ServicePort): PodPort | undefined {
   const declared = portsOf(pod).find(
     (own) => own.protocol === protocol && (own.name === targetPort || own.number === targetPort),
@@ -125,7 +125,7 @@ function mayListen(pod: Pod, port: ServicePort): boolean {
 }
 
 function portCause(ports: readonly ServicePort[], pods: readonly Pod[], cluster: ClusterView): Cause | undefined {
-  const stranger = pods.find((pod) => !ports.some((port) => mayListen(pod, port)));
+  const podWithoutPort = pods.find((pod) => !ports.some((port) => mayListen(pod, port)));
   const wrong = ports.findIndex((port) => !pods.some((pod) => mayListen(pod, port)));
   const { port, targetPort = port, protocol } = ports[wrong] ?? {};
   const declaredBy = (some: readonly Pod[]): string =>
@@ -143,13 +143,13 @@ function portCause(ports: readonly ServicePort[], pods: readonly Pod[], cluster:
       { field: `spec.ports.${wrong}` },
     );
     // a program may listen on a port that it does not declare, and charts often list a port for a feature that is off
-    return isNamed && stranger !== undefined ? cause : unobserved(cause);
+    return isNamed && podWithoutPort !== undefined ? cause : unobserved(cause);
   }
   // pods without a named port get no traffic
-  if (stranger === undefined || !ports.some((each) => targetIn(stranger, each))) return undefined;
+  if (podWithoutPort === undefined || !ports.some((each) => targetIn(podWithoutPort, each))) return undefined;
   return suspicion(
-    `also selects the pods of ${cluster.rootOf(stranger).name}, which lack its port`,
-    `They declare ${declaredBy([stranger])}, so some connections may fail.`,
+    `also selects the pods of ${cluster.rootOf(podWithoutPort).name}, which lack its port`,
+    `They declare ${declaredBy([podWithoutPort])}, so some connections may fail.`,
     'Add a label to the selector that only the right pods have.',
     { field: 'spec.selector' },
   );
@@ -175,7 +175,7 @@ function selectorCause(service: Service, selector: LabelMatcher, cluster: Cluste
 }
 
 function manualCause(service: Service, cluster: ClusterView): Cause | undefined {
-  // the control plane decides about their endpoints, and simulated nodes need no nameserver
+  // the control plane manages the endpoints of these Services, and simulated nodes need no nameserver
   if (/^(default\/kubernetes|kube-system\/kube-dns)$/.test(`${namespaceOf(service)}/${nameOf(service)}`))
     return undefined;
   const isOwn = ({ metadata, endpoints }: EndpointSlice): boolean =>
@@ -233,7 +233,7 @@ export interface Backend {
   readonly isAlwaysCalled?: boolean;
 }
 
-/** Returns why requests to a port of a Service fail. `effect` is such as `cannot route`. */
+/** Returns why requests to a port of a Service fail. `effect` is a phrase such as `cannot route`. */
 export function backendCause(effect: string, backend: Backend, cluster: ClusterView): Cause | undefined {
   const { namespace, name, port, field } = backend;
   const service = cluster.get<Service>('services', namespace, name);

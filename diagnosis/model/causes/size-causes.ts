@@ -5,10 +5,10 @@ import type { Cause } from './cause.ts';
 import { firstCause } from './cluster-view.ts';
 import { containersIn } from './spec-references.ts';
 
-/** Nobody means less memory or storage than this. */
+/** A smaller memory or storage size is almost certainly a mistake. */
 const bytesMin = 1_000_000n;
 
-/** Returns a cause if a size is so small that its unit must be wrong. `title` is such as `memory limit`. */
+/** Returns a cause if a size is so small that its unit must be wrong. `title` is a phrase such as `memory limit`. */
 export function sizeCause(title: string, size: string | undefined, field: string): Cause | undefined {
   const [, number, unit] = /^([\d.]+)(m|k|Ki|)$/.exec(size ?? '') ?? [];
   if (size === undefined || number === undefined) return undefined;

@@ -6,7 +6,10 @@ import { firstCause, kindIds, someOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { containersIn } from './spec-references.ts';
 
-/** Returns a cause if a mount's subPath is none of the volume's files. `title` is such as `the ConfigMap settings`. */
+/**
+ * Returns a cause if a mount's subPath is not one of the volume's files. `title` is a phrase such as `the ConfigMap
+ * settings`.
+ */
 export function subPathCause(
   { subPath, mountPath }: VolumeMount,
   title: string,
@@ -18,7 +21,7 @@ export function subPathCause(
   const similar = closest(wanted, files);
   return warning(
     `gets an empty folder at ${mountPath}`,
-    `The subPath ${subPath} is no file of ${title}, so an empty folder is mounted at ${mountPath}.`,
+    `The subPath ${subPath} is not a file of ${title}, so an empty folder is mounted at ${mountPath}.`,
     similar ? `Set subPath to ${similar}.` : `Set subPath to one of its files: ${someOf(files) || 'none'}.`,
     { field: `${field}.subPath` },
   );

@@ -18,7 +18,7 @@ import {
 } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 
-/** A provisioner that runs usually answers within this time. */
+/** A running provisioner usually responds within this time. */
 const provisionMsMax = 15_000;
 const effect = 'gets no volume';
 

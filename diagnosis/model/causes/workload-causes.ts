@@ -206,12 +206,12 @@ function ownCause(object: AnyObject, cluster: ClusterView): Cause | undefined {
 
 /** For Deployments, ReplicaSets, ReplicationControllers, StatefulSets and DaemonSets. */
 export function workloadCause(object: AnyObject, cluster: ClusterView): Cause | undefined {
-  const isWell = briefOf(object).level === 'good';
-  const refusal = isWell ? undefined : refusalCause(object, cluster);
+  const isHealthy = briefOf(object).level === 'good';
+  const refusal = isHealthy ? undefined : refusalCause(object, cluster);
   if (refusal !== undefined) return refusal;
   const replaced = lastEvent(cluster.events(object), 'SuccessfulDelete', 'FailedDaemonPod');
   if (
-    !isWell &&
+    !isHealthy &&
     replaced !== undefined &&
     replaced.count >= replacementsMax &&
     /StatefulSet|DaemonSet/.test(object.kind ?? '')
@@ -222,14 +222,14 @@ export function workloadCause(object: AnyObject, cluster: ClusterView): Cause | 
       guess('Their node refuses or evicts them. `kubectl events --types Warning` says why.'),
     );
   }
-  // a Deployment speaks for its ReplicaSets
+  // the problems of an owned ReplicaSet are reported on its Deployment
   if (object.kind === 'ReplicaSet' && object.metadata?.ownerReferences !== undefined) return undefined;
   if (object.spec?.['replicas'] === 0)
     return note('is scaled to 0', 'It runs no pods.', 'Raise spec.replicas to start it.', { field: 'spec.replicas' });
   const { minReadySeconds = 0 } = (object as Deployment).spec ?? {};
   const { readyReplicas, numberReady, availableReplicas, numberAvailable } = object.status ?? {};
   const isWaiting = Number(readyReplicas ?? numberReady ?? 0) > Number(availableReplicas ?? numberAvailable ?? 0);
-  if (!isWell && minReadySeconds > 0 && isWaiting) {
+  if (!isHealthy && minReadySeconds > 0 && isWaiting) {
     return warning(
       `counts a pod as available only after ${minReadySeconds} s`,
       'Its pods have not been ready for so long.',

@@ -20,7 +20,7 @@ const inLog =
 const inSetting = /(?:\/\/|@|^|=)([a-z][a-z\d.-]*)(?::\d+|\/[^@]*$)/;
 
 /**
- * Returns the variable that holds a string. Those of Secrets are left out, because a match would tell their content.
+ * Returns the variable that holds a string. Those of Secrets are left out, because a match would reveal their content.
  */
 const holderOf = (suspect: Suspect, holds: (value: string) => boolean) =>
   variablesOf(suspect).find(({ value = '', from }) => from?.source.kind !== 'Secret' && holds(value));
@@ -110,7 +110,7 @@ export function hostMistakes(suspect: Suspect): Mistake[] {
   });
 }
 
-/** Returns the addresses that nobody answers: `localhost` for another pod, or a port that the Service lacks. */
+/** Returns mistakes in addresses that do not respond: `localhost` for another pod, or a port that the Service lacks. */
 export function connectionMistakes(suspect: Suspect): Mistake[] {
   const { pod, cluster } = suspect;
   const lines = suspect.lines.filter((line) => unanswered.test(line));

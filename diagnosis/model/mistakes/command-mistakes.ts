@@ -51,7 +51,7 @@ export function splitMistakes(suspect: Suspect): Mistake[] {
   return [{ why, advice: guess(`Use ${withShell}.`), field }];
 }
 
-/** Returns the references to variables that reach the program as they are written. */
+/** Returns the references to variables that reach the program unexpanded. */
 export function referenceMistakes(suspect: Suspect): Mistake[] {
   const { container, path } = suspect;
   const variables = variablesOf(suspect);

@@ -101,7 +101,7 @@ export function mountMistakes(suspect: Suspect): Mistake[] {
   });
 }
 
-/** Returns a mistake if the program misses a file that is mounted elsewhere, or nowhere. */
+/** Returns a mistake if the program cannot find a file that is mounted elsewhere, or not mounted at all. */
 export function placeMistakes(suspect: Suspect): Mistake[] {
   const files = mountedFilesOf(suspect);
   const absent = absentPaths(suspect).filter((path) => !files.some(({ name }) => name === path));

@@ -246,7 +246,7 @@ void t.test('diagnose blames no setting that is right', async (t) => {
   t.strictSame(await findingsOf({ ...secret('hunter2\n'), status: running }), []);
 });
 
-void t.test('diagnose notes a wrong subPath of a workload that runs', async (t) => {
+void t.test('diagnose notes a wrong subPath of a running workload', async (t) => {
   for (const [subPath, wanted] of [
     ['config.yml', ['gets an empty folder at /c']],
     ['config.yaml', []],
@@ -284,7 +284,7 @@ void t.test('diagnose finds sizes with a wrong unit', async (t) => {
   t.equal((await findingsOf({ status: running, objects: [claim] }))[0]?.what, 'has a storage request of only 10 bytes');
 });
 
-void t.test('a crash loop keeps its age, and its log the line with the error', async (t) => {
+void t.test('a crash loop keeps its start time, and its log excerpt includes the error line', async (t) => {
   for (const seconds of [200, 3]) {
     const status = ended(1, { startedAt: ago(seconds + 1), finishedAt: ago(seconds) });
     const [finding] = await findingsOf({ status, log: `up\nTypeError: x\n${'    at f (a.js)\n'.repeat(40)}bye` });

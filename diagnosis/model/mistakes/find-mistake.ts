@@ -33,7 +33,7 @@ const checks = [
 
 /**
  * Returns the mistake that best explains why a container fails.
- * A value that only looks wrong comes with what the log says.
+ * A value that only looks wrong is reported together with the failure from the log.
  */
 export function findMistake(whole: Suspect, hasStarted: boolean): Mistake | undefined {
   const lines = whole.lines.filter((line) => !isStackFrame(line)).slice(-linesMax);

@@ -1,4 +1,4 @@
-/** The reason of a crash often stands above a long stack trace. */
+/** The reason of a crash often appears above a long stack trace. */
 export const readLinesMax = 200;
 
 const errorLine = /^\S*(Error|Exception)\b|^(Caused by|Exception in|panic|fatal error)\b|\b(FATAL|ERROR|emerg)\b/;

@@ -6,7 +6,7 @@ const announcement =
 
 /** Returns a mistake if a probe fails to connect, and the log says that the program listens elsewhere. */
 export function portMistakes({ pod, container, path, lines, cluster }: Suspect): Mistake[] {
-  const places = lines.flatMap((line) => {
+  const listeners = lines.flatMap((line) => {
     const [, host = '', port] = announcement.exec(line) ?? [];
     return port === undefined || /^\d+$/.test(host) ? [] : { host, port: Number(port) };
   });
@@ -15,11 +15,11 @@ export function portMistakes({ pod, container, path, lines, cluster }: Suspect):
   const { httpGet, tcpSocket, grpc } = (kind && container[`${kind}Probe`]) ?? {};
   const asked = (httpGet ?? tcpSocket ?? grpc)?.port;
   const port = container.ports?.find(({ name }) => name === asked)?.containerPort ?? asked;
-  if (places[0] === undefined || typeof port !== 'number' || !/refused/i.test(failure)) return [];
-  const hosts = places.filter((place) => place.port === port).map(({ host }) => host);
+  if (listeners[0] === undefined || typeof port !== 'number' || !/refused/i.test(failure)) return [];
+  const hosts = listeners.filter((listener) => listener.port === port).map(({ host }) => host);
   const field = `${path}.${kind}Probe`;
   if (hosts.length === 0) {
-    const why = `The log says that the program listens on port ${places[0].port}, but the probe asks port ${port}.`;
+    const why = `The log says that the program listens on port ${listeners[0].port}, but the probe asks port ${port}.`;
     return [{ why, advice: guess('Use the same port in both.'), field }];
   }
   if (!hosts.every((host) => host === '127.0.0.1' || host === 'localhost')) return [];

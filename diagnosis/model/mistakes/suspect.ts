@@ -8,7 +8,10 @@ export interface Source {
   readonly values: ReadonlyMap<string, string>;
 }
 
-/** A container that fails, and all that may tell why. It holds values of Secrets, so it never goes to the page. */
+/**
+ * A failing container, with everything that may explain the failure.
+ * It holds values of Secrets, so it never goes to the page.
+ */
 export interface Suspect {
   readonly pod: Pod;
   readonly container: Container;
@@ -16,7 +19,7 @@ export interface Suspect {
   readonly path: string;
   /** the end of its log, and the runtime's message; without values of Secrets */
   readonly lines: readonly string[];
-  /** those that could be read */
+  /** the ConfigMaps and Secrets that could be read */
   readonly sources: readonly Source[];
   readonly cluster: ClusterView;
 }
@@ -31,7 +34,7 @@ export interface Mistake {
 
 /** A variable or a mounted file. */
 export interface Setting {
-  /** of the variable, or the file's path */
+  /** the variable's name, or the file's path */
   readonly name: string;
   /** undefined if it is not known */
   readonly value: string | undefined;

@@ -37,7 +37,7 @@ const absences = [
   String.raw`(?:[Mm]issing|[Uu]ndefined|[Uu]nset|KeyError|[Mm]ust (?:set|specify)|[Pp]lease set)(?: (?:required|env\w*|var\w*|the|config\w*|key))*:? ${variable}`,
 ].map((text) => new RegExp(text));
 
-/** Returns the variables that the log calls missing. */
+/** Returns the variables that the log reports as missing. */
 export function absenceMistakes(suspect: Suspect): Mistake[] {
   const variables = variablesOf(suspect);
   const names = suspect.lines

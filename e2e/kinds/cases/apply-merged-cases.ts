@@ -2,7 +2,7 @@ import type { KindCase } from '../kind-case.ts';
 import { configMaps, type Json } from './apply-writer.ts';
 
 export const data = (values: object): Json => ({ data: values });
-/** Applies of several managers to one object. */
+/** Several managers apply to one object. */
 export const applied: readonly KindCase[] = [
   configMaps.apply('apply creates', 'cm', data({ a: '1', b: '1' })),
   configMaps.apply('apply of the same', 'cm', data({ a: '1', b: '1' })),

@@ -27,7 +27,9 @@ const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage
 const never = { ...template, spec: { ...template.spec, restartPolicy: 'Never' } };
 const path = { path: '/', pathType: 'Prefix', backend: { service: { name: 's', port: { number: 80 } } } };
 const backendOther = { service: { name: 's', port: { name: 'http' } } };
-/** Each kind's lists and maps, after a create, another manager's apply over it, and an apply alone. */
+/**
+ * Tests each kind's lists and maps after a create, after another manager applies over it, and after a create by apply.
+ */
 const kinds: readonly [writer: Writer, what: string, body: Json, other: Json][] = [
   [
     statefulSets,

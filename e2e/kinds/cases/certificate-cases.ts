@@ -4,7 +4,7 @@ import type { KindGroup } from '../kind-case.ts';
 const requests = new ResourceCases('/apis/certificates.k8s.io/v1/certificatesigningrequests');
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-/** A request that was signed by its own key, which is not needed any more. */
+/** A certificate signing request. The tests do not need its private key. */
 const request = base64(
   [
     '-----BEGIN CERTIFICATE REQUEST-----',

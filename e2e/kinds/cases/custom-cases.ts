@@ -73,7 +73,7 @@ const body = (spec: object, more: object = {}): object => ({
 const bad = (rows: Readonly<Record<string, object>>): KindCase[] =>
   Object.entries(rows).map(([title, spec]) => widgets.create(title, body({ size: 1, ...spec })));
 
-/** Objects of a definition: pruned, completed, checked. */
+/** Pruning, defaulting and validation of custom resources. */
 export const customGroup: KindGroup = {
   name: 'custom',
   waitsForDefinitions: true,

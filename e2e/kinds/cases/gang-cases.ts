@@ -5,7 +5,7 @@ const workloads = new ResourceCases('/apis/scheduling.k8s.io/v1beta1/namespaces/
 const pods = new ResourceCases('/api/v1/namespaces/{ns}/pods');
 const classes = new ResourceCases('/apis/scheduling.k8s.io/v1/priorityclasses');
 
-/** These kinds take no PUT without a version. */
+/** Uses a patch, because these kinds refuse a PUT without a resource version. */
 const patch = (cases: ResourceCases, title: string, name: string, changes: Changes, subresource = ''): KindCase =>
   cases.patch(title, name, changed({}, changes), subresource);
 

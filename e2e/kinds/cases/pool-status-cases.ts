@@ -100,8 +100,8 @@ const roles = new ResourceCases('/apis/rbac.authorization.k8s.io/v1/clusterroles
 const bindings = new ResourceCases('/apis/rbac.authorization.k8s.io/v1/clusterrolebindings');
 
 /**
- * With features, drivers and requests name the attribute by which partitions are counted, and further controllers have
- * roles.
+ * With these feature gates, drivers and requests name the attribute by which partitions are counted, and further
+ * controllers have roles.
  */
 export const featureGroup: KindGroup = {
   name: 'features',

@@ -5,7 +5,7 @@ const requests = new ResourceCases('/apis/certificates.k8s.io/v1/namespaces/{ns}
 const rules = new ResourceCases('/apis/resource.k8s.io/v1/devicetaintrules');
 const migrations = new ResourceCases('/apis/storagemigration.k8s.io/v1/storageversionmigrations');
 
-/** An authority's certificate; its key is not needed any more. */
+/** A CA certificate. The tests do not need its private key. */
 const authority = [
   '-----BEGIN CERTIFICATE-----',
   'MIIBbjCCARWgAwIBAgIUVL8G9KeKd8H4dt3MvTWaz7r2zWYwCgYIKoZIzj0EAwIw',
@@ -20,7 +20,7 @@ const authority = [
   '',
 ].join('\n');
 
-/** Another certificate, which is not an authority's. */
+/** A leaf certificate, which is not a CA. */
 const leaf = [
   '-----BEGIN CERTIFICATE-----',
   'MIIBbDCCARKgAwIBAgIUOc+ftJjLTmb1Vb57PnRoA70wmXUwCgYIKoZIzj0EAwIw',
@@ -35,7 +35,7 @@ const leaf = [
   '',
 ].join('\n');
 
-/** Requests that their own keys have signed: with P-256, and with 2048 bits of RSA. */
+/** Certificate signing requests: one with a P-256 key, and one with a 2048-bit RSA key. */
 const stub =
   'MIG6MGICAQAwADBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IABJKrPPuE55lsBHFfkwZibm+1adVe4fsl8j3K1qU5/HmAP0M5L1On' +
   'jMNjvmf32Y+QOXdGhDYlCkpNnwCnUwTY/vGgADAKBggqhkjOPQQDAgNIADBFAiEA2xbn/ag6oXbQJp5dWzYKqMwyhCxE1rJY3Dvt' +
@@ -50,7 +50,7 @@ const weakStub =
   'vQjHgNgAws0urlZMLejgTxikW4pebiXoFYqeWZBQInf1Onur0RdloHv8tpzByr8oodwgaArpYa9VXn33tLDVcwMmSJth2bb00jkb' +
   'f9ZR0RAGZHX0CZO5KJ5mLiK5fPtFFLQJ+741gIIKASq9WhOIBO4kn8b2fu2wPuTgqKrzA6JxxN/1qz8x';
 
-/** These kinds take no PUT without a version. */
+/** Uses a patch, because these kinds refuse a PUT without a resource version. */
 const patch = (cases: ResourceCases, title: string, name: string, changes: Changes, subresource = ''): KindCase =>
   cases.patch(title, name, changed({}, changes), subresource);
 

@@ -120,7 +120,7 @@ const keys = group('auth, keys', [
   ],
 ]);
 
-/** Notes the first answer to a request on a stream, or the stream's end. */
+/** Records the first answer to a request on a stream, or the stream's end. */
 async function firstOf(s: Secured, user: string, method: string, request: object): Promise<void> {
   const stream = s.session.stream(method, user === '' ? undefined : await s.token(user));
   stream.send(request);

@@ -2,7 +2,7 @@ import { group } from '../parity-case.ts';
 import type { ParityCase } from '../parity-case.ts';
 import type { Session } from '../session.ts';
 
-/** Notes only the members' names and whether they are learners, because URLs differ between servers. */
+/** Records only the members' names and whether they are learners, because URLs differ between servers. */
 async function members(s: Session, method: string, request: object): Promise<void> {
   const answer = await s.client.call(method, request);
   if ('end' in answer) {

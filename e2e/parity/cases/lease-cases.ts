@@ -86,7 +86,7 @@ const grants = group('lease, grant', [
   ],
 ]);
 
-const ends = group('lease, revoke', [
+const revocations = group('lease, revoke', [
   [
     'what is not there',
     async (s) => {
@@ -126,7 +126,7 @@ const ends = group('lease, revoke', [
   ],
 ]);
 
-const looks = group('lease, time to live', [
+const timeToLive = group('lease, time to live', [
   [
     'of what is not there',
     async (s) => {
@@ -222,4 +222,4 @@ const alive = group('lease, keep alive', [
   ],
 ]);
 
-export const leaseCases = [...grants, ...ends, ...looks, ...alive];
+export const leaseCases = [...grants, ...revocations, ...timeToLive, ...alive];

@@ -111,7 +111,7 @@ const elections = group('election', [
   ],
 ]);
 
-/** Notes the joined pieces, because servers cut them at different places. */
+/** Records the merged chunks, because servers split the stream at different points. */
 async function rangeStream(s: Session, request: RangeIn): Promise<void> {
   const stream = s.stream('KV/RangeStream');
   stream.send(request);

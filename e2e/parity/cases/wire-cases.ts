@@ -15,7 +15,7 @@ interface Odd {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
 }
-/** Sends a Put with one oddity. */
+/** Sends a Put with an unusual path, header or body. */
 const odd = (
   s: Session,
   what: string,
@@ -216,7 +216,7 @@ const deadlines = group('wire, deadlines', [
   ['a put with a long one', (s) => odd(s, '20 s', { headers: { 'grpc-timeout': '20S' } })],
 ]);
 
-/** For cases whose messages come from the gRPC library. */
+/** Marks cases whose error messages come from the gRPC library. */
 const byLibrary = (cases: readonly ParityCase[]): ParityCase[] => cases.map((one) => ({ ...one, byLibrary: true }));
 
 export const wireCases = [

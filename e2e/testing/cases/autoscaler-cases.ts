@@ -37,8 +37,8 @@ export class AutoscalerCases {
   }
 
   /**
-   * No state changes by itself during the comparison: starts and changes are either long ago, or recent enough to stay
-   * so.
+   * No state changes by itself during the comparison: pod starts and readiness changes are either long past, or so
+   * recent that they still count as recent at the end.
    */
   #pod(): PodState {
     const isReady = !this.#rarely(4);
@@ -69,7 +69,7 @@ export class AutoscalerCases {
     );
   }
 
-  /** Periods and windows are either over at once or longer than the comparison. */
+  /** Periods and windows either expire at once or last longer than the comparison. */
   #behavior(): HorizontalPodAutoscalerBehavior {
     const policy = () => ({
       type: this.#one('Pods', 'Percent'),
@@ -104,7 +104,7 @@ export class AutoscalerCases {
     return { ...before, pods };
   }
 
-  /** Prepares what the metrics APIs answer for the case. The values of custom metrics are those of the CPU. */
+  /** Prepares the responses of the metrics APIs for the case. Custom metrics reuse the CPU values. */
   prepare(answers: PreparedAnswers, { name, pods }: AutoscalerCase): void {
     const timestamp = rfc3339(Date.parse('2100-01-01T00:00:00Z')); // newer than every change of readiness
     const measured = pods.flatMap(({ use }, i) =>

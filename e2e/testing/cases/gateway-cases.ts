@@ -1,4 +1,4 @@
-/** Requests to our JSON gateway and to etcd's, in this order, because answers depend on earlier ones. */
+/** Requests to our JSON gateway and to etcd's. Their order matters, because answers depend on earlier ones. */
 export interface GatewayCase {
   readonly path: string;
   /** the body: an object is sent as JSON, and a string unchanged */
@@ -7,7 +7,7 @@ export interface GatewayCase {
   readonly headers?: Readonly<Record<string, string>>;
   /** 'keep' saves the answer's token, and 'send' uses the saved one */
   readonly token?: 'keep' | 'send';
-  /** the number of a stream's lines after which the client closes it */
+  /** the client closes the stream after this many lines */
   readonly lines?: number;
   /** the first version of etcd with this answer */
   readonly since?: '3.6';

@@ -122,7 +122,7 @@ export const objectSteps: readonly Step[] = [
   ['kubectl delete svc --all', /service "away" deleted[^]*service "door" deleted/],
 ];
 
-/** Requests for facts about the server. */
+/** Commands that query the server's version, APIs and health. */
 export const discoverySteps: readonly Step[] = [
   ['kubectl version', /Server Version: v1\.37\.\d/],
   ['kubectl cluster-info', /control plane.* is running at .*https:\/\/127.0.0.1:\d+/],

@@ -18,7 +18,7 @@ spec:
 const without = (text: string): string =>
   text.replace('team: a', 'team: b').replace(', annotations: {note: x}', '').replace('{name: A, value: "1"}, ', '');
 
-const fed = (text: string, command: string): string => `${command} <<'END'\n${text}\nEND`;
+const withStdin = (text: string, command: string): string => `${command} <<'END'\n${text}\nEND`;
 const rolledOut: Step = [
   'kubectl rollout status deploy/app --timeout=150s',
   /deployment "app" successfully rolled out$/,
@@ -27,20 +27,20 @@ const env = "kubectl get deploy app -o jsonpath='{.spec.template.spec.containers
 
 /** apply, and all commands that change a Deployment. */
 export const deploymentSteps: readonly Step[] = [
-  [fed(manifest(), 'kubectl apply -f -'), /^deployment.apps\/app created$/],
-  [fed(manifest(), 'kubectl apply -f -'), /^deployment.apps\/app unchanged$/],
+  [withStdin(manifest(), 'kubectl apply -f -'), /^deployment.apps\/app created$/],
+  [withStdin(manifest(), 'kubectl apply -f -'), /^deployment.apps\/app unchanged$/],
   // wait, because the controller must see each revision
   rolledOut,
-  { line: fed(manifest(without), 'kubectl diff -f -'), fails: /- {4}team: a\n\+ {4}team: b\n/ },
-  [fed(manifest(without), 'kubectl apply --dry-run=server -f -'), /configured \(server dry run\)/],
-  [fed(manifest(without), 'kubectl apply -f -'), /^deployment.apps\/app configured$/],
+  { line: withStdin(manifest(without), 'kubectl diff -f -'), fails: /- {4}team: a\n\+ {4}team: b\n/ },
+  [withStdin(manifest(without), 'kubectl apply --dry-run=server -f -'), /configured \(server dry run\)/],
+  [withStdin(manifest(without), 'kubectl apply -f -'), /^deployment.apps\/app configured$/],
   ["kubectl get deploy app -o jsonpath='{.metadata.labels.team}{.metadata.annotations.note}'", /^b$/],
   [env, /^\[\{"name":"B","value":"2"\}\]$/],
   rolledOut,
   // the status may still change between the two reads of a diff
-  [`until ${fed(manifest(without), 'kubectl diff -f - > $HOME/diff')}\ndo sleep 0.5; done`, /^$/],
+  [`until ${withStdin(manifest(without), 'kubectl diff -f - > $HOME/diff')}\ndo sleep 0.5; done`, /^$/],
   {
-    line: fed(
+    line: withStdin(
       manifest((text) => text.replace('matchLabels: {app: app}', 'matchLabels: {app: b}')),
       'kubectl apply -f -',
     ),
@@ -85,21 +85,21 @@ export const deploymentSteps: readonly Step[] = [
   [untilLike("kubectl get endpoints app -o jsonpath='{.subsets[0].addresses[2].ip}'", '^10'), /^10\.244\./],
   [untilLike('kubectl get endpointslices -l kubernetes.io/service-name=app', 'IPv4 +80 +10'), / 10\.244\./],
   ['kubectl describe svc app', /Endpoints: +10\.244\.\d+\.\d+:80/],
-  [fed(manifest(), 'kubectl replace --force -f -'), /"app" deleted[^]*deployment.apps\/app replaced/],
+  [withStdin(manifest(), 'kubectl replace --force -f -'), /"app" deleted[^]*deployment.apps\/app replaced/],
   rolledOut,
   // the old pods are deleted in the background
   [untilLike('kubectl get rs,pods -l app=app -o name | wc -l', '^ *3$'), /3/],
   // the three ways to delete a Deployment
   ['kubectl delete deploy app --cascade=orphan', /deleted/],
   ['kubectl get rs,pods -l app=app -o name', /^replicaset.apps\/app-\S+\npod\/app-\S+\npod\/app-\S+$/],
-  [fed(manifest(), 'kubectl apply -f -'), /created/],
+  [withStdin(manifest(), 'kubectl apply -f -'), /created/],
   rolledOut,
   ['kubectl get pods -l app=app -o name', /^pod\/app-\S+\npod\/app-\S+$/],
   ['kubectl delete deploy app --cascade=foreground --timeout=150s', /deleted/],
   ['kubectl get rs,pods -l app=app', /No resources found/],
 ];
 
-/** Single pods, and the node's answers for them. */
+/** Single pods, and the commands that their kubelet serves. */
 export const podSteps: readonly Step[] = [
   ['kubectl run solo --image=nginx --restart=Never --port=80 --labels=app=solo', /pod\/solo created/],
   ['kubectl wait pod/solo --for=condition=Ready --timeout=150s', /pod\/solo condition met/],

@@ -30,8 +30,8 @@ export interface MainFlowOptions {
 }
 
 /**
- * Plays the main use of a cluster with kubectl: a Deployment of ten becomes available, is scaled, updated, rolled back,
- * repaired and deleted with its dependents, while `kubectl get -w` watches.
+ * Runs the main use case of a cluster with kubectl: a Deployment with ten replicas becomes available, is scaled,
+ * updated, rolled back, repaired and deleted with its dependents, while `kubectl get -w` watches.
  */
 export async function mainFlow(
   t: Test,
@@ -44,7 +44,7 @@ export async function mainFlow(
   await createNamespace(new ShellSession(options), namespace);
   const watch = watching(own, ['get', 'deployment', '-w', '--output-watch-events']);
   t.teardown(watch.stop);
-  // the watch does not report its start, so its first line proves it
+  // the watch does not report its start, so wait for its first event
   await session.ok('kubectl create deployment first --image=nginx:1 --replicas=0');
   await watch.sees(/ADDED +first/);
   await session.ok('kubectl delete deployment first');

@@ -1,7 +1,7 @@
 import { untilLike } from '../shell-session.ts';
 import type { Step } from '../shell-session.ts';
 
-const fed = (text: string): string => `kubectl apply -f - <<'END'\n${text}\nEND`;
+const applyYaml = (text: string): string => `kubectl apply -f - <<'END'\n${text}\nEND`;
 
 const job = (name: string, spec: string, command: string): string => `apiVersion: batch/v1
 kind: Job
@@ -18,10 +18,10 @@ export const jobSteps: readonly Step[] = [
   ['kubectl create job once --image=busybox -- true', /job.batch\/once created/],
   ['kubectl wait --for=condition=complete job/once --timeout=150s', /condition met/],
   ['kubectl get job once', /once +Complete +1\/1/],
-  [fed(job('indexed', 'completions: 3\n  parallelism: 2\n  completionMode: Indexed', '[sleep, "1"]')), /created/],
+  [applyYaml(job('indexed', 'completions: 3\n  parallelism: 2\n  completionMode: Indexed', '[sleep, "1"]')), /created/],
   ['kubectl wait --for=condition=complete job/indexed --timeout=150s', /condition met/],
   ["kubectl get job indexed -o jsonpath='{.status.completedIndexes} {.status.succeeded}'", /^0-2 3$/],
-  [fed(job('broken', 'backoffLimit: 0', '[sh, -c, "exit 3"]')), /created/],
+  [applyYaml(job('broken', 'backoffLimit: 0', '[sh, -c, "exit 3"]')), /created/],
   ['kubectl wait --for=condition=failed job/broken --timeout=150s', /condition met/],
   [
     // events are written in the background
@@ -66,10 +66,10 @@ const images = "kubectl get pod -o jsonpath='{.items[*].spec.containers[0].image
 const rolledOut = /roll out complete|rolling update complete/;
 
 export const statefulSetSteps: readonly Step[] = [
-  [fed(statefulSet('app:1')), /created/],
+  [applyYaml(statefulSet('app:1')), /created/],
   ['kubectl rollout status sts/web --timeout=150s', rolledOut],
   [podNames, /^web-0 web-1$/],
-  [fed(statefulSet('app:2')), /configured/],
+  [applyYaml(statefulSet('app:2')), /configured/],
   ['kubectl rollout status sts/web --timeout=150s', rolledOut],
   [images, /^app:2 app:2$/],
   ['kubectl rollout history sts/web', /1 +<none>\n2 +<none>/],
@@ -112,7 +112,7 @@ spec: {accessModes: [ReadWriteMany], storageClassName: manual, resources: {reque
 
 /** Needs a default storage class. */
 export const volumeSteps: readonly Step[] = [
-  [fed(database), /created/],
+  [applyYaml(database), /created/],
   ['kubectl rollout status sts/db --timeout=150s', rolledOut],
   ['kubectl get pvc', /data-db-0 +Bound +pvc-\S+ +1Gi +RWO +standard/],
   ...['WaitForFirstConsumer', 'ProvisioningSucceeded'].map((reason): Step => [
@@ -133,7 +133,7 @@ export const volumeSteps: readonly Step[] = [
     /No such file/,
   ],
   ['kubectl get pvc', /data-db-1 +Bound/],
-  [fed(sharedByHand), /created/],
+  [applyYaml(sharedByHand), /created/],
   ["kubectl wait --for=jsonpath='{.status.phase}'=Bound pvc/shared --timeout=150s", /condition met/],
   [
     "kubectl delete pvc shared && kubectl wait --for=jsonpath='{.status.phase}'=Released pv/by-hand --timeout=150s",
@@ -149,12 +149,12 @@ spec:${appSpec(image)}`;
 const nodesOfPods = "kubectl get pod --sort-by=.spec.nodeName -o jsonpath='{.items[*].spec.nodeName}'";
 
 export const daemonSetSteps: readonly Step[] = [
-  [fed(daemonSet('app:1')), /created/],
+  [applyYaml(daemonSet('app:1')), /created/],
   ['kubectl rollout status ds/agent --timeout=150s', /successfully rolled out/],
   [nodesOfPods, /^n0 n1$/],
-  [fed(daemonSet('app:2')), /configured/],
+  [applyYaml(daemonSet('app:2')), /configured/],
   ['kubectl rollout status ds/agent --timeout=150s', /successfully rolled out/],
-  // old pods may still be ending
+  // old pods may still be terminating
   [untilLike(images, '^app:2 app:2$'), /app:2/],
   ['kubectl rollout undo ds/agent', /rolled back/],
   ['kubectl rollout status ds/agent --timeout=150s', /successfully rolled out/],
@@ -174,7 +174,7 @@ subsets: [{addresses: [{ip: 192.0.2.7}], ports: [{port: 5432}]}]`;
 const slicesOfDb = 'kubectl get endpointslices -l kubernetes.io/service-name=db 2>&1';
 
 export const endpointsSteps: readonly Step[] = [
-  [fed(byHand), /endpoints\/db created/],
+  [applyYaml(byHand), /endpoints\/db created/],
   [`until ${slicesOfDb} | grep 192.0.2; do sleep 0.5; done`, /^db-\S+ +IPv4 +5432 +192.0.2.7/],
   [`kubectl label endpoints db endpointslice.kubernetes.io/skip-mirror=true`, /labeled/],
   [`until ${slicesOfDb} | grep No; do sleep 0.5; done`, /No resources found/],
@@ -193,7 +193,7 @@ export const preemptionSteps: readonly Step[] = [
   ['kubectl create deployment low --image=app:1 --replicas=0', /created/],
   ['kubectl set resources deployment low --requests=cpu=3 && kubectl scale deployment low --replicas=2', /scaled/],
   ['kubectl rollout status deployment low --timeout=150s', /successfully rolled out/],
-  [fed(important), /created/],
+  [applyYaml(important), /created/],
   ['kubectl wait --for=condition=Ready pod/important --timeout=150s', /condition met/],
   [
     untilLike('kubectl get events --field-selector=reason=Preempted', 'Preempted by pod'),

@@ -5,7 +5,7 @@ const hook = (when: string): string =>
   `annotations: {helm.sh/hook: "${when}", helm.sh/hook-delete-policy: before-hook-creation}`;
 
 /**
- * A chart with the features of public charts: a definition in crds/ and an object of it, hooks, `lookup`, capabilities,
+ * A chart with the features of public charts: a CRD in crds/ and a custom resource, hooks, `lookup`, capabilities,
  * tests.
  */
 const files: Readonly<Record<string, string>> = {

@@ -1,4 +1,4 @@
-/** Replaces a cluster's proxy or nameserver by the real one, which kubeadm installs as in any other cluster. */
+/** Replaces a cluster's proxy or nameserver with the upstream one, which kubeadm installs as in any other cluster. */
 import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -35,8 +35,8 @@ const apis: readonly Api[] = [
 ];
 
 /**
- * Starts a server for the three metrics APIs that answers what the test has prepared, as an adapter such as
- * prometheus-adapter would.
+ * Starts a server for the three metrics APIs that stands in for an adapter such as prometheus-adapter.
+ * It returns the responses that the test has prepared.
  */
 export async function startMetricsAdapter(answers: PreparedAnswers): Promise<MetricsAdapter> {
   const lists = new Map<string, object>(
@@ -64,7 +64,8 @@ export async function startMetricsAdapter(answers: PreparedAnswers): Promise<Met
 }
 
 /**
- * Registers the adapter as a Service of the cluster. Its address goes past the API, which takes no loopback addresses.
+ * Registers the adapter as a Service of the cluster.
+ * Its EndpointSlice is written directly to the store, because the API rejects loopback addresses.
  */
 export async function registerAdapter(admin: RestClient, store: EtcdClient, port: number): Promise<void> {
   const service = { metadata: { name: 'adapter' }, spec: { ports: [{ port: 443 }] } };

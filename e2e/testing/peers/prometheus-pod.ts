@@ -8,7 +8,7 @@ const kubeletPorts = [{ name: 'https-metrics', port: 10_250 }];
 
 /**
  * Returns the objects that the chart and its operator create around Prometheus, with a pod that runs this machine's
- * program.
+ * Prometheus binary.
  */
 export const prometheusObjects = (
   files: Readonly<Record<string, string>>,

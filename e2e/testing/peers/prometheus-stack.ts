@@ -49,15 +49,15 @@ export async function renderStack(checkout: string, valuesFile: string, workFold
   const description = join(chart, 'Chart.yaml');
   const { dependencies: _, ...rest } = parse(readFileSync(description, 'utf8')) as Record<string, unknown>;
   writeFileSync(description, stringify(rest));
-  const words = ['template', 'monitoring', chart, '-n', 'monitoring', '--skip-crds', '-f', valuesFile];
-  const { stdout } = await run(findPeer('helm-4') ?? '', [...words, '--kube-version', '1.37.0'], {
+  const args = ['template', 'monitoring', chart, '-n', 'monitoring', '--skip-crds', '-f', valuesFile];
+  const { stdout } = await run(findPeer('helm-4') ?? '', [...args, '--kube-version', '1.37.0'], {
     maxBuffer: 64 * 1024 * 1024,
   });
   const objects = parseAllDocuments(stdout).map((document) => document.toJS() as StackObject | null);
   return objects.flatMap((object) => object?.items ?? object ?? []);
 }
 
-const inPrometheusWords = (relabeling: Relabeling): Relabeling =>
+const withSnakeCaseKeys = (relabeling: Relabeling): Relabeling =>
   Object.fromEntries(
     Object.entries(relabeling).map(([key, value]) => [
       key.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
@@ -93,9 +93,9 @@ function scrapeConfigsOf({ metadata, spec }: StackObject): object[] {
         ? [{ source_labels: [service(spec.jobLabel)], target_label: 'job', regex: '(.+)', replacement: '${1}' }]
         : []),
       { target_label: 'endpoint', replacement: endpoint.port },
-      ...(endpoint.relabelings ?? []).map(inPrometheusWords),
+      ...(endpoint.relabelings ?? []).map(withSnakeCaseKeys),
     ],
-    metric_relabel_configs: (endpoint.metricRelabelings ?? []).map(inPrometheusWords),
+    metric_relabel_configs: (endpoint.metricRelabelings ?? []).map(withSnakeCaseKeys),
   }));
 }
 

@@ -28,7 +28,7 @@ const template = (app: string, command: string[] = []): object => ({
   metadata: { labels: { app } },
   spec: { terminationGracePeriodSeconds: 0, containers: [{ name: 'c', image: 'app:1', command }] },
 });
-const ending = (app: string): object => {
+const jobTemplate = (app: string): object => {
   const { metadata, spec } = template(app, ['sleep', '1']) as { metadata: object; spec: object };
   return { metadata, spec: { ...spec, restartPolicy: 'Never' } };
 };
@@ -50,7 +50,7 @@ const workloads: readonly object[] = [
     apiVersion: 'batch/v1',
     kind: 'Job',
     metadata: { name: 'once' },
-    spec: { completions: 2, template: ending('once') },
+    spec: { completions: 2, template: jobTemplate('once') },
   },
   {
     apiVersion: 'policy/v1',
@@ -97,7 +97,10 @@ const outcomes: readonly (readonly [line: string, prints: RegExp])[] = [
 /** The content types of the bodies that each component sends and reads. */
 type ContentTypes = Readonly<Record<'kube-controller-manager' | 'kube-scheduler', 'json' | 'vnd.kubernetes.protobuf'>>;
 
-/** Starts them like kubeadm, but with separate addresses. Each controller has its own service account. */
+/**
+ * Starts the controller manager and the scheduler as kubeadm does, but with separate addresses.
+ * Each controller has its own service account.
+ */
 async function startRealControllers(node: OneNode, types: ContentTypes): Promise<RealComponent[]> {
   const { folder, ca, tokenKey } = node;
   const file = (name: string, text: string): string => {
@@ -144,7 +147,7 @@ export async function playRealControllers(t: Test, types: ContentTypes): Promise
     JSON.stringify({ apiVersion: 'v1', kind: 'List', items: workloads }),
   );
   await session.ok('kubectl create namespace shop');
-  // wait until the last part that they start works
+  // wait until the controllers that start last are working
   await untilPrints(
     session,
     'kubectl get serviceaccount,configmap -o name',

@@ -22,7 +22,7 @@ void t.test('kuorum.dev/hello is in every store, even after remove or prune', as
   await t.rejects(store.pull('kuorum.dev/other'), { code: 'not-found', message: /the only image/ });
 });
 
-void t.test('other images never get files of the machine', async (t) => {
+void t.test('other images never get files from the host', async (t) => {
   const root = t.testdir();
   const image = makeImage([['app']], { config: { Labels: { 'dev.kuorum.hello': 'latest' } } });
   await writeLayout(join(root, 'layout'), [pointerTo(image, named('kuorum.dev/hello:latest'))], [image]);

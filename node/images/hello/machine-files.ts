@@ -3,7 +3,7 @@ import { access } from 'node:fs/promises';
 import { dirname, join, normalize } from 'node:path';
 import { promisify } from 'node:util';
 
-/** A file of this machine, which containers of an image can read. */
+/** A host file that is mounted into the image's containers. */
 interface ImageMount {
   readonly source: string;
   readonly destination: string;
@@ -44,7 +44,7 @@ let files: Promise<ImageMount[]> | undefined;
 
 /**
  * Returns this machine's Node.js and a few tools with their libraries.
- * All but the tools keep their paths, where the loader looks for them.
+ * Node.js and the libraries keep their host paths, where the loader looks for them.
  */
 export const machineFiles = (): Promise<ImageMount[]> => (files ??= findFiles(process.execPath));
 

@@ -2,8 +2,8 @@ import type * as Http from 'node:http';
 import type * as Os from 'node:os';
 
 /**
- * The program of the image `kuorum.dev/hello`. The image contains only the text of this function, so the function may
- * only use its parameters. `page` is HTML with placeholders such as `{pod}`.
+ * The program of the image `kuorum.dev/hello`. The image contains only the source code of this function, so the
+ * function may only use its parameters. `page` is HTML with placeholders such as `{pod}`.
  */
 export function serveHello(load: (name: string) => unknown, page: string): void {
   const http = load('node:http') as typeof Http;

@@ -68,11 +68,11 @@ export async function authorizationFor(
   const { realm = '', service, scope = `repository:${repository}:pull` } = challenge.parameters;
   if (!URL.canParse(realm)) throw new ImageError('invalid', 'the registry names no address for tokens');
   const url = new URL(realm);
-  const question = { ...(service !== undefined && { service }), scope };
+  const tokenParams = { ...(service !== undefined && { service }), scope };
   if (auth?.identityToken !== undefined && auth.identityToken !== '') {
     const grant = { grant_type: 'refresh_token', refresh_token: auth.identityToken, client_id: 'kuorum' };
-    return `Bearer ${await tokenIn(await http.post(url, new URLSearchParams({ ...question, ...grant })), url.host)}`;
+    return `Bearer ${await tokenIn(await http.post(url, new URLSearchParams({ ...tokenParams, ...grant })), url.host)}`;
   }
-  for (const [key, value] of Object.entries(question)) url.searchParams.set(key, value);
+  for (const [key, value] of Object.entries(tokenParams)) url.searchParams.set(key, value);
   return `Bearer ${await tokenIn(await http.get(url, {}, new Map([[url.origin, basic]])), url.host)}`;
 }

@@ -9,7 +9,7 @@ import { ImageError } from '../image-error.ts';
 import type { Descriptor } from '../manifest.ts';
 import type { RegistryClient } from './registry-client.ts';
 
-/** The most consecutive failures without a received byte. */
+/** The maximum number of consecutive failures in which no byte was received. */
 const failuresMax = 5;
 const pauseMs = 200;
 
@@ -70,7 +70,7 @@ class Partial {
   }
 }
 
-/** Appends one answer to the file. Throws `unavailable` if the connection breaks. */
+/** Appends the body of one response to the file. Throws `unavailable` if the connection breaks. */
 async function receive(client: RegistryClient, { digest, size }: Descriptor, partial: Partial): Promise<void> {
   const answer = await client.blob(digest, partial.bytes);
   const start = /^bytes (\d+)-/.exec(String(answer.headers['content-range'] ?? ''))?.[1];
@@ -104,7 +104,7 @@ export async function download(
   onBytes: (bytes: number) => void,
 ): Promise<void> {
   const partial = await Partial.open(path, blob.size, onBytes);
-  let isOfOnePiece = partial.bytes === 0;
+  let isUninterrupted = partial.bytes === 0;
   try {
     for (let failures = 0; ;) {
       const before = partial.bytes;
@@ -118,12 +118,12 @@ export async function download(
       if (partial.bytes === blob.size) {
         if (partial.digest() === blob.digest) return;
         // the earlier part may be damaged, so try once more from the start
-        if (isOfOnePiece) throw new ImageError('invalid', `the registry sends other content for ${blob.digest}`);
+        if (isUninterrupted) throw new ImageError('invalid', `the registry sends other content for ${blob.digest}`);
         await partial.restart();
-        isOfOnePiece = true;
+        isUninterrupted = true;
         continue;
       }
-      isOfOnePiece = false;
+      isUninterrupted = false;
       failures = partial.bytes > before ? 0 : failures + 1;
       if (failures >= failuresMax) throw failure;
       await sleep(pauseMs * failures);

@@ -3,7 +3,7 @@ import t from 'tap';
 import { hostsFor } from './hosts-file.ts';
 import { endpointsOf } from './settings.ts';
 
-void t.test('hosts.toml is read like by containerd', async (t) => {
+void t.test('hosts.toml is parsed as in containerd', async (t) => {
   const full = `
 server = "https://docker.io"
 capabilities = ["pull", "resolve"]

@@ -12,7 +12,7 @@ export interface HostSettings {
   readonly base: URL | undefined;
   /** False for a mirror that may only answer requests for digests, not for tags. */
   readonly resolvesTags: boolean;
-  /** further authorities as PEM */
+  /** additional CA certificates as PEM */
   readonly ca: readonly string[];
   readonly clientCertificates: readonly { readonly cert: string; readonly key: string }[];
   readonly skipsVerification: boolean;
@@ -87,7 +87,7 @@ async function parseHosts(text: string, folder: string): Promise<RegistryHosts> 
   };
 }
 
-/** Reads a folder without `hosts.toml`, which may contain certificates with Docker's names. */
+/** Reads a folder without `hosts.toml`, which may contain certificates named by Docker's convention. */
 async function certificatesIn(folder: string, names: readonly string[]): Promise<RegistryHosts> {
   const ending = (end: string): string[] => names.filter((name) => name.endsWith(end)).sort();
   const client = ending('.cert').map((cert) => [cert, cert.replace(/cert$/, 'key')]);

@@ -24,7 +24,7 @@ const redirects: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 
 let usualContext: SecureContext | undefined;
 
-/** Returns the TLS context, which is kept, because it takes long to read all authorities. */
+/** Returns the TLS context, which is cached by default, because reading all CA certificates is slow. */
 function contextFor({ ca, clientCertificates }: Endpoint['connection']): SecureContext {
   if (ca.length === 0 && clientCertificates.length === 0) {
     return (usualContext ??= trustingContext({ ca: trustedAuthorities() }));
@@ -39,7 +39,7 @@ function contextFor({ ca, clientCertificates }: Endpoint['connection']): SecureC
 /** The connections of one pull, through the proxies in the environment. */
 export class Http {
   readonly #connect: { timeout: number; secureContext: SecureContext; rejectUnauthorized: boolean };
-  /** by the URL of their proxy */
+  /** keyed by proxy URL */
   readonly #agents = new Map<string | undefined, Dispatcher>();
   readonly #allowsPlainHttp: boolean;
   readonly #origin: string;
@@ -63,7 +63,7 @@ export class Http {
     const connect = this.#connect;
     // with `proxyTls`, undici would speak TLS to a SOCKS proxy
     const proxyTls = /^https:/i.test(proxy ?? '') ? connect : undefined;
-    // plain HTTP needs no tunnel, which many proxies allow only to port 443
+    // plain HTTP is not tunneled, because many proxies allow tunnels only to port 443
     const options = { connect, requestTls: connect, proxyTls, proxyTunnel: false };
     const agent =
       this.#agents.get(proxy) ??
@@ -127,12 +127,12 @@ export class Http {
   }
 }
 
-/** OpenSSL's error for a server without TLS tells users nothing. */
+/** Replaces OpenSSL's obscure error for a server without TLS. */
 function reasonOf(error: unknown, url: URL): string {
   const text = messageOf(error);
   if (!text.includes('wrong version number')) return text;
-  const way = `. To allow plain HTTP, set \`server = "http://${url.host}"\` in its hosts.toml`;
-  return `it does not use TLS${isLoopback(url) ? '' : way}`;
+  const advice = `. To allow plain HTTP, set \`server = "http://${url.host}"\` in its hosts.toml`;
+  return `it does not use TLS${isLoopback(url) ? '' : advice}`;
 }
 
 export async function readBounded({ body }: Answer, bytesMax: number, what: string): Promise<Buffer> {

@@ -2,7 +2,10 @@ import { BlockList, isIPv4 } from 'node:net';
 import { ImageError } from '../image-error.ts';
 import { isLoopback } from './settings.ts';
 
-/** True if `NO_PROXY` has a star, or a range with the address. Go's programs support both, but undici only names. */
+/**
+ * True if `NO_PROXY` contains `*`, or a CIDR range that includes the address.
+ * Go programs support both, but undici supports only host names.
+ */
 function isExempt(host: string, noProxy: string): boolean {
   if (noProxy.split(/[,\s]/).includes('*')) return true;
   if (!isIPv4(host)) return false;

@@ -12,7 +12,7 @@ import { makeImage } from '../testing/images.ts';
 import { startRegistry } from '../testing/registry.ts';
 import { proxyFor } from './proxy-settings.ts';
 
-/** Leads every host to `port` of this machine. */
+/** Starts a proxy that forwards every host to `port` on this machine. */
 async function startProxy(t: Test, port: () => number): Promise<{ address: string; targets: string[] }> {
   const targets: string[] = [];
   const proxy = createServer();
@@ -32,7 +32,7 @@ async function startProxy(t: Test, port: () => number): Promise<{ address: strin
   return { address: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`, targets };
 }
 
-void t.test('pulls go through HTTPS_PROXY and trust the authorities of the machine and of hosts.toml', async (t) => {
+void t.test('pulls go through HTTPS_PROXY and trust the CAs of the machine and of hosts.toml', async (t) => {
   const ca = await createCa('company', 2);
   const subject = { commonName: 'registry.test', names: ['registry.test'], usages: ['server'] } as const;
   const pair = await issueCertificate(ca, subject, 1);
@@ -60,7 +60,7 @@ void t.test('pulls go through HTTPS_PROXY and trust the authorities of the machi
   t.strictSame(new Set(proxy.targets), new Set(['registry.test:443']));
 });
 
-void t.test('proxyFor reads the variables as Go does, and names one that is wrong', (t) => {
+void t.test('proxyFor reads the variables as Go does, and reports an invalid one by name', (t) => {
   const registry = new URL('https://registry.test');
   t.equal(proxyFor(registry, { https_proxy: 'localhost:3128' }), 'http://localhost:3128');
   t.equal(proxyFor(registry, { https_proxy: '', HTTPS_PROXY: 'socks5h://proxy:1080' }), 'socks5://proxy:1080');

@@ -16,7 +16,8 @@ export interface PullRequest {
 export type PullOutcome = { readonly id: string } | { readonly code: ImageErrorCode; readonly message: string };
 
 /**
- * Lets the process at a unix socket pull an image. Resolves with the image's id. The pull stops if this process ends.
+ * Asks the process at a unix socket to pull an image. Resolves with the image's id.
+ * The pull stops if this process ends.
  */
 export async function pullThrough(socketPath: string, request: PullRequest): Promise<string> {
   const socket = connectUnix(socketPath);

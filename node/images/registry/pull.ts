@@ -46,7 +46,10 @@ const namesOf = (reference: ImageReference, digest: string): string[] => [
   ...new Set([nameOf(reference), byDigest(reference, digest)]),
 ];
 
-/** Returns the image without any download, if `storedConfig` has it under the digest that the registry now tells. */
+/**
+ * Returns the image without any download, if `storedConfig` has it under the digest that the registry currently
+ * reports.
+ */
 export async function unchangedImage(
   client: RegistryClient,
   reference: ImageReference,
@@ -109,7 +112,7 @@ export async function endpointsFor(
     if (endpoint.auth !== undefined) return [endpoint];
     const registry = endpoint.isMirror ? endpoint.base.host : reference.registry;
     const login = await userLogin(registry, reference.repository);
-    // try without an old login too, because public images need none
+    // also try without the login: it may have expired, and public images need none
     return login === undefined ? [endpoint] : [{ ...endpoint, auth: login.auth, loginSource: login.source }, endpoint];
   });
   return (await Promise.all(found)).flat();

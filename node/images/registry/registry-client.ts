@@ -29,7 +29,7 @@ async function reasonIn(answer: Answer): Promise<string> {
     const message = errors?.[0]?.message ?? errors?.[0]?.code;
     if (typeof message === 'string' && message !== '') return `: ${message.slice(0, 200)}`;
   } catch {
-    // the answer is no JSON
+    // the response is not JSON
   }
   return '';
 }
@@ -76,7 +76,7 @@ export class RegistryClient {
     await renewal;
   }
 
-  /** Sends a request, and again after the first challenge of each origin. */
+  /** Sends a request, and repeats it after the first challenge of each origin. */
   async #send(path: string, headers: Readonly<Record<string, string>>, method?: 'HEAD'): Promise<Answer> {
     const { base, namespace } = this.#endpoint;
     const url = new URL(`${this.#repository}/${path}`, base);
@@ -112,14 +112,14 @@ export class RegistryClient {
       if (statusCode === 400 && base.protocol === 'http:') throw new ImageError('unavailable', reason);
       if (statusCode !== 429 && statusCode < 500) throw new ImageError('invalid', reason);
       if (attempt >= attemptsMax) throw new ImageError('unavailable', reason);
-      const wishedMs = Number(answer.headers['retry-after']) * 1000;
-      await sleep(Math.min(pauseMsMax, wishedMs > 0 ? wishedMs : pauseMs * 2 ** attempt));
+      const retryAfterMs = Number(answer.headers['retry-after']) * 1000;
+      await sleep(Math.min(pauseMsMax, retryAfterMs > 0 ? retryAfterMs : pauseMs * 2 ** attempt));
     }
   }
 
   /**
    * Asks for a manifest's digest by HEAD, which Docker Hub does not count as a pull.
-   * Undefined if the registry does not tell it.
+   * Undefined if the registry does not report it.
    */
   async digestOf(reference: string): Promise<string | undefined> {
     const { statusCode, headers, body } = await this.#send(`manifests/${reference}`, { accept: manifestTypes }, 'HEAD');
@@ -133,8 +133,12 @@ export class RegistryClient {
     const answer = await this.#get(`manifests/${reference}`, { accept: manifestTypes });
     const bytes = await readBounded(answer, documentBytesMax, 'the manifest');
     const digest = digestOf(bytes);
-    const told = answer.headers['docker-content-digest'];
-    const wanted = isDigest(reference) ? reference : typeof told === 'string' && isDigest(told) ? told : digest;
+    const reported = answer.headers['docker-content-digest'];
+    const wanted = isDigest(reference)
+      ? reference
+      : typeof reported === 'string' && isDigest(reported)
+        ? reported
+        : digest;
     if (digest !== wanted)
       throw new ImageError(
         'invalid',
@@ -143,7 +147,9 @@ export class RegistryClient {
     return { bytes, digest };
   }
 
-  /** Gets a blob from a byte on. Registries without this feature send the whole blob with status 200. */
+  /**
+   * Gets a blob, starting at the offset `from`. Registries without range requests send the whole blob with status 200.
+   */
   blob(digest: string, from = 0): Promise<Answer> {
     return this.#get(`blobs/${digest}`, from > 0 ? { range: `bytes=${from}-` } : {});
   }

@@ -26,7 +26,7 @@ export interface Endpoint {
   readonly namespace: string | undefined;
 }
 
-/** Docker Hub's registry has another name for requests than in image names. */
+/** Docker Hub's API host differs from its name in image references. */
 const hosts: Readonly<Record<string, string>> = { 'docker.io': 'registry-1.docker.io' };
 
 export const isLoopback = ({ hostname }: URL): boolean =>

@@ -11,7 +11,7 @@ export interface MadeImage {
   readonly config: Buffer;
   readonly layers: readonly Buffer[];
   readonly manifest: Buffer;
-  /** of all blobs, by digest */
+  /** all blobs, by digest */
   readonly blobs: ReadonlyMap<string, Buffer>;
 }
 
@@ -55,7 +55,7 @@ export function makeImage(
   return { config: described, layers: packed, manifest, blobs };
 }
 
-/** Points at an image from an index. */
+/** Returns an image's descriptor for an index. */
 export const pointerTo = ({ manifest }: MadeImage, more: object = {}): object => ({
   mediaType: ociManifest,
   digest: digestOf(manifest),

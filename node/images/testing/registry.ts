@@ -9,11 +9,11 @@ import type { MadeImage } from './images.ts';
 export interface TestRegistry {
   /** `127.0.0.1:12345` */
   readonly host: string;
-  /** `GET /v2/app/manifests/latest`, with the credentials where there were any */
+  /** `GET /v2/app/manifests/latest`, followed by the credentials, if any */
   readonly requests: string[];
-  /** Sees each request first; answers it itself where it returns true. */
+  /** Called first for each request. Returns true if it has handled the request. */
   intercept: (request: IncomingMessage, response: ServerResponse) => boolean;
-  /** under a tag or digest, in every repository */
+  /** stores a manifest under a tag or digest, in every repository */
   put(reference: string, manifest: Buffer): void;
   putImage(reference: string, image: MadeImage): void;
   readonly blobs: Map<string, Buffer>;

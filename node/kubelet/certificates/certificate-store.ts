@@ -60,7 +60,7 @@ const renewedAfterMin = 0.7;
 const renewedAfterSpread = 0.2;
 
 /**
- * Returns a time between 70 and 90 % of the certificate's life, so that not all nodes renew at once. `chance` is a
+ * Returns a time between 70 and 90 % of the certificate's lifetime, so that not all nodes renew at once. `chance` is a
  * number from 0 to 1.
  */
 export const renewalMs = ({ fromMs, untilMs }: Lifetime, chance: number): number =>

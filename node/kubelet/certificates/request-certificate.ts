@@ -55,7 +55,7 @@ async function makeRequest({ nodeName, names = [] }: CertificateNeed): Promise<{
   };
 }
 
-/** Returns undefined while the request is open. Throws if it was denied or cannot be signed. */
+/** Returns undefined while the request is pending. Throws if it was denied or cannot be signed. */
 function certificateIn({ metadata, status }: CertificateSigningRequest): string | undefined {
   const refusal = status?.conditions?.find(({ type }) => type === 'Denied' || type === 'Failed');
   if (refusal) {

@@ -88,7 +88,7 @@ export class RotatingCertificate {
     }
   }
 
-  /** Returns when to renew. Signers date certificates back by minutes, so a short-lived one would always be due. */
+  /** Returns when to renew. Signers backdate certificates by minutes, so a short-lived one would always be due. */
   #dueMs(pair: CertificatePair, chance: number): number {
     const { fromMs, untilMs } = lifetimeOf(pair);
     return renewalMs({ fromMs: Math.max(fromMs, this.#gotMs), untilMs }, chance);

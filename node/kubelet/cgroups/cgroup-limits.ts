@@ -2,11 +2,11 @@ import { podLimits, podRequests } from '../../../api/pods/pod-resources.ts';
 import { qosClassOf } from '../../../api/pods/qos-class.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 
-/** The limits of a cgroup with all its content. Absent values mean no limit. */
+/** The limits of a cgroup, including its descendants. Absent values mean no limit. */
 export interface CgroupLimits {
-  /** the share of busy CPUs; 1024 means one CPU */
+  /** the relative CPU weight under contention; 1024 means one CPU */
   readonly cpuShares?: number;
-  /** thousandths of a CPU */
+  /** the CPU limit in millicores */
   readonly cpuMillis?: number;
   readonly memoryBytes?: number;
   readonly pids?: number;
@@ -21,7 +21,7 @@ const quotaMicrosecondsMin = 1000;
 export const sharesOf = (cpuMillis: number): number =>
   Math.min(cpuSharesMax, Math.max(cpuSharesMin, Math.floor((cpuMillis * 1024) / 1000)));
 
-/** Returns the common limits of all containers of a pod. */
+/** Returns the pod-level limits, which all its containers share. */
 export function podCgroupLimits(pod: Pod, pidsMax: number): CgroupLimits {
   const limits = podLimits(pod);
   const isLimited = qosClassOf(pod) !== 'BestEffort';
@@ -42,8 +42,8 @@ const weightOf = (shares: number): number =>
   1 + Math.floor(((shares - cpuSharesMin) * (weightMax - 1)) / (cpuSharesMax - cpuSharesMin));
 
 /**
- * Returns the files for limits.
- * It also writes absent ones, because the pod may have had a limit before. `isUnified` means version 2 of cgroups.
+ * Returns the cgroup files and values for the limits.
+ * Absent limits are reset, because the pod may have had a limit before. `isUnified` means cgroup v2.
  */
 export function limitFiles(limits: CgroupLimits, isUnified: boolean): LimitFiles {
   const { cpuShares = cpuSharesMin, cpuMillis, memoryBytes, pids } = limits;

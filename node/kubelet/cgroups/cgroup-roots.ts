@@ -1,14 +1,14 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { cgroupMountsIn, cgroupPlace, ownCgroupIn } from '../../../base/system/cgroup-mounts.ts';
+import { cgroupMountsIn, findCgroupParent, ownCgroupIn } from '../../../base/system/cgroup-mounts.ts';
 import type { CgroupRoots } from './pod-cgroups.ts';
 
 const textOf = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
 
-/** Finds the folders for new cgroups. Our runtime creates the containers' cgroups at the same place. */
+/** Finds the folders for new cgroups. Our runtime creates the containers' cgroups in the same folders. */
 export async function cgroupRoots(): Promise<CgroupRoots> {
   const mounts = cgroupMountsIn(await textOf('/proc/self/mountinfo'));
-  const { base, controllers } = await cgroupPlace(mounts, ownCgroupIn(await textOf('/proc/self/cgroup')));
+  const { base, controllers } = await findCgroupParent(mounts, ownCgroupIn(await textOf('/proc/self/cgroup')));
   const isUnified = mounts.controllers.size === 0;
   if (base === undefined) return { isUnified, folders: new Map(), all: [] };
   const unified = mounts.unified === undefined ? [] : [join(mounts.unified, base)];

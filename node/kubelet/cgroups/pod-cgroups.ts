@@ -16,7 +16,7 @@ import {
   systemdSliceOf,
 } from './cgroup-names.ts';
 
-/** The root folders of the controllers' cgroups. In version 2, all share one. */
+/** The root folders of the controllers' cgroups. In cgroup v2, all share one. */
 export interface CgroupRoots {
   readonly isUnified: boolean;
   /** the folders of the available controllers, by name */
@@ -30,7 +30,7 @@ export interface PodCgroupsOptions {
   readonly log: Log;
   /** with `systemd`, systemd creates the cgroups by their names, and the kubelet sets no limits */
   readonly driver: 'cgroupfs' | 'systemd';
-  /** the most processes of a pod; -1 for no limit */
+  /** the maximum number of processes per pod; -1 for no limit */
   readonly pidsMax: number;
   /** the limits of all pods together; undefined for no limits */
   readonly allPods: CgroupLimits | undefined;
@@ -51,7 +51,7 @@ async function removeTree(folder: string): Promise<void> {
 /** Creates a cgroup for each pod below that of its QoS class, like Kubernetes' kubelet. */
 export class PodCgroups {
   readonly #options: PodCgroupsOptions;
-  #areThere: Promise<boolean> | undefined;
+  #parentsReady: Promise<boolean> | undefined;
   /** the written limits, by cgroup */
   readonly #limits = new Map<string, string>();
 
@@ -67,8 +67,8 @@ export class PodCgroups {
     const { driver, pidsMax } = this.#options;
     const path = podCgroupPath(pod);
     if (driver === 'systemd') return systemdSliceOf(path);
-    this.#areThere ??= this.#prepareParents();
-    if (!(await this.#areThere)) return '';
+    this.#parentsReady ??= this.#prepareParents();
+    if (!(await this.#parentsReady)) return '';
     await this.#set(path, podCgroupLimits(pod, pidsMax));
     await this.#shareAmongBurstable();
     return path;
@@ -102,7 +102,7 @@ export class PodCgroups {
 
   /** Removes empty cgroups. Pods may continue without the kubelet. */
   async close(): Promise<void> {
-    if (!(await this.#areThere)) return;
+    if (!(await this.#parentsReady)) return;
     const ownPods = [...this.#limits.keys()].filter((path) => path.includes('/pod'));
     for (const root of this.#options.roots.all) {
       for (const path of ownPods) await removeTree(join(root, path)).catch(() => {});
@@ -110,7 +110,7 @@ export class PodCgroups {
     }
   }
 
-  /** Gives all burstable pods together the sum of their requests. */
+  /** Sets the CPU shares of the Burstable cgroup to the sum of its pods' requests. */
   async #shareAmongBurstable(): Promise<void> {
     const burstable = this.#options.pods().filter((pod) => qosClassOf(pod) === 'Burstable');
     const millis = burstable.reduce((sum, pod) => sum + (podRequests(pod)['cpu'] ?? 0), 0);
@@ -139,7 +139,7 @@ export class PodCgroups {
     if (isWritten) this.#limits.set(path, wanted);
   }
 
-  /** Enables a controller for children. In version 2, that is necessary in each parent, from the top. */
+  /** Enables a controller for children. In cgroup v2, each ancestor must enable it, from the root down. */
   async #enable(controller: string, root: string, path: string): Promise<void> {
     if (path !== '/' && path !== '.') await this.#enable(controller, root, dirname(path));
     const file = join(root, path, 'cgroup.subtree_control');

@@ -67,7 +67,7 @@ export const amounts = (fallback: Readonly<Record<string, string>> = {}): Field<
   },
 });
 
-/** A list of objects. Their users check the fields. */
+/** A list of objects. The code that uses them validates their fields. */
 export const objects = <T extends object>(): Field<readonly T[]> =>
   plainField<readonly T[]>(
     [],

@@ -70,7 +70,7 @@ export const fields = {
   evictionPressureTransitionPeriod: duration(5 * minutes),
   evictionMaxPodGracePeriod: whole(0, 0),
   mergeDefaultEvictionSettings: yesOrNo(false),
-  // the end of the node, and of containers
+  // node shutdown and container restarts
   shutdownGracePeriod: duration(0),
   shutdownGracePeriodCriticalPods: duration(0),
   shutdownGracePeriodByPodPriority: objects<PriorityGrace>(),
@@ -89,8 +89,8 @@ export const defaultSettings = Object.fromEntries(
 ) as unknown as KubeletSettings;
 
 /**
- * Settings for clusters on a user's own machine. Its disk may be rather full, so pods are not evicted, and images stay.
- * Tools such as kind do the same.
+ * Settings for clusters on a user's own machine.
+ * Its disk may be rather full, so eviction and image garbage collection are off. Tools such as kind do the same.
  */
 export const localSettings: KubeletSettings = {
   ...defaultSettings,
@@ -98,7 +98,7 @@ export const localSettings: KubeletSettings = {
   imageGCHighThresholdPercent: 100,
 };
 
-/** Fields for tuning that this kubelet does not need. All values are accepted, without an effect. */
+/** Tuning fields that this kubelet does not need. All values are accepted, without an effect. */
 export const withoutEffect: ReadonlySet<string> = new Set([
   'configMapAndSecretChangeDetectionStrategy',
   'containerLogMaxWorkers',

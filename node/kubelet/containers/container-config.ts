@@ -30,7 +30,7 @@ export interface ContainerConfigInput {
   /** mounts that every container of this node's runtime gets, e.g. /etc/hosts */
   readonly extraMounts: readonly Mount[];
   readonly machineMemory: number;
-  /** true if a lack of memory ends all processes of the container, which needs cgroups of version 2 */
+  /** true if an OOM kill ends all processes of the container, which needs cgroup v2 */
   readonly killsWholeContainer?: boolean;
   readonly round: number;
   /** the container whose processes this one can see */

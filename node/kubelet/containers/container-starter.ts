@@ -134,8 +134,8 @@ function adviseToLoad(error: unknown): never {
 }
 
 /**
- * Pulls the image, and creates and starts the container. Resolves with its id, or undefined if the pod was deleted
- * before. Rejects with a StartError.
+ * Pulls the image, and creates and starts the container.
+ * Resolves with its id, or undefined if the pod was deleted first. Rejects with a StartError.
  */
 export async function startContainer(options: StarterOptions, input: StartInput): Promise<string | undefined> {
   const { cri, clock, files, sources, node, machineMemory, isSimulated } = options;

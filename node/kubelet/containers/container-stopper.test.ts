@@ -6,7 +6,7 @@ import type { CriClient } from '../../cri/client.ts';
 import { ContainerStopper } from './container-stopper.ts';
 import { container, pod } from '../testing/pods.ts';
 
-/** Time passes only when it is told to. */
+/** A clock that advances only when the test advances it. */
 class ManualClock implements Clock {
   #ms = 0;
   readonly #timers = new Set<{ atMs: number; action: () => void }>();
@@ -35,7 +35,7 @@ function runtime() {
   const clock = new ManualClock();
   const calls: string[] = [];
   const ends = new Map<string, () => void>();
-  /** calls that continue until they are ended by name */
+  /** calls stay pending until the test ends them by name */
   const call = (method: string, request: { containerId: string; timeout: number; cmd?: string[] }) => {
     const name = method === 'ExecSync' ? `hook ${request.containerId}` : request.containerId;
     calls.push(method === 'ExecSync' ? name : `${name} ${request.timeout} s`);

@@ -25,14 +25,14 @@ export interface StopInput {
   /** undefined if only the runtime knows the pod, so that there are no hooks */
   readonly pod: Pod | undefined;
   readonly action: StopAction;
-  /** the end of the grace period, by `elapsedMs` */
+  /** the end of the grace period, on the `elapsedMs` clock */
   readonly untilMs: number;
   /** false if a later stop with a shorter grace period replaced this one */
   readonly isCurrent: () => boolean;
   readonly event: EventSink;
 }
 
-/** Ends containers: all preStop hooks run at once, then each container gets SIGTERM when it is its turn. */
+/** Stops containers: all preStop hooks run at once, then the containers get SIGTERM in order. */
 export class ContainerStopper {
   readonly #options: StopperOptions;
   readonly #closing: AbortSignal;

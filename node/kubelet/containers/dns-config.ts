@@ -16,12 +16,12 @@ const domainBytesMax = 253;
 
 const unique = (texts: readonly string[]): string[] => [...new Set(texts)];
 
-/** Returns the options without duplicates. The last one counts: `ndots:5` and `ndots:2` become `ndots:2`. */
+/** Returns the options without duplicates. The last one wins: `ndots:5` and `ndots:2` become `ndots:2`. */
 const mergedOptions = (options: readonly string[]): string[] => [
   ...new Map(options.map((option) => [option.split(':')[0], option])).values(),
 ];
 
-/** Reads a resolver's file. As in the C library, the last `search` counts. */
+/** Parses a resolv.conf. As in the C library, the last `search` line wins. */
 export function parseResolvConf(text: string): Resolver {
   const resolver: Resolver = { servers: [], searches: [], options: [] };
   for (const line of text.split('\n')) {
@@ -59,8 +59,8 @@ function policyResolver({ metadata, spec }: Pod, cluster: ClusterDns, host: Reso
 }
 
 /**
- * Returns a pod's resolver configuration, from its policy and its own dnsConfig. `cut` names the values that were too
- * many.
+ * Returns a pod's resolver configuration, from its policy and its own dnsConfig. `cut` has a warning for each list that
+ * exceeded its limit.
  */
 export function dnsConfigOf(pod: Pod, cluster: ClusterDns, host: Resolver): { config: Resolver; cut: string[] } {
   const base = policyResolver(pod, cluster, host);

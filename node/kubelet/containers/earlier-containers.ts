@@ -8,7 +8,7 @@ export interface EarlierContainer {
   readonly attempt: number;
   readonly id: string;
   readonly startedAtMs: number;
-  /** undefined if it ran */
+  /** undefined if it was still running */
   readonly end: { readonly atMs: number; readonly exitCode: number } | undefined;
 }
 
@@ -44,8 +44,8 @@ function runsOf(container: Container, status: ContainerStatus): EarlierContainer
  * If the runtime does not know them, the pod comes from a snapshot, and they continue with their old ids.
  */
 export function earlierContainers({ spec, status = {} }: Pod): EarlierContainer[] {
-  const told = [status.initContainerStatuses, status.containerStatuses, status.ephemeralContainerStatuses];
-  const statuses = told.flatMap((list) => list ?? []);
+  const statusLists = [status.initContainerStatuses, status.containerStatuses, status.ephemeralContainerStatuses];
+  const statuses = statusLists.flatMap((list) => list ?? []);
   const containers = [spec?.initContainers, spec?.containers, spec?.ephemeralContainers].flatMap((list) => list ?? []);
   return containers.flatMap((container) => {
     const found = statuses.find(({ name }) => name === container.name);

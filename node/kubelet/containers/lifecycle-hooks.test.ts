@@ -13,7 +13,7 @@ const target = { pod: {}, container: { name: 'c' }, containerId: 'id', podIp: '1
 const run = (hook: LifecycleHandler, cri = {} as CriClient): Promise<string | undefined> =>
   runHook(hook, target, { cri, clock: systemClock, isSimulated: () => false });
 
-/** Answers with the status that the path names; `/to/…` leads there. */
+/** Responds with the status code in the path; `/to/…` redirects to the rest of the path. */
 async function serverOf(t: Test): Promise<{ port: number; requests: IncomingMessage[] }> {
   const requests: IncomingMessage[] = [];
   const server = createServer((request, response) => {
@@ -45,7 +45,7 @@ void t.test('an HTTPS hook falls back to plain HTTP, without its password', asyn
   t.hasStrict(requests[0]?.headers, { x: 'y', authorization: undefined });
 });
 
-void t.test('hooks and probes follow a server within its host', async (t) => {
+void t.test('hooks and probes follow redirects to the same host', async (t) => {
   const { port, requests } = await serverOf(t);
   const probe = (path: string) => realProbeRunner({} as CriClient)({ httpGet: { port, path } }, target, 'liveness');
   t.match(await probe('/to//204'), { success: true });

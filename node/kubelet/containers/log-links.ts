@@ -3,11 +3,11 @@ import { basename, join } from 'node:path';
 import type { ContainerConfig, PodSandboxConfig } from '../../cri/types.ts';
 
 /**
- * Keeps the links by which log collectors find containers. The node shows the pods' log folders at `folder/pods`:
+ * Keeps the links by which log collectors find containers. The node exposes the pods' log folders at `folder/pods`:
  *
  *     /var/log/containers/web_shop_app-4f2a….log → /var/log/pods/shop_web_UID/app/0.log
  *
- * Containers run without their links, so failures are ignored.
+ * Containers can run without their links, so failures are ignored.
  */
 export class LogLinks {
   readonly #links: string;

@@ -8,11 +8,13 @@ import type { RuntimeFeatures } from '../runtime/runtime-features.ts';
 export interface SecuritySupport {
   readonly features: Pick<RuntimeFeatures, 'supplementalGroupsPolicy'>;
   readonly hasAppArmor: boolean;
-  /** names, or beginnings of names followed by `*` */
+  /** names, or name prefixes followed by `*` */
   readonly allowedUnsafeSysctls: readonly string[];
 }
 
-/** In a name that begins with slashes, slashes and dots have swapped roles, as in `net/ipv4/conf/eth0.1/rp_filter`. */
+/**
+ * If a name's first separator is a slash, slashes and dots have swapped roles, as in `net/ipv4/conf/eth0.1/rp_filter`.
+ */
 export const dottedSysctl = (name: string): string =>
   /^[^.]*\//.test(name) ? name.replace(/[./]/g, (mark) => (mark === '.' ? '/' : '.')) : name;
 

@@ -24,30 +24,33 @@ const input = (pod: Pod, container: Container): ContainerConfigInput => ({
   handler: { recursiveReadOnlyMounts: false, userNamespaces: true },
 });
 
-void t.test('the runtime gets AppArmor, SELinux and the policy for groups from the container before the pod', (t) => {
-  const pod = podWith({
-    securityContext: {
-      appArmorProfile: { type: 'RuntimeDefault' },
-      seLinuxOptions: { level: 's0:c1' },
-      supplementalGroupsPolicy: 'Strict',
-    },
-  });
-  const own = { appArmorProfile: { type: 'Localhost', localhostProfile: 'mine' }, seLinuxOptions: { type: 'x' } };
-  t.hasStrict(sandboxOf(pod).linux?.securityContext, {
-    selinuxOptions: { level: 's0:c1' },
-    supplementalGroupsPolicy: 1,
-  });
-  t.hasStrict(containerConfigOf(input(pod, { name: 'a' })).linux?.securityContext, {
-    apparmor: { profileType: 0 },
-    selinuxOptions: { level: 's0:c1' },
-    supplementalGroupsPolicy: 1,
-  });
-  t.hasStrict(containerConfigOf(input(pod, { name: 'a', securityContext: own })).linux?.securityContext, {
-    apparmor: { profileType: 2, localhostRef: 'mine' },
-    selinuxOptions: { type: 'x' },
-  });
-  t.end();
-});
+void t.test(
+  'the runtime gets AppArmor, SELinux and the supplemental groups policy, and container settings override the pod’s',
+  (t) => {
+    const pod = podWith({
+      securityContext: {
+        appArmorProfile: { type: 'RuntimeDefault' },
+        seLinuxOptions: { level: 's0:c1' },
+        supplementalGroupsPolicy: 'Strict',
+      },
+    });
+    const own = { appArmorProfile: { type: 'Localhost', localhostProfile: 'mine' }, seLinuxOptions: { type: 'x' } };
+    t.hasStrict(sandboxOf(pod).linux?.securityContext, {
+      selinuxOptions: { level: 's0:c1' },
+      supplementalGroupsPolicy: 1,
+    });
+    t.hasStrict(containerConfigOf(input(pod, { name: 'a' })).linux?.securityContext, {
+      apparmor: { profileType: 0 },
+      selinuxOptions: { level: 's0:c1' },
+      supplementalGroupsPolicy: 1,
+    });
+    t.hasStrict(containerConfigOf(input(pod, { name: 'a', securityContext: own })).linux?.securityContext, {
+      apparmor: { profileType: 2, localhostRef: 'mine' },
+      selinuxOptions: { type: 'x' },
+    });
+    t.end();
+  },
+);
 
 void t.test('all mounts of a pod in a user namespace are mapped to it', async (t) => {
   const userNamespace = new UserNamespaces('/nowhere', 0);
@@ -77,7 +80,7 @@ void t.test('recursiveReadOnly is applied, skipped if allowed, or refused', (t) 
   t.end();
 });
 
-void t.test('setHostnameAsFQDN sets the whole name, or refuses one that is too long for the kernel', (t) => {
+void t.test('setHostnameAsFQDN sets the FQDN, or refuses one that is too long for the kernel', (t) => {
   const named = (subdomain: string, hostname = 'web') => podWith({ setHostnameAsFQDN: true, subdomain, hostname });
   t.equal(sandboxOf(named('front')).hostname, 'web.front.ns.svc.cluster.local');
   t.equal(sandboxOf(named('')).hostname, 'web', 'there is no whole name without a subdomain');

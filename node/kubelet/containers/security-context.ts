@@ -38,7 +38,7 @@ export const namespaceOptionsOf = ({ spec }: Pod, userNamespace?: UserNamespace)
   ...(userNamespace && { usernsOptions: userNamespace }),
 });
 
-/** Converts a profile of AppArmor, or of seccomp, whose files are in `folder`. */
+/** Converts an AppArmor or seccomp profile. `folder` contains the seccomp profile files. */
 export function profileOf(
   profile: SeccompProfile | AppArmorProfile | undefined,
   folder = '',
@@ -50,7 +50,7 @@ export function profileOf(
   };
 }
 
-/** Lets a container with a target see the target's processes, if each container has its own. */
+/** Lets a container with a target see the target's processes, if each container has its own PID namespace. */
 function withTarget(options: NamespaceOption, targetId: string | undefined): NamespaceOption {
   if (targetId === undefined || options.pid !== namespaceMode.container) return options;
   return { ...options, pid: namespaceMode.target, targetId };
@@ -78,7 +78,7 @@ export function securityContextOf(
   const value = (number: number | undefined) => (number === undefined ? undefined : { value: number });
   const user = own.runAsUser ?? shared.runAsUser;
   const group = own.runAsGroup ?? shared.runAsGroup;
-  // CRI requires a user with each group
+  // CRI requires a user whenever a group is set
   const ofImage = user === undefined && group !== undefined ? imageUser : undefined;
   const groups = [...(shared.supplementalGroups ?? []), ...(shared.fsGroup === undefined ? [] : [shared.fsGroup])];
   const masks = own.privileged !== true && own.procMount !== 'Unmasked';

@@ -14,7 +14,7 @@ import { hasOwnNetwork, inOwnNetwork } from '../testing/own-network.ts';
 
 const image = 'kuorum.test/busybox:1';
 const options = { skip: ociMissing() ?? false, timeout: 300_000 };
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches hangs; busy machines are slow
 
 const script = `
 id
@@ -25,7 +25,7 @@ touch /v/new /own && echo wrote
 echo again >/dev/stdout
 exec sleep 1000`;
 
-/** A host path with files of two users, in a pod with users of its own. */
+/** A host path with files of two users, in a pod with its own user namespace. */
 async function runWithHostPath(t: Test) {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-host-path-'));
   t.teardown(() => rm(folder, { recursive: true }));
@@ -46,7 +46,7 @@ async function runWithHostPath(t: Test) {
 const newRunc = findPeer('runc-1.4');
 const canMap = (runc: string): boolean => /idmap/.test(String(spawnSync(runc, ['features']).stdout));
 
-/** Has this program be the only OCI runtime in this mount namespace. */
+/** Makes this program the only OCI runtime in this mount namespace. */
 function useRunc(path: string): void {
   for (const own of ['/usr/sbin/runc', '/usr/bin/runc', '/usr/bin/crun'].filter(existsSync)) {
     execFileSync('mount', ['--bind', '/dev/null', own]);
@@ -55,7 +55,7 @@ function useRunc(path: string): void {
   copyFileSync(path, '/usr/local/sbin/runc');
 }
 
-if (!hasOwnNetwork) void t.test('pods with their own users', options, inOwnNetwork);
+if (!hasOwnNetwork) void t.test('pods with their own user namespace', options, inOwnNetwork);
 else {
   void t.test('a runtime that cannot map the ids of a host path refuses the pod with a reason', options, async (t) => {
     const [own] = ['/usr/sbin/runc', '/usr/bin/runc'].filter(existsSync);
@@ -86,7 +86,7 @@ else {
     await node.end('own');
   });
 
-  void t.test('root in a pod with hostUsers: false is nobody on the machine', options, async (t) => {
+  void t.test('root in a pod with hostUsers: false is unprivileged on the host', options, async (t) => {
     const node = await startOciNode(t);
     await node.load(image);
     await node.client.resource(secrets).create({ metadata: { name: 's' }, data: { key: 'c2VjcmV0' } }, 'default');

@@ -20,8 +20,8 @@ interface Mappings {
 }
 
 /**
- * Allocates ranges of the host's user ids for pods with `hostUsers: false`, so that a pod's root has no rights on the
- * host and in other pods. The pod's folder records the range, which is free when the folder is gone.
+ * Allocates ranges of the host's user ids for pods with `hostUsers: false`, so that a pod's root has no privileges on
+ * the host or in other pods. The pod's folder records the range, and deleting the folder releases it.
  */
 export class UserNamespaces {
   readonly #podsDir: string;
@@ -40,20 +40,20 @@ export class UserNamespaces {
   /** Returns the pod's range, which is always the same. Throws if all ranges are in use. */
   async of(uid: string): Promise<UserNamespace> {
     const ids = await this.#existingIds();
-    const hostId = this.#hostIdOf(uid) ?? this.#take(uid, ids);
+    const hostId = this.#hostIdOf(uid) ?? this.#allocate(uid, ids);
     const mapping = mappingTo(hostId);
     return { mode: namespaceMode.pod, uids: [mapping], gids: [mapping] };
   }
 
-  /** Resolves with why no pod can have its own users here, and the remedy; '' for root. */
+  /** Resolves with the reason why pods cannot have a user namespace here, and the fix; '' if they can. */
   async missing(): Promise<string> {
     const ids = await this.#existingIds();
     return podRanges(ids, 1).length > 0 ? '' : howToGetIds(ids);
   }
 
   /**
-   * Changes the owners of new files in the pod's volumes, which belong to the machine's root. Our own runtime does this
-   * at a container's start, and this method while it runs. Other runtimes map the ids of mounts.
+   * Changes the owners of new files in the pod's volumes, which belong to the host's root. Our own runtime does this
+   * when a container starts; this method does it while the container runs. Other runtimes map the ids of mounts.
    */
   async giveFiles({ metadata, spec }: Pod): Promise<void> {
     const uid = metadata?.uid ?? '';
@@ -65,7 +65,7 @@ export class UserNamespaces {
     }
   }
 
-  #take(uid: string, ids: ExistingIds): number {
+  #allocate(uid: string, ids: ExistingIds): number {
     const taken = new Set(this.#pods().map((pod) => this.#hostIdOf(pod)));
     const ranges = podRanges(ids, this.#podsMax);
     const hostId = ranges.find((first) => !taken.has(first));

@@ -6,7 +6,7 @@ import { systemClock } from '../../../base/clock.ts';
 import { DeletedLogs } from './deleted-logs.ts';
 import { keptBytesMax, keptMs, planRetention } from './plan-retention.ts';
 
-void t.test('planRetention removes old logs, and the oldest beyond the limit of bytes', (t) => {
+void t.test('planRetention removes old logs, and the oldest beyond the size limit', (t) => {
   const nowMs = 10 * keptMs;
   const kept = (folder: string, ageMs: number, bytes: number) => ({ folder, deletedAtMs: nowMs - ageMs, bytes });
   const half = keptBytesMax / 2;
@@ -16,7 +16,7 @@ void t.test('planRetention removes old logs, and the oldest beyond the limit of 
   t.end();
 });
 
-void t.test('DeletedLogs keeps the logs of a pod for an hour, also over a restart', async (t) => {
+void t.test('DeletedLogs keeps the logs of a pod for an hour, also across a restart', async (t) => {
   const dir = await mkdtemp(join(tmpdir(), 'kuorum-deleted-'));
   t.teardown(() => rm(dir, { recursive: true }));
   let nowMs = systemClock.nowMs();

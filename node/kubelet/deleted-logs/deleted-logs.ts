@@ -29,7 +29,7 @@ export function readDeletedPod(folder: string): DeletedPod | undefined {
   }
 }
 
-/** Keeps the logs of deleted pods for an hour, up to a limit of bytes. */
+/** Keeps the logs of deleted pods for an hour, up to a size limit. */
 export class DeletedLogs {
   readonly #root: string;
   readonly #clock: Clock;
@@ -46,7 +46,7 @@ export class DeletedLogs {
     this.#times = new StoredTimes(clock);
   }
 
-  /** Removes what became too old while no kubelet ran. */
+  /** Removes logs that expired while no kubelet ran. */
   start(): void {
     this.#prune();
   }
@@ -96,7 +96,7 @@ export class DeletedLogs {
     this.#pruning = this.#pruning.then(() => this.#removeOld()).catch(() => {});
   }
 
-  /** Removes old logs, and looks again when the next ones are old enough. */
+  /** Removes old logs, and runs again when the next ones expire. */
   async #removeOld(): Promise<void> {
     const kept: KeptLogs[] = [];
     for (const uid of await readdir(this.#root).catch(() => [])) {

@@ -18,7 +18,7 @@ export interface EvictionManagerOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly settings: KubeletSettings;
-  /** returns the usage. `maxAgeMs` limits the age of disks' sizes. Without it, they are not measured again */
+  /** returns the usage. `maxAgeMs` limits the age of the cached disk usage. Without it, disks are not measured again */
   readonly usage: (maxAgeMs?: number) => Promise<Summary>;
   /** returns the pods that run here and have not ended */
   readonly pods: () => readonly Pod[];
@@ -32,8 +32,8 @@ export interface EvictionManagerOptions {
   readonly changed: () => void;
 }
 
-const graceMsOfHard = 1000;
-/** How long to wait for the end of an evicted pod before the next eviction. */
+const hardEvictionGraceMs = 1000;
+/** How long to wait for an evicted pod to terminate before the next eviction. */
 const endMsMax = 30_000;
 /** How often to check the limits of pods' disk usage. */
 const storageMaxAgeMs = 10_000;
@@ -72,7 +72,7 @@ export class EvictionManager {
     }));
     const observations = observationsOf(summary.node);
     const reclaim = this.#step(observations);
-    if (this.#evictGreedy(candidates) || reclaim === undefined) return;
+    if (this.#evictOverLimit(candidates) || reclaim === undefined) return;
     await this.#reclaim(reclaim, candidates, observations);
   }
 
@@ -93,12 +93,12 @@ export class EvictionManager {
   }
 
   /** Evicts pods that exceed their own limits, regardless of the node's free resources. */
-  #evictGreedy(candidates: readonly Candidate[]): boolean {
+  #evictOverLimit(candidates: readonly Candidate[]): boolean {
     let evicted = false;
     for (const candidate of candidates) {
       const message = storageExcess(candidate);
       if (message === undefined) continue;
-      this.#options.evict(candidate.pod, message, graceMsOfHard, 'ephemeral-storage');
+      this.#options.evict(candidate.pod, message, hardEvictionGraceMs, 'ephemeral-storage');
       evicted = true;
     }
     return evicted;
@@ -113,7 +113,7 @@ export class EvictionManager {
   async #reclaim(threshold: Threshold, candidates: readonly Candidate[], observations: Observations): Promise<void> {
     const { warn, freeDisk, usage, log, evict, settings } = this.#options;
     const { resource, condition } = signals[threshold.signal];
-    if (this.#isEnding()) return; // the resources of the ending pod may be enough
+    if (this.#isEnding()) return; // the resources of the terminating pod may be enough
     warn('EvictionThresholdMet', `Attempting to reclaim ${resource}`);
     if (condition === 'DiskPressure') {
       await freeDisk();
@@ -125,7 +125,7 @@ export class EvictionManager {
       log.warn({ resource }, 'the node is low on a resource, and no pod can be evicted');
       return;
     }
-    const graceMs = threshold.isSoft ? settings.evictionMaxPodGracePeriod * 1000 : graceMsOfHard;
+    const graceMs = threshold.isSoft ? settings.evictionMaxPodGracePeriod * 1000 : hardEvictionGraceMs;
     log.warn({ pod: keyOf(first.pod), resource }, 'evicting a pod');
     this.#evicted = { pod: first.pod, atMs: this.#options.clock.monotonicMs() };
     evict(first.pod, evictionMessage(first, threshold, observations), graceMs, threshold.signal);

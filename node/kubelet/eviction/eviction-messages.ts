@@ -25,7 +25,7 @@ function usedBy(container: ContainerStats, resource: string): number | undefined
   return (container.rootfs?.usedBytes ?? 0) + (container.logs?.usedBytes ?? 0);
 }
 
-/** Returns the reason of an eviction in Kubernetes' words, because programs parse them. */
+/** Returns the eviction message with Kubernetes' exact wording, because programs parse it. */
 export function evictionMessage(
   { pod, stats }: Candidate,
   { signal, value }: Threshold,
@@ -75,7 +75,7 @@ export function storageExcess({ pod, stats }: Candidate): string | undefined {
   return undefined;
 }
 
-/** True for a pod with limits of disk space. Only such pods are measured, because that takes time. */
+/** True for a pod with ephemeral storage limits. Only such pods are measured, because that takes time. */
 export const limitsStorage = ({ spec }: Pod): boolean =>
   (spec?.volumes ?? []).some(({ emptyDir }) => emptyDir?.sizeLimit !== undefined) ||
   (spec?.containers ?? []).some(({ resources }) => resources?.limits?.[storage] !== undefined);

@@ -27,7 +27,7 @@ void t.test('thresholdsOf reads sizes and percentages, and names invalid ones', 
   t.end();
 });
 
-void t.test('planEviction waits for the grace of soft thresholds, and keeps conditions for a while', (t) => {
+void t.test('planEviction waits for the grace period of soft thresholds, and keeps conditions for a while', (t) => {
   const thresholds = thresholdsOf(
     settings({
       evictionHard: { 'memory.available': '100Mi' },
@@ -87,7 +87,7 @@ void t.test('rankPods: above requests first, then low priority, then the largest
   t.end();
 });
 
-void t.test('evictionMessage has Kubernetes’ words', (t) => {
+void t.test('evictionMessage matches Kubernetes’ wording', (t) => {
   const [threshold] = thresholdsOf(settings({ evictionHard: { 'memory.available': '100Mi' } }));
   if (threshold === undefined) throw new Error('there is one');
   const candidate = { pod: pod('p', { containers: [container('c', { memory: '1Mi' })] }), stats: using(3 * Mi) };
@@ -99,7 +99,7 @@ void t.test('evictionMessage has Kubernetes’ words', (t) => {
   t.end();
 });
 
-void t.test('storageExcess names the exceeded limit of disk space', (t) => {
+void t.test('storageExcess names the exceeded storage limit', (t) => {
   const limited = { containers: [container('c', {}, { 'ephemeral-storage': '2Mi' })] };
   const volumes = [{ name: 'v', emptyDir: { sizeLimit: '1Mi' } }];
   const disk = (usedBytes: number) => ({ time, usedBytes });

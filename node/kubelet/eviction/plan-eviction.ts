@@ -4,7 +4,10 @@ import type { PressureType, Threshold } from './thresholds.ts';
 
 /** The result of the last check. */
 export interface EvictionState {
-  /** the active thresholds with their start. They stay active until their minimum reclaim is free */
+  /**
+   * the active thresholds with the time at which each was crossed.
+   * They stay active until their minimum reclaim is reached
+   */
   readonly since: ReadonlyMap<Threshold, number>;
   /** when a pressure was last seen */
   readonly seen: ReadonlyMap<PressureType, number>;

@@ -18,7 +18,7 @@ export function usageOf({ stats }: Candidate, signal: Signal): number | undefine
   return resource === 'inodes' ? disk?.inodesUsed : disk?.usedBytes;
 }
 
-/** Pods from this priority on, and mirrors of static pods, are never evicted. */
+/** Pods with at least this priority, and mirrors of static pods, are never evicted. */
 const systemCriticalPriority = 2_000_000_000;
 export const isCritical = ({ metadata, spec }: Pod): boolean =>
   (spec?.priority ?? 0) >= systemCriticalPriority ||
@@ -35,7 +35,7 @@ export function rankPods(candidates: readonly Candidate[], signal: Signal): Cand
   const ranked = candidates
     .filter(({ pod }) => !isCritical(pod))
     .map((candidate) => ({ candidate, excess: excess(candidate), priority: candidate.pod.spec?.priority ?? 0 }));
-  // processes have no requests
+  // pods cannot request PIDs
   const exceeds = (over: number): number => (resource !== 'pids' && over > 0 ? 0 : 1);
   const byExcess = (a: number, b: number): number => (a === b ? 0 : b - a);
   return ranked

@@ -79,7 +79,7 @@ void t.test('UsageHistory computes rates, averages five minutes, and survives a 
   t.strictSame((fresh.report({ range: 'hour' }) as Report).series, []);
 });
 
-void t.test('UsageHistory has a fixed size: it forgets the containers that were gone first', (t) => {
+void t.test('UsageHistory has a fixed size: it drops the containers that have been gone the longest', (t) => {
   let nowMs = 0;
   const clock = { ...systemClock, nowMs: () => nowMs };
   const history = new UsageHistory({ clock, log: silentLog, path: '', read: () => Promise.reject(new Error('no')) });

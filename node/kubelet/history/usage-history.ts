@@ -9,7 +9,7 @@ import { writeWhole } from '../../../base/files/write-whole.ts';
 import type { Summary } from '../stats/summary-types.ts';
 import { UsageRing } from './usage-ring.ts';
 
-/** The most containers of a node whose use is kept, deleted ones included: about 4 KB each. */
+/** The maximum number of containers per node whose usage is kept, including deleted ones. Each takes about 4 KB. */
 export const seriesMax = 500;
 const saveMs = 300_000;
 const formatVersion = 1;
@@ -17,7 +17,7 @@ const ranges = Object.keys(usageRanges) as UsageRange[];
 const fields = ['cpu', 'memory'] as const;
 
 export interface SeriesName {
-  /** '' for the node itself, like the others */
+  /** all three fields are '' for the node itself */
   readonly namespace: string;
   readonly pod: string;
   readonly container: string;
@@ -28,7 +28,7 @@ interface Series {
   readonly rings: Readonly<Record<UsageRange, Readonly<Record<(typeof fields)[number], UsageRing>>>>;
   /** the CPU time at the last sample */
   cpu: { readonly seconds: number; readonly atMs: number } | undefined;
-  /** the sum of the present five minutes, for their average */
+  /** the sums for the current five-minute slot, to compute its average */
   sums: { slot: number; cores: number; bytes: number; count: number };
   lastMs: number;
 }
@@ -72,12 +72,15 @@ function samplesIn({ node, pods }: Summary): Sample[] {
 export interface UsageHistoryOptions {
   readonly clock: Clock;
   readonly log: Log;
-  /** where it survives a restart of the kubelet */
+  /** the file that keeps the history across kubelet restarts */
   readonly path: string;
   readonly read: () => Promise<Summary>;
 }
 
-/** Remembers what this node and its containers used: for an hour every 15 s, and for a day every 5 min. */
+/**
+ * Records the resource usage of this node and its containers: every 15 s for the last hour, and every 5 min for the
+ * last day.
+ */
 export class UsageHistory {
   readonly #options: UsageHistoryOptions;
   readonly #series = new Map<string, Series>();
@@ -159,7 +162,7 @@ export class UsageHistory {
     series.rings.day.memory.set(nowMs, sums.bytes / sums.count);
   }
 
-  /** Drops containers that have been gone for a day, and the longest gone ones if there are too many. */
+  /** Drops containers that have been gone for a day, and those gone the longest if there are too many. */
   #forgetOld(nowMs: number): void {
     const dayMs = usageRanges.day.periodMs * usageRanges.day.slots;
     for (const [key, { lastMs }] of this.#series) if (nowMs - lastMs > dayMs) this.#series.delete(key);

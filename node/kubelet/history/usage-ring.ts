@@ -37,14 +37,14 @@ export class UsageRing {
     });
   }
 
-  /** Returns the constructor's input, for a file. */
+  /** Returns the state to save, in the form that the constructor accepts. */
   saved(): { readonly values: Float32Array; readonly lastSlot: number } {
     return { values: this.#values, lastSlot: this.#lastSlot };
   }
 
   /**
-   * Clears the periods between the last value and now, which lie ahead if the clock was set back.
-   * Returns the present one.
+   * Clears the slots between the last value and now. They are in the future if the clock was set back.
+   * Returns the current slot.
    */
   #moveTo(atMs: number): number {
     const { periodMs, slots } = this.#size;

@@ -49,8 +49,8 @@ const isOver = ({ metadata, status }: Pod): boolean =>
   status?.phase === 'Succeeded' || status?.phase === 'Failed' || metadata?.deletionTimestamp !== undefined;
 
 /**
- * The periodic tasks of a node with real containers: it rotates logs, removes images, evicts pods and remembers their
- * use.
+ * The periodic tasks of a node with real containers: it rotates logs, removes images, evicts pods and records their
+ * resource usage.
  */
 export class Housekeeping {
   readonly #options: HousekeepingOptions;

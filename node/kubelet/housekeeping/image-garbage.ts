@@ -26,7 +26,7 @@ export class ImageGarbage {
     this.#options = options;
   }
 
-  async #look(): Promise<{ images: readonly Image[]; inUse: ReadonlySet<string> }> {
+  async #scanImages(): Promise<{ images: readonly Image[]; inUse: ReadonlySet<string> }> {
     const { cri, clock } = this.#options;
     const nowMs = elapsedMs(clock);
     const [{ images }, { containers }] = await Promise.all([
@@ -44,7 +44,7 @@ export class ImageGarbage {
   }
 
   async #removable(minimumAgeMs: number): Promise<Image[]> {
-    const { images, inUse } = await this.#look();
+    const { images, inUse } = await this.#scanImages();
     return removableImages({ images, known: this.#known, inUse, nowMs: elapsedMs(this.#options.clock), minimumAgeMs });
   }
 

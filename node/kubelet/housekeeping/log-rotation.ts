@@ -26,7 +26,7 @@ export const compressed = '.gz';
 export const rotatedName = (path: string, nowMs: number): string =>
   `${path}.${new Date(nowMs).toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')}`;
 
-/** Names give the order of the parts. So a new one is later than all others, even if the clock was set back. */
+/** Parts are ordered by name, so a new name must sort after all others, even if the clock was set back. */
 export function nextPartName(path: string, parts: readonly string[], nowMs: number): string {
   const stamp = /\.(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)(\d\d)(?:\.gz)?$/.exec(parts.at(-1) ?? '');
   const [, year, month, day, ...time] = stamp ?? [];
@@ -79,7 +79,7 @@ export class LogRotation {
     const size = logPath === '' ? 0 : ((await stat(logPath).catch(() => undefined))?.size ?? 0);
     if (size <= settings.containerLogMaxSize) return;
     await this.#makeRoom(logPath);
-    await this.#beginAnew(containerId, logPath);
+    await this.#startNewFile(containerId, logPath);
   }
 
   /** Deletes old parts, so that there is room for a new one. */
@@ -92,7 +92,7 @@ export class LogRotation {
     for (const name of parts) if (!name.endsWith(compressed)) await compress(join(folder, name));
   }
 
-  async #beginAnew(containerId: string, logPath: string): Promise<void> {
+  async #startNewFile(containerId: string, logPath: string): Promise<void> {
     const { cri, clock } = this.#options;
     const { parts } = partsOf(basename(logPath), await readdir(dirname(logPath)));
     const part = nextPartName(logPath, parts, clock.nowMs());

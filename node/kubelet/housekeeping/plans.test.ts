@@ -11,7 +11,7 @@ const image = (id: string, more: Partial<Image> = {}): Image => ({
   ...more,
 });
 
-void t.test('removableImages skips images in use, pinned or young, and begins with the longest unused', (t) => {
+void t.test('removableImages skips used, pinned and new images, and begins with the least recently used', (t) => {
   const known = new Map([
     ['old', { foundMs: 0, usedMs: 0 }],
     ['recent', { foundMs: 0, usedMs: 900 }],

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { systemClock } from '../../../base/clock.ts';
 import type { CriClient } from '../../cri/client.ts';
-import { lookForImages } from './arrived-images.ts';
+import { checkArrivedImages } from './arrived-images.ts';
 import { newRecord } from '../plan/pod-record.ts';
 
 void t.test('a container starts as soon as its image arrives', async (t) => {
@@ -19,13 +19,13 @@ void t.test('a container starts as soon as its image arrives', async (t) => {
   const call = (_: string, { image }: { image: { image: string } }): Promise<object> =>
     Promise.resolve({ image: images.has(image.image) ? {} : undefined });
   const cri = { call } as unknown as CriClient;
-  t.equal(await lookForImages(record, cri, clock), Infinity, 'nobody waits');
+  t.equal(await checkArrivedImages(record, cri, clock), Infinity, 'nobody waits');
   const waiting = { reason: 'ImagePullBackOff', message: '', retryAtMs: 300_000 };
   for (const name of ['late', 'refused']) record.waiting.set(name, waiting);
   const times = (): (number | undefined)[] => ['late', 'refused'].map((name) => record.waiting.get(name)?.retryAtMs);
-  t.equal(await lookForImages(record, cri, clock), 11_000);
+  t.equal(await checkArrivedImages(record, cri, clock), 11_000);
   t.strictSame(times(), [300_000, 300_000]);
   images.add('late');
-  await lookForImages(record, cri, clock);
+  await checkArrivedImages(record, cri, clock);
   t.strictSame(times(), [1000, 300_000]);
 });

@@ -4,14 +4,18 @@ import type { CriClient } from '../../cri/client.ts';
 import type { PodRecord } from '../plan/pod-record.ts';
 
 export const pullErrors: ReadonlySet<string> = new Set(['ErrImagePull', 'ImagePullBackOff']);
-const lookMs = 10_000;
+const recheckMs = 10_000;
 
 /**
- * Ends the back-off of containers whose images have arrived in another way, for example by `kuorum image load`. An
- * image that was already here when its registry refused the pod does not count. Resolves with the time of the next
- * look, or Infinity.
+ * Ends the back-off of containers whose images have arrived in another way, for example by `kuorum image load`. It
+ * ignores an image that was already present when the pull failed. Resolves with the time of the next check, or
+ * Infinity.
  */
-export async function lookForImages(record: PodRecord, cri: Pick<CriClient, 'call'>, clock: Clock): Promise<number> {
+export async function checkArrivedImages(
+  record: PodRecord,
+  cri: Pick<CriClient, 'call'>,
+  clock: Clock,
+): Promise<number> {
   const nowMs = elapsedMs(clock);
   const { containers = [], initContainers = [] } = record.pod?.spec ?? {};
   let nextMs = Infinity;
@@ -20,7 +24,7 @@ export async function lookForImages(record: PodRecord, cri: Pick<CriClient, 'cal
     if (waiting === undefined || !pullErrors.has(waiting.reason) || waiting.retryAtMs <= nowMs) continue;
     const isHere = Boolean((await cri.call('ImageStatus', { image: { image } })).image);
     if (isHere && waiting.lacksImage === true) record.waiting.set(name, { ...waiting, retryAtMs: nowMs });
-    else nextMs = nowMs + lookMs;
+    else nextMs = nowMs + recheckMs;
     if (!isHere) record.waiting.set(name, { ...waiting, lacksImage: true });
   }
   return nextMs;

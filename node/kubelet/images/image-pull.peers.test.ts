@@ -17,7 +17,7 @@ import { startNode } from '../testing/node.ts';
 const run = promisify(execFile);
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-/** Serves the test's image as `team/app:1` to who knows the password; resolves with its port. */
+/** Serves the test's image as `team/app:1` to clients with the password; resolves with its port. */
 async function startRegistry(t: Test, socket: string): Promise<number> {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-registry-'));
   t.teardown(() => rm(folder, { recursive: true }));

@@ -2,7 +2,7 @@ import t from 'tap';
 import { cpuMs } from '../../../base/testing/cpu-ms.ts';
 import { referencePattern } from './image-puller.ts';
 
-void t.test('references of images', (t) => {
+void t.test('image references', (t) => {
   const digest = `sha256:${'0'.repeat(64)}`;
   const sound = [
     'nginx',

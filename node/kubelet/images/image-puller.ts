@@ -4,7 +4,7 @@ import type { CriClient } from '../../cri/client.ts';
 import type { Image, PodSandboxConfig } from '../../cri/types.ts';
 import type { PodSources } from '../sources/pod-sources.ts';
 import { credentialsFor } from './pull-credentials.ts';
-import { tellProgress } from './pull-events.ts';
+import { reportPullProgress } from './pull-events.ts';
 
 /** A container cannot start. Its status shows the `reason`. */
 export class StartError extends Error {
@@ -18,7 +18,8 @@ export class StartError extends Error {
 
 const pullTimeoutMs = 15 * 60_000;
 /**
- * Matches `registry:5000/path/of/image:tag@sha256:…`. Each part has only one possible end, so that no text takes long.
+ * Matches `registry:5000/path/of/image:tag@sha256:…`.
+ * Each part has only one possible end, so no input causes slow backtracking.
  */
 export const referencePattern =
   /^([a-zA-Z0-9.-]+(:\d+)?\/)?[a-z0-9]+([._-]+[a-z0-9]+)*(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*(:[\w][\w.-]{0,127})?(@[a-z0-9+._-]+:[0-9a-fA-F]{32,})?$/;
@@ -67,7 +68,7 @@ export interface PulledImage {
   readonly ref: string;
   /** the image's default user, as a number or a name */
   readonly user: number | string;
-  /** the duration of the pull; undefined if the image was there */
+  /** the duration of the pull; undefined if the image was already present */
   readonly tookMs: number | undefined;
 }
 
@@ -109,9 +110,9 @@ export async function ensureImage(context: PullContext): Promise<PulledImage> {
   }
   event('Normal', 'Pulling', `Pulling image "${image}"`);
   const startedMs = nowMs();
-  const stopTelling = tellProgress(image, (message) => event('Normal', 'Pulling', message));
+  const stopReporting = reportPullProgress(image, (message) => event('Normal', 'Pulling', message));
   try {
-    const imageRef = await pull(context, image).finally(stopTelling);
+    const imageRef = await pull(context, image).finally(stopReporting);
     const tookMs = Math.round(nowMs() - startedMs);
     event('Normal', 'Pulled', `Successfully pulled image "${image}" in ${tookMs}ms`);
     const { image: pulled } = await cri.call('ImageStatus', { image: { image, annotations } });

@@ -44,8 +44,8 @@ interface Server {
 }
 
 /**
- * Returns `index.docker.io` for `https://index.docker.io/v1/`, because the version of a registry's API is no path of
- * images.
+ * Returns `index.docker.io` for `https://index.docker.io/v1/`, because a registry's API version is not part of an image
+ * path.
  */
 const keyOf = (server: string): string =>
   server
@@ -65,7 +65,7 @@ function parts(key: string): Server {
 }
 
 /**
- * Matches `*` with any text and `?` with any letter. It returns only to the last `*`, so that no pattern takes long.
+ * `*` matches any string and `?` any character. It backtracks only to the last `*`, so that no pattern is slow.
  */
 export function matchesWildcards(pattern: string, text: string): boolean {
   let at = 0;

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { eventually } from '../../../testing/eventually.ts';
 import { ProgressReport } from '../../images/pull-progress.ts';
-import { tellProgress } from './pull-events.ts';
+import { reportPullProgress } from './pull-events.ts';
 
 void t.test('a long pull reports its progress', async (t) => {
   const before = process.env['KUORUM_IMAGES'];
@@ -15,7 +15,7 @@ void t.test('a long pull reports its progress', async (t) => {
   const report = new ProgressReport(folder, 'docker.io/library/nginx:1', 60_000_000);
   report.add(12_300_000);
   const messages: string[] = [];
-  const stop = tellProgress('nginx:1', (message) => messages.push(message), 20);
+  const stop = reportPullProgress('nginx:1', (message) => messages.push(message), 20);
   await eventually('it tells', () => messages.at(-1) === 'Pulling image "nginx:1": 12.3 MB of 60.0 MB');
   stop();
   await Promise.all([report.end(), other.end()]);

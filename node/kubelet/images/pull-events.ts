@@ -8,15 +8,15 @@ const eventMs = 15_000;
 
 /**
  * Reports the progress of a long pull regularly, until the caller calls the returned function.
- * Only our own runtime has this.
+ * Only our own runtime provides the progress.
  */
-export function tellProgress(image: string, tell: (message: string) => void, everyMs = eventMs): () => void {
-  const look = async (): Promise<void> => {
+export function reportPullProgress(image: string, report: (message: string) => void, everyMs = eventMs): () => void {
+  const checkProgress = async (): Promise<void> => {
     const name = nameOf(parseReference(image));
     const pull = (await pullsUnderWay(imagesFolder())).find((each) => each.name === name);
     if (pull === undefined) return;
-    tell(`Pulling image "${image}": ${sizeText(pull.receivedBytes)} of ${sizeText(pull.totalBytes)}`);
+    report(`Pulling image "${image}": ${sizeText(pull.receivedBytes)} of ${sizeText(pull.totalBytes)}`);
   };
   // the pull itself refuses a malformed name
-  return systemClock.every(everyMs, () => void look().catch(() => {}));
+  return systemClock.every(everyMs, () => void checkProgress().catch(() => {}));
 }

@@ -2,7 +2,7 @@ import t from 'tap';
 import { systemClock } from '../../../base/clock.ts';
 import { KubeletActivity } from './activity.ts';
 
-void t.test('the end of a container counts once', (t) => {
+void t.test('a container’s exit is counted once', (t) => {
   const activity = new KubeletActivity(systemClock);
   const statusWith = (state: object) => ({
     initContainerStatuses: [{ name: 'c', image: '', imageID: '', ready: false, restartCount: 0, state }],

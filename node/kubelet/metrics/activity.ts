@@ -36,7 +36,7 @@ const operationName = (method: string): string =>
 const probeResult = ({ success, isError }: ProbeOutcome): string =>
   isError ? 'unknown' : success ? 'successful' : 'failed';
 
-/** The number of probes from which those of deleted pods are forgotten. */
+/** The probe counters are cleared at this size, which drops those of deleted pods. */
 const probesMax = 20_000;
 
 /** Counts the kubelet's actions since its start, for its metrics. */
@@ -44,10 +44,10 @@ export class KubeletActivity {
   readonly operations = new Map<string, OperationCounts>();
   readonly probes = new Map<string, Counted>();
   readonly terminations = new Map<string, Counted>();
-  /** how long lists of the runtime's pods took, and the time between them */
+  /** the duration of relists of the runtime's pods, and the intervals between them */
   readonly relists = new DurationHistogram();
   readonly relistIntervals = new DurationHistogram();
-  /** how long steps of pods' workers took */
+  /** the duration of pod worker steps */
   readonly podSteps = new DurationHistogram();
   /** the time from a pod's arrival until it ran */
   readonly podStarts = new DurationHistogram();

@@ -10,8 +10,8 @@ export const namesIn = (text: string): ReadonlySet<string> =>
   new Set([...text.matchAll(/^# TYPE (\S+)/gm)].map(([, name = '']) => name));
 
 /**
- * Returns what the runtime measures under cAdvisor's names beside `known`: disk traffic, throttling, caches, lost
- * packets. Runtimes without such metrics have none.
+ * Returns the runtime's cAdvisor metrics that are not in `known`: disk I/O, throttling, caches, dropped packets.
+ * The result is empty if the runtime has no such metrics.
  */
 export async function runtimeMetrics(cri: Pick<CriClient, 'call'>, known: ReadonlySet<string>): Promise<string> {
   const none = { descriptors: [], podMetrics: [] };

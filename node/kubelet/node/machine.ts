@@ -17,7 +17,7 @@ export interface Machine {
   readonly cpus: number;
   readonly memoryBytes: number;
   readonly diskBytes: number;
-  /** true if files can become block devices */
+  /** true if files can be attached as loop devices */
   readonly hasLoopDevices: boolean;
 }
 

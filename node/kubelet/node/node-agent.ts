@@ -68,7 +68,7 @@ export class NodeAgent {
     return this.#node;
   }
 
-  /** Reads the node again, because others may have changed it. Without an answer, the known state stays. */
+  /** Reads the node again, because others may have changed it. Keeps the last known state if the request fails. */
   async recheck(): Promise<void> {
     const { client, input } = this.#options;
     this.#node = await client
@@ -145,7 +145,7 @@ export class NodeAgent {
 
   /**
    * Updates an existing node's labels and annotations, and its CIDR if it has none.
-   * Foreign labels and annotations stay.
+   * Keeps labels and annotations that others have set.
    */
   async #reconcileMetadata(input: NodeInput): Promise<void> {
     const labels = nodeLabels(input);

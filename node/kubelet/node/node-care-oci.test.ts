@@ -25,68 +25,73 @@ const options = { skip: ociMissing() ?? false, timeout: 300_000 };
 
 if (!hasOwnNetwork) void t.test('a node of real containers under pressure', options, inOwnNetwork);
 else {
-  void t.test('a full disk: images go first, then the pod that uses most', options, async (t) => {
-    const disk = mkdtempSync(join(tmpdir(), 'kuorum-disk-'));
-    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=128m', 'tmpfs', disk]);
-    t.teardown(() => {
-      execFileSync('umount', ['--lazy', disk]);
-      rmSync(disk, { recursive: true });
-      delete process.env['TMPDIR'];
-    });
-    process.env['TMPDIR'] = disk; // of everything that the node keeps
-    const settings = {
-      ...defaultSettings,
-      evictionHard: { 'nodefs.available': '64Mi' },
-      evictionPressureTransitionPeriod: 1000,
-    };
-    const node = await startOciNode(t, { settings });
-    const { create, phase, get, reasons, client } = node;
-    const pressure = async (): Promise<string | undefined> =>
-      (await client.resource(nodes).get('n1')).status?.conditions?.find(({ type }) => type === 'DiskPressure')?.status;
-    await node.load('kuorum.test/unused:1', makeImage([[{ path: 'file', content: Buffer.alloc(1 << 20) }]]));
-    await node.load(image);
-    const volumes = [{ name: 'scratch', emptyDir: {} }];
-    create('modest', { containers: shell('echo I stay') });
-    create('limited', {
-      containers: shell(fill('/scratch/file', 3), { volumeMounts }),
-      volumes: [{ name: 'scratch', emptyDir: { sizeLimit: '1Mi' } }],
-    });
-    create('writer', {
-      containers: shell(fill('/file', 3), { resources: { limits: { 'ephemeral-storage': '2Mi' } } }),
-    });
-    await eventually('the pod with a full emptyDir failed', () => phase('limited') === 'Failed');
-    await eventually('the pod that wrote too much failed', () => phase('writer') === 'Failed');
-    t.match(get('limited')?.status?.message, 'Usage of EmptyDir volume "scratch" exceeds the limit "1Mi". ');
-    t.match(
-      get('writer')?.status?.message,
-      'Pod ephemeral local storage usage exceeds the total limit of containers 2Mi. ',
-    );
+  void t.test(
+    'disk pressure: images are removed first, then the pod with the highest usage is evicted',
+    options,
+    async (t) => {
+      const disk = mkdtempSync(join(tmpdir(), 'kuorum-disk-'));
+      execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=128m', 'tmpfs', disk]);
+      t.teardown(() => {
+        execFileSync('umount', ['--lazy', disk]);
+        rmSync(disk, { recursive: true });
+        delete process.env['TMPDIR'];
+      });
+      process.env['TMPDIR'] = disk; // the node keeps all its files there
+      const settings = {
+        ...defaultSettings,
+        evictionHard: { 'nodefs.available': '64Mi' },
+        evictionPressureTransitionPeriod: 1000,
+      };
+      const node = await startOciNode(t, { settings });
+      const { create, phase, get, reasons, client } = node;
+      const pressure = async (): Promise<string | undefined> =>
+        (await client.resource(nodes).get('n1')).status?.conditions?.find(({ type }) => type === 'DiskPressure')
+          ?.status;
+      await node.load('kuorum.test/unused:1', makeImage([[{ path: 'file', content: Buffer.alloc(1 << 20) }]]));
+      await node.load(image);
+      const volumes = [{ name: 'scratch', emptyDir: {} }];
+      create('modest', { containers: shell('echo I stay') });
+      create('limited', {
+        containers: shell(fill('/scratch/file', 3), { volumeMounts }),
+        volumes: [{ name: 'scratch', emptyDir: { sizeLimit: '1Mi' } }],
+      });
+      create('writer', {
+        containers: shell(fill('/file', 3), { resources: { limits: { 'ephemeral-storage': '2Mi' } } }),
+      });
+      await eventually('the pod with a full emptyDir failed', () => phase('limited') === 'Failed');
+      await eventually('the pod that wrote too much failed', () => phase('writer') === 'Failed');
+      t.match(get('limited')?.status?.message, 'Usage of EmptyDir volume "scratch" exceeds the limit "1Mi". ');
+      t.match(
+        get('writer')?.status?.message,
+        'Pod ephemeral local storage usage exceeds the total limit of containers 2Mi. ',
+      );
 
-    create('greedy', { containers: shell(fill('/scratch/file', 80), { volumeMounts }), volumes });
-    await eventually('the node says that its disk is full', async () => (await pressure()) === 'True');
-    await eventually('the greedy pod failed', () => phase('greedy') === 'Failed');
-    t.match(get('greedy')?.status, {
-      reason: /^Evicted$/,
-      message: /^The node was low on resource: ephemeral-storage\. Threshold quantity: 64Mi, available: \d+Ki\. $/,
-    });
-    t.ok(reasons().includes('EvictionThresholdMet'));
-    await eventually('the disk has room again', async () => (await pressure()) === 'False');
-    t.equal(phase('modest'), 'Running', 'other pods stay');
-    const cri = createCriClient(node.kubelet.runtimeEndpoint);
-    const { images } = await cri.call('ListImages', {}).finally(() => cri.close());
-    t.strictSame(
-      images.flatMap(({ repoTags }) => repoTags).filter((name) => name.startsWith('kuorum.test')),
-      [image],
-      'an image that no pod uses is gone',
-    );
-    t.match(get('greedy')?.status?.containerStatuses, [{ state: { terminated: { exitCode: 137 } } }]);
-    const folder = (name: string): string =>
-      join(node.dataDir, 'pods', get(name)?.metadata?.uid ?? '', 'volumes/scratch');
-    t.notOk(existsSync(folder('greedy')), 'the volumes of a pod that has ended are gone');
-    for (const name of ['modest', 'limited', 'writer', 'greedy']) await node.end(name);
-  });
+      create('greedy', { containers: shell(fill('/scratch/file', 80), { volumeMounts }), volumes });
+      await eventually('the node says that its disk is full', async () => (await pressure()) === 'True');
+      await eventually('the greedy pod failed', () => phase('greedy') === 'Failed');
+      t.match(get('greedy')?.status, {
+        reason: /^Evicted$/,
+        message: /^The node was low on resource: ephemeral-storage\. Threshold quantity: 64Mi, available: \d+Ki\. $/,
+      });
+      t.ok(reasons().includes('EvictionThresholdMet'));
+      await eventually('the disk has room again', async () => (await pressure()) === 'False');
+      t.equal(phase('modest'), 'Running', 'other pods stay');
+      const cri = createCriClient(node.kubelet.runtimeEndpoint);
+      const { images } = await cri.call('ListImages', {}).finally(() => cri.close());
+      t.strictSame(
+        images.flatMap(({ repoTags }) => repoTags).filter((name) => name.startsWith('kuorum.test')),
+        [image],
+        'an image that no pod uses is gone',
+      );
+      t.match(get('greedy')?.status?.containerStatuses, [{ state: { terminated: { exitCode: 137 } } }]);
+      const folder = (name: string): string =>
+        join(node.dataDir, 'pods', get(name)?.metadata?.uid ?? '', 'volumes/scratch');
+      t.notOk(existsSync(folder('greedy')), 'the volumes of a pod that has ended are gone');
+      for (const name of ['modest', 'limited', 'writer', 'greedy']) await node.end(name);
+    },
+  );
 
-  void t.test('little memory: the pod that is furthest above its request goes first', options, async (t) => {
+  void t.test('memory pressure: the pod that is furthest above its request is evicted first', options, async (t) => {
     const evictionHard = { 'memory.available': '1Ei' };
     const node = await startOciNode(t, { settings: { ...defaultSettings, evictionHard } });
     await node.load(image);
@@ -118,7 +123,7 @@ else {
     for (const name of ['modest', 'hungry', 'late']) await node.end(name);
   });
 
-  void t.test('a node that stops ends its pods, critical ones last', options, async (t) => {
+  void t.test('a node that shuts down terminates its pods, critical ones last', options, async (t) => {
     const settings = {
       ...defaultSettings,
       evictionHard: {},

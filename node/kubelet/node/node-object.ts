@@ -19,7 +19,7 @@ export const cidrsOf = (podCidr = ''): Pick<NodeSpec, 'podCIDR' | 'podCIDRs'> =>
   return podCIDRs.length === 0 ? {} : { podCIDR: podCIDRs[0], podCIDRs };
 };
 
-/** Returns the machine's resources, replaced by those in the options. */
+/** Returns the machine's resources, with the overrides in `given`. */
 export const capacityOf = (machine: Machine, given: Readonly<Record<string, string>> = {}): Record<string, string> => ({
   cpu: String(machine.cpus),
   memory: `${Math.floor(machine.memoryBytes / 1024)}Ki`,
@@ -88,7 +88,7 @@ export function nodeStatus(input: NodeInput, before: NodeStatus = {}): NodeStatu
     ...ips.map((address) => ({ type: 'InternalIP', address })),
     { type: 'Hostname', address: name },
   ];
-  // keep the types of a cloud provider, such as ExternalIP
+  // keep the address types that a cloud provider sets, such as ExternalIP
   const given = (before.addresses ?? []).filter(({ type }) => !addresses.some((own) => own.type === type));
   return {
     capacity: { ...capacity },
@@ -118,7 +118,7 @@ const addressTexts = ({ addresses = [] }: NodeStatus): string[] =>
   addresses.map(({ type, address }) => `${type} ${address}`).toSorted();
 
 /**
- * Returns a strategic merge patch. It merges addresses by their type, so two of one type must replace all of them.
+ * Returns a strategic merge patch. Addresses merge by type, so a list with two of one type must be replaced as a whole.
  * The patch omits them if they are equal in `before`, because a cloud provider may have added one since.
  */
 export function nodeStatusPatch(status: NodeStatus, before: NodeStatus = {}): object {

@@ -21,13 +21,13 @@ function quantityOf(name: string, amount: number): string {
 }
 
 /** Returns the amount that must stay free so that no pod is evicted. */
-function untouched(settings: KubeletSettings, name: string, capacity: number): number {
+function evictionReserve(settings: KubeletSettings, name: string, capacity: number): number {
   const signal = { memory: 'memory.available', 'ephemeral-storage': 'nodefs.available' }[name];
   const hard = thresholdsOf(settings).find((threshold) => !threshold.isSoft && threshold.signal === signal);
   return hard ? amountIn(hard.value, capacity) : 0;
 }
 
-/** `given` replaces the machine's resources by name. */
+/** `given` overrides the machine's resources by name. */
 export function nodeResources(machine: Machine, settings: KubeletSettings, given: Resources = {}): NodeResources {
   const { maxPods, podsPerCore, kubeReserved, systemReserved } = settings;
   const podsMax = podsPerCore > 0 ? Math.min(maxPods, podsPerCore * machine.cpus) : maxPods;
@@ -35,7 +35,7 @@ export function nodeResources(machine: Machine, settings: KubeletSettings, given
   const allocatable = Object.entries(capacity).map(([name, quantity]) => {
     const whole = amountOf(name, quantity);
     const reserved = [kubeReserved, systemReserved].map((list) => amountOf(name, list[name] ?? '0'));
-    const taken = reserved.reduce((sum, amount) => sum + amount, untouched(settings, name, whole));
+    const taken = reserved.reduce((sum, amount) => sum + amount, evictionReserve(settings, name, whole));
     return [name, taken === 0 ? quantity : quantityOf(name, Math.max(0, whole - taken))];
   });
   return { capacity, allocatable: Object.fromEntries(allocatable) as Resources };

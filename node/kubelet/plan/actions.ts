@@ -26,7 +26,7 @@ export type Action =
       readonly attempt: number;
       readonly sandboxId: string;
       readonly round: number;
-      /** true if it has exited before, so that each delay is longer */
+      /** true if it has exited before, so that its restart back-off grows */
       readonly backsOff: boolean;
     }
   | StopAction
@@ -37,7 +37,7 @@ export type Action =
 
 export interface Plan {
   readonly actions: readonly Action[];
-  /** when to plan again without a change; Infinity for never */
+  /** when to plan again if nothing changes; Infinity for never */
   readonly wakeAtMs: number;
   /** true if the pod must end and has no running process */
   readonly finished: boolean;

@@ -18,7 +18,7 @@ export const specHashAnnotation = 'io.kubernetes.container.hash';
 
 export interface ObservedContainer extends ContainerStatus {
   readonly sandboxId: string;
-  /** its end by `elapsedMs`; see withEndTimes */
+  /** its exit time on the `elapsedMs` clock; see withEndTimes */
   readonly endedMs?: number;
 }
 
@@ -73,14 +73,14 @@ async function containersOf(cri: CriClient, uid: string): Promise<ObservedContai
   return found.filter((container) => container !== undefined);
 }
 
-/** The attempt counts first, because the clock may have been set back. */
+/** Sorts by attempt first, because the clock may have been set back. */
 const newestFirst = <T extends PodSandboxStatus | ContainerStatus>(a: T, b: T): number =>
   b.metadata.attempt - a.metadata.attempt || b.createdAt - a.createdAt;
 
 export const finishedMsOf = ({ endedMs, finishedAt, createdAt }: ObservedContainer): number =>
   endedMs ?? (finishedAt || createdAt) / 1e6;
 
-/** Back-offs begin at the end of a container, which the runtime has noted by the wall clock. */
+/** Converts the runtime's wall-clock exit times to `elapsedMs`, because a back-off starts when the container exits. */
 export const withEndTimes = (observed: ObservedPod, correct: CorrectTime, clock: Clock): ObservedPod => ({
   ...observed,
   containers: observed.containers.map((each) =>

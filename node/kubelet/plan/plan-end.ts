@@ -13,7 +13,7 @@ export interface EndInput {
   readonly record: Pick<PodRecord, 'stoppedSandboxes'>;
 }
 
-/** Orders the ends: sidecars end after the containers, in the reverse order of their start. */
+/** Orders the stops: sidecars stop after the containers, in reverse start order. */
 function stopsOf(pod: Pod | undefined, running: readonly ObservedContainer[], graceMs: number): StopAction[] {
   const named = (name: string) => running.filter(({ metadata }) => metadata.name === name);
   const sidecars = (pod?.spec?.initContainers ?? []).filter(isSidecar).reverse();
@@ -35,8 +35,8 @@ function stopsOf(pod: Pod | undefined, running: readonly ObservedContainer[], gr
 }
 
 /**
- * Plans the next steps for a pod that must end: first its containers, then its sandboxes. `remove` also deletes the
- * remains in the runtime.
+ * Plans the next steps for a pod that must end: first its containers, then its sandboxes. `remove` also deletes them
+ * from the runtime.
  */
 export function planEnd({ pod, observed, record }: EndInput, graceMs: number, remove: boolean): Plan {
   const running = observed.containers.filter(isRunning);

@@ -79,7 +79,7 @@ for (const [name, spec, state, actions, isOver = false] of cases) {
   });
 }
 
-void t.test('with OnFailure, a container that obeys SIGTERM when its sandbox died runs again', (t) => {
+void t.test('with OnFailure, a container restarts if it exits on SIGTERM after its sandbox died', (t) => {
   const onFailure = pod({ restartPolicy: 'OnFailure' });
   const next = plan(inputOf(onFailure, observed([found('c', running)], [lost('s0')])));
   t.hasStrict(next.actions, [{ type: 'stop-container', id: 'c-0', replaced: true }]);

@@ -32,7 +32,7 @@ export interface PlanInput {
     | 'mountFailure'
   >;
   readonly probes: (containerId: string) => ProbeResults;
-  /** by `elapsedMs`, like all times of a plan */
+  /** on the `elapsedMs` clock, like all times in a plan */
   readonly nowMs: number;
 }
 
@@ -137,7 +137,7 @@ class Planner {
 
   /**
    * Starts or replaces a container if necessary. Returns true if it runs correctly.
-   * With `anywhere`, its end in an earlier sandbox counts.
+   * With `anywhere`, an exit in an earlier sandbox also counts.
    */
   keepRunning(container: Container, anywhere = false): boolean {
     const { observed } = this.#input;
@@ -169,7 +169,7 @@ class Planner {
       id: found.id,
       name: container.name,
       ...fault,
-      // A container that obeys SIGTERM with exit code 0 has failed all the same.
+      // The container counts as failed even if it exits with code 0 on SIGTERM.
       replaced:
         this.isChanged(container, found) ||
         resize === 'restart' ||
@@ -228,12 +228,12 @@ function isOver(input: PlanInput, round: number): boolean {
 
 const over: Plan = { actions: [], wakeAtMs: Infinity, finished: false, isOver: true };
 
-/** Plans a new sandbox. The whole pod must end before. */
+/** Plans a new sandbox. The whole pod must stop first. */
 function planSandbox(input: PlanInput, round: number): Plan {
   const { pod, observed, record, nowMs } = input;
   const left = planEnd(input, graceMsOf(pod), false);
   if (!left.finished) {
-    // A container that obeys SIGTERM with exit code 0 has not done its work.
+    // The container has not finished its work, even if it exits with code 0 on SIGTERM.
     const isCutShort = (name: string): boolean => {
       const container = pod.spec?.containers.find((each) => each.name === name);
       return container !== undefined && restartPolicyOf(container, pod.spec) === 'OnFailure';

@@ -4,8 +4,8 @@ import { containersOf } from './mounted-volumes.ts';
 import type { BackoffEntry } from './restart-backoff.ts';
 
 /**
- * Why a resize waits: it never fits this node, there is no room now, or a container uses more memory than its new
- * limit.
+ * Why a resize waits: it can never fit this node, the node lacks free resources now, or a container uses more memory
+ * than its new limit.
  */
 export interface ResizePending {
   readonly reason: 'Deferred' | 'Infeasible' | 'Error';
@@ -22,7 +22,7 @@ export interface Waiting {
   readonly lacksImage?: boolean;
 }
 
-/** An outcome that no container shows, for example a refused admission. */
+/** A failure that no container status shows, such as rejection at admission. */
 export interface Failure {
   readonly reason: string;
   readonly message: string;
@@ -37,20 +37,23 @@ export interface ProbeResults {
 }
 
 /**
- * The kubelet's own memory of a pod, besides the API server's and the runtime's. It is lost at a restart.
- * Its times are `elapsedMs`.
+ * The kubelet's in-memory state of a pod, in addition to that in the API server and the runtime. It is lost on restart.
+ * Its times use the `elapsedMs` clock.
  */
 export interface PodRecord {
   readonly uid: string;
-  /** the last state of the API server; undefined for a pod that only the runtime knows */
+  /** the latest version from the API server; undefined for a pod that only the runtime knows */
   pod: Pod | undefined;
-  /** the uid of the API's pod with its status: its own, or that of a static pod's mirror, or '' */
+  /** the uid of the API object that receives the status: the pod itself, the mirror of a static pod, or '' */
   reportedAs: string;
   /** true if the API server no longer has the pod */
   deleted: boolean;
-  /** the pod if it came back with its old uid, which a snapshot can do. It begins anew after this record's end */
+  /**
+   * set if the pod reappeared with its old uid, as after restoring a snapshot.
+   * It starts again once this record is finished
+   */
   returned: Pod | undefined;
-  /** aborts when the pod is deleted, so that nothing of it starts any more */
+  /** aborts when the pod is deleted, so that nothing more is started for it */
   readonly deletion: AbortController;
   /** true if a user has changed the pod since its volumes were refreshed */
   isEdited: boolean;
@@ -62,7 +65,7 @@ export interface PodRecord {
   readonly restarts: Map<string, BackoffEntry>;
   readonly pulls: Map<string, BackoffEntry>;
   /**
-   * the ends of the grace periods of stopping containers, by id.
+   * the grace period deadlines of stopping containers, by id.
    * Infinity means that the stop failed and must be repeated
    */
   readonly stopping: Map<string, number>;
@@ -86,13 +89,13 @@ export interface PodRecord {
   /** set if a volume could not be mounted. Each delay is longer than the last */
   mountFailure: { readonly retryAtMs: number; readonly delayMs: number } | undefined;
   sandboxFailedMs: number | undefined;
-  /** the missing images because of which the pod is simulated */
+  /** why the pod is simulated, if its images are missing */
   simulatedBecause: string | undefined;
   /** true if its images have arrived, so that it must restart with real containers */
   startsAnew: boolean;
   /** the ids of sandboxes whose network the runtime has removed */
   readonly stoppedSandboxes: Set<string>;
-  /** the end of the grace period of a pod that must end */
+  /** the grace period deadline of a terminating pod */
   endsAtMs: number | undefined;
   /** true if it has ended for good */
   finished: boolean;

@@ -16,7 +16,7 @@ function waiting(sinceMs: number, { priority = 0, cpu = '600m', isGuaranteed = f
 const fits = (pod: Pod, beside: readonly Pod[]): boolean =>
   resizePending(pod, beside, { cpu: 1000, memory: 2 ** 30 }) === undefined;
 
-void t.test('deferred resizes get room by priority, QoS class and time of waiting', (t) => {
+void t.test('deferred resizes are granted in order of priority, QoS class and waiting time', (t) => {
   const growing = (...all: Holder[]): boolean[] =>
     all.map((own) =>
       fits(

@@ -18,7 +18,7 @@ const byTurn = (a: Holder, b: Holder): number =>
 
 /**
  * Returns the other pods with the resources that they hold when `own` has its turn to grow.
- * Deferred resizes get free room by priority, then Guaranteed pods first, then by their time of waiting.
+ * Deferred resizes are granted by priority, then Guaranteed pods first, then by waiting time.
  */
 export function othersAtTurnOf(
   own: Holder,

@@ -33,7 +33,7 @@ void t.test('a restarted kubelet reads a container’s resources from the status
   t.end();
 });
 
-void t.test('a resize waits for room, and is infeasible if the node is too small', (t) => {
+void t.test('a resize waits for free resources, and is infeasible if the node is too small', (t) => {
   const allocatable = { cpu: 1000, memory: 2 ** 30 };
   t.equal(resizePending(podOf(limited('600m')), [podOf(limited('400m'))], allocatable), undefined);
   t.hasStrict(resizePending(podOf(limited('600m')), [podOf(limited('500m'))], allocatable), { reason: 'Deferred' });
@@ -45,7 +45,7 @@ void t.test('a resize waits for room, and is infeasible if the node is too small
   t.end();
 });
 
-void t.test('a container without a limit follows that of its pod', async (t) => {
+void t.test('a container without a limit inherits its pod’s limit', async (t) => {
   const container = { name: 'c', resizePolicy: [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }] };
   const before = { limits: { cpu: '1', memory: '1Mi' } };
   const record = { ...had({}), podResources: new Map([['id', before]]) };

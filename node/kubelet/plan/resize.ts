@@ -35,7 +35,7 @@ export function resourcesNow(
   return statuses.find(({ containerID }) => containerID?.endsWith(id))?.resources ?? container.resources ?? {};
 }
 
-/** The resources of the whole pod with which a container runs. Undefined if the pod names none. */
+/** The resources of the whole pod with which a container runs. Undefined if the pod specifies none. */
 export function podResourcesNow(
   { pod, record }: ResizeInput,
   found: Pick<ObservedContainer, 'id'> | undefined,
@@ -59,7 +59,7 @@ const isSame = (name: Resizable, a: ResourceRequirements, b: ResourceRequirement
     (kind) => amountOf(name, a[kind]?.[name] ?? '0') === amountOf(name, b[kind]?.[name] ?? '0'),
   );
 
-/** A container without a limit has that of its pod. */
+/** A container without a limit inherits its pod's limit. */
 const within = (ofPod: ResourceRequirements = {}, own: ResourceRequirements = {}): ResourceRequirements => ({
   ...own,
   limits: { ...ofPod.limits, ...own.limits },
@@ -85,7 +85,7 @@ export function resizeOf(
   return restarts ? 'restart' : 'update';
 }
 
-/** Returns true if the pod asks for other resources than a container has, or had at its end. */
+/** Returns true if the pod requests resources that differ from those a container has, or had when it exited. */
 export function asksForResize(input: ResizeInput, observed: ObservedPod): boolean {
   const { containers = [], initContainers = [] } = input.pod.spec ?? {};
   return [...containers, ...initContainers].some((container) => {
@@ -111,7 +111,7 @@ export function withResourcesOf(pod: Pod, statuses: readonly ContainerStatus[]):
 
 /**
  * Returns the pod with the resources that it holds.
- * While a resize waits, those of its status count for restarts and for other pods.
+ * While a resize is pending, restarts and checks of other pods use the resources in its status.
  */
 export function allocatedPod(pod: Pod, pending: ResizePending | undefined): Pod {
   const { spec, status = {} } = pod;
@@ -121,7 +121,7 @@ export function allocatedPod(pod: Pod, pending: ResizePending | undefined): Pod 
   return withResourcesOf({ ...pod, spec: { ...spec, resources } }, statuses);
 }
 
-/** Returns why a growing pod must wait. Undefined if there is room. */
+/** Returns why a growing pod must wait. Undefined if it fits. */
 export function resizePending(pod: Pod, others: readonly Pod[], allocatable: Amounts): ResizePending | undefined {
   const wanted = podRequests(pod);
   for (const name of resizable) {

@@ -7,7 +7,7 @@ export interface BackoffEntry {
 
 export const restartDelayMsFirst = 10_000;
 export const restartDelayMsMax = 300_000;
-/** An entry expires after this many of its longest delays without a change. */
+/** An entry expires when it is unchanged for this multiple of its maximum delay. */
 const forgottenAfterDelays = 2;
 
 const current = (entry: BackoffEntry | undefined, nowMs: number): BackoffEntry | undefined =>

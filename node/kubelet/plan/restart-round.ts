@@ -6,8 +6,8 @@ import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
 
 /**
  * A container that exits may restart all containers of its pod in place: https://kep.k8s.io/5532
- * Each container carries how many such restarts came before it, so that a restarted kubelet continues where the last
- * one stopped.
+ * Each container is annotated with the number of such restarts before it, so that a restarted kubelet continues where
+ * the last one stopped.
  *
  *     setup/0 round 0, exited with 0 · c/0 round 0, exited with 42, for which a rule restarts all · d/0 round 0, running
  *     → this is round 1: d/0 is killed, then setup/1, c/1 and d/1 start

@@ -20,7 +20,7 @@ const cases: [name: string, metadata: Pod['metadata'], completing: string[]][] =
   ['a replica with the annotation', { annotations: hook, ownerReferences: owner('apps/v1', 'ReplicaSet') }, ['init']],
 ];
 for (const [name, metadata, completing] of cases) {
-  void t.test(`runsToCompletion tells which containers end in ${name}`, (t) => {
+  void t.test(`runsToCompletion finds the containers that are expected to exit in ${name}`, (t) => {
     const spec = { initContainers: [init, sidecar], containers: [main], ephemeralContainers: [debug] };
     const found = [init, sidecar, main, debug].filter((container) => runsToCompletion({ metadata, spec }, container));
     t.strictSame(

@@ -4,9 +4,9 @@ import type { Container, Pod } from '../../../api/types/core-v1.ts';
 const helmHookAnnotation = 'helm.sh/hook';
 
 /**
- * True if others wait for this container's end: the pod's other containers, a Job, or Helm. Runtimes that simulate need
- * to know this, and CRI does not mention init containers or owners. Pods of a Deployment may have Helm's annotation,
- * but do not end.
+ * True if something waits for this container to exit: the pod's other containers, a Job, or Helm. Runtimes that
+ * simulate need to know this, and CRI does not mention init containers or owners. Pods of a Deployment may have Helm's
+ * annotation, but do not end.
  */
 export function runsToCompletion({ metadata, spec }: Pod, container: Container): boolean {
   if (spec?.initContainers?.some(({ name }) => name === container.name)) return !isSidecar(container);

@@ -1,5 +1,5 @@
 import { hostPortsOf, portsClash } from '../../../api/pods/host-ports.ts';
-import { nodeSuitsPod } from '../../../api/pods/node-selection.ts';
+import { nodeMatchesPod } from '../../../api/pods/node-selection.ts';
 import { podRequests } from '../../../api/pods/pod-resources.ts';
 import type { Amounts } from '../../../api/pods/pod-resources.ts';
 import { untoleratedTaint } from '../../../api/pods/tolerations.ts';
@@ -10,7 +10,7 @@ import type { Failure } from '../plan/pod-record.ts';
 
 /** Returns the reason why a node refuses a pod, regardless of the other pods there. */
 export function nodeFailure(pod: Pod, node: Node): Failure | undefined {
-  if (!nodeSuitsPod(node, pod)) {
+  if (!nodeMatchesPod(node, pod)) {
     return { reason: 'NodeAffinity', message: 'Pod was rejected: Predicate NodeAffinity failed' };
   }
   if (pod.spec?.os !== undefined && pod.spec.os.name !== (node.metadata?.labels?.['kubernetes.io/os'] ?? 'linux')) {
@@ -39,8 +39,8 @@ export function pressureFailure(pod: Pod, pressures: ReadonlySet<string>): Failu
 }
 
 /**
- * Checks that a pod can run on this node beside its other pods, because the scheduler may have had old data, or a user
- * has set the node's name. Returns the reason in Kubernetes' words if it cannot.
+ * Checks that a pod can run on this node beside its other pods, because the scheduler may have had stale data, or a
+ * user may have set `nodeName`. If it cannot, returns the same reason as Kubernetes.
  */
 export function admissionFailure(
   pod: Pod,

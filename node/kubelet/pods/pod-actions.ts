@@ -116,8 +116,8 @@ export class PodActions {
   }
 
   /**
-   * Continues a simulated pod whose status shows containers that the runtime does not know: the pod comes from a
-   * snapshot. Returns these containers.
+   * Resumes a simulated pod from a snapshot, whose status shows containers that the runtime does not have.
+   * Returns these containers.
    */
   async resume(record: PodRecord, pod: Pod): Promise<EarlierContainer[]> {
     const { resume, simulates, features, machineMemory } = this.#options;
@@ -202,7 +202,7 @@ export class PodActions {
     });
   }
 
-  /** Returns the pod's own users. Throws if it asks for them and cannot get any. */
+  /** Returns the pod's user namespace. Throws if the pod requests one and none is available. */
   async #userNamespaceOf({ metadata, spec }: Pod): Promise<UserNamespace | undefined> {
     if (spec?.hostUsers !== false) return undefined;
     const { features, userNamespaces } = this.#options;
@@ -231,7 +231,7 @@ export class PodActions {
     }
   }
 
-  /** Restarts a pod for real that was simulated until its images arrived. */
+  /** Restarts a simulated pod with real containers after its images have arrived. */
   async #startAnew(record: PodRecord, observed: ObservedPod): Promise<void> {
     const { cri, files } = this.#options;
     const { pod, waiting, restarts, pulls, stopping } = record;
@@ -243,7 +243,7 @@ export class PodActions {
     this.#eventsOf(pod)('Normal', 'SimulationEnded', 'The pod was simulated, and starts again with real containers');
   }
 
-  /** Returns why a pod is simulated although it could run. */
+  /** Returns why a pod that should have real containers must be simulated. */
   async #simulatedBecause(pod: Pod, event: EventSink): Promise<string | undefined> {
     const { missingImages, simulates } = this.#options;
     const reason = simulates(pod) ? undefined : await missingImages?.reasonFor(pod);

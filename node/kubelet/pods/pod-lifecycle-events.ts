@@ -18,7 +18,9 @@ export interface PodLifecycleOptions {
   readonly activity?: KubeletActivity;
 }
 
-/** Finds pods that have changed in the runtime, by its events if it has any, and by regular lists. */
+/**
+ * Finds pods that have changed in the runtime, through its event stream if it has one, and through periodic relists.
+ */
 export class PodLifecycleEvents {
   readonly #options: PodLifecycleOptions;
   readonly #abort = new AbortController();

@@ -1,5 +1,5 @@
 import { parseTime } from '../../../api/meta/time.ts';
-import { tellOfBackoff } from '../status/backoff-events.ts';
+import { recordBackoffEvents } from '../status/backoff-events.ts';
 import type { Pod, PodStatus } from '../../../api/types/core-v1.ts';
 import { elapsedMs, rfc3339 } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
@@ -14,7 +14,7 @@ import type { KubeClient } from '../../../client/types.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
 import type { CriClient } from '../../cri/client.ts';
 import { simulatedBecauseAnnotation } from '../../simulator/simulated-process.ts';
-import { lookForImages } from '../images/arrived-images.ts';
+import { checkArrivedImages } from '../images/arrived-images.ts';
 import { isExited, isRunning, observePod, readySandbox, withEndTimes } from '../plan/observed-pod.ts';
 import type { ObservedPod } from '../plan/observed-pod.ts';
 import type { Action, Plan } from '../plan/actions.ts';
@@ -128,7 +128,7 @@ export class PodWorkers {
     this.#queue.add(uid);
   }
 
-  /** Ends a pod permanently because of the node. Returns false if it has ended or is ending. */
+  /** Terminates a pod permanently on the node's initiative. Returns false if it has ended or is ending. */
   disrupt(uid: string, failure: Required<Failure>): boolean {
     const record = this.#records.get(uid);
     if (record === undefined || record.failure || record.finished || isFinal(record.pod?.status)) return false;
@@ -148,7 +148,7 @@ export class PodWorkers {
       .flatMap(({ pod }) => (pod && !isFinal(pod.status) ? [pod] : []));
   }
 
-  /** Restarts a simulated pod for real. */
+  /** Restarts a simulated pod with real containers. */
   startAnew(uid: string): void {
     const record = this.#records.get(uid);
     if (record?.simulatedBecause === undefined) return;
@@ -199,7 +199,7 @@ export class PodWorkers {
       return;
     }
     if (record.isEdited) this.#options.actions.refreshInBackground(record, pod);
-    const imagesAtMs = await lookForImages(record, cri, clock);
+    const imagesAtMs = await checkArrivedImages(record, cri, clock);
     const next = plan({
       pod,
       observed,
@@ -215,7 +215,7 @@ export class PodWorkers {
     if (wakeAtMs !== Infinity) return { requeueAfterMs: Math.max(1, wakeAtMs - elapsedMs(clock)) };
   }
 
-  /** Reads the pod from the runtime. A simulated one from a snapshot continues first. */
+  /** Reads the pod from the runtime. First resumes it if it is a simulated pod from a snapshot. */
   async #observe(record: PodRecord): Promise<ObservedPod> {
     const { cri, actions } = this.#options;
     const observed = await observePod(cri, record.uid);
@@ -300,7 +300,7 @@ export class PodWorkers {
     const patch = statusPatch(pod.status, status);
     // a deleted pod may have come back with its uid, and this is not its status
     if (patch === undefined || record.deleted) return;
-    tellOfBackoff(this.#options.recorder, pod, status);
+    recordBackoffEvents(this.#options.recorder, pod, status);
     if (status.phase === 'Running' && pod.status?.phase === 'Pending') {
       const { clock, activity } = this.#options;
       activity?.podStarts.observe(Math.max(0, clock.nowMs() - Date.parse(record.startTime ?? '')) || 0);

@@ -16,7 +16,7 @@ const check = {
   responseSerialize: bytes,
   responseDeserialize: bytes,
 } as const;
-/** longer than the one byte of a length holds */
+/** too long for a one-byte length prefix */
 const longName = 'a'.repeat(200);
 const statuses: Readonly<Record<string, number>> = { '': 1, app: 1, broken: 2, [longName]: 1 };
 

@@ -29,7 +29,7 @@ export interface HttpActionOptions {
 const redirectsMax = 10;
 const redirects = new Set([301, 302, 303, 307, 308]);
 
-/** Go reads this much of an answer's head, and the kubelet this much of its body. */
+/** Go's size limit for response headers, and the kubelet's for the body. */
 const headerBytesMax = 10 * 1024 * 1024;
 const bodyBytesMax = 10 * 1024;
 
@@ -39,7 +39,7 @@ const escaped = (path: string): string =>
     .replace(/^\/\/|#.*/gs, (found) => (found === '//' ? '/' : ''))
     .replace(/[^\x21-\x7e]+/g, (text) => encodeURIComponent(text));
 
-/** Equal names add up. An empty `Accept` or `User-Agent` removes the default. */
+/** Headers with the same name are combined. An empty `Accept` or `User-Agent` removes the default. */
 function headersOf({ httpHeaders = [] }: HTTPGetAction, purpose: string): OutgoingHttpHeaders {
   const defaults = { 'User-Agent': `kube-${purpose}/1.37`, Accept: '*/*' };
   const own = new Map<string, string[]>();
@@ -61,7 +61,7 @@ interface Answer {
   readonly location: string | undefined;
   /** the start of the body */
   readonly body: string;
-  /** true if the body broke off, or was not complete in time */
+  /** true if the body was truncated, or was not complete in time */
   readonly isCut: boolean;
 }
 
@@ -71,7 +71,7 @@ const dial = (isSecure: boolean, host: string, port: number): Socket =>
     ? connectTls({ host, port, rejectUnauthorized: false, servername: isIP(host) ? '' : host })
     : connect({ host, port });
 
-/** Reads the body, because servers complain of clients that leave early. */
+/** Reads the body, because servers complain about clients that disconnect early. */
 function getOnce(isSecure: boolean, options: RequestOptions & { host: string; port: number }): Promise<Answer> {
   const createConnection = () => withSingleLength(dial(isSecure, options.host, options.port), headerBytesMax);
   return new Promise((resolve, reject) => {
@@ -90,7 +90,7 @@ function getOnce(isSecure: boolean, options: RequestOptions & { host: string; po
   });
 }
 
-/** Calls a container's server, and follows redirects within the host. Rejects without an answer. */
+/** Calls a container's server, and follows redirects to the same host. Rejects if there is no response. */
 export async function getHttp(
   action: HTTPGetAction,
   target: { readonly container: Container; readonly podIp: string },

@@ -5,7 +5,7 @@ import { systemClock } from '../../../base/clock.ts';
 import { ProbeManager } from './probe-manager.ts';
 
 /**
- * Probes a container for 35 s, whose server answers from `upMs` on. Returns the probes and changes with their seconds.
+ * Probes a container for 35 s. Its server answers from `upMs` on. Returns the probes and changes, timed in seconds.
  */
 async function play(probesOf: Partial<Container>, upMs: number, pod: Pod = {}): Promise<string[]> {
   let nowMs = 0;

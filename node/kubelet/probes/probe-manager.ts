@@ -37,7 +37,7 @@ const probeOf: Record<ProbeKind, (container: Container) => Probe | undefined> = 
 
 /**
  * Kubernetes first probes a container about a second after its start.
- * An earlier probe may succeed, but its failure is repeated quietly.
+ * An earlier probe counts if it succeeds, and is retried silently if it fails.
  */
 const earlyMs = 1000;
 /** Timers may fire this much too early. */
@@ -124,7 +124,7 @@ export class ProbeManager {
     const { clock } = this.#options;
     const { target, workers, startedMs } = watched;
     const { kind, probe } = worker;
-    // only readiness matters to a pod that ends
+    // only readiness matters for a terminating pod
     if (kind !== 'readiness' && target.pod.metadata?.deletionTimestamp !== undefined) return;
     // The startup probe runs first, and starts the others after its success.
     if ((kind === 'startup') === (workers.startup?.state.ok ?? true)) return;

@@ -18,7 +18,7 @@ const cri = {} as CriClient;
 const target = { pod: {}, container: { name: 'c' }, containerId: 'id', podIp: '127.0.0.1' };
 const brokenHeader = { port: 1, httpHeaders: [{ name: 'X', value: 'a\nb' }] };
 
-void t.test('realProbeRunner reports an impossible probe as a failure', async (t) => {
+void t.test('realProbeRunner reports a probe that cannot run as a failure', async (t) => {
   const noPort = 'strconv.Atoi: parsing "http": invalid syntax';
   const cases: [name: string, probe: Probe, wanted: object][] = [
     ['a name that no port has, TCP', { tcpSocket: { port: 'http' } }, { output: noPort, isError: true }],
@@ -60,7 +60,7 @@ void t.test('probes reach pods by IPv6', { skip: !hasIpv6Loopback && 'this machi
   t.match(failed.output, `dial tcp [::1]:${port}: `);
 });
 
-void t.test('an unreachable runtime is no failed probe, but a command that takes too long is', async (t) => {
+void t.test('an unreachable runtime does not count as a failed probe, but a command timeout does', async (t) => {
   const away = (code: GrpcCode): CriClient =>
     ({ call: () => Promise.reject(new GrpcError(code, 'no')) }) as unknown as CriClient;
   const probe = { exec: { command: ['true'] } };
@@ -87,7 +87,7 @@ void t.test('ProbeManager continues after an error of the runner', async (t) => 
   t.ok(probes.results('id').live);
 });
 
-void t.test('runHook reports why a hook is impossible, and never calls simulated containers', async (t) => {
+void t.test('runHook reports why a hook cannot run, and never calls simulated containers', async (t) => {
   const hook = { httpGet: brokenHeader };
   t.match(await runHook(hook, target, { cri, clock: systemClock, isSimulated: () => false }), /header/);
   t.equal(await runHook(hook, target, { cri, clock: systemClock, isSimulated: () => true }), undefined);
@@ -137,7 +137,7 @@ void t.test('an HTTP probe accepts what Go accepts', async (t) => {
   t.strictSame(asked.trim().split('\r\n').slice(1).sort(), headers);
 });
 
-void t.test('an HTTP probe needs a whole answer, and a hook does not', async (t) => {
+void t.test('an HTTP probe needs a complete response, and a hook does not', async (t) => {
   const head = 'HTTP/1.1 200 OK\r\n';
   const cases: [name: string, answer: string, ends: boolean, output: RegExp][] = [
     ['stalls within its length', `${head}Content-Length: 5\r\n\r\nok`, false, /context deadline exceeded$/],

@@ -2,8 +2,8 @@ import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 
 /**
- * Drops a repeated Content-Length of the same value from the heads of an answer.
- * Passes on all else, also different lengths.
+ * Drops a repeated Content-Length of the same value from a response's headers.
+ * Passes everything else through, including lengths that differ.
  */
 class HeadFilter {
   readonly #lineBytesMax: number;
@@ -24,7 +24,7 @@ class HeadFilter {
     const kept = parts.map((part) => {
       if (this.#isDone) return part;
       const line = this.#rest + part;
-      // the parser refuses what is no HTTP, or too long
+      // the parser rejects input that is too long or is not HTTP
       this.#isDone = line.length > this.#lineBytesMax || (this.#status === undefined && !/^[H\r\n]/.test(line));
       const isWhole = this.#isDone || part.endsWith('\n');
       this.#rest = isWhole ? '' : line;
@@ -37,7 +37,7 @@ class HeadFilter {
     if (this.#status === undefined) {
       this.#status = line.split(' ')[1];
     } else if (line.trim() === '') {
-      // another head follows one such as 100 Continue
+      // more headers follow an interim response such as 100 Continue
       this.#isDone ||= !this.#status.startsWith('1');
       this.#status = undefined;
       this.#length = undefined;
@@ -51,7 +51,7 @@ class HeadFilter {
 }
 
 /**
- * Go accepts an answer with several equal Content-Length headers, and Node.js does not.
+ * Go accepts a response with several equal Content-Length headers, and Node.js does not.
  * Returns a connection that shows only the first.
  */
 export function withSingleLength(socket: Socket, headBytesMax: number): Duplex {

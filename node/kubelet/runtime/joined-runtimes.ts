@@ -69,7 +69,7 @@ const updateFor = (podCidr: string): ConfigUpdate => ({ runtimeConfig: { network
 
 /**
  * Joins a runtime of real containers with the simulator. The simulator runs the pods whose sandbox has an annotation
- * for it. The real runtime answers all questions about the node. `rangesOf` divides the node's pod addresses between
+ * for it. The real runtime handles all calls about the node. `rangesOf` divides the node's pod addresses between
  * the two.
  */
 export function joinRuntimes(

@@ -6,7 +6,7 @@ import { ImageStore } from '../../images/image-store.ts';
 import type { ImageStoreOptions } from '../../images/image-store.ts';
 import { imagesFolder } from '../../images/images-folder.ts';
 import { findOciRuntime } from '../../runtime/oci/find-oci-runtime.ts';
-import { makePassable } from '../../runtime/passable-folder.ts';
+import { makeTraversable } from '../../runtime/passable-folder.ts';
 import { startOciRuntime } from '../../runtime/server.ts';
 
 interface OciContainersOptions {
@@ -14,7 +14,7 @@ interface OciContainersOptions {
   readonly images: ImageStoreOptions;
   readonly podNetwork: 'own' | 'current' | undefined;
   readonly podCidr: string | undefined;
-  /** how long containers may take to end at `close`; undefined if they continue */
+  /** how long containers may take to stop on `close`; undefined if they keep running */
   readonly endsWithinMs: number | undefined;
   readonly clock: Clock;
   readonly log: Log;
@@ -24,7 +24,7 @@ interface OciContainersOptions {
 export async function serveOciContainers(options: OciContainersOptions) {
   const { folder, podNetwork = 'own', podCidr, endsWithinMs, clock, log } = options;
   const oci = await findOciRuntime();
-  await makePassable(folder);
+  await makeTraversable(folder);
   const images = await ImageStore.open(imagesFolder(), options.images);
   const endpoint = `unix://${socketPathFor(join(folder, 'cri.sock'))}` as const;
   const server = await startOciRuntime(endpoint, { folder, images, oci, network: podNetwork, podCidr, clock, log });

@@ -21,7 +21,7 @@ export type RuntimeEndpoint = 'embedded' | 'oci' | `unix://${string}`;
 
 /**
  * How often to ask a runtime for its pods and its health, as in Kubernetes' kubelet.
- * One in this process cannot fail alone, and its events tell every change.
+ * An in-process runtime cannot fail on its own, and its events report every change.
  */
 export const periodsFor = (endpoint: RuntimeEndpoint): { readonly relistMs: number; readonly healthMs: number } =>
   endpoint === 'embedded' || endpoint === 'oci'
@@ -35,7 +35,7 @@ export interface RuntimeConnection {
   readonly simulates: (pod: Pod) => boolean;
   /** Returns true if this sandbox or container is simulated. */
   readonly isSimulated: (id: string) => boolean;
-  /** continues a simulated pod that the runtime has lost; absent if another program simulates */
+  /** resumes a simulated pod that the runtime has lost; absent if the simulator is another process */
   readonly resume?: (pod: EarlierPod) => void;
   /** returns the name of this sandbox's or container's runtime for the pod's status, such as `containerd` */
   readonly nameFor: (id: string) => string;
@@ -53,7 +53,7 @@ export interface RuntimeConnectionOptions {
    * network
    */
   readonly podNetwork?: 'own' | 'current';
-  /** how long real containers in this process may take to end when it stops. If absent, they continue */
+  /** how long real containers in this process may take to exit when it stops. If absent, they keep running */
   readonly podsEndWithinMs?: number;
   readonly dataDir: string;
   readonly nodeName?: string;

@@ -5,14 +5,17 @@ import { featuresOf } from './runtime-features.ts';
 import type { RuntimeFeatures } from './runtime-features.ts';
 
 export interface RuntimeHealth {
-  /** why pods cannot run now, in Kubernetes' words; undefined if they can */
+  /** why pods cannot run now, with Kubernetes' message; undefined if they can */
   readonly notReady: string | undefined;
   readonly images: readonly ContainerImage[];
   readonly features: RuntimeFeatures;
 }
 
 const imagesMax = 50;
-/** The conditions that decide. Runtimes report others, too, such as deprecated settings, which do not affect pods. */
+/**
+ * The conditions that determine readiness.
+ * Runtimes report others, too, such as deprecated settings, which do not affect pods.
+ */
 const decisive = [
   { type: 'RuntimeReady', what: 'container runtime' },
   { type: 'NetworkReady', what: 'container runtime network' },

@@ -22,7 +22,7 @@ const reviewPath = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
 
 const under = (path: string, root: string): boolean => path === root || path.startsWith(`${root}/`);
 
-/** Returns the subresources of the node, of which the client needs one for this path. */
+/** Returns the node subresources for this path. The client needs access to one of them. */
 export function subresourcesFor(path: string): string[] {
   if (under(path, '/stats')) return ['stats'];
   if (under(path, '/metrics')) return ['metrics'];
@@ -40,7 +40,7 @@ export function subresourcesFor(path: string): string[] {
   return own === undefined ? ['proxy'] : [own, 'proxy'];
 }
 
-/** Asks the API server for clients' rights to this kubelet, and caches the answers. */
+/** Authorizes this kubelet's clients with SubjectAccessReviews, and caches the results. */
 export class AccessReviews {
   readonly #options: AccessReviewOptions;
   readonly #answers = new Map<string, { readonly allowed: boolean; readonly untilMs: number }>();

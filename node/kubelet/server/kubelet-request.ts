@@ -18,7 +18,7 @@ export interface KubeletServerSettings {
   /** PEM strings */
   readonly cert: string;
   readonly key: string;
-  /** the authority for client certificates; absent if only tokens identify clients */
+  /** the CA for client certificates; absent if only tokens identify clients */
   readonly clientCa?: string;
   /** returns a renewed certificate, or undefined if nothing has changed. The server calls it regularly */
   readonly renewed?: () => { readonly cert: string; readonly key: string } | undefined;

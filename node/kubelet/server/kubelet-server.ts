@@ -52,14 +52,14 @@ const handlers: ReadonlyMap<string, Handler> = new Map(
   }),
 );
 
-/** Serves the kubelet API: logs, commands, pods, health and metrics. It checks the rights of each client. */
+/** Serves the kubelet API: logs, commands, pods, health and metrics. It authorizes each client. */
 export class KubeletServer {
   readonly #options: KubeletServerOptions;
   readonly #authentication: Authentication;
   readonly #reviews: AccessReviews;
   readonly #server: Server;
   #port = 0;
-  #stopLooking = (): void => {};
+  #stopRenewalChecks = (): void => {};
 
   constructor(options: KubeletServerOptions) {
     this.#options = options;
@@ -107,7 +107,7 @@ export class KubeletServer {
 
   /** Uses a renewed certificate from now on. Owners of servers that only `accept` call this themselves. */
   followCertificate(): void {
-    this.#stopLooking = this.#options.clock.every(renewalCheckMs, () => this.#renew());
+    this.#stopRenewalChecks = this.#options.clock.every(renewalCheckMs, () => this.#renew());
   }
 
   /** Serves a connection from another listener. Its local port identifies the node. */
@@ -124,7 +124,7 @@ export class KubeletServer {
   }
 
   async close(): Promise<void> {
-    this.#stopLooking();
+    this.#stopRenewalChecks();
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.#server.closeAllConnections();
     await closed;

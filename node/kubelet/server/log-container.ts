@@ -5,7 +5,7 @@ const statusOf = ({ status }: Pod, name: string): ContainerStatus | undefined =>
     .map((statuses) => statuses?.find((each) => each.name === name))
     .find((found) => found !== undefined);
 
-const pullWords: Readonly<Record<string, string>> = {
+const pullMessages: Readonly<Record<string, string>> = {
   ErrImagePull: "image can't be pulled",
   ImagePullBackOff: 'trying and failing to pull image',
 };
@@ -15,7 +15,7 @@ export const runtimeIdOf = (containerId: string): string => containerId.slice(co
 
 /**
  * Returns the runtime's id of the container whose log the client wants: the running one, or else the last that ran.
- * If none has run yet, it throws with Kubernetes' words.
+ * If none has run yet, it throws with Kubernetes' message.
  */
 export function logContainerId(pod: Pod, name: string, previous: boolean): string {
   const inPod = `container ${JSON.stringify(name)} in pod ${JSON.stringify(pod.metadata?.name ?? '')}`;
@@ -36,5 +36,5 @@ export function logContainerId(pod: Pod, name: string, previous: boolean): strin
   }
   if (waiting === undefined) throw new Error(`${inPod} is waiting to start - no logs yet`);
   const reason = waiting.reason ?? '';
-  throw new Error(`${inPod} is waiting to start: ${pullWords[reason] ?? reason}`);
+  throw new Error(`${inPod} is waiting to start: ${pullMessages[reason] ?? reason}`);
 }

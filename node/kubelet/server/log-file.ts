@@ -26,7 +26,7 @@ export async function tailStart(file: LogFile, count: number): Promise<TailStart
     const from = Math.max(0, end - chunkBytes);
     const { bytesRead } = await file.read(chunk, 0, end - from, from);
     for (let at = bytesRead - 1; at >= 0; at--) {
-      // the last line break begins no new line
+      // a trailing newline does not start a new line
       if (chunk[at] !== newline || from + at === size - 1) continue;
       if (++found === count) return { position: from + at + 1, lines: count };
     }

@@ -3,7 +3,7 @@ export interface LogLine {
   readonly time: string;
   readonly atMs: number;
   readonly stream: 'stdout' | 'stderr';
-  /** the text with its line break, which a part (`P`) does not have */
+  /** the text with its line break, which a partial line (`P`) lacks */
   readonly text: Buffer;
 }
 

@@ -6,7 +6,7 @@ import { compressed, partsOf } from '../housekeeping/log-rotation.ts';
 import { LineSplitter } from './log-file.ts';
 import type { LogFile } from './log-file.ts';
 
-/** The parts that a rotation set aside, the oldest first, as full paths. */
+/** Returns the full paths of a log's rotated parts, oldest first. */
 async function listParts(path: string): Promise<string[]> {
   const names = await readdir(dirname(path)).catch(() => []);
   return partsOf(basename(path), names).parts.map((name) => join(dirname(path), name));
@@ -29,14 +29,14 @@ export async function openNewest(path: string): Promise<OpenLog> {
     const before = await listParts(path);
     const file = await open(path, 'r');
     const older = await listParts(path);
-    // a rotation between the two would count the file among its own older parts
+    // a rotation between the two listings would count the file among its own older parts
     if (tries === openTriesMax || before.map(identityOf).join() === older.map(identityOf).join())
       return { file, older };
     await file.close();
   }
 }
 
-/** Returns the parts between a file that a rotation has set aside, and the newest one: usually none. */
+/** Returns the parts between a rotated file and the newest one. Usually there are none. */
 export async function partsAfter(path: string, { older }: OpenLog): Promise<string[]> {
   const known = new Set(older.map(identityOf));
   const [, ...later] = (await listParts(path)).filter((part) => !known.has(identityOf(part)));
@@ -82,7 +82,7 @@ export async function partsOfTail(
   return { parts: older.slice(first), skip: Math.max(0, -missing) };
 }
 
-/** Returns the parts with lines after a time, by the time in their names, at which they ended. */
+/** Returns the parts with lines after `sinceMs`. Each part's name has the time when it was rotated. */
 export const partsSince = (parts: readonly string[], sinceMs: number): string[] =>
   parts.filter((part) => {
     const [, date, time] = /\.(\d{8})-(\d{6})$/.exec(identityOf(part)) ?? [];

@@ -29,7 +29,7 @@ async function read(path: string, options: Partial<LogOptions>, isRunning = asyn
 void t.test('readLog returns the requested lines', async (t) => {
   const path = await fileWith(t, text);
   const cases: [name: string, options: Partial<LogOptions>, out: string][] = [
-    ['all; parts are joined, and what is no log line is left out', {}, 'one\ntwo\nthree\n'],
+    ['all; parts are joined, and what is not a log line is left out', {}, 'one\ntwo\nthree\n'],
     ['the last', { tailLines: 1 }, 'three\n'],
     ['none', { tailLines: 0 }, ''],
     ['more than there are', { tailLines: 99 }, 'one\ntwo\nthree\n'],
@@ -52,11 +52,11 @@ void t.test('readLog finds the last lines over several chunks', async (t) => {
 
 void t.test('readLog follows a file until its container has ended', async (t) => {
   const path = await fileWith(t, line(1, 'one'));
-  let looks = 0;
+  let checks = 0;
   const isRunning = async (): Promise<boolean> => {
-    looks++;
-    if (looks === 1) await appendFile(path, line(2, 'two'));
-    return looks < 3;
+    checks++;
+    if (checks === 1) await appendFile(path, line(2, 'two'));
+    return checks < 3;
   };
   t.equal(await read(path, { follow: true, tailLines: 0 }, isRunning), 'two\n');
 });

@@ -54,7 +54,7 @@ const openLog = async ({ path, open }: LogSource): Promise<OpenLog> => {
   });
 };
 
-/** Returns the lines before those of the newest file, as far as the client wants them. */
+/** Returns the requested lines that precede the newest file. */
 async function* olderLines(
   { older }: OpenLog,
   { tailLines, sinceMs }: LogOptions,
@@ -103,7 +103,7 @@ async function* linesOfFile(
   return wasReplaced;
 }
 
-/** Returns all lines of a log, also those that a rotation has set aside, and continues after a rotation. */
+/** Returns all lines of a log, including those in rotated files, and continues after a rotation. */
 async function* linesOf(source: LogSource, options: LogOptions): AsyncGenerator<Buffer[], void, void> {
   const { tailLines, follow } = options;
   let log = await openLog(source);
@@ -126,7 +126,7 @@ async function* linesOf(source: LogSource, options: LogOptions): AsyncGenerator<
 }
 
 /**
- * Reads a container's log like Kubernetes' kubelet, but also the files that a rotation has set aside.
+ * Reads a container's log like Kubernetes' kubelet, but includes rotated files.
  * Rejects if there is no such log.
  */
 export async function* readLog(source: LogSource, options: LogOptions): AsyncGenerator<Buffer> {

@@ -34,7 +34,7 @@ async function read(
   return out.replaceAll('\n', ' ').trim();
 }
 
-void t.test('readLog reads back what a rotation has set aside', async (t) => {
+void t.test('readLog also reads rotated files', async (t) => {
   const path = await rotatedLog(t);
   const cases: [name: string, options: Partial<LogOptions>, out: string][] = [
     ['all', {}, '1 2 3 4 5'],
@@ -48,25 +48,25 @@ void t.test('readLog reads back what a rotation has set aside', async (t) => {
   for (const [name, options, out] of cases) t.equal(await read(path, options), out, name);
 });
 
-void t.test('readLog follows a log across rotations, although the reader was late for one', async (t) => {
+void t.test('readLog follows a log across rotations, even if the reader missed one', async (t) => {
   const path = await rotatedLog(t);
-  let looks = 0;
+  let checks = 0;
   const rotate = async (name: string, next: string): Promise<void> => {
     await rename(path, `${path}.${name}`);
     await appendFile(`${path}.${name}`, line(6, 'last words'));
     await writeFile(path, next);
   };
   const isRunning = async (): Promise<boolean> => {
-    looks++;
-    if (looks === 1) {
+    checks++;
+    if (checks === 1) {
       await rotate('20260102-030406', line(7, '7'));
       await rotate('20260102-030407', line(8, '8'));
       await writeFile(`${path}.20260102-030406.gz`, gzipSync('not read again'));
       await rm(`${path}.20260102-030406`);
     }
-    if (looks === 2) await rename(path, `${path}.20260102-030408`); // the runtime has not opened the next file yet
-    if (looks === 3) await writeFile(path, line(9, '9'));
-    return looks < 5;
+    if (checks === 2) await rename(path, `${path}.20260102-030408`); // the runtime has not opened the next file yet
+    if (checks === 3) await writeFile(path, line(9, '9'));
+    return checks < 5;
   };
   t.equal(await read(path, { follow: true, tailLines: 1 }, isRunning), '5 last words 7 last words 8 9');
 });

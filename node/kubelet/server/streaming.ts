@@ -114,7 +114,7 @@ export const streamOpeners: ReadonlyMap<string, Opener> = new Map([
   ['portForward', openPortForward],
 ]);
 
-/** Resolves with undefined if the runtime refuses. The client has the reason then. */
+/** Resolves with undefined if the runtime refuses. The reason has then been sent to the client. */
 async function urlOf(open: Opener, request: KubeletRequest): Promise<string | undefined> {
   try {
     return await open(request);

@@ -25,14 +25,14 @@ const termination = {
   reason: 'Terminated',
   message: 'Pod was terminated in response to imminent node shutdown.',
 };
-const lookMs = 200;
+const pollMs = 200;
 /**
- * Pods that ignore SIGTERM are killed at the end of their grace, and the API server must still learn that they have
- * ended.
+ * Pods that ignore SIGTERM are killed at the end of their grace period, and the API server must still learn that they
+ * have ended.
  */
 const reportMs = 2000;
 
-/** Ends the pods before the machine shuts down: those of low priority first, each group within its time. */
+/** Ends the pods before the machine shuts down: lowest priority first, each group within its grace period. */
 export class NodeShutdown {
   readonly #options: NodeShutdownOptions;
   #running: Promise<void> | undefined;
@@ -64,7 +64,7 @@ export class NodeShutdown {
     for (const { pods: group, graceMs } of steps) {
       const endMs = clock.monotonicMs() + graceMs + reportMs;
       for (const pod of group) end(pod, { ...termination, disruption: { graceMs } });
-      while (!group.every(hasEnded) && clock.monotonicMs() < endMs) await sleep(lookMs, clock);
+      while (!group.every(hasEnded) && clock.monotonicMs() < endMs) await sleep(pollMs, clock);
     }
   }
 }

@@ -3,7 +3,7 @@ import type { KubeletSettings, PriorityGrace } from '../configuration/fields.ts'
 
 export interface ShutdownStep {
   readonly pods: readonly Pod[];
-  /** the most time for the pods of this step, for which the next ones wait */
+  /** the grace period of this step's pods. The next step waits for them */
   readonly graceMs: number;
 }
 

@@ -13,7 +13,7 @@ const settings = (more: Partial<KubeletSettings>): KubeletSettings => ({ ...defa
 const twoPeriods = settings({ shutdownGracePeriod: 30_000, shutdownGracePeriodCriticalPods: 10_000 });
 const dns = pod('dns', 2_000_000_000);
 
-void t.test('planShutdown gives critical pods the last part of the time', (t) => {
+void t.test('planShutdown gives critical pods the last part of the grace period', (t) => {
   const told = planShutdown([dns, pod('web'), pod('low', -5)], twoPeriods).map(
     ({ pods, graceMs }) => `${graceMs}: ${pods.map(({ metadata }) => metadata?.name).join()}`,
   );
@@ -52,21 +52,24 @@ void t.test('NodeShutdown ends one group after the other, and refuses new pods',
   t.hasStrict(shutdown.refusal, { reason: 'NodeShutdown' });
 });
 
-void t.test('NodeShutdown waits for the report of a pod that is killed at the end of its time', async (t) => {
-  const stubborn = pod('stubborn');
-  let endedAtMs = Infinity;
-  const shutdown = new NodeShutdown({
-    clock: systemClock,
-    log: silentLog,
-    settings: settings({ shutdownGracePeriod: 1000 }),
-    pods: () => [stubborn],
-    end: (_, { disruption }) => (endedAtMs = systemClock.monotonicMs() + disruption.graceMs + 300),
-    hasEnded: () => systemClock.monotonicMs() >= endedAtMs,
-    changed: () => {},
-  });
-  await shutdown.begin();
-  t.ok(systemClock.monotonicMs() >= endedAtMs);
-});
+void t.test(
+  'NodeShutdown waits for the status report of a pod that is killed when its grace period ends',
+  async (t) => {
+    const stubborn = pod('stubborn');
+    let endedAtMs = Infinity;
+    const shutdown = new NodeShutdown({
+      clock: systemClock,
+      log: silentLog,
+      settings: settings({ shutdownGracePeriod: 1000 }),
+      pods: () => [stubborn],
+      end: (_, { disruption }) => (endedAtMs = systemClock.monotonicMs() + disruption.graceMs + 300),
+      hasEnded: () => systemClock.monotonicMs() >= endedAtMs,
+      changed: () => {},
+    });
+    await shutdown.begin();
+    t.ok(systemClock.monotonicMs() >= endedAtMs);
+  },
+);
 
 void t.test('isShutdownSignal recognizes logind’s signal', (t) => {
   const signal = (begins: boolean): string =>

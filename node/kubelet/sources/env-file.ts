@@ -6,7 +6,7 @@ const fileBytesMax = 1024 * 1024;
 
 /**
  * Returns the first value of `key` in lines such as `KEY='value'`, or ''. A value may span lines.
- * Throws at a wrong line before it.
+ * Throws if an earlier line is invalid.
  */
 export function valueInEnvFile(text: string, key: string): string {
   const lines = text.replaceAll('\r\n', '\n');
@@ -24,7 +24,7 @@ export function valueInEnvFile(text: string, key: string): string {
 }
 
 /**
- * Reads a file that a container has written into a volume. Links do not lead out of the volume, and pipes do not block.
+ * Reads a file that a container has written into a volume. Symlinks cannot escape the volume, and pipes do not block.
  */
 export async function readEnvFile(volume: string, path: string): Promise<string> {
   const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = constants;

@@ -43,7 +43,7 @@ const divideUp = (a: bigint, b: bigint): bigint => (a + b - 1n) / b;
 
 /**
  * Returns a container's request or limit in units of the divisor, rounded up.
- * Without a limit, it is the pod's or the node's.
+ * A missing limit defaults to the pod's limit, or else the node's allocatable amount.
  */
 export function resourceValue(
   selector: ResourceFieldSelector,

@@ -12,7 +12,7 @@ const pod: Pod = { metadata: { name: 'p', namespace: 'ns', uid: 'u' }, spec: { n
 const startMs = Date.UTC(2026, 0, 1);
 const hourMs = 3_600_000;
 
-/** An API server whose signer answers each request with this. */
+/** An API server whose signer responds to each request with `answer`. */
 function startSigner(answer: (request: PodCertificateRequest) => PodCertificateRequest['status']) {
   const made: PodCertificateRequest[] = [];
   const resource = ({ kind }: ResourceRef) => ({
@@ -61,7 +61,7 @@ void t.test('a certificate is requested for each kind of key, and renewed when i
   });
 });
 
-void t.test('a refusal names its reason', async (t) => {
+void t.test('a denied request reports its reason', async (t) => {
   const { certificates } = startSigner(() => ({
     conditions: [{ type: 'Denied', status: 'True', reason: 'NotYou', message: 'no', lastTransitionTime: '' }],
   }));

@@ -15,12 +15,12 @@ export interface PodCredentials {
   readonly chain: string;
 }
 
-/** More than the pods of a node mount. */
+/** More certificates than a node's pods will mount. */
 const certificatesMax = 1_024;
-/** how long a mount waits for the signer, and how often it looks */
+/** how long a mount waits for the signer, and how often it polls */
 const timeoutMs = 8_000;
 const pauseMs = 250;
-/** A request that is still missing then has been deleted. */
+/** A request that is still missing after this time counts as deleted. */
 const abandonedMs = 10 * 60_000;
 
 const algorithms: Readonly<Record<string, { readonly name: string; readonly hash?: string }>> = {
@@ -35,7 +35,7 @@ const algorithms: Readonly<Record<string, { readonly name: string; readonly hash
 interface NewKey {
   /** PKCS#8 in PEM */
   readonly key: string;
-  /** a request that the key has signed and that says nothing else, in base64 */
+  /** an otherwise empty CSR signed with the key, in base64 */
   readonly stub: string;
 }
 
@@ -58,7 +58,7 @@ async function newKey(keyType: string): Promise<NewKey> {
   };
 }
 
-interface Asked {
+interface PendingRequest {
   readonly name: string;
   readonly key: string;
   readonly askedMs: number;
@@ -66,15 +66,15 @@ interface Asked {
 interface Kept {
   /** the pod's current certificate; undefined until the first certificate */
   readonly current?: PodCredentials & { readonly refreshAtMs: number };
-  /** the open request */
-  readonly asked?: Asked;
+  /** the pending request */
+  readonly asked?: PendingRequest;
 }
 
-/** The blocks alone: signers may write other text between them. */
+/** Keeps only the PEM blocks, because signers may write other text between them. */
 const cleanChain = (chain: string): string =>
   [...pemBlocks(chain)].map((block) => pemText(block.type, base64In(block))).join('');
 
-/** Requests certificates for pods, and new ones before they end. A restarted kubelet requests them again. */
+/** Requests certificates for pods, and renews them before they expire. A restarted kubelet requests them again. */
 export class PodCertificates {
   readonly #client: KubeClient;
   readonly #clock: Clock;
@@ -91,10 +91,10 @@ export class PodCertificates {
     const { current, asked }: Kept = this.#kept.get(id) ?? {};
     const now = machineTimeMs(this.#clock);
     if (current !== undefined && now < current.refreshAtMs) return current;
-    const open = asked ?? (await this.#ask(pod, source));
+    const open = asked ?? (await this.#request(pod, source));
     this.#keep(id, { current, asked: open });
-    // the pod has a certificate that still holds, so it need not wait for the next one
-    const request = await this.#answer(pod, open, current === undefined ? timeoutMs : 0);
+    // the pod has a certificate that is still valid, so it need not wait for the next one
+    const request = await this.#awaitOutcome(pod, open, current === undefined ? timeoutMs : 0);
     const outcome = request?.status?.conditions?.find(({ type }) => ['Issued', 'Denied', 'Failed'].includes(type));
     if (outcome?.type === 'Issued') return this.#accept(id, open, request?.status ?? {});
     if (outcome !== undefined) {
@@ -109,7 +109,7 @@ export class PodCertificates {
     throw new MissingSourceError('credential bundle is not issued yet');
   }
 
-  #accept(id: string, { key }: Asked, status: NonNullable<PodCertificateRequest['status']>): PodCredentials {
+  #accept(id: string, { key }: PendingRequest, status: NonNullable<PodCertificateRequest['status']>): PodCredentials {
     const refreshAtMs = parseTime(status.beginRefreshAt ?? '').seconds * 1000;
     const current = { key, chain: cleanChain(status.certificateChain ?? ''), refreshAtMs };
     this.#keep(id, { current });
@@ -123,7 +123,7 @@ export class PodCertificates {
     this.#kept.set(id, kept);
   }
 
-  async #ask(pod: Pod, source: PodCertificateProjection): Promise<Asked> {
+  async #request(pod: Pod, source: PodCertificateProjection): Promise<PendingRequest> {
     const { name: podName = '', namespace = '', uid: podUID = '' } = pod.metadata ?? {};
     const { nodeName = '', serviceAccountName = 'default' } = pod.spec ?? {};
     const [account, node, { key, stub }] = await Promise.all([
@@ -155,8 +155,8 @@ export class PodCertificates {
     return { name: made.metadata?.name ?? '', key, askedMs: this.#clock.monotonicMs() };
   }
 
-  /** The request once it has an outcome, or as it is after this time; undefined if it is gone. */
-  async #answer(pod: Pod, { name }: Asked, waitMs: number): Promise<PodCertificateRequest | undefined> {
+  /** Returns the request once it has an outcome or `waitMs` has passed. Undefined if it is gone. */
+  async #awaitOutcome(pod: Pod, { name }: PendingRequest, waitMs: number): Promise<PodCertificateRequest | undefined> {
     const endMs = this.#clock.monotonicMs() + waitMs;
     for (;;) {
       // kubelets may only list the requests of their own node

@@ -34,7 +34,7 @@ export interface PodSources {
   claim(namespace: string, name: string): Promise<PersistentVolumeClaim | undefined>;
   volume(name: string): Promise<PersistentVolume | undefined>;
   services(namespace: string): Service[];
-  /** resolves when the Services have been read, or after a while */
+  /** resolves when the Services have been read, or after a timeout */
   servicesKnown?(): Promise<void>;
   /** returns a service account's token that is bound to a pod. Undefined if the API server issues none */
   token(namespace: string, account: string, request: TokenOptions): Promise<string | undefined>;
@@ -47,7 +47,7 @@ export interface PodSources {
 
 const firstListMsMax = 10_000;
 
-/** The clock tells the age of tokens and certificates. */
+/** `clock` measures the age of tokens and certificates. */
 export function apiPodSources(client: KubeClient, services: Informer<Service>, clock: Clock): PodSources {
   const nowMs = (): number => machineTimeMs(clock);
   const certificates = new PodCertificates(client, clock);

@@ -9,7 +9,7 @@ export interface TokenOptions {
 
 export interface IssuedToken {
   readonly token: string;
-  /** the server's lifetime, which may differ from the requested one */
+  /** the lifetime that the server granted, which may differ from the requested one */
   readonly lifeMs: number;
 }
 type Issue = (namespace: string, account: string, options: TokenOptions) => Promise<IssuedToken | undefined>;
@@ -23,11 +23,11 @@ interface Kept extends IssuedToken {
 
 /** More than a node's pods need. */
 const tokensMax = 4_096;
-/** The share of its life after which a token is renewed, or after a day. */
-const oldPart = 0.8;
+/** A token is renewed after this fraction of its lifetime, or after a day at the latest. */
+const renewalFraction = 0.8;
 const ageMsMax = 24 * 3_600_000;
 
-/** Caches pods' tokens until they are old. */
+/** Caches pods' tokens until they are due for renewal. */
 export class TokenCache {
   readonly #ask: Issue;
   readonly #clock: Clock;
@@ -52,8 +52,8 @@ export class TokenCache {
   };
 
   /**
-   * The API server checks tokens by its wall clock, which may or may not be set together with ours.
-   * So both clocks count.
+   * The API server checks tokens by its wall clock, which may or may not jump together with ours.
+   * So the age is the larger one of the wall and monotonic clocks.
    */
   #ageMs({ issuedMs, receivedMs }: Kept): number {
     return Math.max(machineTimeMs(this.#clock) - issuedMs, this.#clock.monotonicMs() - receivedMs);
@@ -61,7 +61,10 @@ export class TokenCache {
 
   /** A token from the future is refused as not yet valid. */
   #isOld(kept: Kept): boolean {
-    return kept.issuedMs > machineTimeMs(this.#clock) || this.#ageMs(kept) > Math.min(kept.lifeMs * oldPart, ageMsMax);
+    return (
+      kept.issuedMs > machineTimeMs(this.#clock) ||
+      this.#ageMs(kept) > Math.min(kept.lifeMs * renewalFraction, ageMsMax)
+    );
   }
 
   /** Requests a new token. If that fails, the old one is used while it is valid. */

@@ -13,7 +13,7 @@ export interface ReadManifests {
   readonly problems: ReadonlyMap<string, string>;
 }
 
-/** Returns the files without hidden ones, which editors and copying programs have not finished. */
+/** Lists the files. Skips hidden ones, which editors and copy tools use for unfinished files. */
 async function filesIn(path: string): Promise<string[]> {
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) return [];

@@ -51,7 +51,7 @@ function refuseReferences(pod: Pod): void {
   if (pod.spec?.serviceAccountName) throw new ManifestError('static pods may not reference serviceaccounts');
 }
 
-/** Returns the completed pod of a file. Throws a ManifestError. */
+/** Returns a file's pod with defaults applied. Throws a ManifestError. */
 export function staticPod(text: string, path: string, nodeName: string): Pod {
   try {
     const pod = podIn(text);

@@ -15,7 +15,7 @@ import { staticPod } from './manifest.ts';
 const manifest = (image: string, name = 'web'): string =>
   `apiVersion: v1\nkind: Pod\nmetadata:\n  name: ${name}\nspec:\n  containers:\n  - name: c\n    image: ${image}\n`;
 
-void t.test('staticPod completes the pod, and names fields that a file cannot have', (t) => {
+void t.test('staticPod applies defaults, and reports fields that a manifest must not have', (t) => {
   const pod = staticPod(`# a comment\n---\n${manifest('app:1')}---\n# nothing more\n`, '/m/web.yaml', 'n1');
   t.hasStrict(pod, {
     metadata: { name: 'web-n1', namespace: 'default', annotations: { 'kubernetes.io/config.source': 'file' } },

@@ -49,10 +49,10 @@ export class StaticPods {
   #found: ReadManifests = { pods: new Map(), files: new Map(), problems: new Map() };
   /** the pods' files by namespace and name */
   #files: ReadonlyMap<string, string> = new Map();
-  /** the uids of mirrors that this kubelet has seen before the end of their pods */
+  /** the uids of mirrors that this kubelet has seen before their pods ended */
   readonly #ownMirrors = new Set<string>();
   #rounds: Repeated | undefined;
-  #isAsked = false;
+  #isRecheckPending = false;
 
   constructor(options: StaticPodsOptions) {
     this.#options = options;
@@ -66,7 +66,7 @@ export class StaticPods {
     const what = 'show static pods to the API server';
     // without files, the API server may still have old mirrors, whose events start this work
     const options = { clock, log, what, periodMs: path === '' ? undefined : periodMs };
-    this.#rounds = repeat(options, () => this.#look());
+    this.#rounds = repeat(options, () => this.#sync());
   }
 
   async stop(): Promise<void> {
@@ -84,13 +84,13 @@ export class StaticPods {
 
   /** Call this when a mirror pod has changed, or when the API server becomes reachable. */
   recheck(): void {
-    if (this.#isAsked) return;
-    this.#isAsked = true;
+    if (this.#isRecheckPending) return;
+    this.#isRecheckPending = true;
     void this.#rounds?.now();
   }
 
-  async #look(): Promise<void> {
-    this.#isAsked = false;
+  async #sync(): Promise<void> {
+    this.#isRecheckPending = false;
     await this.#read();
     this.#run();
     if (this.#options.node() === undefined) return; // the node is not registered yet
@@ -115,7 +115,7 @@ export class StaticPods {
     this.#found = found;
   }
 
-  /** Runs the pods. If a file changes, the new pod starts after the end of the old one. */
+  /** Runs the pods. If a file changes, the new pod starts after the old one has terminated. */
   #run(): void {
     const { runner } = this.#options;
     for (const [key, pod] of this.#running) {

@@ -6,7 +6,7 @@ export interface MachineUsage {
   readonly cpuNanoseconds: number;
   readonly memoryBytes: number;
   readonly usedBytes: number;
-  /** the used memory without pages of files that the kernel can drop at once */
+  /** the used memory without inactive file pages, which the kernel can reclaim at once */
   readonly workingSetBytes: number;
   readonly rssBytes: number;
   readonly swapTotalBytes: number;
@@ -18,8 +18,8 @@ export interface MachineUsage {
 
 const nanosecondsPerTick = 1e7;
 /**
- * The busy ones among the fields of the line `cpu` in /proc/stat: user, nice, system, idle, iowait, irq, softirq,
- * steal.
+ * The indexes of the non-idle fields of the `cpu` line in /proc/stat.
+ * Its fields are user, nice, system, idle, iowait, irq, softirq, steal.
  */
 const busyFields = [0, 1, 2, 5, 6, 7];
 

@@ -5,11 +5,11 @@ interface Reading {
 }
 
 const nsPerSecond = 1e9;
-/** The least time between two readings, because shorter ones are too inexact. */
+/** The minimum interval between two readings, because shorter ones are too imprecise. */
 const windowNsMin = 1e9;
 const forgottenAfterNs = 600e9;
 
-/** Converts the growing CPU time to the number of CPUs in use between two readings. */
+/** Converts cumulative CPU time to the number of CPUs in use between two readings. */
 export class UsageRates {
   readonly #last = new Map<string, Reading>();
 
@@ -19,7 +19,7 @@ export class UsageRates {
     const passedNs = before === undefined ? 0 : atNs - before.atNs;
     if (before !== undefined && passedNs >= 0 && passedNs < windowNsMin) return before.nanoCores;
     const used = nanoseconds - (before?.nanoseconds ?? 0);
-    // a smaller value means another container, or a new counter; an earlier time, that the clock was set back
+    // a smaller value means another container, or a new counter; an earlier time means that the clock was set back
     const nanoCores =
       before === undefined || used < 0 || passedNs < 0 ? undefined : Math.round((used * nsPerSecond) / passedNs);
     this.#last.set(id, { atNs, nanoseconds, nanoCores });

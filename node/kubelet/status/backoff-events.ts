@@ -9,7 +9,7 @@ const backingOff = ({ containerStatuses = [], initContainerStatuses = [] }: PodS
     .map(({ name }) => name);
 
 /** Sends an event for each container that begins to wait for its restart in the new `status`. */
-export function tellOfBackoff(recorder: EventRecorder, pod: Pod, status: PodStatus): void {
+export function recordBackoffEvents(recorder: EventRecorder, pod: Pod, status: PodStatus): void {
   const before = backingOff(pod.status);
   for (const name of backingOff(status).filter((each) => !before.includes(each))) {
     const what = `${name} in pod ${pod.metadata?.name}_${pod.metadata?.namespace}(${pod.metadata?.uid})`;

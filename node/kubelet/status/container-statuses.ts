@@ -43,7 +43,7 @@ export interface StatusInput {
   readonly runtimeName: string;
   readonly hostIps: readonly string[];
   readonly nowMs: number;
-  /** the present on the scale of the record's times; `nowMs` by default */
+  /** the current time on the clock that the record uses; `nowMs` by default */
   readonly elapsedMs?: number;
   /** true if the pod must end, so that nothing restarts */
   readonly ending: boolean;
@@ -197,7 +197,7 @@ export function isInitialized(input: StatusInput): boolean {
 }
 
 /** Returns the last reported status of a container that was removed after its pod had ended. */
-function toldOf({ pod, observed, ending }: StatusInput, { name }: Container): ContainerStatus | undefined {
+function lastReportedStatus({ pod, observed, ending }: StatusInput, { name }: Container): ContainerStatus | undefined {
   if (!ending || newestOf(observed, name) !== undefined) return undefined;
   const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
   return [...containerStatuses, ...initContainerStatuses].find(
@@ -215,7 +215,7 @@ export interface ContainerStatuses {
 export function containerStatuses(input: StatusInput): ContainerStatuses {
   const initialized = readySandbox(input.observed) || input.ending ? isInitialized(input) : wasInitialized(input);
   const all = (containers: readonly Container[] | undefined): ContainerStatus[] =>
-    (containers ?? []).map((container) => toldOf(input, container) ?? statusOf(input, container));
+    (containers ?? []).map((container) => lastReportedStatus(input, container) ?? statusOf(input, container));
   return {
     initialized,
     init: all(input.pod.spec?.initContainers),

@@ -83,7 +83,7 @@ void t.test('an ephemeral container has a status, but does not affect the pod’
   const status = podStatus({
     pod: pod(debugged),
     observed: observed(containers),
-    // the leftover of a failed start: there is no other try that it would announce
+    // left over from a failed start, which is not retried
     record: record({ waiting: new Map([['debug', { reason: 'RunContainerError', message: '', retryAtMs: 0 }]]) }),
     probes: () => allWell,
     runtimeName: 'test',
@@ -99,7 +99,7 @@ void t.test('an ephemeral container has a status, but does not affect the pod’
   t.end();
 });
 
-void t.test('unchanged conditions keep their time, and foreign ones stay', (t) => {
+void t.test('unchanged conditions keep their time, and those set by others are kept', (t) => {
   const before = pod({ readinessGates: [{ conditionType: 'example.com/ok' }] });
   const old = '2025-12-31T00:00:00Z';
   before.status = {

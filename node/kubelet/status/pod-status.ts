@@ -20,7 +20,7 @@ import { podResourcesNow, resizeCondition, resizeConditions, resizeOf, withResou
 
 export type { StatusInput } from './container-statuses.ts';
 
-/** Returns the end of a container's last run. Undefined if it runs or has never run. */
+/** Returns the terminated state of a container's last run. Undefined if it runs or has never run. */
 const endOf = ({ state, lastState }: ContainerStatus): ContainerStateTerminated | undefined =>
   state?.terminated ?? (state?.running ? undefined : lastState?.terminated);
 
@@ -108,10 +108,10 @@ function allContainersRestarting({ pod, observed }: StatusInput, phase: string):
 /** The condition of a pod that is simulated because its images are missing. */
 const simulatedCondition = 'kuorum.dev/Simulated';
 /** The kubelet's temporary conditions. */
-const passing = new Set([...resizeConditions, simulatedCondition]);
+const temporaryConditions = new Set([...resizeConditions, simulatedCondition]);
 
 /**
- * Returns the conditions. Foreign ones stay.
+ * Returns the conditions. Keeps those set by others.
  * The kubelet's own keep their transition time while their status is the same.
  */
 function conditionsOf(input: StatusInput, statuses: ContainerStatuses, phase: string): PodCondition[] {
@@ -151,11 +151,11 @@ function conditionsOf(input: StatusInput, statuses: ContainerStatuses, phase: st
     ours.push({ type: 'DisruptionTarget', status: 'True', ...why, lastTransitionTime: since, observedGeneration });
   }
   const types = new Set(ours.map(({ type }) => type));
-  return [...ours, ...before.filter(({ type }) => !types.has(type) && !passing.has(type))];
+  return [...ours, ...before.filter(({ type }) => !types.has(type) && !temporaryConditions.has(type))];
 }
 
 /**
- * Returns the resources that the containers have together, for a pod that names none itself.
+ * Returns the sum of the containers' resources, for a pod without pod-level resources.
  * Undefined if they have none.
  */
 function sumsOf(pod: Pod, { containers, init }: ContainerStatuses): ResourceRequirements | undefined {
@@ -172,7 +172,7 @@ const neverStarted = {
   exitCode: 137,
 };
 
-/** As in Kubernetes, the containers whose turn had come no longer wait when the node has given their pod up. */
+/** As in Kubernetes, when the node fails a pod, the containers that were next to start are reported as terminated. */
 function withoutWaiting({ init, containers }: ContainerStatuses): Pick<ContainerStatuses, 'init' | 'containers'> {
   const ended = (each: ContainerStatus): ContainerStatus =>
     each.state?.waiting ? { ...each, state: { terminated: neverStarted } } : each;
@@ -189,7 +189,7 @@ export function podStatus(input: StatusInput): PodStatus {
   const statuses = containerStatuses(input);
   const before = pod.status?.phase;
   const isFinal = before === 'Succeeded' || before === 'Failed';
-  // a pod that the node ends fails only after its containers, because controllers replace it then
+  // a pod that the node terminates becomes Failed only after its containers exit, because controllers then replace it
   const failure = observed.containers.some(isRunning) ? undefined : record.failure;
   const phase = failure ? 'Failed' : isFinal ? before : phaseOf(pod, statuses, ending);
   const ips = podIpsOf(pod, observed.sandboxes[0], hostIps);

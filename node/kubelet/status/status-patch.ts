@@ -28,7 +28,7 @@ const goneConditions = (before: readonly PodCondition[] = [], wanted: readonly P
     .filter(({ type }) => !wanted.some((kept) => kept.type === type))
     .map(({ type }) => ({ type, $patch: 'delete' }));
 
-/** Adds the removal of old addresses, because a patch merges lists. */
+/** Adds delete directives for old addresses, because a patch merges lists. */
 function withoutGone(
   before: readonly { ip: string }[] | undefined,
   wanted: readonly { ip: string }[] | undefined,

@@ -193,7 +193,7 @@ async function endShims(socket: string): Promise<void> {
   }
 }
 
-/** Unmounts the remains of killed pods. */
+/** Removes the mounts that killed pods left behind. */
 async function unmountBelow(folder: string): Promise<void> {
   const { stdout } = await run('cat', ['/proc/self/mounts']);
   const paths = stdout

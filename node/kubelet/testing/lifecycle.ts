@@ -10,7 +10,7 @@ import { testImage } from './containerd.ts';
 import { startNode } from './node.ts';
 
 /** Returns a container that writes to a common log, and ends a moment after SIGTERM. */
-const telling = (name: string, more: Partial<Container> = {}): Container => ({
+const loggingContainer = (name: string, more: Partial<Container> = {}): Container => ({
   name,
   image: testImage,
   imagePullPolicy: 'Never',
@@ -24,7 +24,7 @@ const telling = (name: string, more: Partial<Container> = {}): Container => ({
 });
 const exec = (text: string) => ({ exec: { command: ['sh', '-c', text] } });
 const sidecar = (name: string): Container =>
-  telling(name, { restartPolicy: 'Always', lifecycle: { preStop: exec(`echo ${name} hook >> /all/log`) } });
+  loggingContainer(name, { restartPolicy: 'Always', lifecycle: { preStop: exec(`echo ${name} hook >> /all/log`) } });
 
 export interface LifecycleRuntime {
   readonly endpoint: `unix://${string}`;
@@ -61,7 +61,11 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
       for (const restarts of [false, true]) {
         const name = `sidecars-${restarts}`;
         const { volumes, lines } = await shared();
-        create(name, { volumes, initContainers: [sidecar('one'), sidecar('two')], containers: [telling('c')] });
+        create(name, {
+          volumes,
+          initContainers: [sidecar('one'), sidecar('two')],
+          containers: [loggingContainer('c')],
+        });
         await eventually('all run', () => has(lines, 'one starts', 'two starts', 'c starts'));
         await eventually('the pod runs', () => phase(name) === 'Running');
         await remove(name, 20);
@@ -82,7 +86,7 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
     { skip: killSandbox === undefined },
     async (t) => {
       const { volumes, lines } = await shared();
-      create('lost', { volumes, restartPolicy: 'OnFailure', containers: [telling('c')] });
+      create('lost', { volumes, restartPolicy: 'OnFailure', containers: [loggingContainer('c')] });
       await eventually('it runs', () => has(lines, 'c starts'));
       await eventually('the pod runs', () => phase('lost') === 'Running');
       const { items } = await cri.call('ListPodSandbox', {});
@@ -105,10 +109,10 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
     create('all', {
       volumes,
       restartPolicy: 'Never',
-      initContainers: [telling('i', { command: ['sh', '-c', 'echo i >> /all/log'] })],
+      initContainers: [loggingContainer('i', { command: ['sh', '-c', 'echo i >> /all/log'] })],
       containers: [
-        telling('c', { command: ['sh', '-c', once], restartPolicy: 'Never', restartPolicyRules }),
-        telling('d'),
+        loggingContainer('c', { command: ['sh', '-c', once], restartPolicy: 'Never', restartPolicyRules }),
+        loggingContainer('d'),
       ],
     });
     const counts = () =>
@@ -126,7 +130,7 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
   await t.test('a container starts when the postStart hook of the one before has ended', async (t) => {
     const { volumes, lines } = await shared();
     const lifecycle = { postStart: exec('sleep 1; echo a hook >> /all/log') };
-    create('hooks', { volumes, containers: [telling('a', { lifecycle }), telling('b')] });
+    create('hooks', { volumes, containers: [loggingContainer('a', { lifecycle }), loggingContainer('b')] });
     await eventually('both run', () => has(lines, 'b starts'));
     t.strictSame(await lines(), ['a starts', 'a hook', 'b starts']);
     await remove('hooks', 1);
@@ -135,7 +139,7 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
   await t.test("a pod has its own DNS settings beside the host's", async (t) => {
     const { volumes, lines } = await shared();
     const dnsConfig = { searches: ['own.example'], options: [{ name: 'ndots', value: '3' }] };
-    const containers = [telling('c', { command: ['sh', '-c', 'cat /etc/resolv.conf >> /all/log'] })];
+    const containers = [loggingContainer('c', { command: ['sh', '-c', 'cat /etc/resolv.conf >> /all/log'] })];
     create('dns', { volumes, restartPolicy: 'Never', dnsPolicy: 'Default', dnsConfig, containers });
     await eventually('it has ended', () => phase('dns') === 'Succeeded');
     const text = (await lines()).join('\n');

@@ -7,7 +7,7 @@ const marker = 'KUORUM_TEST_NETWORK';
 /** True in the network namespace of `inOwnNetwork`. */
 export const hasOwnNetwork = process.env[marker] === 'own';
 
-/** Flags of `unshare` for namespaces with which all processes and mounts of a test end. */
+/** `unshare` flags for new namespaces, so that no process or mount outlives the test. */
 export const ownNamespaces = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
 
 /**

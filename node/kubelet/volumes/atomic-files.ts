@@ -33,7 +33,7 @@ function inside(path: string): string {
 
 const topOf = (path: string): string => inside(path).split('/')[0] ?? '';
 
-/** The same files always have the same name. */
+/** Returns the name of the data folder. The same files always give the same name. */
 function versionOf(files: VolumeFiles, { mode, group }: Access): string {
   const hash = createHash('sha256').update(`${mode} ${group}`);
   for (const [path, file] of [...files].sort(([a], [b]) => (a < b ? -1 : 1))) {
@@ -89,7 +89,7 @@ async function write(folder: string, files: VolumeFiles, access: Access): Promis
 
 /**
  * Removes earlier versions and links of files that no longer exist.
- * Other entries are the places of mounts, which would go with them.
+ * Other entries are mount points, and removing them would drop their mounts.
  */
 async function removeOthers(folder: string, kept: ReadonlySet<string>): Promise<void> {
   for (const entry of await readdir(folder, { withFileTypes: true })) {

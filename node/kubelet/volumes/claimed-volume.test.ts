@@ -27,7 +27,7 @@ const volume = (of: string, source: object, annotations = {}): PersistentVolume 
   spec: { claimRef: { namespace: 'ns', name: of, uid: of }, ...source },
 });
 
-void t.test('a claim is mounted from its volume’s place', async (t) => {
+void t.test('a claim is mounted from its volume’s path', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-claims-'));
   t.teardown(() => rm(folder, { recursive: true }));
   const localVolumes = await LocalVolumes.open(folder);

@@ -26,7 +26,7 @@ export interface MountPlace extends HostPathPlace {
   readonly folder: string;
   readonly mountCsi?: MountCsi;
   readonly localVolumes?: LocalVolumes;
-  /** gets the group that the volume names, for the pod's containers */
+  /** collects the group in the volume's annotation, for the pod's containers */
   readonly groups?: Set<number>;
 }
 

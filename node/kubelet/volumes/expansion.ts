@@ -47,7 +47,7 @@ export interface ExpansionOptions {
 }
 
 /**
- * Does the node's part of an expansion by `grow`, if the volume has grown.
+ * Performs the node's part of an expansion by calling `grow`, if the volume has grown.
  * After a failure, the pod continues with the old size.
  */
 export async function expandVolume(

@@ -39,7 +39,7 @@ async function create(path: string, type: string): Promise<void> {
 
 /**
  * Returns the path itself if it exists or can be created.
- * Otherwise the node keeps it among its own files, as a node of kind does.
+ * Otherwise the node keeps it among its own files, as a kind node does.
  */
 async function locate(path: string, type: string, standIn: string): Promise<string> {
   if (await statOf(path)) return path;
@@ -56,7 +56,7 @@ async function locate(path: string, type: string, standIn: string): Promise<stri
 }
 
 /**
- * Returns the place of a path of the machine, after it has checked the type. Creates the path if the type allows that.
+ * Resolves a hostPath on this node, and checks its type. Creates the path if the type allows that.
  */
 export async function hostPathOf({ path, type = '' }: HostPathVolumeSource, place: HostPathPlace): Promise<string> {
   if (type === '' && place.isSimulated) return path;

@@ -5,7 +5,7 @@ import { isMounted } from './memory-volume.ts';
 
 const run = promisify(execFile);
 
-/** Returns the type of the device's content, also for partitions, or '' for an empty device. */
+/** Returns the type of the device's content, including a partition table, or '' for an empty device. */
 const contentOf = async (device: string): Promise<string> => {
   const { stdout } = await run('blkid', ['-p', '-s', 'TYPE', '-s', 'PTTYPE', '-o', 'value', device]).catch(
     (error: { code?: unknown; stdout?: string }) => {
@@ -30,7 +30,7 @@ export async function mountDevice(
   return folder;
 }
 
-/** Lets a mounted file system fill its device. */
+/** Grows a mounted file system to fill its device. */
 export async function growFileSystem(device: string, folder: string): Promise<void> {
   const type = await contentOf(device);
   if (type === 'xfs') await run('xfs_growfs', ['-d', folder]);

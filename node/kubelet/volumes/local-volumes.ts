@@ -38,7 +38,7 @@ export class LocalVolumes {
     const folder = shared ?? own;
     await makeFolder(join(folder, '.made'), 0o755);
     const link = join(folder, '.made', 'id');
-    // a link appears with its content, so nodes that start together agree
+    // a symlink is created atomically with its target, so nodes that start together get the same id
     await symlink(randomUUID(), link).catch((error: unknown) => {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     });

@@ -7,7 +7,7 @@ import { makeFolder } from '../../../base/files/make-folder.ts';
 
 /** The folder for volumes in a pod's folder, with the name that Kubernetes' kubelet uses. */
 const volumesFolder = join('volumes', 'kubernetes.io~local-volume');
-/** The file with the number of the process that holds the device, and the device's path. */
+/** The file with the PID of the process that holds the device, and the device's path. */
 const holderFile = 'holder';
 /** The descriptor with which hold-loop-device.sh holds the device. */
 const heldAs = 3;
@@ -37,8 +37,8 @@ async function holderIn(folder: string): Promise<{ readonly pid: string; readonl
 }
 
 /**
- * Turns a file into a block device of at least this size. `folder` belongs to the pod, with which the device ends.
- * Pods with the same file share a device.
+ * Turns a file into a block device of at least this size. `folder` belongs to the pod, and the device is released with
+ * it. Pods with the same file share a device.
  */
 export async function fileAsDevice(file: string, bytes: number, folder: string): Promise<string> {
   const known = await holderIn(folder);

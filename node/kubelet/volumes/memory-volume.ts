@@ -25,7 +25,7 @@ export function memoryVolumeBytes(pod: Pod, { sizeLimit }: EmptyDirVolumeSource,
   return Math.min(...all.filter((bytes) => bytes > 0));
 }
 
-/** Mounts a file system in memory on the folder, unless it has one. */
+/** Mounts a tmpfs on the folder, unless it is already mounted. */
 export async function mountMemory(folder: string, bytes: number): Promise<void> {
   if (await isMounted(folder)) return;
   const size = Number.isFinite(bytes) ? ['-o', `size=${Math.ceil(bytes)}`] : [];

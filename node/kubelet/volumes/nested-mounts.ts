@@ -8,18 +8,18 @@ const ofRuntime = ['/etc/hostname', '/etc/resolv.conf'].map((containerPath) => (
   hostPath: '/dev/null',
 }));
 
-const placeOf = ({ containerPath }: Mount): string => resolve('/', containerPath);
+const targetOf = ({ containerPath }: Mount): string => resolve('/', containerPath);
 
 /**
- * Creates the places for mounts inside volumes of ConfigMaps, Secrets and the like. The runtime cannot create them,
- * because these volumes are read-only. No container can write to them either, so they contain no links of a stranger.
+ * Creates mount points inside volumes of ConfigMaps, Secrets and the like. The runtime cannot create them,
+ * because these volumes are read-only. No container can write to them either, so they contain no untrusted symlinks.
  */
 export async function makeMountPoints(mounts: readonly Mount[], isOfObjects: (mount: Mount) => boolean): Promise<void> {
-  const innermostFirst = mounts.toSorted((a, b) => placeOf(b).length - placeOf(a).length);
+  const innermostFirst = mounts.toSorted((a, b) => targetOf(b).length - targetOf(a).length);
   for (const inner of [...mounts, ...ofRuntime]) {
-    const outer = innermostFirst.find((each) => placeOf(inner).startsWith(`${placeOf(each)}/`));
+    const outer = innermostFirst.find((each) => targetOf(inner).startsWith(`${targetOf(each)}/`));
     if (outer === undefined || !isOfObjects(outer)) continue;
-    const point = join(outer.hostPath, relative(placeOf(outer), placeOf(inner)));
+    const point = join(outer.hostPath, relative(targetOf(outer), targetOf(inner)));
     if (await lstat(point).catch(() => undefined)) continue;
     const isFile = (await stat(inner.hostPath).catch(() => undefined))?.isDirectory() === false;
     await mkdir(isFile ? dirname(point) : point, { recursive: true });

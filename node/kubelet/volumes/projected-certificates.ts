@@ -9,7 +9,7 @@ import { MissingSourceError } from '../sources/missing-source.ts';
 import type { PodSources } from '../sources/pod-sources.ts';
 import type { PodCredentials } from '../sources/pod-certificates.ts';
 
-/** Each certificate once, in an order that says nothing, so that no program relies on it. */
+/** Returns each certificate once, sorted by hash so that no program relies on the order. */
 export function trustAnchorsOf(bundles: readonly ClusterTrustBundle[]): string {
   const anchors = new Map<string, string>();
   for (const { spec } of bundles) {
@@ -31,7 +31,7 @@ export async function trustBundleText(sources: PodSources, source: ClusterTrustB
     if (bundle === undefined && !optional) throw new MissingSourceError(`clustertrustbundle "${name}" not found`);
     return trustAnchorsOf(bundle === undefined ? [] : [bundle]);
   }
-  // no selector selects nothing, and an empty one everything
+  // an absent selector matches nothing, and an empty one matches everything
   const matcher = matcherOfSelector(labelSelector);
   const all = labelSelector === undefined ? [] : await sources.trustBundles({ signerName });
   const matching = all.filter(({ metadata }) => matcher.matches(metadata?.labels ?? {}));

@@ -14,7 +14,7 @@ function expandAll(text: string, environment: ReadonlyMap<string, string>): stri
   return expand(text, environment);
 }
 
-/** Returns the mounted part of a volume, or '' for all of it. Throws if the path leads out of the volume. */
+/** Returns the mounted part of a volume, or '' for all of it. Throws if the path escapes the volume. */
 export function subPathOf(mount: VolumeMount, environment: ReadonlyMap<string, string>): string {
   const subPath = mount.subPathExpr ? expandAll(mount.subPathExpr, environment) : (mount.subPath ?? '');
   if (subPath.startsWith('/') || normalize(subPath).split('/').includes('..')) {
@@ -25,7 +25,7 @@ export function subPathOf(mount: VolumeMount, environment: ReadonlyMap<string, s
 
 /**
  * Returns the path on the host of a part of a volume. Missing folders get the volume's own mode, so that they have the
- * same writers. Earlier containers may have created links, but the result never leads out of the volume.
+ * same writers. Earlier containers may have created symlinks, but the result never escapes the volume.
  */
 export async function placeSubPath(volume: string, subPath: string): Promise<string> {
   const root = await realpath(volume);

@@ -71,7 +71,7 @@ void t.test('a volume in memory is as large as the smallest limit allows', (t) =
   t.end();
 });
 
-void t.test('a subPath gets its volume’s mode, and never leads out of the volume', async (t) => {
+void t.test('a subPath gets its volume’s mode, and never escapes the volume', async (t) => {
   const volume = await folderOf(t);
   await chmod(volume, 0o777);
   const made = await placeSubPath(volume, 'a/b');
@@ -105,7 +105,7 @@ void t.test('a container’s termination message can be the end of its log', asy
   t.match(await files.exitMessage(pod, 'c', 0), /^line 20\n[^]*line 99\n$/);
 });
 
-void t.test('mounts inside a volume of objects get places, which survive an update', async (t) => {
+void t.test('mount points are created inside a volume of API objects, and survive an update', async (t) => {
   const outer = await folderOf(t);
   const inner = await folderOf(t);
   const write = (name: string) =>

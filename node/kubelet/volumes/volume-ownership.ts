@@ -28,7 +28,7 @@ export async function giveTo(path: string, user: number, group: number): Promise
 }
 
 /**
- * Gives a file, or a folder with its content, to a group, with rights to read or write.
+ * Recursively sets the group of a file or folder, and grants it read or write permission.
  * New files in the folder also belong to the group.
  */
 export async function giveToGroup(path: string, group: number, rights: number): Promise<void> {
@@ -61,7 +61,7 @@ export async function giveToPod(
   await giveToGroup(path, group, mayWrite);
 }
 
-/** Returns the common user of all containers, who owns the tokens. Undefined if they differ or do not name one. */
+/** Returns the common user of all containers, who owns the tokens. Undefined if they differ or set none. */
 export function onlyUserOf({ spec }: Pod): number | undefined {
   const containers = [spec?.initContainers, spec?.containers, spec?.ephemeralContainers].flatMap((list) => list ?? []);
   const users = new Set(

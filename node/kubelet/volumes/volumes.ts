@@ -40,7 +40,7 @@ export interface VolumeContext {
   /** undefined if this node has no CSI drivers */
   readonly csi?: CsiVolumes;
   readonly localVolumes?: LocalVolumes;
-  /** gets the groups that persistent volumes name */
+  /** collects the groups in the annotations of persistent volumes */
   readonly groups?: Set<number>;
   /** true if containers are simulated, so that volumes for processes are not needed */
   readonly isSimulated?: boolean;
@@ -228,7 +228,7 @@ export async function prepareVolume(context: VolumeContext, volume: Volume): Pro
 
 /**
  * Prepares the mounted volumes, and returns their paths on the host by name. If a volume fails, it warns and omits it.
- * A volume from an earlier call continues without its objects.
+ * A volume from an earlier call stays usable if its objects are gone.
  */
 export async function mountVolumes(context: VolumeContext): Promise<Map<string, string>> {
   const paths = new Map<string, string>();
@@ -245,8 +245,8 @@ export async function mountVolumes(context: VolumeContext): Promise<Map<string, 
 }
 
 /**
- * Brings the files of API objects up to date: ConfigMaps and Secrets as they are now, tokens before they end.
- * A volume whose objects are gone stays as it was, and is warned of. One that was not mounted yet is left to that.
+ * Updates the files of ConfigMaps and Secrets, and renews tokens before they expire.
+ * A volume whose objects are gone keeps its files, with a warning. Volumes that are not mounted yet are skipped.
  */
 export async function refreshVolumes(context: VolumeContext): Promise<void> {
   const { pod, podDir, csi } = context;

@@ -41,7 +41,7 @@ export interface IptablesOptions {
 const bucketsCount = 64;
 const zonesMax = 65_535;
 const affinitySecondsDefault = 10_800;
-/** IPv6 clients do not take ICMP for an answer to a TCP connection. */
+/** Sends a reset, because IPv6 clients ignore an ICMP rejection of a TCP connection. */
 const refuseTcp = 'REJECT --reject-with tcp-reset';
 /** No process listens on this port, so the kernel refuses connections to it. */
 const deadPort = 1;
@@ -53,7 +53,7 @@ const bitsOf: Readonly<Record<Family, number>> = { IPv4: 32, IPv6: 128 };
 const targetOf = ({ ip, port }: EndpointPlace): string => `${ip.includes(':') ? `[${ip}]` : ip}:${port}`;
 
 /** Where packets go: to the addresses of Services, or to ports of this node. */
-type Way = 'IPS' | 'PORTS';
+type Destination = 'IPS' | 'PORTS';
 
 class RuleWriter {
   readonly #options: IptablesOptions;
@@ -78,15 +78,15 @@ class RuleWriter {
     return this.#chains.nat.has(name);
   }
 
-  /** Adds a rule for packets that have not been led anywhere yet. */
-  lead(table: TableName, way: Way, bucket: number, rule: string): void {
-    const name = `${table} ${way} ${bucket}`;
+  /** Adds a rule for packets that have not been redirected yet. */
+  lead(table: TableName, destination: Destination, bucket: number, rule: string): void {
+    const name = `${table} ${destination} ${bucket}`;
     const rules = this.#buckets.get(name) ?? [];
     this.#buckets.set(name, rules);
     rules.push(rule);
   }
 
-  /** Sends the answers of connections from a pod to itself through this node. */
+  /** Masquerades connections from a pod to itself, so that replies pass through this node. */
   hairpin(ip: string): void {
     this.#back.add(`-s ${ip} -d ${ip} -m conntrack --ctstate DNAT -j MASQUERADE`);
   }
@@ -106,12 +106,12 @@ class RuleWriter {
   finish(): IptablesRules {
     const { family, view } = this.#options;
     for (const [table, chains] of Object.entries(this.#chains) as [TableName, Map<string, string[]>][]) {
-      const jumps: Record<Way, string[]> = { IPS: [], PORTS: [] };
+      const jumps: Record<Destination, string[]> = { IPS: [], PORTS: [] };
       for (const [name, rules] of this.#buckets) {
-        const [of, way, bucket] = name.split(' ') as [TableName, Way, string];
+        const [of, destination, bucket] = name.split(' ') as [TableName, Destination, string];
         if (of !== table) continue;
-        chains.set(`${chainPrefix}-${way}-${bucket}`, rules);
-        jumps[way].push(`-j ${chainPrefix}-${way}-${bucket}`);
+        chains.set(`${chainPrefix}-${destination}-${bucket}`, rules);
+        jumps[destination].push(`-j ${chainPrefix}-${destination}-${bucket}`);
       }
       const own = this.#ownPorts().map((match) => `${match} -j ${chainPrefix}-PORTS`);
       if (jumps.PORTS.length > 0) chains.set(`${chainPrefix}-PORTS`, jumps.PORTS.sort());
@@ -167,7 +167,7 @@ class PortRules {
       if (chain !== undefined) {
         this.#writer.lead('nat', 'IPS', this.#bucket, `${at} -j ${chainPrefix}-OUTSIDE`);
       }
-      this.#lead('IPS', at, chain, isLocal);
+      this.#route('IPS', at, chain, isLocal);
     }
     const onMachine =
       family === 'IPv4' && view.machineRange !== undefined ? machinePorts(this.#service, this.#port) : new Map();
@@ -179,8 +179,8 @@ class PortRules {
     if (places.length > 0 || nodePort) {
       const isLocal = spec?.externalTrafficPolicy === 'Local';
       const chain = this.#external(isLocal);
-      for (const at of places) this.#lead('IPS', at, chain, isLocal);
-      if (nodePort) this.#lead('PORTS', this.#dport(nodePort), chain, isLocal);
+      for (const at of places) this.#route('IPS', at, chain, isLocal);
+      if (nodePort) this.#route('PORTS', this.#dport(nodePort), chain, isLocal);
       this.#guard(balancers);
     }
     for (const { ip, isLocal } of [...this.#chosen.cluster, ...this.#chosen.local]) {
@@ -196,9 +196,9 @@ class PortRules {
     return `-d ${ip}/${bitsOf[this.#options.family]} ${this.#dport(port)}`;
   }
 
-  /** Leads packets to a chain. Without endpoints, refuses them, or drops them if other nodes may have some. */
-  #lead(way: Way, match: string, chain: string | undefined, isLocal: boolean): void {
-    const lead = (table: TableName, rule: string): void => this.#writer.lead(table, way, this.#bucket, rule);
+  /** Sends packets to a chain. Without endpoints, refuses them, or drops them if other nodes may have some. */
+  #route(destination: Destination, match: string, chain: string | undefined, isLocal: boolean): void {
+    const lead = (table: TableName, rule: string): void => this.#writer.lead(table, destination, this.#bucket, rule);
     if (chain !== undefined) lead('nat', `${match} -j ${chain}`);
     if (chain !== undefined && this.#protocol === 'udp') lead('raw', `${match} -j CT --zone-orig ${this.#zone()}`);
     if (chain !== undefined && !(isLocal && this.#chosen.local.length === 0)) return;
@@ -289,7 +289,7 @@ export function iptablesRules(
 ): IptablesRules {
   const writer = new RuleWriter(options);
   const pods = options.view.podCidrs.filter((cidr) => ipFamily(cidr.split('/')[0] ?? '') === options.family);
-  // answers to clients outside the cluster must return through this node
+  // replies to clients outside the cluster must return through this node
   const inside = options.masqueradesAll === true ? [] : pods.map((cidr) => `-s ${cidr} -j RETURN`);
   const outside = [...inside, '-m addrtype --src-type LOCAL -j RETURN', setMark];
   writer.chain('nat', `${chainPrefix}-OUTSIDE`, pods.length > 0 || options.masqueradesAll ? outside : []);

@@ -44,7 +44,7 @@ void t.test('restoreScript writes the difference, in which no rule points to a m
   t.end();
 });
 
-void t.test('readSaved finds the chains and hooks of an earlier process, which go with the last rule', (t) => {
+void t.test('readSaved finds the chains and hooks of an earlier process, which are removed with the last rule', (t) => {
   const saved = '*nat\n:PREROUTING ACCEPT [0:0]\n:KUORUM-SVC - [0:0]\n-A PREROUTING -j KUORUM-SVC\nCOMMIT\n';
   const { rules, hooked } = readSaved(saved, servicesFrame);
   t.notOk(hookLines('-I', servicesFrame, hooked)['nat']?.includes('-I PREROUTING -j KUORUM-SVC'));

@@ -5,9 +5,9 @@ export type TableName = 'raw' | 'mangle' | 'nat' | 'filter';
 /** table → chain → its rules. A chain comes after those to which its rules jump. */
 export type IptablesRules = Readonly<Record<TableName, ReadonlyMap<string, readonly string[]>>>;
 
-/** The name that tells our rules from those of others. */
+/** The names that distinguish our rules from those of other programs. */
 export interface IptablesFrame {
-  /** the start of all our chains' names */
+  /** the name prefix of all our chains */
   readonly prefix: string;
   /** the chains that the kernel's own chains call */
   readonly hooks: readonly (readonly [table: TableName, kernelChain: string, own: string])[];
@@ -62,8 +62,8 @@ export const hookLines = (
 
 /**
  * Returns the input of `iptables-restore --noflush` that turns one state into the next. Each `COMMIT` ends a
- * transaction. An ordinary user's may have only some 200 KB, so large changes become several, in which packets never
- * reach an incomplete rule.
+ * transaction. An ordinary user's transactions are limited to about 200 KB, so large changes are split.
+ * Packets never reach an incomplete rule in between.
  */
 export function restoreScript(
   before: WrittenRules,

@@ -11,7 +11,7 @@ export interface IptablesServicesOptions {
   readonly log: Log;
 }
 
-/** Uses rules of iptables, which work on without this process. */
+/** Uses iptables rules, which keep working without this process. */
 export class IptablesServices implements ServiceBackend {
   readonly #options: IptablesServicesOptions;
   readonly #tables: ReadonlyMap<Family, IptablesTables>;

@@ -2,15 +2,15 @@ import t from 'tap';
 import { lacking } from '../../../testing/peers.ts';
 import { expected } from '../testing/expected-answers.ts';
 import { expected as reach } from '../testing/expected-reach.ts';
-import { play, playsNot } from '../testing/play-in-namespaces.ts';
+import { play, namespacesMissing } from '../testing/play-in-namespaces.ts';
 
 t.setTimeout(400_000); // for a file that hangs; busy machines are slow
 
 /**
- * nft can do more: its rules know which endpoint a UDP flow has, and which pods have no route.
- * Undefined is left to chance.
+ * The results that differ from nft, whose rules track a UDP flow's endpoint and detect pods without a route.
+ * Undefined means that the result varies.
  */
-const less: Readonly<Record<string, string | undefined>> = {
+const differences: Readonly<Record<string, string | undefined>> = {
   'and all others stay': undefined,
   'connections to a pod that is gone end': 'silence',
   'also those from other nodes': 'silence',
@@ -18,18 +18,18 @@ const less: Readonly<Record<string, string | undefined>> = {
   'new ones fail at once': undefined,
 };
 
-const skip = playsNot || lacking('iptables-restore');
+const skip = namespacesMissing || lacking('iptables-restore');
 
-void t.test('connections to Services reach their endpoints by rules of iptables', { skip }, async (t) => {
+void t.test('connections to Services reach their endpoints with iptables', { skip }, async (t) => {
   const seen = (await play('play.ts', 'iptables')) as Record<string, Record<string, string>>;
   for (const [family, answers] of Object.entries(expected)) {
-    for (const [name, answer] of Object.entries({ ...answers, ...less })) {
+    for (const [name, answer] of Object.entries({ ...answers, ...differences })) {
       if (answer !== undefined) t.equal(seen[family]?.[name], answer, `${family}: ${name}`);
     }
   }
 });
 
-void t.test('NetworkPolicies allow the same by rules of iptables', { skip }, async (t) => {
+void t.test('NetworkPolicies allow the same traffic with iptables', { skip }, async (t) => {
   const seen = (await play('play-policies.ts', 'iptables')) as Record<string, string>;
   for (const [name, wanted] of Object.entries(reach)) t.equal(seen[name], wanted, name);
 });

@@ -3,7 +3,7 @@
  * chains.
  */
 import type { Family } from '../endpoint-places.ts';
-import { familyWords, masqueradeMark } from './rule-part.ts';
+import { familyKeywords, masqueradeMark } from './rule-part.ts';
 import type { TableFrame } from './rule-table.ts';
 
 export interface BaseOptions {
@@ -40,19 +40,19 @@ const deadPort = 1;
 
 function baseRules(table: string, options: BaseOptions): string[] {
   const { family, podCidrs, nodePortAddresses = [], machineRange, masqueradesAll } = options;
-  const { ip, addressType, loopback } = familyWords[family];
+  const { ip, addressType, loopback } = familyKeywords[family];
   const own =
     nodePortAddresses.length > 0
       ? `${ip} daddr { ${nodePortAddresses.join(', ')} } fib daddr type local`
       : `fib daddr type local ${ip} daddr != ${loopback}`;
-  const strangers = podCidrs.length === 0 ? [] : [`${ip} saddr != { ${podCidrs.join(', ')} }`];
-  const outside = masqueradesAll === true ? [''] : strangers;
+  const externalSources = podCidrs.length === 0 ? [] : [`${ip} saddr != { ${podCidrs.join(', ')} }`];
+  const outside = masqueradesAll === true ? [''] : externalSources;
   const inRanges = `${ip} daddr { ${podCidrs.join(', ')} }`;
   const onMachine = (...rules: string[]): string[] =>
     machineRange === undefined ? [] : rules.map((rule) => `${ip} daddr ${machineRange} ${rule}`);
   const chains: Record<string, string[]> = {
     refuse: ['meta l4proto tcp reject with tcp reset', 'reject'],
-    // answers to clients outside the cluster must return through this node
+    // replies to clients outside the cluster must return through this node
     services: [
       ...outside.map(
         (match) =>
@@ -90,7 +90,7 @@ function baseRules(table: string, options: BaseOptions): string[] {
 }
 
 function hooks(table: string, { family }: BaseOptions): string[] {
-  const { ip } = familyWords[family];
+  const { ip } = familyKeywords[family];
   const guard = `ct state new ${ip} daddr . ${port} vmap @guarded-ips`;
   const all: readonly (readonly [name: string, type: string, hook: string, priority: number, rule: string])[] = [
     ['zones-in', 'filter', 'prerouting', -300, 'meta l4proto udp jump flows'],
@@ -110,7 +110,7 @@ function hooks(table: string, { family }: BaseOptions): string[] {
       `add chain ${table} ${name} { type ${type} hook ${hook} priority ${priority} ; }`,
       `add rule ${table} ${name} ${rule}`,
     ]),
-    // otherwise a pod that connects to itself would answer directly, past this node
+    // otherwise a pod that connects to itself would reply directly and bypass this node
     `add rule ${table} masquerading ct status dnat ${ip} saddr . ${ip} daddr @hairpins masquerade`,
   ];
 }

@@ -16,8 +16,8 @@ const nameOf = ({ family, table }: { readonly family: string; readonly table: st
   `${family} ${table.replace(/-[ab]$/, '')} ${name}`;
 
 /**
- * Returns the rules and elements in the output of `nft -j list ruleset` by their chains, maps and sets, without the
- * order that has no meaning. So the rules after many changes can be compared with those of a new proxy.
+ * Returns the rules and elements in the output of `nft -j list ruleset` by chain, map and set. Elements are sorted,
+ * because their order does not matter. So the rules after many changes can be compared with those of a new proxy.
  */
 export function listedRules(listing: string): Record<string, readonly string[]> {
   const all: Record<string, string[]> = {};

@@ -9,7 +9,7 @@ const program = 'nft';
 
 /**
  * Names the programs whose rules this machine's kernel has refused in a trial, such as `nft,iptables`.
- * A node does without them.
+ * Nodes do not use these programs.
  */
 export const refusedVariable = 'KUORUM_REFUSED_RULES';
 const refusedHere = (): readonly string[] => process.env[refusedVariable]?.split(',') ?? [];
@@ -19,7 +19,7 @@ export const hasIptables = (refused = refusedHere()): boolean =>
   isInstalled('iptables-restore') && !refused.includes('iptables');
 
 /**
- * True if the kernel can lead connections to Services.
+ * True if the kernel can route connections to Services.
  * Otherwise a process forwards them, which is slower, and NetworkPolicies have no effect.
  */
 export const hasServiceRules = (refused = refusedHere()): boolean => hasNft(refused) || hasIptables(refused);

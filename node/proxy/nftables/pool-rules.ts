@@ -1,9 +1,9 @@
 import type { EndpointPlace, Family } from '../endpoint-places.ts';
 import { hashOf, slotOwners } from '../flow-slots.ts';
-import { familyWords, type RulePart } from './rule-part.ts';
+import { familyKeywords, type RulePart } from './rule-part.ts';
 
 export interface Pool {
-  /** a part of the chains' names: `default/web/tcp/http` after the policy */
+  /** a part of the chains' names: the traffic policy, followed by `default/web/tcp/http` */
   readonly id: string;
   /** the port's id, for the chains of single endpoints, which the port's pools share */
   readonly portId: string;
@@ -63,10 +63,10 @@ function flowRules({ places, affinitySeconds }: Pool, ip: string): { readonly pi
 
 /** Returns a chain for each endpoint, which remembers its clients and sends them there again. */
 function affineRules(pool: Pool, family: Family, seconds: number): Parts {
-  const { ip, addressType } = familyWords[family];
+  const { ip, addressType } = familyKeywords[family];
   const { portId, protocol, places } = pool;
   const nameOf = (place: EndpointPlace): string => `${portId}/${place.ip.replaceAll(':', '.')}/${place.port}`;
-  // the time limit of a set cannot change, so it is part of the name
+  // the timeout of a set cannot change, so it is part of the name
   const setOf = (place: EndpointPlace): string => `clients/${nameOf(place)}/${seconds}`;
   const goto = places.map((place) => `goto endpoint/${nameOf(place)}`);
   return {
@@ -96,7 +96,7 @@ function affineRules(pool: Pool, family: Family, seconds: number): Parts {
  * For UDP, also returns `zone/…`, which runs before conntrack.
  */
 export function poolRules(pool: Pool, family: Family): Parts {
-  const { ip } = familyWords[family];
+  const { ip } = familyKeywords[family];
   if (pool.followsFlows) {
     const { pick, zone } = flowRules(pool, ip);
     return { sets: {}, chains: { [pool.id]: [pick], [`zone/${pool.id}`]: [zone] } };

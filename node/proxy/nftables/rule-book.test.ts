@@ -9,7 +9,7 @@ const part = (chains: RulePart['chains'], elements: RulePart['elements'] = []): 
 });
 const lead = (verdict: string): RulePart['elements'] => [['ips', '10.96.0.9', verdict]];
 
-void t.test('RuleBook writes chains before their references, and deletes them after these', (t) => {
+void t.test('RuleBook writes chains before their references, and deletes the references first', (t) => {
   const book = new RuleBook('ip t');
   const change = (name: string, next: RulePart | undefined): readonly (readonly string[])[] =>
     book.change(new Map([[name, next]]));

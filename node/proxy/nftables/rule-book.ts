@@ -19,9 +19,9 @@ export const withGone = (
   ]);
 
 /**
- * Knows the rules of all Services, and computes the steps from one state to the next. Between two steps,
+ * Tracks the rules of all Services, and computes the steps from one state to the next. Between two steps,
  * packets never reach an incomplete rule: a new chain is written before any rule points to it, and an old one is
- * removed after the last rule to it.
+ * removed after the last rule that points to it.
  */
 export class RuleBook {
   /** `ip kuorum-proxy-a` */
@@ -126,7 +126,7 @@ function verdictOf(claims: ReadonlyMap<string, string> | undefined): string | un
   return first === undefined ? undefined : claims?.get(first);
 }
 
-/** Joins steps to few transactions, each of which fits the small socket buffers of ordinary users. */
+/** Batches steps into few transactions, each of which fits the small socket buffers of ordinary users. */
 export function transactions(steps: readonly Step[], bytesMax: number): string[] {
   const all: string[] = [];
   let lines: string[] = [];

@@ -8,15 +8,15 @@ export interface RulePart {
   readonly elements: readonly (readonly [container: string, element: string, verdict: string])[];
 }
 
-/** Words of nft that differ between the families. */
-export interface FamilyWords {
-  /** the word for the table, and for addresses in rules */
+/** nft keywords that differ between the address families. */
+export interface FamilyKeywords {
+  /** the keyword for the table, and for addresses in rules */
   readonly ip: 'ip' | 'ip6';
   readonly addressType: 'ipv4_addr' | 'ipv6_addr';
   readonly loopback: string;
 }
 
-export const familyWords: Readonly<Record<'IPv4' | 'IPv6', FamilyWords>> = {
+export const familyKeywords: Readonly<Record<'IPv4' | 'IPv6', FamilyKeywords>> = {
   IPv4: { ip: 'ip', addressType: 'ipv4_addr', loopback: '127.0.0.0/8' },
   IPv6: { ip: 'ip6', addressType: 'ipv6_addr', loopback: '::1' },
 };

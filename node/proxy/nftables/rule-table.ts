@@ -5,11 +5,11 @@ import { hasClients, keepClients } from './kept-clients.ts';
 import type { RunNft } from './nft.ts';
 import type { Family } from '../endpoint-places.ts';
 import { RuleBook, transactions, type Step } from './rule-book.ts';
-import { familyWords, type RulePart } from './rule-part.ts';
+import { familyKeywords, type RulePart } from './rule-part.ts';
 
 /**
- * The longest transaction of an ordinary user, whose netlink socket accepts some 200 KB.
- * Rules grow when they become messages.
+ * The maximum transaction size for an ordinary user, whose netlink socket accepts about 200 KB.
+ * Rules grow when they are encoded as netlink messages.
  */
 const bytesMaxOfUsers = 24_000;
 const bytesMaxOfRoot = 500_000;
@@ -43,7 +43,8 @@ export interface RuleTableOptions {
 
 /**
  * Manages the rules in the kernel, which outlive this process. So a new process writes a second table.
- * When that is in effect, it deletes the old table, and no connection notices. It does the same after a failed change.
+ * When that is in effect, it deletes the old table, without affecting any connection.
+ * It does the same after a failed change.
  */
 export class RuleTable {
   readonly #options: RuleTableOptions;
@@ -54,7 +55,7 @@ export class RuleTable {
 
   constructor(options: RuleTableOptions) {
     this.#options = options;
-    this.#ip = familyWords[options.family].ip;
+    this.#ip = familyKeywords[options.family].ip;
     this.#names = [`${options.frame.name}-a`, `${options.frame.name}-b`];
   }
 

@@ -6,19 +6,19 @@ import { chooseEndpoints, type ChosenEndpoints } from '../choose-endpoints.ts';
 import { endpointPlaces, type Family, type NodeView } from '../endpoint-places.ts';
 import { addressesOf, isProxied, machinePorts } from '../service-addresses.ts';
 import { poolRules } from './pool-rules.ts';
-import { familyWords, markForMasquerade, type RulePart } from './rule-part.ts';
+import { familyKeywords, markForMasquerade, type RulePart } from './rule-part.ts';
 
 export interface ProxyView extends NodeView {
   /** the ranges of pods. Clients with other addresses are outside the cluster */
   readonly podCidrs: readonly string[];
-  /** addresses of the machine around this node that route to Services: `127.25.43.0/24`; absent: none */
+  /** addresses of this node's host machine that route to Services: `127.25.43.0/24`; absent: none */
   readonly machineRange?: string;
   /**
    * cluster addresses at which something else answers while their Service has no endpoints, such as that of the
    * built-in nameserver
    */
   readonly answeredElsewhere?: readonly string[];
-  /** false if the kernel lacks hashes. Then UDP flows keep their endpoint, even if it is gone */
+  /** false if the kernel lacks nft_hash. Then UDP flows keep their endpoint, even if it is gone */
   readonly hasHashes?: boolean;
 }
 
@@ -33,7 +33,7 @@ function portIdOf({ metadata }: Service, { name = '', port }: ServicePort, proto
 }
 
 /** The destination of traffic to an address or a node port: a chain, or none. */
-interface Way {
+interface Destination {
   readonly chain: string | undefined;
   /** the verdict for packets without an endpoint */
   readonly refusal: 'goto refuse' | 'drop' | undefined;
@@ -72,16 +72,16 @@ class PortRules {
     const isInternalLocal = spec?.internalTrafficPolicy === 'Local';
     const isAnswered = this.#chosen.cluster.length === 0 && this.#view.answeredElsewhere?.includes(cluster ?? '');
     if (cluster !== undefined && isAnswered !== true) {
-      this.#lead([cluster], this.#internal(isInternalLocal ? 'local' : 'cluster'));
+      this.#route([cluster], this.#internal(isInternalLocal ? 'local' : 'cluster'));
       this.#elements.push(['cluster-ips', cluster, '']);
     }
     const { nodePort } = this.#port;
     const onMachine = this.#onMachine();
     if (external.length > 0 || balancers.length > 0 || onMachine.size > 0 || nodePort) {
-      const way = this.#external();
-      this.#lead([...external, ...balancers], way);
-      for (const [ip, ports] of onMachine) for (const port of ports) this.#lead([ip], way, port);
-      if (nodePort) this.#leadNodePort(nodePort, way);
+      const destination = this.#external();
+      this.#route([...external, ...balancers], destination);
+      for (const [ip, ports] of onMachine) for (const port of ports) this.#route([ip], destination, port);
+      if (nodePort) this.#routeNodePort(nodePort, destination);
       this.#guard(balancers);
     }
     for (const { ip, isLocal } of this.#chosen.cluster) {
@@ -115,15 +115,15 @@ class PortRules {
   }
 
   /**
-   * Returns the verdict without an endpoint.
+   * Returns the verdict for packets without an endpoint.
    * With the policy Local, other nodes may have one, so packets are dropped, not refused.
    */
-  #refusalOf(chain: string | undefined): Way['refusal'] {
+  #refusalOf(chain: string | undefined): Destination['refusal'] {
     if (chain !== undefined) return undefined;
     return this.#chosen.cluster.length > 0 ? 'drop' : 'goto refuse';
   }
 
-  #internal(policy: 'cluster' | 'local'): Way {
+  #internal(policy: 'cluster' | 'local'): Destination {
     const chain = this.#pool(policy);
     return { chain, refusal: this.#refusalOf(chain) };
   }
@@ -132,7 +132,7 @@ class PortRules {
    * Returns the destination for clients outside the cluster. They reach any endpoint through this node, or with the
    * policy Local only one on this node, which then sees their address. Pods and this node always reach all endpoints.
    */
-  #external(): Way {
+  #external(): Destination {
     const cluster = this.#pool('cluster');
     if (this.#service.spec?.externalTrafficPolicy !== 'Local') {
       if (cluster === undefined) return { chain: undefined, refusal: 'goto refuse' };
@@ -143,7 +143,7 @@ class PortRules {
     }
     const local = this.#pool('local');
     if (cluster === undefined && local === undefined) return { chain: undefined, refusal: 'goto refuse' };
-    const { ip } = familyWords[this.#family];
+    const { ip } = familyKeywords[this.#family];
     const inside = (to: string): string[] => [
       ...this.#ownPods().map((cidr) => `${ip} saddr ${cidr} goto ${to}`),
       `fib saddr type local goto ${to}`,
@@ -176,7 +176,7 @@ class PortRules {
     return isThere ? machinePorts(this.#service, this.#port) : new Map<string, number[]>();
   }
 
-  #lead(ips: readonly string[], { chain, refusal }: Way, port = this.#port.port): void {
+  #route(ips: readonly string[], { chain, refusal }: Destination, port = this.#port.port): void {
     for (const ip of ips) {
       const element = `${ip} . ${this.#protocol} . ${port}`;
       if (chain !== undefined) this.#elements.push(['service-ips', element, `goto ${chain}`]);
@@ -187,7 +187,7 @@ class PortRules {
     }
   }
 
-  #leadNodePort(nodePort: number, { chain, refusal }: Way): void {
+  #routeNodePort(nodePort: number, { chain, refusal }: Destination): void {
     const element = `${this.#protocol} . ${nodePort}`;
     if (chain !== undefined) this.#elements.push(['node-ports', element, `goto ${chain}`]);
     if (chain !== undefined && this.#followsFlows) {
@@ -203,7 +203,7 @@ class PortRules {
       .filter((range) => ipFamily(range.split('/')[0] ?? '') === this.#family);
     if (ranges.length === 0 || balancers.length === 0) return;
     const id = `guard/${this.#id}`;
-    const { ip } = familyWords[this.#family];
+    const { ip } = familyKeywords[this.#family];
     this.#chains[id] = [`${ip} saddr != { ${ranges.join(', ')} } drop`];
     for (const address of balancers) {
       this.#elements.push(['guarded-ips', `${address} . ${this.#protocol} . ${this.#port.port}`, `goto ${id}`]);

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { expected } from '../testing/expected-reach.ts';
-import { play, playsNot as skip } from '../testing/play-in-namespaces.ts';
+import { play, namespacesMissing as skip } from '../testing/play-in-namespaces.ts';
 
 void t.test('NetworkPolicies allow', { skip, timeout: 300_000 }, async (t) => {
   const seen = (await play('play-policies.ts')) as Record<string, string>;

@@ -10,11 +10,11 @@ import { addToGroup } from '../../../base/grouped.ts';
 import { IpBlock } from '../../../base/net/ip-block.ts';
 import type { Family } from '../endpoint-places.ts';
 
-/** A nameserver that is no pod. Policies treat it like the pods of CoreDNS, which they usually name. */
+/** A nameserver that is not a pod. Policies treat it like the CoreDNS pods, which they usually select. */
 export interface Nameserver {
   /** where it listens */
   readonly addresses: readonly string[];
-  /** addresses by which a block can name it, such as one in the range of pods */
+  /** addresses by which an ipBlock can match it, such as one in the pod range */
   readonly aliases: readonly string[];
 }
 
@@ -38,14 +38,14 @@ export interface AddressBlock {
   readonly except: readonly string[];
 }
 
-/** The other sides of connections. */
+/** The remote ends of allowed connections. */
 export interface AllowedPeers {
   /** the addresses of pods; absent if the policy names only address blocks */
   readonly pods: readonly string[] | undefined;
   readonly blocks: readonly AddressBlock[];
 }
 
-/** All ports of a protocol, if it has neither a range nor named ports. */
+/** Without `range` and `named`, this allows all ports of the protocol. */
 export interface AllowedPort {
   /** such as `tcp` */
   readonly protocol: string;

@@ -1,5 +1,5 @@
 import type { Family } from '../endpoint-places.ts';
-import { familyWords } from '../nftables/rule-part.ts';
+import { familyKeywords } from '../nftables/rule-part.ts';
 import type { TableFrame } from '../nftables/rule-table.ts';
 
 /**
@@ -7,7 +7,7 @@ import type { TableFrame } from '../nftables/rule-table.ts';
  * A node and its own pods always reach each other, and open connections stay open.
  */
 export function policyFrame(family: Family): TableFrame {
-  const { ip, addressType } = familyWords[family];
+  const { ip, addressType } = familyKeywords[family];
   const directions = [
     ['egress', 'saddr', 0],
     ['ingress', 'daddr', 1],

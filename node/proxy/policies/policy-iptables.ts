@@ -1,4 +1,4 @@
-/** Turns NetworkPolicies into rules of iptables, for machines without nft. */
+/** Turns NetworkPolicies into iptables rules, for machines without nft. */
 import type { NetworkPolicy } from '../../../api/types/networking-v1.ts';
 import { noRules, shortChain, type IptablesFrame, type IptablesRules } from '../iptables/iptables-script.ts';
 import { allowancesOf, type Allowance, type Direction, type PolicyView } from './policy-allowances.ts';
@@ -31,7 +31,7 @@ function matchesOf({ peers, ports }: Allowance, direction: Direction): Match[] {
   });
   return from.flatMap((peer) =>
     to.flatMap(({ ip, match }): Match[] => {
-      // a port's name gives the destination, which for egress is the peer
+      // a named port determines the destination, which for egress is the peer
       const isBoth = direction === 'egress' && ip !== undefined;
       if (isBoth && peer !== undefined && peer.cidr !== ip) return [];
       const sides = [isBoth || peer === undefined ? '' : `${side} ${peer.cidr}`, ip === undefined ? '' : `-d ${ip}`];

@@ -1,4 +1,4 @@
-/** Turns NetworkPolicies into rules of nftables for the nodes of the selected pods. */
+/** Turns NetworkPolicies into nftables rules for the nodes of the selected pods. */
 import { createHash } from 'node:crypto';
 import type { NetworkPolicy } from '../../../api/types/networking-v1.ts';
 import type { Family } from '../endpoint-places.ts';
@@ -12,9 +12,9 @@ import {
   type PolicyView,
   type SelectedPod,
 } from './policy-allowances.ts';
-import { familyWords, type RulePart } from '../nftables/rule-part.ts';
+import { familyKeywords, type RulePart } from '../nftables/rule-part.ts';
 
-/** Names of nftables have at most 255 characters, and one that is too long would fail all policies of the node. */
+/** nftables names have at most 255 characters, and one that is too long would fail all policies of the node. */
 const nameCharsMax = 200;
 const shortened = (name: string): string =>
   name.length <= nameCharsMax
@@ -34,7 +34,7 @@ export function policyParts(policies: readonly NetworkPolicy[], view: PolicyView
 
 /** Returns the rules of a selected pod, which always reaches itself. */
 function podPart({ name: pod, address, policies }: SelectedPod, family: Family): RulePart {
-  const { ip } = familyWords[family];
+  const { ip } = familyKeywords[family];
   const chains: Record<string, string[]> = {};
   const elements: RulePart['elements'][number][] = [];
   for (const direction of ['ingress', 'egress'] as const) {
@@ -76,7 +76,7 @@ class PolicyPart {
   }
 
   #peers({ pods, blocks }: AllowedPeers, direction: Direction, id: string): string[] {
-    const { ip, addressType } = familyWords[this.#family];
+    const { ip, addressType } = familyKeywords[this.#family];
     const side = `${ip} ${direction === 'ingress' ? 'saddr' : 'daddr'}`;
     const ofBlocks = blocks.map(
       ({ cidr, except }) => `${side} ${cidr}${except.length === 0 ? '' : ` ${side} != { ${except.join(', ')} }`}`,
@@ -92,7 +92,7 @@ class PolicyPart {
       return `${protocol} dport ${first === last ? first : `${first}-${last}`}`;
     }
     if (named === undefined) return `meta l4proto ${protocol}`;
-    const { ip, addressType } = familyWords[this.#family];
+    const { ip, addressType } = familyKeywords[this.#family];
     this.#fill(
       id,
       `${addressType} . inet_service`,

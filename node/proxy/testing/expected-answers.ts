@@ -1,6 +1,6 @@
 /**
  * The endpoints that clients of a Service reach.
- * Pods a, b and c are on the node of the proxy, r is on another one, x is no pod.
+ * Pods a, b and c are on the node of the proxy, r is on another one, and x is not a pod.
  */
 const answersOf = (client: string, outside: string): Readonly<Record<string, string | RegExp>> => ({
   'each endpoint answers': 'a,b',

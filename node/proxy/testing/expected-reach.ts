@@ -1,6 +1,6 @@
 /**
  * The clients that reach pod a in namespace x, by policy. On the same node are b in x and c in y; r in x is on another
- * one, x is no pod, and the node itself always reaches its pods.
+ * one, client x is not a pod, and the node itself always reaches its pods.
  */
 export const expected = {
   'without a policy all reach the pod': 'a,b,c,r,x,node',

@@ -1,4 +1,4 @@
-# A node and what is around it, in namespaces of its own. Pods a, b and c are on the node, r is on another one, x is no pod.
+# A node and what is around it, in namespaces of its own. Pods a, b and c are on the node, r is on another one, x is not a pod.
 set -e
 PATH=$PATH:/usr/sbin:/sbin
 mount -t tmpfs tmpfs /run

@@ -1,5 +1,5 @@
 /**
- * Plays one place of `networks.sh`.
+ * Runs the client and server in one network namespace of `networks.sh`.
  * It reads each command as a line of JSON, listens or connects, and answers with `[id, text]`.
  */
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
@@ -16,7 +16,7 @@ export interface PlaceCommand {
   readonly flow?: string;
 }
 
-/** How many own connections, and with which pauses, must succeed before a silent packet counts as dropped. */
+/** An unanswered packet counts as dropped after this many loopback connections, with this pause between them. */
 const ownConnections = 15;
 const pauseMs = 50;
 const plain = (address = ''): string => address.replace('::ffff:', '');
@@ -25,7 +25,9 @@ const flows = new Map<string, UdpSocket>();
 const held = new Map<string, Socket>();
 const familyOf = (host: string): 'udp4' | 'udp6' => (host.includes(':') ? 'udp6' : 'udp4');
 
-/** Calls `act` after some connections to the own server. On a slow machine they take longer, like all others. */
+/**
+ * Calls `act` after some connections to this process' own server. On a slow machine they take longer, like all others.
+ */
 function afterSilence(act: () => void): { cancel(): void } {
   const over = new AbortController();
   const connectOnce = (): Promise<void> =>

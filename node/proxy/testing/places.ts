@@ -42,7 +42,7 @@ class Place {
 }
 
 /**
- * All places of `networks.sh`.
+ * All network namespaces of `networks.sh`.
  * Each has a server on port 8080 for TCP and UDP that answers with its name and the client's address.
  */
 export class Places {

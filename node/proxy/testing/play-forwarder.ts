@@ -1,5 +1,5 @@
 /**
- * Plays a node of `networks.sh` without nft, which forwards connections itself. Prints the clients' results as JSON.
+ * Acts as the node of `networks.sh` without nft, and forwards connections itself. Prints the clients' results as JSON.
  */
 import type { Service } from '../../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';

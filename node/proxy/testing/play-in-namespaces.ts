@@ -9,7 +9,7 @@ const namespaces = ['--net', '--mount', '--pid', '--fork', '--mount-proc', '--ki
 if (process.getuid?.() !== 0) namespaces.push('--user', '--map-root-user');
 
 /** The reason to skip tests in namespaces here, or false. */
-export const playsNot =
+export const namespacesMissing =
   lacking('unshare', 'ip', 'nft') ||
   (spawnSync('unshare', [...namespaces, 'true']).status !== 0 && 'this machine lets this user make no namespaces');
 

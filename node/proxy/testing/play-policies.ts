@@ -1,6 +1,6 @@
 /**
- * Plays the node of `networks.sh` with rules of NetworkPolicies, by nft or `iptables`.
- * Prints as JSON which places reach which.
+ * Acts as the node of `networks.sh`, and enforces NetworkPolicies with nft or `iptables`.
+ * Prints as JSON which clients reach which pods.
  */
 import type { Namespace, Pod } from '../../../api/types/core-v1.ts';
 import type { NetworkPolicy, NetworkPolicySpec } from '../../../api/types/networking-v1.ts';
@@ -37,7 +37,7 @@ const table = new RuleTable({ family: 'IPv4', frame: policyFrame('IPv4'), run: r
 const tables = new IptablesTables(policiesFrame, 'IPv4', silentLog);
 let before: ReadonlyMap<string, RulePart> = new Map();
 
-/** Returns the clients that reach the place, such as `b,node`. */
+/** Returns the clients that reach the pod `to`, such as `b,node`. */
 async function reach(to: keyof typeof addresses, port = 8080): Promise<string> {
   const all: readonly PlaceName[] = ['a', 'b', 'c', 'r', 'x', 'node'];
   const answers = await Promise.all(all.map((from) => places.tcp(from, addresses[to], port)));

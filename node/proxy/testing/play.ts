@@ -1,5 +1,5 @@
 /**
- * Plays the node of `networks.sh` with rules of Services, by nft or `iptables`. Prints the clients' results as JSON.
+ * Acts as the node of `networks.sh`, and routes Services with nft or `iptables`. Prints the clients' results as JSON.
  */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
@@ -213,7 +213,7 @@ async function play(family: Family): Promise<Record<string, string>> {
   return seen;
 }
 
-/** Plays eight UDP clients that keep their ports. */
+/** Runs eight UDP clients that keep their ports. */
 async function playFlows(services: Services, ip: string, seen: Record<string, string>): Promise<void> {
   const flows = ['1', '2', '3', '4', '5', '6', '7', '8'];
   const ask = async (): Promise<string[]> => {

@@ -1,5 +1,5 @@
 /**
- * Plays the machine, the node or the pod of `networks.sh`, as the argument says.
+ * Acts as the machine, the node or the pod of `networks.sh`, as the argument says.
  * The pod's answers go to standard output.
  */
 import { Resolver } from 'node:dns/promises';
@@ -34,7 +34,7 @@ const untilThere = async (name: string): Promise<void> => {
   while (!existsSync(join(runDir, name))) await sleep(20);
 };
 
-/** The first bytes from a server, or the reason for their absence. */
+/** Returns the first bytes from a server, or why none arrived. */
 async function greetingOf({ host, port }: Target): Promise<string> {
   return new Promise((resolve) => {
     const socket = connect({ host, port });
@@ -51,7 +51,7 @@ const greet = (host: string, port: number): void => {
   createServer((client) => client.end(`${client.localAddress}:${client.localPort}`)).listen(port, host);
 };
 
-const places: Readonly<Record<string, () => Promise<void>>> = {
+const roles: Readonly<Record<string, () => Promise<void>>> = {
   machine: async () => {
     for (const host of [outside, outsideV6]) for (const port of [80, 443, 61_441, 65_535]) greet(host, port);
     greet('127.0.0.1', 80);
@@ -60,7 +60,7 @@ const places: Readonly<Record<string, () => Promise<void>>> = {
     await serveOutward({ runDir, config: { network }, apiAddresses: [] as readonly string[] } as Layout);
     await serveResolver({ runDir }, join(runDir, 'resolv.conf'));
     writeFileSync(join(runDir, 'machine-is-there'), '');
-    // as an API server that asks a webhook
+    // act as an API server that calls a webhook
     await untilThere('pod-is-there');
     const webhook = await dialThrough(socketIn(runDir, 'node-1'), { host: pod, port: 8443 }, 'node-1 is not running');
     webhook.on('data', (data: Buffer) => writeFileSync(join(runDir, 'webhook-answered'), data));
@@ -68,7 +68,7 @@ const places: Readonly<Record<string, () => Promise<void>>> = {
   node: async () => {
     await untilThere('machine-is-there');
     await startNodeRouter({ runDir, name: 'node-1', apiPort: 6443 });
-    // in a cluster it has a network around all nodes
+    // in a cluster, this router runs in the network around all nodes
     await startClusterRouter({
       runDir,
       apiAddresses: ['10.95.0.1', 'fd00:10:95::1'],
@@ -94,7 +94,7 @@ const places: Readonly<Record<string, () => Promise<void>>> = {
           greetingOf({ host, port: 80 }),
         ),
       ),
-      // the listeners of the node, asked without a firewall that leads there
+      // connects to a listener of the node directly, without the firewall's redirect
       listener: await greetingOf({ host: '10.95.0.1', port: 61_440 }),
       name: await resolver.resolve4('web.example').catch(messageOf),
       longTexts: texts.length,
@@ -105,4 +105,4 @@ const places: Readonly<Record<string, () => Promise<void>>> = {
   },
 };
 
-await places[process.argv[2] ?? '']?.();
+await roles[process.argv[2] ?? '']?.();

@@ -9,7 +9,7 @@ const given = (add: string[], drop: string[], more = {}): string =>
 const ordinary =
   'CHOWN DAC_OVERRIDE FOWNER FSETID KILL SETGID SETUID SETPCAP NET_BIND_SERVICE NET_RAW SYS_CHROOT MKNOD AUDIT_WRITE SETFCAP';
 
-void t.test('capabilities are the ordinary ones, plus those added, less those dropped', (t) => {
+void t.test('capabilities are the defaults, plus those added, minus those dropped', (t) => {
   t.equal(available.length, 41);
   t.equal(given([], []), ordinary);
   t.equal(given(['NET_ADMIN'], ['all']), 'NET_ADMIN');

@@ -1,4 +1,4 @@
-/** By their numbers in the kernel. */
+/** Indexed by their numbers in the kernel. */
 const names = (
   'CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID KILL SETGID SETUID SETPCAP LINUX_IMMUTABLE NET_BIND_SERVICE ' +
   'NET_BROADCAST NET_ADMIN NET_RAW IPC_LOCK IPC_OWNER SYS_MODULE SYS_RAWIO SYS_CHROOT SYS_PTRACE SYS_PACCT SYS_ADMIN ' +
@@ -31,7 +31,7 @@ export interface CapabilityRequest {
   readonly add: readonly string[];
   readonly drop: readonly string[];
   readonly isPrivileged: boolean;
-  /** those that this runtime can give */
+  /** the capabilities that this runtime can grant */
   readonly available: readonly string[];
 }
 

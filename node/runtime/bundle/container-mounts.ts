@@ -16,7 +16,7 @@ export interface PodFiles {
 export interface MountRights {
   /** terminals belong to the group `tty`, if there is one */
   readonly hasTtyGroup: boolean;
-  /** the container has a cgroup to look into */
+  /** true if the container has a cgroup to mount */
   readonly hasCgroup: boolean;
   /** Only the machine's root can mount its message queues. Others can use an existing mount. */
   readonly queues: 'mounted here' | 'those of the machine' | 'none';
@@ -58,7 +58,7 @@ function system(isPrivileged: boolean, { hasTtyGroup, hasCgroup, queues }: Mount
   ];
 }
 
-/** By the numbers of MountPropagation. */
+/** Indexed by CRI's MountPropagation values. */
 const propagations = ['rprivate', 'rslave', 'rshared'];
 
 const idMapping = ({ hostId, containerId, length }: IdMapping): OciIdMapping => ({

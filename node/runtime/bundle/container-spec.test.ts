@@ -36,7 +36,7 @@ const input = (config: Partial<ContainerConfig> = {}, more: Partial<ContainerSpe
   ...more,
 });
 
-void t.test('the command, its arguments and its environment come from the pod before the image', (t) => {
+void t.test('the pod’s command, arguments and environment override the image’s', (t) => {
   const argsOf = (config: Partial<ContainerConfig>) => containerSpec(input(config)).process.args;
   t.strictSame(argsOf({}), ['/entry', 'serve']);
   t.strictSame(argsOf({ args: ['test'] }), ['/entry', 'test']);

@@ -4,7 +4,7 @@ import { capabilitiesFor } from './capabilities.ts';
 import { containerMounts, hasTtyGroup, rootPropagation } from './container-mounts.ts';
 import type { PodFiles } from './container-mounts.ts';
 import { containerResources } from './container-resources.ts';
-import { isWhole } from '../id-ranges.ts';
+import { isInitialUserNamespace } from '../id-ranges.ts';
 import type { IdRange } from '../id-ranges.ts';
 import { inUserNamespace } from './pod-ids.ts';
 import type { PodIds } from './pod-ids.ts';
@@ -20,11 +20,11 @@ export interface MachineLimits {
   readonly hasAppArmor: boolean;
   /** message queues are mounted at /dev/mqueue */
   readonly hasQueues: boolean;
-  /** the lowest that a process of ours may be given */
+  /** the lowest value that this runtime may set */
   readonly oomScoreAdjMin: number;
   /** Node's name for it, e.g. `x64` */
   readonly architecture: string;
-  /** of users and groups that exist here */
+  /** the user and group ids that exist here */
   readonly uids: readonly IdRange[];
   readonly gids: readonly IdRange[];
 }
@@ -38,9 +38,9 @@ export interface ContainerSpecInput {
   readonly files: PodFiles;
   /** Paths of the pod's namespaces. A namespace without one is the machine's. */
   readonly namespaces: Readonly<Partial<Record<'network' | 'ipc' | 'pid' | 'user', string>>>;
-  /** of a pod with users of its own */
+  /** set if the pod has its own user namespace */
   readonly ids?: PodIds;
-  /** false: containers have the name of the machine */
+  /** false: containers have the machine's hostname */
   readonly ownsHostname: boolean;
   readonly rootPath: string;
   /** undefined: containers have no cgroups here */
@@ -55,7 +55,7 @@ export interface ContainerSpecInput {
 const defaultPath = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /**
- * Returns the pod's command, or else that of the image. With a command of the pod, the image's arguments do not apply.
+ * Returns the pod's command, or else that of the image. If the pod sets a command, the image's arguments do not apply.
  */
 function argumentsOf({ command = [], args = [], image }: ContainerConfig, { Entrypoint, Cmd }: ImageConfig): string[] {
   const all =
@@ -66,7 +66,7 @@ function argumentsOf({ command = [], args = [], image }: ContainerConfig, { Entr
   );
 }
 
-/** Later ones replace earlier ones of the same name. */
+/** Later variables replace earlier ones of the same name. */
 function environmentOf(config: ContainerConfig, image: ImageConfig, hostname: string): string[] {
   const all = [
     defaultPath,
@@ -172,7 +172,7 @@ export function containerSpec(input: ContainerSpecInput): OciSpec {
       hasTtyGroup: hasTtyGroup(machine.gids),
       hasCgroup: input.cgroupsPath !== undefined,
       queues:
-        input.namespaces.ipc !== undefined || isWhole(machine.uids)
+        input.namespaces.ipc !== undefined || isInitialUserNamespace(machine.uids)
           ? 'mounted here'
           : machine.hasQueues
             ? 'those of the machine'

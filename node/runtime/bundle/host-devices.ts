@@ -56,7 +56,7 @@ async function listed(asked: Device): Promise<OciDevice[]> {
   const path = await realpath(asked.hostPath);
   const one = await deviceAt(path, asked.containerPath);
   const found = one === undefined ? await below(path, asked.containerPath) : [one];
-  if (found.length === 0) throw new Error(`${asked.hostPath} is no device, and has none in it`);
+  if (found.length === 0) throw new Error(`${asked.hostPath} is not a device, and has none in it`);
   return found;
 }
 

@@ -2,7 +2,7 @@ import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import t from 'tap';
 import { pathInRoot, textInRoot } from './path-in-root.ts';
 
-void t.test('links of an image cannot leave it', async (t) => {
+void t.test('symlinks in an image cannot escape its root', async (t) => {
   const root = t.testdir({ etc: {}, secret: 'inside' });
   await symlink('/secret', `${root}/etc/absolute`);
   await symlink('../../../../../secret', `${root}/etc/relative`);

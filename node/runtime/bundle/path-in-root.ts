@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 const linksMax = 40;
 
-/** Resolves `path` for a process whose root is `root`, so that no link of an image leads outside. */
+/** Resolves `path` for a process whose root is `root`, so that no symlink in an image escapes the root. */
 export async function pathInRoot(root: string, path: string): Promise<string> {
   const ahead = path.split('/');
   let inside: string[] = [];
@@ -27,7 +27,7 @@ export async function pathInRoot(root: string, path: string): Promise<string> {
   return join(root, ...inside);
 }
 
-/** '' where the image has no such file */
+/** Returns '' if the image has no such file. */
 export async function textInRoot(root: string, path: string): Promise<string> {
   try {
     return await readFile(await pathInRoot(root, path), 'utf8');

@@ -2,7 +2,7 @@ import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { namespaceMode } from '../../cri/types.ts';
 import type { IdMapping, NamespaceOption } from '../../cri/types.ts';
 
-/** The ids of a pod with its own users. The pod's root has the id `first` on this machine. */
+/** The ids of a pod with its own user namespace. The pod's root has the id `first` on this machine. */
 export interface PodIds {
   readonly first: number;
   readonly count: number;

@@ -37,7 +37,7 @@ truncate64 ugetrlimit umask uname unlink unlinkat utime utimensat utimensat_time
 waitpid write writev getxattrat listxattrat removexattrat setxattrat listmount statmount lsm_get_self_attr
 lsm_list_modules lsm_set_self_attr mseal uretprobe`;
 
-/** By the capability that brings them. */
+/** Additional system calls, by the capability that allows them. */
 const allowedWith: Readonly<Record<string, string>> = {
   CAP_DAC_READ_SEARCH: 'open_by_handle_at',
   CAP_SYS_ADMIN:
@@ -75,7 +75,7 @@ const allow = (names: string, more: Partial<OciSeccompRule> = {}): OciSeccompRul
 const algFamily = 38;
 const vsockFamily = 40;
 /**
- * All families of sockets but these two.
+ * All socket families except AF_ALG and AF_VSOCK.
  * They are ranges, because runc joins several conditions on one argument with "or".
  */
 const socketFamilies = [
@@ -84,8 +84,8 @@ const socketFamilies = [
   { op: 'SCMP_CMP_GT', value: vsockFamily },
 ];
 /**
- * personalities of Linux and of 32-bit programs, with and without fixed addresses; the last one asks for the present
- * one
+ * personalities of Linux and of 32-bit programs, with and without fixed addresses; the last value queries the current
+ * personality
  */
 const personalities = [0, 0x8, 0x20000, 0x20008, 0xffffffff];
 /** the flags of clone(2) that make namespaces */

@@ -4,7 +4,7 @@ export interface OciMount {
   readonly type?: string;
   readonly source?: string;
   readonly options?: readonly string[];
-  /** of a bind mount, from the ids of its files to those of this machine */
+  /** for a bind mount: maps the ids of its files to those of this machine */
   readonly uidMappings?: readonly OciIdMapping[];
   readonly gidMappings?: readonly OciIdMapping[];
 }
@@ -26,7 +26,7 @@ export interface OciProcess {
 }
 export interface OciNamespace {
   readonly type: 'pid' | 'mount' | 'ipc' | 'uts' | 'network' | 'user' | 'cgroup';
-  /** the one to join; a new one without it */
+  /** the namespace to join; if absent, a new one is created */
   readonly path?: string;
 }
 export interface OciDevice {

@@ -1,21 +1,22 @@
 /**
- * By the numbers of CRI's enumeration Signal, which are not those of the kernel. 0 is the image's or the runtime's own
- * choice.
+ * Indexed by CRI's Signal enum, whose values differ from the kernel's. 0 means the default of the image or the runtime.
  */
 const names =
   'DEFAULT ABRT ALRM BUS CHLD CLD CONT FPE HUP ILL INT IO IOT KILL PIPE POLL PROF PWR QUIT SEGV STKFLT STOP SYS TERM TRAP ' +
   'TSTP TTIN TTOU URG USR1 USR2 VTALRM WINCH XCPU XFSZ';
 const named = names.split(' ').map((name) => `SIG${name}`);
 
-/** of glibc, which programs count from */
+/** SIGRTMIN in glibc, from which programs count real-time signals */
 const firstRealTime = 34;
 
-/** `SIGTERM`; the kernel's number for one of the real-time signals, which OCI runtimes know by no name */
+/**
+ * Returns a name such as `SIGTERM`, or the kernel's number for a real-time signal, which has no name in OCI runtimes.
+ */
 export function signalOf(number: number): string {
   return named[number] ?? String(firstRealTime + number - named.length);
 }
 
-/** The number of an image's `SIGTERM`, `TERM`, `15` or `SIGRTMIN+3`; 0 for one that CRI has no number for. */
+/** Returns CRI's number for an image's `SIGTERM`, `TERM`, `15` or `SIGRTMIN+3`, or 0 if CRI has none. */
 export function signalNumberOf(text: string): number {
   const realTime = /^(?:SIG)?RTMIN(?:\+(\d+))?$/.exec(text);
   if (realTime !== null) return named.length + Number(realTime[1] ?? 0);

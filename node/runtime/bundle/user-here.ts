@@ -4,7 +4,7 @@ import type { OciUser } from './spec.ts';
 
 export interface UserHere {
   readonly user: OciUser;
-  /** the one that was asked for does not exist here */
+  /** true if the requested user does not exist here */
   readonly isReplaced: boolean;
 }
 
@@ -14,7 +14,7 @@ const countOf = (ranges: readonly IdRange[]): number => ranges.reduce((sum, { co
  * Maps a process' user to one that exists in this user namespace. If root is the only user, it replaces all others,
  * because it also owns the files of images then. Otherwise, an unknown id is an error.
  */
-export function userHere(user: OciUser, uids: readonly IdRange[], gids: readonly IdRange[]): UserHere {
+export function availableUser(user: OciUser, uids: readonly IdRange[], gids: readonly IdRange[]): UserHere {
   const additionalGids = (user.additionalGids ?? []).filter((gid) => hasId(gids, gid));
   const hasUser = hasId(uids, user.uid);
   const hasGroup = hasId(gids, user.gid);

@@ -15,14 +15,14 @@ export function appearingFile(
       resolve(name);
     };
     const onAbort = (): void => end(undefined);
-    const look = (): void => {
+    const check = (): void => {
       const found = names.find((name) => existsSync(join(folder, name)));
       if (found !== undefined) end(found);
     };
-    watcher.on('change', look);
+    watcher.on('change', check);
     watcher.on('error', reject);
     if (signal?.aborted) end(undefined);
     else signal?.addEventListener('abort', onAbort, { once: true });
-    look();
+    check();
   });
 }

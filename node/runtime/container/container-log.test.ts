@@ -32,7 +32,7 @@ void t.test('lines become complete entries, and long or unfinished ones partial 
   t.equal(lines[5]?.length, at.length + ' stdout P '.length + 16 * 1024);
 });
 
-void t.test('a renamed log begins a new file when it is reopened', async (t) => {
+void t.test('reopening a renamed log starts a new file', async (t) => {
   const path = `${t.testdir()}/0.log`;
   const log = new ContainerLog(path, clock);
   await log.write('stdout', Buffer.from('old\n'));

@@ -11,7 +11,8 @@ const entryBytesMax = 16 * 1024;
 const newline = 10;
 
 /**
- * The text of one stream so far, as entries of CRI's log format: `<time> <stream> F|P <text>`. P: the line continues.
+ * Splits the output of one stream into entries in CRI's log format: `<time> <stream> F|P <text>`.
+ * P: the line continues.
  */
 class LogEntries {
   readonly #stream: OutputName;
@@ -51,7 +52,7 @@ class LogEntries {
   }
 }
 
-/** A container's log file. Writes happen one after the other; a caller that awaits them lets a fast container wait. */
+/** A container's log file. Writes are serialized. Awaiting them applies backpressure to the container. */
 export class ContainerLog {
   readonly #path: string;
   readonly #clock: Clock;
@@ -59,7 +60,7 @@ export class ContainerLog {
   #file: FileHandle | undefined;
   #last: Promise<void> = Promise.resolve();
 
-  /** `path`: '' keeps nothing */
+  /** If `path` is '', the output is discarded. */
   constructor(path: string, clock: Clock) {
     this.#path = path;
     this.#clock = clock;
@@ -69,14 +70,14 @@ export class ContainerLog {
     return this.#append(this.#entries[stream].add(chunk, rfc3339Micro(this.#clock.nowMs())));
   }
 
-  /** The file is there from now on, also while the container is silent. */
+  /** Creates the file, so that it exists even if the container writes nothing. */
   open(): Promise<void> {
     return this.#next(async () => {
       if (this.#path !== '') await this.#opened();
     });
   }
 
-  /** Begins a new file where the old one was moved away. */
+  /** Starts a new file at the same path, after the old one was renamed. */
   reopen(): Promise<void> {
     return this.#next(async () => {
       await this.#file?.close();
@@ -108,7 +109,7 @@ export class ContainerLog {
     return this.#file;
   }
 
-  /** Runs a step after the earlier ones. Their failures, which their callers got, do not end the log. */
+  /** Runs a step after the earlier ones. Their failures go to their own callers, and do not stop the log. */
   #next(step: () => Promise<void>): Promise<void> {
     this.#last = this.#last.catch(() => {}).then(step);
     return this.#last;

@@ -4,7 +4,7 @@ import { sleep } from '../../../base/clock.ts';
 export const allPids = async (): Promise<number[]> =>
   (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);
 
-/** Whether the root file system of a process is that of a container. `mounts`: text of its /proc/PID/mountinfo */
+/** True if a process has this container's root file system. `mounts` is the content of its /proc/PID/mountinfo. */
 export function isRootedIn(containerId: string, mounts: string): boolean {
   const root = mounts.split('\n').find((line) => line.split(' ')[4] === '/');
   return root?.includes(containerId) === true;
@@ -13,10 +13,10 @@ export function isRootedIn(containerId: string, mounts: string): boolean {
 const killRoundsMax = 500;
 
 /**
- * Kills what is left of a container whose init process has ended.
- * Where that process had no process namespace of its own, others keep running.
+ * Kills the remaining processes of a container whose init process has exited.
+ * They keep running if the container has no PID namespace of its own.
  */
-export async function killRest(containerId: string): Promise<void> {
+export async function killRemainingProcesses(containerId: string): Promise<void> {
   for (let round = 0; round < killRoundsMax; round++) {
     let killed = 0;
     for (const pid of await allPids()) {
@@ -28,7 +28,7 @@ export async function killRest(containerId: string): Promise<void> {
   }
 }
 
-/** False where the process has ended. */
+/** Returns false if the process has already exited. */
 export function killIfThere(pid: number): boolean {
   try {
     return process.kill(pid, 'SIGKILL');

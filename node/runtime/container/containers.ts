@@ -22,13 +22,13 @@ import { loadRecords, saveRecord } from '../record-file.ts';
 import type { Shortcomings } from '../shortcomings.ts';
 import type { Cgroups } from '../oci/cgroups.ts';
 import { ContainerLog } from './container-log.ts';
-import { killRest } from './container-processes.ts';
+import { killRemainingProcesses } from './container-processes.ts';
 import { removeImageVolumes } from './image-volumes.ts';
 import type { OciCommands } from '../oci/oci-runtime.ts';
 import { unmountRoot } from '../oci/root-file-system.ts';
 import { SupervisedProcess } from './supervised-process.ts';
 import type { Ending, SupervisedOptions } from './supervised-process.ts';
-import { makePassable } from '../passable-folder.ts';
+import { makeTraversable } from '../passable-folder.ts';
 import { heldLimits, limitBundle, writeBundle } from './write-bundle.ts';
 import type { BundleFacts } from './write-bundle.ts';
 
@@ -65,17 +65,17 @@ const notStartedCode = 128;
 const hasLimits = ({ cpu = {}, memory = {} }: OciResources): boolean =>
   Object.keys(cpu).length + Object.keys(memory).length > 0;
 
-/** Others end with their init process by themselves. */
+/** True if the container has its own PID namespace, so that all its processes exit with its init process. */
 const ownsProcesses = ({ linux }: ContainerConfig): boolean =>
   (linux?.securityContext?.namespaceOptions?.pid ?? namespaceMode.container) === namespaceMode.container;
 
-/** An image can have several names: the one that the user gave, if it has that. */
+/** Chooses one of an image's names, and prefers the one that the user gave. */
 function nameFor(asked: string | undefined, { id, names }: StoredImage): string {
   const full = asked && !isDigest(asked) ? nameOf(parseReference(asked)) : '';
   return names.includes(full) ? full : (names[0] ?? id);
 }
 
-/** The containers of a runtime. They keep running without it, and the next one takes them over. */
+/** The containers of a runtime. They keep running without it, and the next runtime adopts them. */
 export class Containers {
   readonly records = new Map<string, ContainerRecord>();
   readonly #options: ContainersOptions;
@@ -86,7 +86,7 @@ export class Containers {
   }
 
   static async open(options: ContainersOptions): Promise<Containers> {
-    await makePassable(options.folder);
+    await makeTraversable(options.folder);
     const containers = new Containers(options);
     const { records, unfinished } = await loadRecords(options.folder);
     for (const id of unfinished) await containers.#clear(id);
@@ -177,7 +177,7 @@ export class Containers {
       });
       this.#follow(record, process);
     } catch (error) {
-      await supervision.log.close().catch(() => {}); // the first error says more
+      await supervision.log.close().catch(() => {}); // the first error is more useful
       const message = messageOf(error);
       const failure = { exitCode: notStartedCode, finishedAtMs: clock.nowMs(), reason: 'StartError', message };
       Object.assign(record, failure, { state: containerState.exited });
@@ -227,24 +227,24 @@ export class Containers {
     await saveRecord(this.folderOf(record.id), record);
   }
 
-  /** Of a container that runs. */
+  /** Returns the process of a running container. Throws if it is not running. */
   processOf(record: ContainerRecord): SupervisedProcess {
     const running = this.#running.get(record.id);
     if (running === undefined) throw new Error(`container "${record.id}" is not running`);
     return running.process;
   }
 
-  /** Of the init process; undefined: the container does not run. */
+  /** Returns the PID of the init process, or undefined if the container is not running. */
   pidOf(id: string): number | undefined {
     return this.#running.get(id)?.process.pid;
   }
 
-  /** After the file was moved away, as when logs are rotated. */
+  /** Reopens the log after its file was renamed, as during rotation. */
   async reopenLog(record: ContainerRecord): Promise<void> {
     await this.processOf(record).reopenLog();
   }
 
-  /** As the container's init process was started. */
+  /** Returns the configuration with which the container's init process was started. */
   async processConfigOf(record: ContainerRecord): Promise<OciProcess> {
     const text = await readFile(join(this.folderOf(record.id), 'config.json'), 'utf8');
     return (JSON.parse(text) as { process: OciProcess }).process;
@@ -254,7 +254,7 @@ export class Containers {
     return join(this.#options.folder, id);
   }
 
-  /** All containers keep running. */
+  /** Detaches from all containers, which keep running. */
   async release(): Promise<void> {
     await Promise.all([...this.#running.values()].map(({ process }) => process.release()));
   }
@@ -268,7 +268,7 @@ export class Containers {
       folder: this.folderOf(record.id),
       log: new ContainerLog(path, clock),
       onLogError: (error) => log.warn({ err: error, path }, 'a part of a container log is lost'),
-      ...(!ownsProcesses(record.config) && { onExit: () => killRest(record.id) }),
+      ...(!ownsProcesses(record.config) && { onExit: () => killRemainingProcesses(record.id) }),
     };
   }
 
@@ -298,7 +298,9 @@ export class Containers {
     onEnd(record);
   }
 
-  /** One that was about to start when the last runtime was killed either runs, or never will. */
+  /**
+   * Adopts a container. If it was about to start when the last runtime was killed, it is either running or never will.
+   */
   async #takeOver(record: ContainerRecord): Promise<void> {
     const sandbox = this.#options.sandboxes.records.get(record.sandboxId);
     if (record.state === containerState.running) {

@@ -8,9 +8,9 @@ export interface DiskUsage {
   readonly files: number;
 }
 
-/** Returns the number in each line of du: a number, a tab and the folder. */
+/** Runs du, and returns its result for each folder. Each output line has a number, a tab and the folder. */
 async function measured(folders: readonly string[], ...options: string[]): Promise<ReadonlyMap<string, number>> {
-  // without folders, du would measure the present one
+  // without folders, du would measure the current directory
   if (folders.length === 0) return new Map();
   // du fails if a file disappears meanwhile, but still prints the sums
   const { stdout } = await run('du', ['-sx', ...options, ...folders]).catch(
@@ -22,7 +22,7 @@ async function measured(folders: readonly string[], ...options: string[]): Promi
 
 /**
  * Measures the files in each folder, without other file systems that are mounted below it.
- * Resolves with a function for the result of a folder. One program for all of them takes less time than one for each.
+ * Resolves with a function for the result of a folder. One run of du for all folders is faster than one for each.
  */
 export async function diskUsages(folders: readonly string[]): Promise<(folder: string) => DiskUsage> {
   const [kilobytes, files] = await Promise.all([measured(folders, '-k'), measured(folders, '--inodes')]);

@@ -14,9 +14,9 @@ import type { TerminalSize } from './terminal.ts';
 export interface ExecRequest {
   readonly commands: OciCommands;
   readonly containerId: string;
-  /** the container's own; for files of this process while it runs */
+  /** the container's folder, which holds this process' files while it runs */
   readonly folder: string;
-  /** as the container's init process was started */
+  /** the configuration of the container's init process */
   readonly process: OciProcess;
   readonly args: readonly string[];
   readonly hasTerminal: boolean;
@@ -69,7 +69,7 @@ export class ExecProcess {
     return new ExecProcess(child, folder, name, hasTerminal);
   }
 
-  /** Resolves when the process can read its input. Earlier keys would go to the wrong terminal. */
+  /** Resolves when the process can read its input. Earlier keystrokes would go to the wrong terminal. */
   async readsInput(): Promise<void> {
     if (this.#hasTerminal) await terminalNameIn(join(this.#folder, `${this.#name}.tty`));
   }

@@ -5,7 +5,7 @@ import type { Mount } from '../../cri/types.ts';
 import { undeclaredIn } from '../../images/undeclared-folders.ts';
 import { pathInRoot } from '../bundle/path-in-root.ts';
 
-/** Returns undefined if the path is missing, or leads through a link. */
+/** Returns undefined if the path is missing, or passes through a symlink. */
 async function entryAt(root: string, path: string): Promise<Stats | undefined> {
   const found = await lstat(join(root, path)).catch(() => undefined);
   return found?.isDirectory() && (await pathInRoot(root, path)) !== join(root, path) ? undefined : found;
@@ -34,7 +34,7 @@ const ofKernel = ['/dev', '/proc', '/sys'];
 
 /**
  * Creates the folders that an image declares as VOLUME, and returns mounts that keep them writable under a read-only
- * root: each folder on itself. They never cover a volume of the pod, because its data would seem lost.
+ * root. Each folder is mounted onto itself. They never cover a volume of the pod, because its data would seem lost.
  */
 export async function declaredVolumes(
   root: string,

@@ -11,12 +11,12 @@ const ownerOf = (containerId: string, index: string): string => `${containerId}-
 
 export interface ImageVolumeOptions {
   readonly containerId: string;
-  /** of the container */
+  /** the container's folder */
   readonly folder: string;
   readonly images: Images;
 }
 
-/** A volume that is an image: all of its files, or one folder of it, read-only. Other mounts stay as they are. */
+/** Prepares a read-only image volume, with the whole image or one of its folders. Other mounts stay as they are. */
 export async function withImageVolume(
   mount: Mount,
   index: number,
@@ -30,7 +30,7 @@ export async function withImageVolume(
   const own = join(folder, folderName, String(index));
   await mkdir(own, { recursive: true });
   await images.use(ownerOf(containerId, String(index)), image.id);
-  // overlayfs wants two layers or more
+  // overlayfs needs two layers or more
   if (image.layers.length > 1) await mountOverlay(own, image.layers);
   const root = image.layers.length > 1 ? own : (image.layers[0] ?? own);
   const hostPath = await pathInRoot(root, imageSubPath);

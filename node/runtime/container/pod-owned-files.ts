@@ -1,5 +1,5 @@
 import type { Mount } from '../../cri/types.ts';
-import { isWhole } from '../id-ranges.ts';
+import { isInitialUserNamespace } from '../id-ranges.ts';
 import type { ExistingIds } from '../pod/pod-users.ts';
 import type { PodIds } from '../bundle/pod-ids.ts';
 import type { OciCommands } from '../oci/oci-runtime.ts';
@@ -13,10 +13,12 @@ export interface PodOwner {
   readonly commands: Pick<OciCommands, 'whyNoMappedMounts'>;
 }
 
-/** Volumes that kubelets make for one pod, by the names of their folders; ours has no such name in the path. */
+/**
+ * Matches the folders of volumes that kubelets create for a single pod. Our kubelet puts no plugin name in their paths.
+ */
 const volumeOfOnePod = /^(?!kubernetes\.io~)|^kubernetes\.io~(empty-dir|configmap|secret|projected|downward-api)\//;
 
-/** Kubelets keep these files for the pod alone: they go with it. */
+/** True for files that kubelets keep only for this pod, and delete with it. */
 function isOfPod({ hostPath }: Mount, podUid: string): boolean {
   const [folder = '', ...names] = (hostPath.split(`/pods/${podUid}/`)[1] ?? '').split('/');
   if (folder === 'volumes') return volumeOfOnePod.test(names.join('/'));
@@ -24,9 +26,8 @@ function isOfPod({ hostPath }: Mount, podUid: string): boolean {
 }
 
 /**
- * Makes files belong to the users of a pod with `hostUsers: false`. Those of the image and of the pod get other owners.
- * Files that stay when the pod is gone keep theirs, so the ids of their mounts are mapped. Throws where this machine
- * cannot do that.
+ * Makes files belong to the users of a pod with `hostUsers: false`. The files of the image and of the pod are chowned.
+ * Files that outlive the pod keep their owners, and get id-mapped mounts. Throws if this machine cannot do that.
  */
 export async function ownedByPod(rootPath: string, mounts: readonly Mount[], owner: PodOwner): Promise<Mount[]> {
   const { podUid, ids, machine, commands } = owner;
@@ -38,7 +39,9 @@ export async function ownedByPod(rootPath: string, mounts: readonly Mount[], own
       owned.push(mount);
       continue;
     }
-    const why = isWhole(machine.uids) ? await commands.whyNoMappedMounts() : 'only root can map the ids of its files';
+    const why = isInitialUserNamespace(machine.uids)
+      ? await commands.whyNoMappedMounts()
+      : 'only root can map the ids of its files';
     if (why !== undefined) {
       throw new Error(`a pod with \`hostUsers: false\` cannot have the volume at ${mount.containerPath}: ${why}`);
     }

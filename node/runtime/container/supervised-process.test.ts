@@ -8,7 +8,7 @@ import { systemClock } from '../../../base/clock.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { containerSpec } from '../bundle/container-spec.ts';
 import { capabilitiesIn } from '../bundle/capabilities.ts';
-import { isWhole, ownIds } from '../id-ranges.ts';
+import { isInitialUserNamespace, ownIds } from '../id-ranges.ts';
 import { busyboxLayer, ociMissing } from '../testing/busybox.ts';
 import { Cgroups } from '../oci/cgroups.ts';
 import { ContainerLog } from './container-log.ts';
@@ -34,7 +34,7 @@ async function container(t: Test, script: string, more: { hasInput?: boolean; ha
   });
   const ids = await ownIds();
   await makeRoot(folder, [await busyboxLayer(join(top, 'layer'))], {
-    inUserNamespace: !isWhole(ids.uids),
+    inUserNamespace: !isInitialUserNamespace(ids.uids),
     onCopy: (reason) => t.fail(reason),
   });
   for (const name of ['hostname', 'hosts', 'resolv.conf']) await writeFile(join(top, name), '');
@@ -107,7 +107,7 @@ void t.test('the exit code and all output of a container are kept', { skip }, as
 });
 
 void t.test(
-  'a container keeps running without a runtime, and the next one finds its output and its end',
+  'a container keeps running without a runtime, and the next one finds its output and its exit code',
   { skip },
   async (t) => {
     const { start, options, text, folder } = await container(
@@ -144,7 +144,7 @@ void t.test('signals end a container, and its exit code shows the signal', { ski
   await commands.kill(id, 'KILL');
   t.match(await ended, { code: 137, isLost: false });
   await commands.kill(id, 'TERM');
-  t.pass('a signal to a container that has ended is no error');
+  t.pass('a signal to a container that has ended is not an error');
 });
 
 void t.test('a missing program is reported by name', { skip }, async (t) => {
@@ -152,7 +152,7 @@ void t.test('a missing program is reported by name', { skip }, async (t) => {
   await t.rejects(start(), { message: /\/none.*no such file/i });
 });
 
-void t.test('a container reads its input until that is ended', { skip }, async (t) => {
+void t.test('a container reads its input until it is closed', { skip }, async (t) => {
   const { start, text, folder } = await container(t, 'cat; echo end', { hasInput: true });
   const running = await start();
   await writeFile(join(folder, 'in'), 'typed\n');

@@ -15,9 +15,9 @@ import type { TerminalSize } from './terminal.ts';
 const { O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
 
 /**
- * The shell waits for the container, so that the exit code is known also while no runtime runs. It ends when a runtime
- * has seen the code: until then it holds the pipes open, and with them the output that nobody has read. A container
- * whose input stays open has a `sleep` that holds the other end.
+ * The shell waits for the container, so that the exit code is recorded even while no runtime runs. It exits once a
+ * runtime has read the code. Until then it holds the pipes open, which preserves unread output. A container whose input
+ * stays open has a `sleep` that holds the other end.
  */
 const supervise = readFileSync(new URL('./supervise.sh', import.meta.url), 'utf8');
 
@@ -32,19 +32,19 @@ export interface Ending {
 }
 
 export interface SupervisedOptions {
-  /** its own, for the pipes, the exit code and the process's number */
+  /** the container's folder, for the pipes, the exit code and the PID */
   readonly folder: string;
   readonly log: ContainerLog;
-  /** told of output that could not be written to the log, and is lost */
+  /** called when output is lost because it could not be written to the log */
   readonly onLogError: (error: unknown) => void;
-  /** called when the init process has ended; what it leaves running holds up the end of its output */
+  /** called when the init process has exited. Processes that it leaves running keep the output open */
   readonly onExit?: () => Promise<void>;
 }
 
 export interface StartOptions extends SupervisedOptions {
-  /** runs in the foreground, and writes the process's number to `pid` in the folder once the container runs */
+  /** runs in the foreground, and writes the PID to `pid` in the folder once the container runs */
   readonly command: readonly string[];
-  /** the user that may open the output again, as programs do by /dev/stdout; absent: root */
+  /** the user that may reopen the output, as programs do through /dev/stdout; default: root */
   readonly owner?: number;
   readonly hasTerminal: boolean;
   readonly hasInput: boolean;
@@ -55,7 +55,7 @@ export type OutputListener = (stream: OutputName, chunk: Buffer) => Promise<void
 const killedCode = 137;
 const pollMs = 200;
 
-/** A container's process that outlives this one: `start` begins it, `resume` takes it over again. */
+/** A container's process that outlives this one. `start` launches it, and `resume` adopts it after a restart. */
 export class SupervisedProcess {
   readonly pid: number;
   /** Resolves when the container has ended and all its output is in the log; never after `release`. */
@@ -73,7 +73,7 @@ export class SupervisedProcess {
     this.ended = this.#follow();
   }
 
-  /** Throws what the OCI runtime says where the container does not start. */
+  /** Throws the OCI runtime's error if the container does not start. */
   static async start(options: StartOptions): Promise<SupervisedProcess> {
     const { folder, owner, hasInput, hasTerminal } = options;
     const pipes = ['stdout', 'stderr', 'seen', ...(hasInput || hasTerminal ? ['in'] : [])];
@@ -89,12 +89,12 @@ export class SupervisedProcess {
     return new SupervisedProcess(await numberIn(join(folder, 'pid')), options);
   }
 
-  /** Of a process that an earlier runtime started. */
+  /** Adopts a process that an earlier runtime started. */
   static async resume(options: SupervisedOptions): Promise<SupervisedProcess> {
     return new SupervisedProcess(await numberIn(join(options.folder, 'pid')), options);
   }
 
-  /** Closes the container's input for good: its program reads the end once other writers have left, too. */
+  /** Closes the container's input permanently. Its program reads EOF once all other writers have closed it, too. */
   async endInput(): Promise<void> {
     const holder = await numberIn(join(this.#options.folder, 'holder'));
     if (holder > 0) signalIfThere(holder);
@@ -124,12 +124,12 @@ export class SupervisedProcess {
     const known = linkedAbort([signal]).controller;
     const exited = appearingFile(folder, ['exit'], known.signal);
     if (onExit !== undefined) {
-      // runc reports the end only when all processes have closed the output
+      // runc reports the exit only when all processes have closed the output
       await Promise.race([exited, allRead, this.#firstEnded()]);
       if (!signal.aborted) await onExit();
     }
     await Promise.race([exited, allRead]);
-    known.abort(); // of a lost container there is no such file
+    known.abort(); // a lost container has no exit file
     if (signal.aborted) return new Promise(() => {});
     if (existsSync(join(folder, 'exit'))) markSeen(folder);
     await allRead;
@@ -147,7 +147,7 @@ export class SupervisedProcess {
     const { folder, log, onLogError } = this.#options;
     const path = join(folder, stream);
     const pipe = new Socket({ fd: openSync(path, O_RDONLY | O_NONBLOCK), readable: true, writable: false });
-    // after a power failure there is no writer, but the kernel reports the end of a pipe only to readers that have had
+    // after a power failure there is no writer, but the kernel reports EOF on a pipe only to readers that have had
     // one
     closeSync(openSync(path, O_WRONLY | O_NONBLOCK));
     this.#pipes.push(pipe);
@@ -162,14 +162,14 @@ export class SupervisedProcess {
   }
 }
 
-/** How the container in this folder ended, as far as it is written. */
+/** Reads how the container in this folder exited. Without an exit file, it counts as lost. */
 export async function endingIn(folder: string): Promise<Ending> {
   const path = join(folder, 'exit');
   if (existsSync(path)) return { code: await numberIn(path), atMs: (await stat(path)).mtimeMs, isLost: false };
   return { code: killedCode, atMs: (await stat(folder)).mtimeMs, isLost: true };
 }
 
-/** Lets the supervisor end. One that is already gone does not hold this up. */
+/** Lets the supervisor exit. Does not block if it is already gone. */
 function markSeen(folder: string): void {
   const pipe = openSync(join(folder, 'seen'), O_RDWR);
   writeSync(pipe, '\n');

@@ -14,8 +14,8 @@ export interface TerminalSize {
 }
 
 /**
- * The command with a terminal of its own, by script(1), which passes all keys on to that of the container.
- * The terminal's name is in `nameFile` once it does.
+ * Wraps the command in script(1), which gives it a terminal that forwards all keystrokes to the container's terminal.
+ * The terminal's name appears in `nameFile` once it is ready.
  */
 export function withTerminal(command: readonly string[], nameFile: string): string[] {
   if (!isInstalled('script')) {
@@ -29,7 +29,7 @@ export function withTerminal(command: readonly string[], nameFile: string): stri
 
 const nameAttempts = 250;
 
-/** A client may say the size before the terminal is there. */
+/** Waits for the terminal's name, because a client may send its size before the terminal exists. */
 export async function terminalNameIn(file: string): Promise<string | undefined> {
   for (let attempt = 0; attempt < nameAttempts; attempt++) {
     const text = await readFile(file, 'utf8').catch(() => '');
@@ -39,7 +39,7 @@ export async function terminalNameIn(file: string): Promise<string | undefined> 
   return undefined;
 }
 
-/** The OCI runtime hands the size on to the container's terminal. One that has ended keeps its size. */
+/** The OCI runtime forwards the size to the container's terminal. Does nothing if the terminal is closed. */
 export async function setTerminalSize(nameFile: string, { width, height }: TerminalSize): Promise<void> {
   const terminal = await terminalNameIn(nameFile);
   if (terminal === undefined) return;

@@ -9,8 +9,8 @@ import { containerDevices } from '../bundle/host-devices.ts';
 import { textInRoot } from '../bundle/path-in-root.ts';
 import { processUser } from '../bundle/process-user.ts';
 import type { OciResources, OciSeccomp, OciSpec, OciUser } from '../bundle/spec.ts';
-import { userHere } from '../bundle/user-here.ts';
-import { isWhole } from '../id-ranges.ts';
+import { availableUser } from '../bundle/user-here.ts';
+import { isInitialUserNamespace } from '../id-ranges.ts';
 import { machineFiles } from '../../images/hello/machine-files.ts';
 import type { StoredImage } from '../../images/image-store.ts';
 import type { Images } from '../images.ts';
@@ -44,7 +44,7 @@ export interface WriteBundleInput extends Pick<
 const withoutUsers =
   'root is the only user here and runs all containers: install uidmap, and give this user ids in /etc/subuid and /etc/subgid';
 
-/** Root that stands for another user has no more rights than that one. */
+/** Drops all capabilities, so that root has no more rights than the user that it replaces. */
 const withoutRights = (config: ContainerConfig): ContainerConfig => ({
   ...config,
   linux: {
@@ -66,7 +66,7 @@ async function localSeccomp(profile: SecurityProfile | undefined): Promise<OciSe
   }
 }
 
-/** The limits that this machine can keep. Others are reported. */
+/** Returns the limits that this machine can enforce, and reports the others. */
 export function heldLimits(asked: OciResources, cgroups: Cgroups, shortcomings: Shortcomings): OciResources {
   const { held, missing } = cgroups.heldLimits(asked);
   for (const name of missing) {
@@ -84,7 +84,7 @@ function checkSupported({ cdiDevices = [], linux }: ContainerConfig): void {
   if (runAsGroup && !runAsUser && !runAsUsername) throw new Error('runAsGroup is specified without runAsUser');
 }
 
-/** Facts from making a container's configuration. */
+/** The user and the mounts that were resolved for a container's configuration. */
 export interface BundleFacts {
   readonly user: OciUser;
   readonly mounts: readonly Mount[];
@@ -97,7 +97,7 @@ export async function writeBundle(input: WriteBundleInput): Promise<BundleFacts>
   const security = rest.config.linux?.securityContext ?? {};
   const { uids, gids } = rest.machine;
   await makeRoot(folder, image.layers, {
-    inUserNamespace: !isWhole(uids),
+    inUserNamespace: !isInitialUserNamespace(uids),
     changesOwners: rest.ids !== undefined,
     onCopy(reason) {
       shortcomings.add('overlayfs', `overlayfs refuses, so containers get a copy of their image: ${reason}`);
@@ -124,7 +124,11 @@ export async function writeBundle(input: WriteBundleInput): Promise<BundleFacts>
   const owned = ids === undefined ? found : await ownedByPod(rootPath, found, { podUid, ids, machine, commands });
   const guarded = await guardMounts(owned, rules, folder);
   const mounts = [...sources.slice(0, ofImage.length), ...(security.readonlyRootfs ? declared : []), ...guarded];
-  const { user, isReplaced } = userHere(processUser(security, image.config.User ?? '', { passwd, group }), uids, gids);
+  const { user, isReplaced } = availableUser(
+    processUser(security, image.config.User ?? '', { passwd, group }),
+    uids,
+    gids,
+  );
   if (isReplaced) shortcomings.add('users', withoutUsers);
   const config: ContainerConfig = isReplaced ? withoutRights({ ...rest.config, mounts }) : { ...rest.config, mounts };
   const spec = containerSpec({

@@ -29,7 +29,7 @@ void t.test('checkShown refuses hidden paths, also through links and before they
 });
 
 let containers = 0;
-/** Returns a line for each mount; that of a cover names its entries. */
+/** Returns a line for each mount. A cover's line lists its entries. */
 async function guarded(mount: object, given = rules): Promise<string[]> {
   const folder = join(top, `container-${containers++}`);
   const mounts = await guardMounts([{ hostPath: home, containerPath: '/mnt', ...mount }], given, folder);
@@ -40,7 +40,7 @@ async function guarded(mount: object, given = rules): Promise<string[]> {
   return lines.toSorted();
 }
 
-void t.test('guardMounts shows of a read-only home only the entries that are not hidden', async (t) => {
+void t.test('guardMounts shows only the entries of a read-only home that are not hidden', async (t) => {
   t.strictSame(await guarded({ readonly: true }), [
     '/mnt cover .kube dotfiles keys notes src',
     '/mnt/.kube/cache ro',
@@ -63,11 +63,11 @@ void t.test('guardMounts covers the dot entries of a writable home one by one', 
   ]);
 });
 
-void t.test('guardMounts shows of a hidden home only the listed paths', async (t) => {
+void t.test('guardMounts shows only the listed paths of a hidden home', async (t) => {
   const hidden = await PathRules.of({ homes: [home], hidden: [home], shown: [join(home, 'notes')] });
   t.strictSame(await guarded({ hostPath: top }, hidden), ['/mnt rw', '/mnt/ann cover notes', '/mnt/ann/notes rw']);
 });
 
-void t.test('guardMounts adds nothing to mounts that spread to the node', async (t) => {
+void t.test('guardMounts adds nothing to mounts that propagate to the node', async (t) => {
   t.strictSame(await guarded({ propagation: 2 }), ['/mnt rw']);
 });

@@ -1,5 +1,5 @@
 /**
- * Keeps a container's mounts to what pods may read and write.
+ * Restricts a container's mounts to the paths that pods may read and write.
  * A mount of /home/ann, with ~/.kube/cache among the shown paths, becomes:
  *
  *     /mnt                  a cover: a read-only folder of the container, with only a place for each mount below it
@@ -28,14 +28,14 @@ async function isReadOnly(path: string): Promise<boolean> {
   return innermost?.options.split(',').includes('ro') === true;
 }
 
-async function makePlace(path: string, like: Stats): Promise<void> {
+async function makeMountPoint(path: string, like: Stats): Promise<void> {
   await mkdir(like.isDirectory() ? path : dirname(path), { recursive: true });
   if (!like.isDirectory()) await writeFile(path, '');
 }
 
 /**
  * A cover also hides dot entries that appear later, so a home gets one.
- * But pods could not add files to a writable home then.
+ * A writable home gets none, because pods could then not add files to it.
  */
 async function homesToCover({ hostPath, readonly }: Mount, rules: PathRules): Promise<string[]> {
   const homes = rules.paths.homes.filter((home) => isAtOrBelow(home, hostPath) && !rules.hides(home));
@@ -44,7 +44,7 @@ async function homesToCover({ hostPath, readonly }: Mount, rules: PathRules): Pr
 }
 
 /** Returns the paths in the mount at which a cover may begin or end, outer ones first. */
-async function placesIn({ hostPath }: Mount, { paths }: PathRules): Promise<string[]> {
+async function coverBoundariesIn({ hostPath }: Mount, { paths }: PathRules): Promise<string[]> {
   const homes = paths.homes.filter((home) => isAtOrBelow(home, hostPath));
   const entries = await Promise.all(
     homes.map(async (home) => (await entriesOf(home)).map(({ name }) => join(home, name))),
@@ -57,17 +57,18 @@ async function placesIn({ hostPath }: Mount, { paths }: PathRules): Promise<stri
 async function withCovers(mount: Mount, rules: PathRules, folder: string): Promise<Mount[]> {
   const homes = await homesToCover(mount, rules);
   const made: { readonly path: string; readonly source: string }[] = [{ path: mount.hostPath, source: mount.hostPath }];
-  for (const path of await placesIn(mount, rules)) {
+  for (const path of await coverBoundariesIn(mount, rules)) {
     const outer = made.findLast((each) => isBelow(path, each.path));
-    const place = outer && outer.source !== outer.path ? join(outer.source, relative(outer.path, path)) : undefined;
-    const needsCover = homes.includes(path) || (rules.hides(path) && place === undefined);
-    if (!needsCover && (place === undefined || rules.hides(path))) continue;
+    const mountPoint =
+      outer && outer.source !== outer.path ? join(outer.source, relative(outer.path, path)) : undefined;
+    const needsCover = homes.includes(path) || (rules.hides(path) && mountPoint === undefined);
+    if (!needsCover && (mountPoint === undefined || rules.hides(path))) continue;
     const [link, found] = await Promise.all([readlink(path).catch(() => undefined), stat(path).catch(() => undefined)]);
-    if (link !== undefined && place !== undefined) await symlink(link, place);
+    if (link !== undefined && mountPoint !== undefined) await symlink(link, mountPoint);
     if (link !== undefined || found === undefined) continue;
-    if (place !== undefined) await makePlace(place, found);
+    if (mountPoint !== undefined) await makeMountPoint(mountPoint, found);
     const source = needsCover ? join(folder, String(made.length)) : path;
-    if (needsCover) await makePlace(source, found).then(() => chmod(source, found.mode & 0o777));
+    if (needsCover) await makeMountPoint(source, found).then(() => chmod(source, found.mode & 0o777));
     made.push({ path, source });
   }
   const sources = new Map(made.map(({ path, source }) => [path, source]));
@@ -84,12 +85,13 @@ async function withCovers(mount: Mount, rules: PathRules, folder: string): Promi
 const bidirectional = 2;
 
 /**
- * Returns the mounts that the container gets for those that it asks for, whose sources have no links. `folder` is the
- * container's own.
+ * Returns the actual mounts for the requested ones, whose sources must not contain symlinks. `folder` is the
+ * container's folder.
  */
 export async function guardMounts(mounts: readonly Mount[], rules: PathRules, folder: string): Promise<Mount[]> {
   const guarded = mounts.map(async (mount, i): Promise<Mount[]> => {
-    // covers would spread to the node and hide the kubelet's keys from it. Only privileged containers have such mounts
+    // covers would propagate to the node and hide the kubelet's keys from it.
+    // Only privileged containers have such mounts
     if (mount.propagation === bidirectional)
       return [{ ...mount, readonly: mount.readonly === true || (await isReadOnly(mount.hostPath)) }];
     const inner = mounts.map(({ containerPath }) => resolve('/', containerPath));

@@ -42,7 +42,7 @@ export class PathRules {
     const real = async (paths: readonly string[]) => [...new Set(await Promise.all(paths.map(realPath)))];
     const [homes, hidden, shown] = await Promise.all([real(given.homes), real(given.hidden), real(given.shown)]);
     const targets = await Promise.all([
-      ...homes.map((home) => targetsOfLinks(home, '.')), // such as ~/.aws, which points to a folder of Windows
+      ...homes.map((home) => targetsOfLinks(home, '.')), // such as ~/.aws, which points to a Windows folder
       ...(given.linksToHidden ?? []).map((folder) => targetsOfLinks(folder, '')),
     ]);
     return new PathRules({ homes, hidden: [...hidden, ...targets.flat()], shown });
@@ -61,7 +61,7 @@ export class PathRules {
     return isDotEntry || hidden.includes(path) || this.hides(dirname(path));
   }
 
-  /** Throws if pods may not see the path, or the place that it points to. */
+  /** Throws if pods may not see the path, or its target. */
   async checkShown(path: string): Promise<void> {
     if (!this.hides(await realPath(path))) return;
     throw new Error(

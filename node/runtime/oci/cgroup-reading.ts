@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * The place of a number in a file: the whole file, after a word at the start of a line, or in the group of a pattern.
- * `factor` converts its unit.
+ * Locates a number in a file: the whole content, the value after a key at the start of a line, or a pattern's capture
+ * group. `factor` converts its unit.
  */
 interface Place {
   readonly file: string;
@@ -41,7 +41,7 @@ const sources = {
   memoryBytes: { v1: of('memory', 'memory.usage_in_bytes'), v2: at('memory.current') },
   memoryPeakBytes: { v1: of('memory', 'memory.max_usage_in_bytes'), v2: at('memory.peak') },
   memoryLimitBytes: { v1: of('memory', 'memory.limit_in_bytes'), v2: at('memory.max') },
-  /** pages of files that the kernel can drop at once */
+  /** inactive file pages, which the kernel can reclaim at once */
   droppableBytes: {
     v1: of('memory', 'memory.stat', 'total_inactive_file'),
     v2: at('memory.stat', 'inactive_file'),
@@ -67,7 +67,7 @@ export type Quantity = keyof typeof sources;
 export const quantities = Object.keys(sources) as Quantity[];
 export type Reading<Q extends Quantity = Quantity> = Readonly<Record<Q, number>>;
 
-/** larger ones of version 1 stand for "no limit" */
+/** in version 1, larger values mean "no limit" */
 const limitMax = 2 ** 62;
 
 /** Numbers of several devices are added up. */
@@ -78,7 +78,7 @@ export function numberAt({ word, factor = 1 }: Place, text: string): number {
   return Number.isFinite(number) && number < limitMax ? number : 0;
 }
 
-/** These files are the kernel's memory, and reading them takes microseconds. */
+/** Reads synchronously, because these files are in the kernel's memory and a read takes microseconds. */
 function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8');
@@ -87,7 +87,9 @@ function textOf(path: string): string {
   }
 }
 
-/** `folderOf`: of a controller in version 1; undefined where version 2 has it. Unreadable values are 0. */
+/**
+ * `folderOf` returns a controller's folder in version 1, or undefined if it is in version 2. Unreadable values are 0.
+ */
 export function readCgroup<Q extends Quantity>(
   quantities: readonly Q[],
   folderOf: (controller: string) => string | undefined,

@@ -5,7 +5,7 @@ import {
   type CgroupMounts,
   type CgroupPlace,
   cgroupMountsIn,
-  cgroupPlace,
+  findCgroupParent,
   ownCgroupIn,
 } from '../../../base/system/cgroup-mounts.ts';
 import { type Quantity, type Reading, readCgroup } from './cgroup-reading.ts';
@@ -16,12 +16,15 @@ const textOf = (...path: string[]): Promise<string> => readFile(join(...path), '
 const limited = ['cpu', 'cpuset', 'memory'] as const;
 
 /**
- * In version 2 a container is one level deeper, so that its parent still tells how it ended after the OCI runtime has
- * removed it.
+ * In version 2 a container is one level deeper, so that the parent cgroup still shows how it ended after the OCI
+ * runtime has removed its cgroup.
  */
 const leaf = '/run';
 
-/** The cgroups of containers, by paths below the place that this runtime may use. The OCI runtime makes them. */
+/**
+ * The cgroups of containers, by their paths below the base cgroup that this runtime may use.
+ * The OCI runtime makes them.
+ */
 export class Cgroups {
   readonly #mounts: CgroupMounts;
   readonly #place: CgroupPlace;
@@ -34,7 +37,7 @@ export class Cgroups {
   static async ofMachine(): Promise<Cgroups> {
     const mounts = cgroupMountsIn(await readFile('/proc/self/mountinfo', 'utf8'));
     const ownPath = ownCgroupIn(await textOf('/proc/self/cgroup'));
-    return new Cgroups(mounts, await cgroupPlace(mounts, ownPath));
+    return new Cgroups(mounts, await findCgroupParent(mounts, ownPath));
   }
 
   /** False if this process cannot make cgroups. Then there are no limits, and usage is read from processes. */
@@ -46,20 +49,20 @@ export class Cgroups {
     return this.#mounts.controllers.size === 0;
   }
 
-  /** For the configuration of a container whose cgroup is `path`. */
+  /** Returns `cgroupsPath` for the OCI configuration of a container whose cgroup is `path`. */
   ociPath(path: string): string | undefined {
     const { base } = this.#place;
     return base === undefined ? undefined : `${base}${path}${this.isUnified ? leaf : ''}`;
   }
 
-  /** The limits that hold here, and the names of the others. */
+  /** Returns the limits that this machine can enforce, and the names of the others. */
   heldLimits(resources: OciResources): { readonly held: OciResources; readonly missing: readonly string[] } {
     const has = (controller: string): boolean => this.#place.controllers.has(controller);
     const missing = limited.filter((name) => !has(name));
     const { cpu = {}, memory = {}, unified = {}, ...more } = resources;
     const { cpus, mems, ...shares } = cpu;
     const sets = { ...(cpus && { cpus }), ...(mems && { mems }) };
-    // every container has a weight beside the others, which is no limit
+    // every container has CPU shares, which are a relative weight and not a limit
     const asked = { cpu: shares.quota ? { quota: shares.quota } : {}, cpuset: sets, memory };
     const heldUnified = Object.fromEntries(Object.entries(unified).filter(([name]) => has(name.split('.')[0] ?? '')));
     return {

@@ -1,6 +1,6 @@
 import type { OciSpec } from '../bundle/spec.ts';
 
-/** Runs one program without rights in `root`, which needs the folders `proc` and `dev`. */
+/** Runs one program without capabilities in `root`, which needs the folders `proc` and `dev`. */
 export const emptyContainer = (root: string, program: string, cgroupsPath: string | undefined): OciSpec => ({
   ociVersion: '1.0.2',
   process: {
@@ -13,7 +13,7 @@ export const emptyContainer = (root: string, program: string, cgroupsPath: strin
     noNewPrivileges: true,
   },
   root: { path: root, readonly: true },
-  // the OCI runtime itself needs it, to close what it has open
+  // the OCI runtime itself needs it, to close its open file descriptors
   mounts: [{ destination: '/proc', type: 'proc', source: 'proc', options: ['nosuid', 'noexec', 'nodev'] }],
   linux: {
     namespaces: [{ type: 'pid' }, { type: 'mount' }, { type: 'ipc' }, { type: 'network' }],

@@ -18,7 +18,7 @@ const run = promisify(execFile);
 const candidatesFor = (cgroups: Cgroups): string[] =>
   cgroups.areThere && !cgroups.isUnified ? ['runc', 'crun'].flatMap(programPaths) : ociRuntimePaths();
 
-/** Runs a container and removes it. Throws what the OCI runtime says against it. */
+/** Runs a container and removes it. Throws the OCI runtime's error if that fails. */
 async function tryOut(runtime: OciRuntime, cgroups: Cgroups): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-try-'));
   const id = `kuorum-try-${newId().slice(0, 12)}`;
@@ -26,20 +26,20 @@ async function tryOut(runtime: OciRuntime, cgroups: Cgroups): Promise<void> {
   try {
     const root = join(folder, 'rootfs');
     for (const name of ['proc', 'dev']) await mkdir(join(root, name), { recursive: true });
-    // without a program for this processor, the trial stops before the container's start
+    // without a program for this architecture, the trial stops before the container's start
     const canStart = hasReaperProgram(process.arch);
     await writeFile(join(root, 'program'), canStart ? reaperProgram(process.arch) : '', { mode: 0o755 });
     const config = emptyContainer(root, '/program', cgroups.ociPath(`/${id}`));
     await writeFile(join(folder, 'config.json'), JSON.stringify(config));
     await (canStart ? commands.startDetached(id, folder) : commands.create(id, folder));
   } finally {
-    await commands.remove(id).catch(() => {}); // the first error says more
+    await commands.remove(id).catch(() => {}); // the first error is more useful
     await cgroups.removeEmpty(`/${id}`);
     await rm(folder, { recursive: true, force: true });
   }
 }
 
-/** The machine's OCI runtime, found by trying. Throws where none works here, with the reasons. */
+/** Tries the machine's OCI runtimes, and returns the first that works. If none does, throws with the reasons. */
 export async function findOciRuntime(): Promise<OciRuntime> {
   const cgroups = await Cgroups.ofMachine();
   const refused: string[] = [];

@@ -12,7 +12,7 @@ export interface OciRuntime {
   readonly version: string;
 }
 
-/** The last error that the runtime wrote to its log, without what is the same in each. */
+/** The last error that the runtime wrote to its log, without the common prefix. */
 export async function loggedError(path: string): Promise<string | undefined> {
   const text = await readFile(path, 'utf8').catch(() => '');
   const messages = text.split('\n').flatMap((line) => {
@@ -20,7 +20,7 @@ export async function loggedError(path: string): Promise<string | undefined> {
       const { level, msg } = JSON.parse(line) as { level?: string; msg?: string };
       return level === 'error' && msg !== undefined ? [msg] : [];
     } catch {
-      return []; // the last line may be cut
+      return []; // the last line may be truncated
     }
   });
   return messages.at(-1)?.replace(/^runc \w+ failed: /, '');
@@ -42,13 +42,13 @@ const mapsMounts = (path: string): Promise<boolean> =>
     () => false,
   );
 
-/** Commands about containers whose state lies in one folder. */
+/** Runs the OCI runtime's commands for containers that share one state folder. */
 export class OciCommands {
   readonly runtime: OciRuntime;
   readonly #options: readonly string[];
   #mapsMounts: Promise<boolean> | undefined;
 
-  /** `hasCgroups`: false for a process that may not make any */
+  /** `hasCgroups` is false if this process may not create cgroups. */
   constructor(runtime: OciRuntime, stateFolder: string, hasCgroups = true) {
     this.runtime = runtime;
     const cgroups =
@@ -60,55 +60,56 @@ export class OciCommands {
     this.#options = ['--root', stateFolder, ...cgroups];
   }
 
-  /** A whole command line. `log`: options that say where errors go */
+  /** Returns a complete command line. `log` has the logging options. */
   line(log: readonly string[], ...args: string[]): string[] {
     return [this.runtime.path, ...this.#options, ...log, ...args];
   }
 
   /**
-   * In the foreground, for a supervisor. The container's cgroups stay until `remove`, where the runtime can do that.
+   * Returns the command that runs a container in the foreground, for a supervisor.
+   * The container's cgroups stay until `remove`, if the runtime supports that.
    */
   foreground(folder: string, id: string): string[] {
     const keep = this.runtime.name === 'runc' ? ['--keep'] : [];
     return this.line(logIn(folder), 'run', '--no-new-keyring', ...keep, '--pid-file', 'pid', '--bundle', folder, id);
   }
 
-  /** Without input and output. The number of its process is then in `pid` of the bundle. */
+  /** Starts a container without input and output. Its PID is then in the bundle's `pid` file. */
   startDetached(id: string, bundle: string): Promise<void> {
     return this.#detached(id, bundle, 'run', '--detach');
   }
 
-  /** All but its program. */
+  /** Creates a container without starting its program. */
   create(id: string, bundle: string): Promise<void> {
     return this.#detached(id, bundle, 'create');
   }
 
   async #detached(id: string, bundle: string, ...command: string[]): Promise<void> {
     const options = ['--no-new-keyring', '--pid-file', join(bundle, 'pid'), '--bundle', bundle];
-    const words = this.line(logIn(bundle), ...command, ...options, id);
-    await runProgram(words, { isSilent: true }).catch(async (error: unknown) => {
+    const argv = this.line(logIn(bundle), ...command, ...options, id);
+    await runProgram(argv, { isSilent: true }).catch(async (error: unknown) => {
       const problem = await loggedError(join(bundle, 'runtime.log'));
       throw problem === undefined ? error : new Error(problem, { cause: error });
     });
   }
 
-  /** Resolves also where the process or the container is already gone. */
+  /** Also resolves if the process or the container is already gone. */
   async kill(id: string, signal: string): Promise<void> {
     await this.#run('kill', id, signal);
   }
 
-  /** Ends what still runs, and removes the container's state and cgroups. */
+  /** Kills the remaining processes, and removes the container's state and cgroups. */
   async remove(id: string): Promise<void> {
     await this.#run('delete', '--force', id);
   }
 
-  /** `file`: for the new limits */
+  /** Updates a container's limits. It passes them to the runtime in `file`. */
   async update(id: string, resources: OciResources, file: string): Promise<void> {
     await writeFile(file, JSON.stringify(resources));
     await runProgram(this.line([], 'update', '--resources', file, id));
   }
 
-  /** Why a bind mount cannot have the users of a pod; undefined: it can. */
+  /** Returns why id-mapped bind mounts are unavailable, or undefined if they work. */
   async whyNoMappedMounts(): Promise<string | undefined> {
     const { name, path, version } = this.runtime;
     this.#mapsMounts ??= mapsMounts(path);

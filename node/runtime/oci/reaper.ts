@@ -57,12 +57,12 @@ export function reaperProgram(architecture: string): Buffer {
   head.writeUInt16LE(2, 16); // executable
   head.writeUInt16LE(program.machine, 18);
   head.writeUInt32LE(1, 20);
-  head.writeBigUInt64LE(address + BigInt(headBytes), 24); // where it starts
+  head.writeBigUInt64LE(address + BigInt(headBytes), 24); // entry point
   head.writeBigUInt64LE(64n, 32); // program headers
   head.writeUInt16LE(64, 52);
   head.writeUInt16LE(56, 54);
   head.writeUInt16LE(1, 56);
-  head.writeUInt32LE(1, 64); // one segment: to load
+  head.writeUInt32LE(1, 64); // one loadable segment
   head.writeUInt32LE(5, 68); // read and execute
   head.writeBigUInt64LE(address, 80);
   head.writeBigUInt64LE(address, 88);

@@ -45,7 +45,7 @@ async function mountByLinks(target: string, layers: readonly string[], more: rea
   }
 }
 
-/** Lays folders over each other, lowest first. All paths are absolute. */
+/** Mounts an overlay of these folders, lowest first. All paths are absolute. */
 export async function mountOverlay(
   target: string,
   layers: readonly string[],
@@ -92,15 +92,16 @@ export interface RootOptions {
 }
 
 /**
- * Lays the image's layers (lowest first) over each other at `rootfs` in `folder`, with what the container writes in
- * `upper`. Where overlayfs refuses, the container gets a copy.
+ * Mounts an overlay of the image's layers (lowest first) at `rootfs` in `folder`. The container's writes go to `upper`.
+ * If overlayfs fails, the container gets a copy.
  */
 export async function makeRoot(
   folder: string,
   layers: readonly string[],
   { inUserNamespace, changesOwners = false, onCopy }: RootOptions,
 ): Promise<RootKind> {
-  // in a user namespace, overlayfs must keep its notes in `user.` attributes, and cannot store owners without copying
+  // in a user namespace, overlayfs must keep its metadata in `user.` attributes, and cannot store owners without
+  // copying
   const more = inUserNamespace ? ['userxattr'] : changesOwners ? ['metacopy=on'] : [];
   if (layers.length === 0) throw new Error('the image has no layers');
   const [root, upper, work] = ['rootfs', 'upper', 'work'].map((name) => join(folder, name)) as [string, string, string];

@@ -4,7 +4,7 @@ import { eachAtMost } from '../../images/each-at-most.ts';
 import type { PodIds } from '../bundle/pod-ids.ts';
 
 const setIdBits = 0o6000;
-/** in each folder */
+/** the number of entries to process at once in each folder */
 const atOnce = 8;
 
 /**
@@ -13,7 +13,7 @@ const atOnce = 8;
  */
 export async function shiftOwners(path: string, ids: PodIds): Promise<void> {
   const stats = await lstat(path).catch(() => undefined);
-  if (stats === undefined) return; // gone in between
+  if (stats === undefined) return; // deleted meanwhile
   const shifted = (id: number): number => (id < ids.count ? id + ids.first : id);
   if (shifted(stats.uid) !== stats.uid || shifted(stats.gid) !== stats.gid) {
     await lchown(path, shifted(stats.uid), shifted(stats.gid));

@@ -19,27 +19,27 @@ async function dialDirectly(port: number, host: string): Promise<Socket> {
 
 type Closing = () => void;
 
-/** of UDP, which has no end */
+/** the idle timeout of UDP flows, which have no explicit end */
 const idleMs = 60_000;
-/** of one port */
+/** the maximum number of UDP flows for one port */
 const flowsMax = 1_000;
 
-/** Where a port of the node leads: a pod's address of the same family, if it has one. */
-interface Way {
+/** A listening address of the node and the pod address that it forwards to, of the same family if possible. */
+interface Route {
   readonly host: string;
   readonly podIp: string;
 }
 
-const anyAddressFor = (podIp: string): string => (isIPv6(podIp) ? '::' : '0.0.0.0'); // each by its own socket
+const anyAddressFor = (podIp: string): string => (isIPv6(podIp) ? '::' : '0.0.0.0'); // each family has its own socket
 
-/** A UDP socket for all addresses would answer from the one nearest to the client, and clients drop such answers. */
+/** A wildcard UDP socket would reply from the address nearest to the client, and clients drop such replies. */
 const eachAddressFor = (podIp: string): string[] =>
   Object.values(networkInterfaces())
     .flatMap((addresses = []) => addresses)
     .flatMap(({ address, scopeid }) => (isIPv6(address) === isIPv6(podIp) && !scopeid ? address : []));
 
 /** A port without an address is open at all addresses of the families that the pod has. */
-function waysOf({ hostIp, protocol }: PortMapping, podIps: readonly string[]): Way[] {
+function routesOf({ hostIp, protocol }: PortMapping, podIps: readonly string[]): Route[] {
   const hostsFor = (podIp: string): string[] =>
     protocol === protocolNumber['UDP'] ? [...new Set(eachAddressFor(podIp))] : [anyAddressFor(podIp)];
   const asked = podIps.filter((podIp) => !hostIp || hostIp === anyAddressFor(podIp));
@@ -50,7 +50,7 @@ function waysOf({ hostIp, protocol }: PortMapping, podIps: readonly string[]): W
 
 const datagramType = (ip: string): 'udp4' | 'udp6' => (isIPv6(ip) ? 'udp6' : 'udp4');
 
-async function openTcp({ hostPort, containerPort }: PortMapping, { host, podIp }: Way, dial: Dial): Promise<Closing> {
+async function openTcp({ hostPort, containerPort }: PortMapping, { host, podIp }: Route, dial: Dial): Promise<Closing> {
   const sockets = new Set<Socket>();
   const server: Server = createServer({ allowHalfOpen: true, pauseOnConnect: true }, (client) => {
     sockets.add(client);
@@ -68,8 +68,8 @@ async function openTcp({ hostPort, containerPort }: PortMapping, { host, podIp }
   };
 }
 
-/** Sends answers to the client that belongs to the socket. */
-async function openUdp({ hostPort, containerPort }: PortMapping, { host, podIp }: Way): Promise<Closing> {
+/** Forwards UDP with one socket for each client, so that replies return to that client. */
+async function openUdp({ hostPort, containerPort }: PortMapping, { host, podIp }: Route): Promise<Closing> {
   const server = createSocket({ type: datagramType(host), ipv6Only: isIPv6(podIp) });
   const flows = new Map<string, { readonly pod: DatagramSocket; end: NodeJS.Timeout }>();
   const drop = (key: string): void => {
@@ -124,7 +124,7 @@ export class HostPorts {
     for (const mapping of mappings) {
       if (!mapping.hostPort) continue;
       try {
-        for (const way of waysOf(mapping, podIps)) closings.push(await this.#openOne(mapping, way));
+        for (const route of routesOf(mapping, podIps)) closings.push(await this.#openOne(mapping, route));
       } catch (error) {
         this.close(podId);
         throw new Error(`cannot open host port ${mapping.hostPort}: ${(error as Error).message}`, { cause: error });
@@ -142,12 +142,12 @@ export class HostPorts {
     await (await this.#dialer)?.close();
   }
 
-  #openOne(mapping: PortMapping, way: Way): Promise<Closing> {
-    const isNear = this.#network === undefined;
+  #openOne(mapping: PortMapping, route: Route): Promise<Closing> {
+    const isSameNetwork = this.#network === undefined;
     if (mapping.protocol === protocolNumber['TCP']) {
-      return openTcp(mapping, way, isNear ? dialDirectly : (port, host) => this.#dialThere(port, host));
+      return openTcp(mapping, route, isSameNetwork ? dialDirectly : (port, host) => this.#dialThere(port, host));
     }
-    if (mapping.protocol === protocolNumber['UDP'] && isNear) return openUdp(mapping, way);
+    if (mapping.protocol === protocolNumber['UDP'] && isSameNetwork) return openUdp(mapping, route);
     const name = Object.keys(protocolNumber).find((key) => protocolNumber[key] === mapping.protocol);
     throw new Error(`this runtime opens no host ports of ${name} here`);
   }

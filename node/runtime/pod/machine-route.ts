@@ -1,22 +1,22 @@
 /**
- * A range of 127.0.0.0/8 that leads out of pods: the machine around the node has Services there, and the node's Service
+ * A range of 127.0.0.0/8 that is routed out of pods. The node's host machine has Services there, and the node's Service
  * proxy serves them for pods. `localhost` remains the pod's own.
  */
 
 import { isIPv4 } from 'node:net';
 
-/** Prints the routes of the node that pods need, too. Fails where the kernel has no rules for routes. */
+/** Prints the routes of the node that pods need, too. Fails if the kernel lacks policy routing. */
 export const findMachineRoutes = 'ip -4 rule show >/dev/null && ip -4 -o route show table local type unicast';
 
 /** `127.25.43.0/24 via 169.254.1.1 dev eth0` → `127.25.43.0/24` */
 export const machineRangeIn = (routes: string): string | undefined => /^127\.\S+/m.exec(routes)?.[0];
 
-/** By default the kernel drops answers from 127.0.0.0/8 that come from outside. */
+/** By default the kernel drops replies from 127.0.0.0/8 that come from outside. */
 export const machineSysctls: Readonly<Record<string, string>> = { 'net.ipv4.conf.all.route_localnet': '1' };
 
 /**
- * For `ip -batch` in the pod. The last rule keeps out what the setting above would let in: packets to the pod's
- * localhost. `addresses`: those of the gateway, then the pod's; of each, the first of IPv4 counts
+ * For `ip -batch` in the pod. The last rule blocks incoming packets to the pod's localhost, which the sysctl above
+ * would allow. `addresses` lists the gateway's addresses, then the pod's. Only the IPv4 ones are used.
  */
 export function machineRoute(range: string | undefined, addresses: readonly string[]): string[] {
   const [gateway, own] = addresses.filter(isIPv4);

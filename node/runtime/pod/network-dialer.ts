@@ -50,7 +50,7 @@ export class NetworkDialer {
     this.#child = child;
   }
 
-  /** `folder`: for its socket */
+  /** Starts the relay, with its socket in `folder`. */
   static async start(folder: string, networkNamespace: string): Promise<NetworkDialer> {
     const path = socketPathFor(join(folder, `dial-${newId().slice(0, 12)}.sock`));
     const args = [`--net=${networkNamespace}`, process.execPath, '-e', relay, path];

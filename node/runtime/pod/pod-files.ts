@@ -14,7 +14,7 @@ export function resolvConfOf({ servers = [], searches = [], options = [] }: DnsC
   return lines.map((line) => `${line}\n`).join('');
 }
 
-const isSaid = ({ servers = [], searches = [], options = [] }: DnsConfig): boolean =>
+const hasSettings = ({ servers = [], searches = [], options = [] }: DnsConfig): boolean =>
   servers.length + searches.length + options.length > 0;
 
 /** `ownIpc`: false gives containers the machine's shared memory */
@@ -34,7 +34,7 @@ export async function writePodFiles(
   const ofMachine = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
   await writeFile(files.hostname, `${hostname}\n`);
   await writeFile(files.hosts, await ofMachine('/etc/hosts'));
-  const text = dnsConfig && isSaid(dnsConfig) ? resolvConfOf(dnsConfig) : await ofMachine('/etc/resolv.conf');
+  const text = dnsConfig && hasSettings(dnsConfig) ? resolvConfOf(dnsConfig) : await ofMachine('/etc/resolv.conf');
   await writeFile(files.resolvConf, text);
   if (!ownIpc) return;
   await mkdir(files.shm);

@@ -10,10 +10,10 @@ import type { PodNamespace } from './user-namespace.ts';
 
 const flags: Readonly<Record<PodNamespace, string>> = { network: '--net', ipc: '--ipc' };
 
-/** Of statfs(2), for files that stand for namespaces. */
+/** The file system type that statfs(2) reports for namespace files. */
 const namespaceFileSystem = 0x6e736673;
 
-/** Those that belong to a namespace, and so to the pod alone. */
+/** Namespaced sysctls, which affect only the pod. */
 const ofNetwork = /^net\./;
 const ofIpc = /^(kernel\.(shm(all|max|mni|_rmid_forced)|msg(max|mnb|mni)|sem)|fs\.mqueue\..+)$/;
 
@@ -37,7 +37,7 @@ const defaultSysctls = [
   [`?${pingGroups}`, `0 ${2 ** 31 - 1}`],
 ] as const;
 
-/** Ends a range of groups at the last one that exists, because the kernel refuses others. */
+/** Caps a range of groups at the last one that exists, because the kernel refuses others. */
 function withinGroups(range: string, gids: readonly IdRange[]): string {
   const last = Math.max(...gids.map(({ first, count }) => first + count - 1));
   return range.replace(/(?<=\s)\d+(?=\s*$)/, (end) => String(Math.min(Number(end), last)));
@@ -46,7 +46,7 @@ function withinGroups(range: string, gids: readonly IdRange[]): string {
 export interface NamespaceSettings {
   readonly own: readonly PodNamespace[];
   readonly sysctls: Readonly<Record<string, string>>;
-  /** undefined: the pod has the users of the machine */
+  /** undefined if the pod has no user namespace of its own */
   readonly ids?: PodIds;
 }
 

@@ -79,7 +79,7 @@ void t.test('pods reach each other and the node; a pod that leaves frees its add
 
 const hasIpv6 = existsSync('/proc/sys/net/ipv6');
 
-void t.test('pods reach each other by IPv6, but not past the node', { skip: skip || !hasIpv6 }, async (t) => {
+void t.test('pods reach each other by IPv6, but cannot bypass the node', { skip: skip || !hasIpv6 }, async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-net6-'));
   const network = await PodNetwork.own(join(folder, 'node'));
   const pods = ['aaaa', 'bbbb'];
@@ -115,7 +115,7 @@ void t.test('pods reach each other by IPv6, but not past the node', { skip: skip
 });
 
 void t.test(
-  'a range of 127.0.0.0/8 leads out of pods, if their node has it, and localhost stays closed',
+  'a range of 127.0.0.0/8 is routed out of pods, if their node has it, and localhost stays closed',
   { skip },
   async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'kuorum-net-'));
@@ -131,23 +131,23 @@ void t.test(
     const pod = join(folder, 'pod', 'network');
     await makeNamespaces(join(folder, 'pod'), { own: ['network'], sysctls: network.podSysctls });
     await network.connect('pod', pod);
-    /** How the pod's kernel treats a packet; `from` elsewhere: one that comes in. */
-    const way = async (text: string): Promise<string> => {
+    /** Returns how the pod's kernel routes a packet. With `from` another address, the packet is an incoming one. */
+    const routeOf = async (text: string): Promise<string> => {
       const found = run('nsenter', [`--net=${pod}`, 'ip', 'route', 'get', ...text.split(' ')]);
       return found.then(
         ({ stdout }) => stdout.trim().split('\n')[0] ?? '',
         () => 'dropped',
       );
     };
-    t.match(await way('127.25.43.51'), /^127\.25\.43\.51 via 10\.99\.7\.1 dev eth0 .*src 10\.99\.7\.2/);
+    t.match(await routeOf('127.25.43.51'), /^127\.25\.43\.51 via 10\.99\.7\.1 dev eth0 .*src 10\.99\.7\.2/);
     t.match(
-      await way('10.99.7.2 from 127.25.43.51 iif eth0'),
+      await routeOf('10.99.7.2 from 127.25.43.51 iif eth0'),
       /^local 10\.99\.7\.2 from 127\.25\.43\.51/,
       'answers come in',
     );
-    t.match(await way('127.0.0.1'), /^local 127\.0\.0\.1 dev lo/);
-    t.equal(await way('127.0.0.1 from 10.99.7.1 iif eth0'), 'dropped', 'nobody outside reaches localhost');
-    t.equal(await way('10.99.7.2 from 127.0.0.1 iif eth0'), 'dropped');
+    t.match(await routeOf('127.0.0.1'), /^local 127\.0\.0\.1 dev lo/);
+    t.equal(await routeOf('127.0.0.1 from 10.99.7.1 iif eth0'), 'dropped', 'nobody outside reaches localhost');
+    t.equal(await routeOf('10.99.7.2 from 127.0.0.1 iif eth0'), 'dropped');
   },
 );
 

@@ -12,7 +12,7 @@ import { findMachineRoutes, machineRangeIn, machineRoute, machineSysctls } from 
 import { hasNamespaces, makeNamespaces, removeNamespaces } from './pod-namespaces.ts';
 
 export const bridge = 'kuorum0';
-/** of an interface's name */
+/** the maximum length of an interface name */
 const nameBytesMax = 15;
 
 const inNetwork = (namespace: string, program: readonly string[], input = ''): Promise<string> =>
@@ -22,8 +22,8 @@ const links = (namespace: string, ...lines: string[]): Promise<string> =>
   inNetwork(namespace, ['ip', '-batch', '-'], `${lines.join('\n')}\n`);
 
 /**
- * Where the machine has loaded br_netfilter, as Docker does, a bridge applies the rules for Services itself, and drops
- * what a pod sends to itself through a Service.
+ * If the machine has loaded br_netfilter, as Docker does, a bridge applies the rules for Services itself, and drops
+ * packets that a pod sends to itself through a Service.
  */
 const withoutBridgeFilters =
   'for file in /proc/sys/net/bridge/bridge-nf-call-*; do [ ! -e "$file" ] || echo 0 >"$file"; done';
@@ -32,13 +32,13 @@ const routingV4 = `${withoutBridgeFilters}
 echo 1 >/proc/sys/net/ipv4/ip_forward
 echo 0 >/proc/sys/net/ipv4/conf/all/send_redirects
 echo 0 >/proc/sys/net/ipv4/conf/${bridge}/send_redirects`;
-/** Without detection of duplicates the bridge can ask for its pods' hardware addresses at once. */
+/** Turns off duplicate address detection, so that the bridge can resolve its pods' MAC addresses at once. */
 const routingV6 = `${withoutBridgeFilters}
 echo 1 >/proc/sys/net/ipv6/conf/all/forwarding
 echo 0 >/proc/sys/net/ipv6/conf/${bridge}/disable_ipv6
 echo 0 >/proc/sys/net/ipv6/conf/${bridge}/accept_dad`;
 
-/** Pods believe only the node's routes, not what other pods advertise, and use their addresses at once. */
+/** Pods use only the node's routes, ignore other pods' router advertisements, and use their addresses at once. */
 const sysctlsV6 = {
   'net.ipv6.conf.all.disable_ipv6': '0',
   'net.ipv6.conf.default.disable_ipv6': '0',
@@ -70,8 +70,8 @@ const routeTo = (address: string): string => `route replace ${single(address)} d
 const withoutRoute = (route: string): string[] => [`route replace ${route}`, `route delete ${route}`];
 
 /**
- * Only pods that exist have a route. Packets to others of the range are refused at once, because the kernel would look
- * for them for 3 s, and the rules for Services can end connections to pods that are gone.
+ * Only pods that exist have a route. Packets to other addresses in the range are refused at once, instead of after 3 s
+ * of neighbor lookups. It also means that the rules for Services can end connections to pods that are gone.
  */
 const onlyPods = ({ range, isV6 }: Gateway): string[] => [
   `route replace unreachable ${range} metric 4294967295`,
@@ -94,13 +94,13 @@ function hardwareAddressFor({ address }: Gateway): string {
  *               fd00:…:5/128                        fd00:…:1/64
  */
 export class PodNetwork {
-  /** of the node: pods on the host's network are in it */
+  /** the node's network namespace, which pods on the host's network share */
   readonly namespace: string;
   readonly #ownFolder: string | undefined;
   #addresses: PodAddresses | undefined;
   #gateways: readonly Gateway[] = [];
   #machineRange: string | undefined;
-  /** pods have that of their node's link */
+  /** pods get the MTU of their node's link */
   #mtu = '1500';
 
   private constructor(namespace: string, ownFolder: string | undefined) {
@@ -108,7 +108,7 @@ export class PodNetwork {
     this.#ownFolder = ownFolder;
   }
 
-  /** In a namespace of its own, which `folder` holds. */
+  /** Opens the network in its own namespace, which is bind-mounted in `folder`. */
   static async own(folder: string): Promise<PodNetwork> {
     const network = new PodNetwork(join(folder, 'network'), folder);
     if (!(await hasNamespaces(folder, ['network']))) {
@@ -119,7 +119,7 @@ export class PodNetwork {
     return network;
   }
 
-  /** In the namespace in which this process runs. */
+  /** Opens the network in this process' namespace. */
   static async current(): Promise<PodNetwork> {
     const network = new PodNetwork(`/proc/${process.pid}/ns/net`, undefined);
     await links(network.namespace, 'link set lo up');
@@ -182,7 +182,7 @@ export class PodNetwork {
         `link add ${name} mtu ${this.#mtu} type veth peer name eth0 mtu ${this.#mtu} netns ${podNamespace}`,
         `link set ${name} master ${bridge} up`,
         ...addresses.map(routeTo),
-        // pods could reach each other by link-local addresses past the rules of NetworkPolicies
+        // pods could reach each other by link-local addresses and bypass NetworkPolicies
         ...(this.#gateways.some(({ isV6 }) => isV6) ? [`link set ${name} type bridge_slave isolated on`] : []),
       );
       await links(
@@ -210,7 +210,7 @@ export class PodNetwork {
     return trafficIn(stdout);
   }
 
-  /** Removes the pod's interfaces, if they are there, and gives its addresses to others. */
+  /** Removes the pod's interfaces, if they are there, and releases its addresses. */
   async disconnect(id: string, addresses: readonly string[]): Promise<void> {
     const routes = addresses.flatMap((address) => withoutRoute(`${single(address)} dev ${bridge}`));
     await links(this.namespace, ...routes, `link delete ${interfaceOf(id)}`).catch((error: unknown) => {

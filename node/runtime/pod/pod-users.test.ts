@@ -26,7 +26,7 @@ for (const [name, [existing, wanted]] of Object.entries(cases)) {
   });
 }
 
-void t.test('howToGetIds names a line that gives one more pod its ids', (t) => {
+void t.test('howToGetIds suggests a line that provides ids for one more pod', (t) => {
   const files = {
     uidMap: '         0       1001          1\n         1     100000      65535\n',
     passwd: 'root:x:0:0::/root:/bin/sh\nann:x:1001:1001::/home/ann:/bin/sh\n',

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { isWhole } from '../id-ranges.ts';
+import { isInitialUserNamespace } from '../id-ranges.ts';
 import type { IdRange } from '../id-ranges.ts';
 import { subordinateLines } from '../../namespaces/subordinate-lines.ts';
 
@@ -9,13 +9,13 @@ export interface ExistingIds {
   readonly gids: readonly IdRange[];
 }
 
-/** ids that a pod with `hostUsers: false` gets, its own root among them */
+/** the number of ids that a pod with `hostUsers: false` gets, including its root */
 export const idsPerPod = 65_536;
 /** The first range belongs to the node's own users. */
 const firstRange = 1;
 const subordinateFrom = 100_000;
 
-/** The kernel maps a range only as a part of one range of the namespace around it. */
+/** The kernel maps a range only if it lies within a single range of the parent namespace. */
 const isInOne = (ranges: readonly IdRange[], from: number, length: number): boolean =>
   ranges.some(({ first, count }) => from >= first && from + length <= first + count);
 
@@ -56,7 +56,7 @@ const userFiles = (): UserFiles => ({
 
 /** Tells an ordinary user, who is root in this namespace, how to get ids for one more pod. */
 export function howToGetIds(ids: ExistingIds, files = userFiles()): string {
-  if (isWhole(ids.uids)) return '';
+  if (isInitialUserNamespace(ids.uids)) return '';
   const [, outside = ''] = files.uidMap.trim().split(/\s+/);
   const name =
     files.passwd
@@ -66,7 +66,7 @@ export function howToGetIds(ids: ExistingIds, files = userFiles()): string {
   const lines = [files.subuid, files.subgid].flatMap(subordinateLines);
   const from = Math.max(subordinateFrom, ...lines.map(({ first, count }) => first + count));
   const existing = Math.min(...[ids.uids, ids.gids].map((ranges) => ranges.reduce((sum, { count }) => sum + count, 0)));
-  // a range that begins at a multiple, and all before it
+  // pad, so that the pod's range starts at a multiple of `idsPerPod`
   const unaligned = existing === 1 ? idsPerPod : (idsPerPod - (existing % idsPerPod)) % idsPerPod;
   const line = `${name}:${from}:${unaligned + idsPerPod}`;
   return `add the line ${line} to /etc/subuid and /etc/subgid, then restart the cluster with \`kuorum down\` and \`kuorum up\``;

@@ -12,7 +12,7 @@ import type { PodFiles } from '../bundle/container-mounts.ts';
 import type { Cgroups } from '../oci/cgroups.ts';
 import type { OciCommands } from '../oci/oci-runtime.ts';
 import { newId } from '../new-id.ts';
-import { makePassable } from '../passable-folder.ts';
+import { makeTraversable } from '../passable-folder.ts';
 import { loadRecords, saveRecord } from '../record-file.ts';
 import type { HostPorts } from './host-ports.ts';
 import { podFilesIn, removeSharedMemory, writePodFiles } from './pod-files.ts';
@@ -27,16 +27,16 @@ import { isReaperThere, startReaper } from './start-reaper.ts';
 
 export interface SandboxRecord extends SandboxFacts {
   state: number;
-  /** '' once others may have the address */
+  /** '' after the address was released */
   ip: string;
   readonly hostname: string;
-  /** those that are the pod's; it has the others from the machine */
+  /** the pod's own namespaces. It shares the others with the machine */
   readonly own: readonly PodNamespace[];
-  /** undefined: it has the users of the machine */
+  /** undefined if the pod has no user namespace of its own */
   readonly ids?: PodIds;
-  /** where the cgroups of its containers are */
+  /** the parent cgroup of its containers */
   readonly cgroup: string;
-  /** of the init process, where its containers see each other's */
+  /** the PID of the init process, if its containers share a PID namespace */
   readonly reaperPid?: number;
 }
 
@@ -46,7 +46,7 @@ export interface SandboxesOptions {
   readonly hostPorts: HostPorts;
   readonly cgroups: Cgroups;
   readonly commands: OciCommands;
-  /** that exist here, some of which pods can get */
+  /** the ids that exist here, some of which pods can get */
   readonly users: ExistingIds;
   readonly clock: Clock;
   readonly log: Log;
@@ -76,11 +76,11 @@ export class Sandboxes {
   }
 
   /**
-   * Opens the sandboxes, also those of an earlier runtime.
+   * Opens the sandboxes, including those of an earlier runtime.
    * After a reboot, these are not ready, because their namespaces are gone.
    */
   static async open(options: SandboxesOptions): Promise<Sandboxes> {
-    await makePassable(options.folder);
+    await makeTraversable(options.folder);
     const sandboxes = new Sandboxes(options);
     const { records, unfinished } = await loadRecords(options.folder);
     for (const id of unfinished) await sandboxes.#clear(id, []);
@@ -142,7 +142,10 @@ export class Sandboxes {
     this.records.delete(record.id);
   }
 
-  /** For `namespaces` of a container's configuration; a pod on the host's network is in that of the node. */
+  /**
+   * Returns the namespace paths for a container's configuration.
+   * A pod on the host's network uses the node's network namespace.
+   */
   namespacesOf({ id, own, ids, reaperPid }: SandboxRecord): Partial<Record<PodNamespace | 'pid' | 'user', string>> {
     const folder = this.#namespaces(id);
     return {

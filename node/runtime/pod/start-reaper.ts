@@ -7,23 +7,23 @@ import { emptyContainer } from '../oci/empty-container.ts';
 import { reaperProgram } from '../oci/reaper.ts';
 import type { inUserNamespace } from '../bundle/pod-ids.ts';
 
-interface ReaperPlace {
+interface ReaperOptions {
   readonly id: string;
   readonly folder: string;
   readonly cgroup: string;
-  /** of a pod that has its own */
+  /** the pod's user namespace, if it has one */
   readonly users?: ReturnType<typeof inUserNamespace>;
 }
 
-/** Starts the init process of a pod whose containers share their processes. It ends when `id` is removed. */
+/** Starts the init process of a pod whose containers share a PID namespace. It ends when `id` is removed. */
 export async function startReaper(
   commands: OciCommands,
   cgroups: Cgroups,
-  { id, folder, cgroup, users }: ReaperPlace,
+  { id, folder, cgroup, users }: ReaperOptions,
 ): Promise<number> {
   const bundle = join(folder, 'reaper');
   const root = join(bundle, 'rootfs');
-  // the OCI runtime mounts nothing that it does not find a place for
+  // the OCI runtime needs existing mount points
   for (const name of ['proc', 'dev']) await mkdir(join(root, name), { recursive: true });
   await writeFile(join(root, 'reaper'), reaperProgram(process.arch));
   await chmod(join(root, 'reaper'), 0o555);

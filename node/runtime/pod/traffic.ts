@@ -11,8 +11,8 @@ export interface Traffic {
 }
 
 /**
- * `text`: of /proc/net/dev in the node's network, where the other ends of the pods' interfaces are.
- * What one end receives, the other has sent.
+ * Parses the content of /proc/net/dev in the node's network, where the other ends of the pods' interfaces are.
+ * Traffic received there was sent by the pod.
  */
 export function trafficIn(text: string): Map<string, Traffic> {
   const found = new Map<string, Traffic>();

@@ -5,7 +5,7 @@ import type { DiskUsage } from '../container/disk-usage.ts';
 /** Counting the files of many containers takes CPU time. */
 const freshMs = 60_000;
 
-/** Remembers the sizes of folders for a minute. */
+/** Caches the sizes of folders for a minute. */
 export class DiskUsages {
   readonly #clock: Clock;
   readonly #known = new Map<string, { readonly usage: Promise<DiskUsage>; readonly atMs: number }>();
@@ -19,7 +19,7 @@ export class DiskUsages {
     return this.#known.get(folder)!.usage;
   }
 
-  /** Measures together those of the folders whose sizes are not known. */
+  /** Measures the folders without a cached size in one batch. */
   prepare(folders: readonly string[]): void {
     const nowMs = this.#clock.monotonicMs();
     const wanted = folders.filter((folder) => !(nowMs - (this.#known.get(folder)?.atMs ?? -Infinity) < freshMs));

@@ -20,7 +20,7 @@ export interface ContainerFacts {
   };
 }
 
-/** A metric by cAdvisor's name. Each value comes with that of `label`, if there is one. */
+/** A metric with cAdvisor's name. If `label` is set, each value is followed by its label value. */
 export interface MetricRow<Facts> {
   readonly name: string;
   readonly help: string;

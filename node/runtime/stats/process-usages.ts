@@ -34,7 +34,7 @@ export class ProcessUsages {
     return new ProcessUsages(pids);
   }
 
-  /** `first`: the number of the container's init process */
+  /** `first`: the pid of the container's init process */
   async pidsOf(first: number): Promise<readonly number[]> {
     const mounts = await mountsOf(first);
     return mounts === '' ? [] : (this.#pids.get(mounts) ?? []);
@@ -59,12 +59,12 @@ export class ProcessUsages {
   }
 }
 
-/** `stats`: contents of /proc/PID/stat. The kernel adds the time of ended processes to their parents. */
+/** `stats`: contents of /proc/PID/stat. The kernel adds the CPU time of exited processes to their parents. */
 export function usageIn(stats: readonly string[]): ProcessUsage {
   let cpuNs = 0;
   let rssBytes = 0;
   for (const text of stats) {
-    // the name stands in brackets and may contain anything; after it comes field 3
+    // the command name is in parentheses and may contain anything; field 3 follows it
     const fields = text
       .slice(text.lastIndexOf(')') + 2)
       .split(' ')

@@ -52,7 +52,7 @@ export class RuntimeStats {
     return found;
   }
 
-  /** Measures together what takes long for each container alone. Returns the processes if there are no cgroups. */
+  /** Batches the measurements that are slow per container. Returns the processes if there are no cgroups. */
   async #begin(records: readonly ContainerRecord[]): Promise<ProcessUsages | undefined> {
     const { containers, cgroups } = this.#runtime;
     const folderOf = ({ id }: ContainerRecord): string => containers.writtenFolderOf(id);

@@ -37,7 +37,7 @@ export interface AttachOptions {
 
 /**
  * Connects a client with a container's init process until one of them ends.
- * If the container's input stays open, the end of the client's ends the connection.
+ * If the container's stdin stays open, the connection ends when the client closes its input.
  */
 export async function joinAttach(
   process: SupervisedProcess,

@@ -22,7 +22,7 @@ function streamsFor({ stdin, stdout, stderr, tty }: StreamFlags): StreamName[] {
   return (Object.keys(flags) as StreamName[]).filter((name) => flags[name]);
 }
 
-/** Exec, Attach and PortForward: each answers with an address at which the client connects. */
+/** Exec, Attach and PortForward: each returns a URL that the client connects to. */
 export function streamingHandlers(runtime: OciContainerRuntime, server: StreamingServer): CriHandlers {
   const { containers, sandboxes, commands } = runtime;
   return {

@@ -9,7 +9,7 @@ import type { SpdyStream } from './spdy-server.ts';
 const loopback = ['127.0.0.1', '::1'];
 
 /**
- * kubectl ends its half of the stream when its client has gone, and tells nothing more.
+ * kubectl half-closes the stream when its client disconnects, and sends nothing else.
  * So the server gets this long for the rest of its answer; containerd gives it one second.
  */
 const lastAnswerMs = 5000;
@@ -48,7 +48,7 @@ async function forward(dialer: NetworkDialer, port: number, data: Duplex, error:
 
 /**
  * Serves a client that has named its ports in the request.
- * It has one connection and two channels for each, which begin with the port.
+ * Each port gets one connection and two channels. Each channel starts with the port number.
  */
 export async function servePortChannels(
   streams: readonly Duplex[],

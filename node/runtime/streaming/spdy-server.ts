@@ -1,7 +1,7 @@
 /**
- * The server's side of SPDY/3.1 as clients of Kubernetes speak it: they open streams, both sides send data and ends.
- * Neither keeps flow control windows (moby/spdystream does not), so a stream without a reader blocks the connection
- * once its buffer is full.
+ * The server's side of SPDY/3.1 as clients of Kubernetes speak it: they open streams, and both sides send data and FIN
+ * flags. Neither side implements flow control windows (moby/spdystream does not), so a stream without a reader blocks
+ * the connection once its buffer is full.
  */
 import { Duplex } from 'node:stream';
 import {
@@ -36,11 +36,11 @@ export class SpdyStream extends Duplex {
     this.headers = headers;
     this.#socket = socket;
     this.#forget = forget;
-    // an error of the connection ends it with all of its streams
+    // a connection error closes the connection and all its streams
     this.on('error', () => {});
   }
 
-  /** Resolves when there is room for more. */
+  /** Resolves when the read buffer can accept more data. */
   async receive(data: Buffer, isLast: boolean): Promise<void> {
     if (this.destroyed || this.#isOver) return;
     const hasRoom = data.length === 0 || this.push(data);
@@ -100,7 +100,7 @@ export async function serveSpdy(socket: Duplex, head: Buffer, onStream: StreamLi
     onStream(stream);
     if ((flags & flagFin) !== 0) await stream.receive(Buffer.alloc(0), true);
   };
-  const take = async ({ word, flags, payload }: SpdyFrame): Promise<void> => {
+  const handleFrame = async ({ word, flags, payload }: SpdyFrame): Promise<void> => {
     if (word < controlBit) {
       await streams.get(word)?.receive(payload, (flags & flagFin) !== 0);
       return;
@@ -119,9 +119,9 @@ export async function serveSpdy(socket: Duplex, head: Buffer, onStream: StreamLi
   });
   try {
     const reader = new SpdyFrameReader();
-    for (const frame of reader.push(head)) await take(frame);
+    for (const frame of reader.push(head)) await handleFrame(frame);
     for await (const chunk of socket as AsyncIterable<Buffer>) {
-      for (const frame of reader.push(chunk)) await take(frame);
+      for (const frame of reader.push(chunk)) await handleFrame(frame);
     }
   } catch {
     socket.destroy(); // the client broke the protocol or disconnected

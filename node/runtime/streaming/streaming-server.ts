@@ -25,7 +25,7 @@ export type StreamName = keyof CommandStreams;
 
 /**
  * A command that a client can join: the streams that the client must open, and the function that serves them.
- * It resolves with the client's status.
+ * That function resolves with the status to send to the client.
  */
 export interface RemoteCommand {
   readonly kind: 'exec' | 'attach';
@@ -47,9 +47,9 @@ const newCommandProtocols = ['v5.channel.k8s.io', 'v4.channel.k8s.io', 'v4.base6
 const commandProtocols = [...newCommandProtocols, 'channel.k8s.io', 'base64.channel.k8s.io', ''];
 /** SPDY frames pass through the WebSocket */
 const tunnelProtocol = 'SPDY/3.1+portforward.k8s.io';
-/** A byte numbers the channels, and each port has two. */
+/** A channel number is one byte, and each port uses two channels. */
 const portsMax = 127;
-/** the best first */
+/** in order of preference */
 const webSocketProtocols = {
   exec: commandProtocols,
   attach: commandProtocols,
@@ -69,14 +69,14 @@ const offered = (request: IncomingMessage): string[] =>
     .map((name) => name.trim());
 
 export interface StreamingEntrance {
-  /** of a unix socket */
+  /** the path of a unix socket */
   readonly path: string;
   readonly port: number;
 }
 
 /**
  * Accepts clients of exec, attach and port-forward.
- * CRI gives each client an address, which works once and for one minute.
+ * CRI gives each client a single-use URL that expires after one minute.
  */
 export class StreamingServer {
   readonly #clock: Clock;
@@ -113,7 +113,7 @@ export class StreamingServer {
     return streaming;
   }
 
-  /** Makes the address for one client. */
+  /** Returns the URL for one client. */
   open(streaming: Streaming): string {
     if (this.#waiting.size >= openMax) {
       throw new GrpcError(grpcCode.resourceExhausted, 'maximum number of in-flight requests exceeded');
@@ -140,12 +140,12 @@ export class StreamingServer {
       return;
     }
     const { streaming, cancel } = waiting;
-    const take = (): void => {
+    const consumeToken = (): void => {
       this.#waiting.delete(token);
       cancel();
     };
     if (offeredWebSocketProtocols(request.headers) !== undefined) {
-      await this.#serveWebSocket(streaming, request, socket, head, take);
+      await this.#serveWebSocket(streaming, request, socket, head, consumeToken);
       return;
     }
     const protocol = protocols[streaming.kind];
@@ -153,7 +153,7 @@ export class StreamingServer {
       refuse(socket, 400, `unable to upgrade: this runtime speaks ${protocol} over SPDY/3.1`);
       return;
     }
-    take();
+    consumeToken();
     socket.write(
       'HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\n' +
         `X-Stream-Protocol-Version: ${protocol}\r\n\r\n`,
@@ -167,7 +167,7 @@ export class StreamingServer {
     request: IncomingMessage,
     socket: Duplex,
     head: Buffer,
-    take: () => void,
+    consumeToken: () => void,
   ): Promise<void> {
     const offered = offeredWebSocketProtocols(request.headers) ?? [];
     const known = webSocketProtocols[streaming.kind];
@@ -181,7 +181,7 @@ export class StreamingServer {
       refuse(socket, 400, `query parameter "port" is required, with at most ${portsMax} ports`);
       return;
     }
-    take();
+    consumeToken();
     const client = await webSocketOf(request, socket, head, protocol);
     if (streaming.kind === 'portforward') {
       if (count === undefined) await streaming.serve(createWebSocketStream(client), Buffer.alloc(0));
@@ -206,14 +206,14 @@ export class StreamingServer {
         return;
       }
       streams[name] = stream;
-      // clients send no data on these streams, only their end
+      // clients send no data on these streams, and only close them
       if (name !== 'stdin' && name !== 'resize') stream.resume();
       if (wanted.every((each) => streams[each] !== undefined)) begin();
     });
     const cancel = this.#clock.after(streamsMs, () => socket.destroy());
-    const isLeft = await Promise.race([all.then(() => false), serving.then(() => true)]);
+    const hasDisconnected = await Promise.race([all.then(() => false), serving.then(() => true)]);
     cancel();
-    if (isLeft) return;
+    if (hasDisconnected) return;
     const joined = streams as CommandStreams;
     const status = await run(joined).catch(asFailure);
     await endCommand(joined, JSON.stringify(status));

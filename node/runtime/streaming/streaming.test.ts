@@ -12,7 +12,7 @@ import { SpdyHeaderReader, spdyDictionary } from './spdy-headers.ts';
 
 const skip = ociMissing() ?? false;
 
-void t.test('headers of clients that use the dictionary of SPDY are read', async (t) => {
+void t.test('headers compressed with the SPDY dictionary are decoded', async (t) => {
   const deflate = createDeflate({ dictionary: spdyDictionary, flush: constants.Z_SYNC_FLUSH });
   const reader = new SpdyHeaderReader();
   t.teardown(() => reader.close());
@@ -31,7 +31,7 @@ void t.test('headers of clients that use the dictionary of SPDY are read', async
   await t.rejects(reader.read(Buffer.from('nonsense')));
 });
 
-/** A client's connection, with what came on each stream. */
+/** A client's connection, with the data received on each stream. */
 async function connect(url: string, protocol: string) {
   const headers = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': protocol };
   const answer = await dialUpgrade({ url: new URL(url), method: 'POST', headers, timeoutMs: 30_000 });
@@ -52,7 +52,7 @@ async function connect(url: string, protocol: string) {
 }
 const command = 'v4.channel.k8s.io';
 
-void t.test('clients join processes and ports of containers', { skip, timeout: 200_000 }, async (t) => {
+void t.test('clients connect to processes and ports of containers', { skip, timeout: 200_000 }, async (t) => {
   const node = await testRuntime(t);
   const script = 'httpd -p 127.0.0.1:8080 -h /etc; while read -r line; do echo "got $line"; done; echo over; exit 0';
   const pod = podNamed('streams', node.logs);
@@ -111,7 +111,7 @@ void t.test('clients join processes and ports of containers', { skip, timeout: 2
   });
 
   await t.test('exec works the same over a WebSocket', async (t) => {
-    // busybox prints no size, and reports no failure, until the client has told one
+    // busybox prints no size, and reports no failure, until the client has sent a size
     const script = 'until [ "$(stty size 2>/dev/null)" ]; do sleep 0.1; done; stty size; cat; exit 3';
     const { url } = await exec(['sh', '-c', script], { tty: true, stderr: false });
     const socket = new WebSocket(url.replace('http', 'ws'), ['v5.channel.k8s.io', 'v4.channel.k8s.io']);
@@ -194,7 +194,7 @@ void t.test('clients join processes and ports of containers', { skip, timeout: 2
     t.match(heard[2], /^..HTTP.*staff:x:50:app/s);
   });
 
-  await t.test('attach ends with the input of its client if the input of the container stays open', async () => {
+  await t.test('attach ends when the client closes its input, if the container’s stdin stays open', async () => {
     const other = await startContainer(
       node.client,
       { ...pod, metadata: { ...pod.metadata, name: 'open', uid: 'open' } },
@@ -211,23 +211,26 @@ void t.test('clients join processes and ports of containers', { skip, timeout: 2
     await eventually('it has ended', () => client.over.has('error'));
   });
 
-  await t.test('attach joins the init process, whose input ends with its client', async (t) => {
-    const { url } = await node.client.call('Attach', {
-      containerId,
-      stdin: true,
-      stdout: true,
-      stderr: true,
-      tty: false,
-    });
-    const client = await connect(url, command);
-    client.open('error');
-    const stdin = client.open('stdin');
-    client.open('stdout');
-    client.open('stderr');
-    stdin.write(Buffer.from('a\nb\n'));
-    await eventually('it is answered', () => client.heard['stdout'] === 'got a\ngot b\n');
-    stdin.end();
-    await eventually('it has ended', () => client.over.has('error'));
-    t.equal(client.heard['stdout'], 'got a\ngot b\nover\n');
-  });
+  await t.test(
+    'attach connects to the init process, whose stdin closes when the client closes its input',
+    async (t) => {
+      const { url } = await node.client.call('Attach', {
+        containerId,
+        stdin: true,
+        stdout: true,
+        stderr: true,
+        tty: false,
+      });
+      const client = await connect(url, command);
+      client.open('error');
+      const stdin = client.open('stdin');
+      client.open('stdout');
+      client.open('stderr');
+      stdin.write(Buffer.from('a\nb\n'));
+      await eventually('it is answered', () => client.heard['stdout'] === 'got a\ngot b\n');
+      stdin.end();
+      await eventually('it has ended', () => client.over.has('error'));
+      t.equal(client.heard['stdout'], 'got a\ngot b\nover\n');
+    },
+  );
 });

@@ -18,7 +18,7 @@ class ChannelStream extends Duplex {
     this.on('error', () => {}); // the connection reports its errors itself
   }
 
-  /** Calls `wanted` when there is room for more, unless there is now. */
+  /** Returns false if the read buffer is full, and then calls `wanted` once it can accept more. */
   receive(data: Buffer, wanted: () => void): boolean {
     if (this.readableEnded || this.destroyed || this.push(data)) return true;
     this.#wanted = wanted;

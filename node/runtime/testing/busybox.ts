@@ -14,7 +14,7 @@ export const canRun = (path: string): boolean => {
   }
 };
 
-/** Why no OCI container can be started here; undefined: one can. */
+/** Returns why no OCI container can be started here, or undefined if one can. */
 export function ociMissing(): string | undefined {
   if (process.platform !== 'linux') return 'needs Linux';
   if (process.getuid?.() !== 0) return 'needs root';

@@ -13,7 +13,7 @@ export const usersHere = process.env[marker];
 
 const asUser = ['setpriv', `--reuid=${user}`, `--regid=${user}`, '--clear-groups'];
 
-/** Why an ordinary user cannot run this test; undefined: it can. */
+/** Returns why an ordinary user cannot run this test, or undefined if there is no obstacle. */
 export function userNamespaceMissing(): string | undefined {
   try {
     execFileSync(asUser[0] ?? '', [...asUser.slice(1), 'unshare', '--user', 'head', '-c1', process.argv[1] ?? ''], {
@@ -25,7 +25,7 @@ export function userNamespaceMissing(): string | undefined {
   }
 }
 
-/** Runs this test file again as root of a user namespace that an ordinary user has made, with so many ids. */
+/** Runs this test file again as root of a user namespace that an ordinary user has made, with `users` mapped ids. */
 export async function inUserNamespace(t: Test, users: number): Promise<void> {
   // the init process reaps orphans
   const first = 'read -r _; exec sh -c \'ip link set lo up && mount -t proc proc /proc && "$@"; exit $?\' sh "$@"';

@@ -8,7 +8,7 @@ import { hasId, ownIds } from '../id-ranges.ts';
 import { idsPerPod, podRanges } from '../pod/pod-users.ts';
 import { containerOf, podNamed, startContainer, testRuntime } from './runtime.ts';
 
-/** Tests CRI's promises on a runtime with real containers. */
+/** Tests the CRI contract on a runtime with real containers. */
 export async function testOciRuntime(t: Test): Promise<void> {
   const node = await testRuntime(t);
   const { logs } = node;
@@ -34,7 +34,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
   await t.test('a container has the name, the files and the limits of its pod', async (t) => {
     const lines = await output('hostname; cat /etc/hostname; echo $HOSTNAME; id -u; pwd; ls /proc | grep -c "^[0-9]"');
     t.match(lines, /^once\nonce\nonce\n0\n\/\n[2-4]\n$/);
-    // root stands for all users where it is the only one
+    // if root is the only mapped user, it stands in for all users
     t.equal(
       await output('id; pwd', { image: { image: 'obeys-int:1' } }),
       hasUsers ? 'uid=100(app) gid=101 groups=50(staff),101\n/tmp\n' : 'uid=0(root) gid=0(root)\n/tmp\n',

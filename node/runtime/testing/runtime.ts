@@ -49,10 +49,10 @@ export const testImages: Readonly<Record<string, ImageConfig>> = {
   'obeys-int:1': { Env: ['PATH=/bin'], StopSignal: 'SIGINT', User: 'app', WorkingDir: '/tmp' },
 };
 
-/** A runtime for the time of a test, with clients. It leaves nothing behind. */
+/** A runtime for the duration of a test, with clients. It leaves nothing behind. */
 export async function testRuntime(t: Test, network: 'own' | 'current' = 'own', podBits = 24) {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-oci-'));
-  await chmod(folder, 0o711); // as /var/lib/kubelet: users of pods pass it
+  await chmod(folder, 0o711); // like /var/lib/kubelet: the pods' users must be able to traverse it
   const images = imagesOf(await busyboxLayer(join(folder, 'layer')), testImages);
   const endpoint = `unix://${join(folder, 'cri.sock')}` as const;
   const options = {
@@ -81,7 +81,7 @@ export async function testRuntime(t: Test, network: 'own' | 'current' = 'own', p
     get runtime(): OciContainerRuntime {
       return server.runtime;
     },
-    /** `change` happens while no runtime runs */
+    /** `change` runs while the runtime is stopped */
     async restart(change: () => Promise<void> = () => Promise.resolve()) {
       client.close();
       await server.close();

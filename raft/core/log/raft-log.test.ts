@@ -34,49 +34,60 @@ void t.test('isUpToDate compares the last term, then the length (section 5.4.1)'
   t.end();
 });
 
-void t.test('maybeAppend keeps what matches, replaces from the first conflict on, and never shortens', (t) => {
-  type Case = {
-    name: string;
-    prev: [number, number];
-    sent: number[];
-    commit: number;
-    last?: number;
-    terms: number[];
-    committed: number;
-  };
-  const cases: Case[] = [
-    { name: 'no match at the place before', prev: [3, 2], sent: [4], commit: 3, terms: [1, 2, 3], committed: 1 },
-    { name: 'beyond the end', prev: [4, 3], sent: [4], commit: 4, terms: [1, 2, 3], committed: 1 },
-    { name: 'nothing new', prev: [3, 3], sent: [], commit: 3, last: 3, terms: [1, 2, 3], committed: 3 },
-    { name: 'an old, shorter append', prev: [1, 1], sent: [2], commit: 1, last: 2, terms: [1, 2, 3], committed: 1 },
-    {
-      name: 'commit no further than what was sent',
-      prev: [1, 1],
-      sent: [2],
-      commit: 9,
-      last: 2,
-      terms: [1, 2, 3],
-      committed: 2,
-    },
-    { name: 'new at the end', prev: [3, 3], sent: [4, 4], commit: 4, last: 5, terms: [1, 2, 3, 4, 4], committed: 4 },
-    { name: 'a conflict', prev: [1, 1], sent: [4, 4, 4], commit: 2, last: 4, terms: [1, 4, 4, 4], committed: 2 },
-    { name: 'a conflict in the last', prev: [1, 1], sent: [2, 4], commit: 1, last: 3, terms: [1, 2, 4], committed: 1 },
-  ];
-  for (const { name, prev, sent, commit, last, terms, committed } of cases) {
-    const log = logOf([1, 2, 3], 1);
-    t.equal(log.maybeAppend(prev[0], prev[1], commit, ofTerms(sent, prev[0] + 1)), last, name);
-    t.strictSame(termsOf(log), terms, name);
-    t.equal(log.committed, committed, name);
-  }
-  t.throws(
-    () => logOf([1, 2, 3], 3).maybeAppend(1, 1, 0, ofTerms([4], 2)),
-    LogCorruptionError,
-    'over a committed entry',
-  );
-  t.end();
-});
+void t.test(
+  'maybeAppend keeps matching entries, replaces from the first conflict on, and never shortens a matching log',
+  (t) => {
+    type Case = {
+      name: string;
+      prev: [number, number];
+      sent: number[];
+      commit: number;
+      last?: number;
+      terms: number[];
+      committed: number;
+    };
+    const cases: Case[] = [
+      { name: 'no match at the place before', prev: [3, 2], sent: [4], commit: 3, terms: [1, 2, 3], committed: 1 },
+      { name: 'beyond the end', prev: [4, 3], sent: [4], commit: 4, terms: [1, 2, 3], committed: 1 },
+      { name: 'nothing new', prev: [3, 3], sent: [], commit: 3, last: 3, terms: [1, 2, 3], committed: 3 },
+      { name: 'an old, shorter append', prev: [1, 1], sent: [2], commit: 1, last: 2, terms: [1, 2, 3], committed: 1 },
+      {
+        name: 'commit no further than what was sent',
+        prev: [1, 1],
+        sent: [2],
+        commit: 9,
+        last: 2,
+        terms: [1, 2, 3],
+        committed: 2,
+      },
+      { name: 'new at the end', prev: [3, 3], sent: [4, 4], commit: 4, last: 5, terms: [1, 2, 3, 4, 4], committed: 4 },
+      { name: 'a conflict', prev: [1, 1], sent: [4, 4, 4], commit: 2, last: 4, terms: [1, 4, 4, 4], committed: 2 },
+      {
+        name: 'a conflict in the last',
+        prev: [1, 1],
+        sent: [2, 4],
+        commit: 1,
+        last: 3,
+        terms: [1, 2, 4],
+        committed: 1,
+      },
+    ];
+    for (const { name, prev, sent, commit, last, terms, committed } of cases) {
+      const log = logOf([1, 2, 3], 1);
+      t.equal(log.maybeAppend(prev[0], prev[1], commit, ofTerms(sent, prev[0] + 1)), last, name);
+      t.strictSame(termsOf(log), terms, name);
+      t.equal(log.committed, committed, name);
+    }
+    t.throws(
+      () => logOf([1, 2, 3], 3).maybeAppend(1, 1, 0, ofTerms([4], 2)),
+      LogCorruptionError,
+      'over a committed entry',
+    );
+    t.end();
+  },
+);
 
-void t.test('findConflictByTerm skips what has a greater term', (t) => {
+void t.test('findConflictByTerm skips entries with a greater term', (t) => {
   const cases: [name: string, terms: number[], index: number, term: number, found: number][] = [
     ['equal term', [1, 1, 3, 3], 4, 3, 4],
     ['a whole term too much', [1, 1, 3, 3], 4, 2, 2],
@@ -117,7 +128,7 @@ void t.test('handOutCommitted returns only durable entries, and no more than the
   t.end();
 });
 
-void t.test('entriesFrom joins stored and unstable entries, in about maxBytes and at least one', (t) => {
+void t.test('entriesFrom joins stored and unstable entries, up to about maxBytes, and returns at least one', (t) => {
   const log = logOf([1, 1]);
   log.append([entry(3, 1), entry(4, 1, 100)]);
   const indexes = (low: number, bytes: number): number[] => (log.entriesFrom(low, bytes) ?? []).map((e) => e.index);
@@ -130,17 +141,20 @@ void t.test('entriesFrom joins stored and unstable entries, in about maxBytes an
   t.end();
 });
 
-void t.test('entriesFrom answers undefined below a compaction, and termAt knows the last index that was cut', (t) => {
-  const storage = new MemoryStorage();
-  storage.append(ofTerms([1, 1, 2, 2]));
-  storage.compact(2);
-  const log = new RaftLog(storage, 2, 2, large);
-  t.equal(log.entriesFrom(2, large), undefined);
-  t.equal(log.termAt(1), undefined);
-  t.equal(log.termAt(2), 1);
-  t.equal(log.termAt(5), undefined);
-  t.end();
-});
+void t.test(
+  'entriesFrom returns undefined for compacted entries, and termAt still works for the last compacted index',
+  (t) => {
+    const storage = new MemoryStorage();
+    storage.append(ofTerms([1, 1, 2, 2]));
+    storage.compact(2);
+    const log = new RaftLog(storage, 2, 2, large);
+    t.equal(log.entriesFrom(2, large), undefined);
+    t.equal(log.termAt(1), undefined);
+    t.equal(log.termAt(2), 1);
+    t.equal(log.termAt(5), undefined);
+    t.end();
+  },
+);
 
 void t.test('a log that ends before the commit index is refused', (t) => {
   const storage = new MemoryStorage(emptyConfState);

@@ -4,7 +4,7 @@ import type { Entry, LogIndex, LogStorage, SnapshotMeta, Term } from '../types.t
 import { Unstable } from './unstable.ts';
 
 /**
- * The whole log: stored entries, then those still on their way to the disk.
+ * The whole log: stored entries, then those that are not on disk yet.
  *
  *     snapshot | first ... applied ... handedOut ... committed ... last
  *
@@ -25,7 +25,7 @@ export class RaftLog {
   constructor(storage: LogStorage, committed: LogIndex, applied: LogIndex, maxHandedOutBytes: number) {
     this.#storage = storage;
     this.unstable = new Unstable(storage.lastIndex() + 1);
-    // The commit index is written without fsync, so after a crash the state machine may know better.
+    // The commit index is written without fsync, so after a crash the applied index may be ahead of it.
     this.committed = Math.max(committed, applied, storage.firstIndex() - 1);
     this.applied = Math.max(applied, storage.firstIndex() - 1);
     this.#handedOut = this.applied;
@@ -64,7 +64,7 @@ export class RaftLog {
     try {
       return this.#storage.term(index);
     } catch (error) {
-      return unlessBroken(error);
+      return ignoreMissingEntries(error);
     }
   }
 
@@ -96,7 +96,7 @@ export class RaftLog {
     try {
       return this.#storage.entries(low, end, maxBytes);
     } catch (error) {
-      return unlessBroken(error);
+      return ignoreMissingEntries(error);
     }
   }
 
@@ -117,8 +117,8 @@ export class RaftLog {
   }
 
   /**
-   * Appends what a leader sent after (prevIndex, prevTerm), keeping entries that are there already (section 5.3).
-   * Returns the index of the last of them, or undefined where the logs do not match at prevIndex.
+   * Appends the leader's entries after (prevIndex, prevTerm), and keeps those that the log already has (section 5.3).
+   * Returns the index of the last of them, or undefined if the logs do not match at prevIndex.
    */
   maybeAppend(prevIndex: LogIndex, prevTerm: Term, commit: LogIndex, entries: readonly Entry[]): LogIndex | undefined {
     if (!this.matchTerm(prevIndex, prevTerm)) return undefined;
@@ -153,7 +153,10 @@ export class RaftLog {
     this.committed = index;
   }
 
-  /** Section 5.4.2: only an entry of the leader's own term is committed by counting; those before it come along. */
+  /**
+   * Section 5.4.2: only an entry of the leader's own term is committed by counting replicas.
+   * Earlier entries are committed with it.
+   */
   maybeCommit(index: LogIndex, term: Term): boolean {
     if (index <= this.committed || !this.matchTerm(index, term)) return false;
     this.commitTo(index);
@@ -165,7 +168,10 @@ export class RaftLog {
     return this.#handedOut < Math.min(this.committed, this.stableIndex);
   }
 
-  /** Committed entries to apply: durable here, in order, each once; what is handed out and unapplied stays bounded. */
+  /**
+   * Returns the next committed, locally durable entries to apply, in order and each once.
+   * The size of the entries that are handed out but not applied is bounded.
+   */
   handOutCommitted(): readonly Entry[] {
     if (!this.hasNextCommitted()) return [];
     const end = Math.min(this.committed, this.stableIndex) + 1;
@@ -204,8 +210,8 @@ export class RaftLog {
   }
 }
 
-/** A driver may compact its storage at any time, also between our look at firstIndex and the read. */
-function unlessBroken(error: unknown): undefined {
+/** A driver may compact its storage at any time, even between our check of firstIndex and the read. */
+function ignoreMissingEntries(error: unknown): undefined {
   if (error instanceof LogCompactedError || error instanceof LogUnavailableError) return undefined;
   throw error;
 }

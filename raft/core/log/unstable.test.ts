@@ -36,7 +36,7 @@ void t.test('truncateAndAppend replaces from the first new entry on', (t) => {
   t.end();
 });
 
-void t.test('handOut gives each entry once, and again only where it was overwritten', (t) => {
+void t.test('handOut returns each entry once, and again only if it was overwritten', (t) => {
   const unstable = new Unstable(5);
   unstable.truncateAndAppend(entries([5, 1], [6, 1]));
   t.equal(unstable.handOut().entries.length, 2);
@@ -117,7 +117,7 @@ void t.test('acknowledge ignores entries that were replaced in the meantime', (t
   t.end();
 });
 
-void t.test('a snapshot replaces all entries, and writes from before it prove nothing', (t) => {
+void t.test('a snapshot replaces all entries, and acknowledgements of earlier writes are ignored', (t) => {
   const unstable = new Unstable(5);
   unstable.truncateAndAppend(entries([5, 1], [6, 1]));
   unstable.handOut();

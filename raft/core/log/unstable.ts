@@ -48,7 +48,7 @@ export class Unstable {
     return this.#handedOutTo < this.end || (this.snapshot !== undefined && !this.#snapshotHandedOut);
   }
 
-  /** Returns the entries and the snapshot that no Ready has carried yet, and counts them as being written. */
+  /** Returns the entries and the snapshot that no Ready has carried yet, and marks them as being written. */
   handOut(): { entries: readonly Entry[]; snapshot: SnapshotMeta | undefined } {
     const entries = this.entries.slice(this.#handedOutTo - this.offset);
     const snapshot = this.#snapshotHandedOut ? undefined : this.snapshot;
@@ -74,7 +74,7 @@ export class Unstable {
     this.#handedOutTo = Math.min(this.#handedOutTo, from);
   }
 
-  /** The write that ended in (index, term) is on disk. Returns whether anything became stable by it. */
+  /** The write that ended in (index, term) is on disk. Returns whether any entries became stable. */
   acknowledge(index: LogIndex, term: Term): boolean {
     const position = this.#writes.findIndex((write) => write.index === index && write.term === term);
     if (position < 0) return false;

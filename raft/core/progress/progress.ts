@@ -14,9 +14,9 @@ export class Progress {
   match: LogIndex = 0;
   next: LogIndex;
   state: ProgressState = 'probe';
-  /** heard from since the leader last counted who it hears */
+  /** true if the member has responded since the leader's last quorum check */
   recentActive = false;
-  /** heard from in the period before that */
+  /** true if it responded in the period before that */
   #wasActive = false;
   /** how long it has lacked entries, with no sign that appends arrive */
   starvedTicks = 0;
@@ -24,7 +24,7 @@ export class Progress {
   /** the snapshot on its way, in state 'snapshot' */
   pendingSnapshot: LogIndex = 0;
   readonly inflights: Inflights;
-  /** no append until an answer to the last, or a heartbeat's, arrives */
+  /** no append is sent until the last append or a heartbeat is answered */
   #paused = false;
 
   constructor(next: LogIndex, inflights: Inflights, isLearner: boolean) {
@@ -41,13 +41,13 @@ export class Progress {
     return this.recentActive || this.#wasActive;
   }
 
-  /** A new period of counting begins. */
+  /** Starts a new period for the quorum check. */
   restartActivity(active: boolean): void {
     this.#wasActive = this.recentActive;
     this.recentActive = active;
   }
 
-  /** Any answer shows that the member is there; one more append may be tried. */
+  /** Any answer shows that the member is reachable; one more append may be tried. */
   resume(): void {
     this.#paused = false;
   }
@@ -70,7 +70,7 @@ export class Progress {
     this.next = index + 1;
   }
 
-  /** The follower got the snapshot, or will not: wait for its next sign of life before probing. */
+  /** The snapshot transfer has finished or failed. Waits for the follower's next response before probing. */
   snapshotReported(outcome: 'finished' | 'failed'): void {
     if (outcome === 'failed') this.pendingSnapshot = 0;
     this.becomeProbe();

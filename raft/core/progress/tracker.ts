@@ -25,7 +25,7 @@ export class Tracker {
   }
 
   /**
-   * Keeps what is known of members that stay; new ones start at the end of the log and count as active for one round.
+   * Keeps the progress of members that stay. New members start at the end of the log and count as active for one round.
    */
   switchTo(configuration: Configuration, lastIndex: LogIndex): void {
     this.configuration = configuration;
@@ -41,7 +41,7 @@ export class Tracker {
     }
   }
 
-  /** A new term: nothing is known of anybody. */
+  /** Resets all progress and votes for a new term. */
   reset(lastIndex: LogIndex): void {
     for (const [id, { isLearner }] of this.progress) this.progress.set(id, this.#newProgress(lastIndex + 1, isLearner));
     this.#votes.clear();
@@ -84,7 +84,7 @@ export class Tracker {
     return this.#record(this.#preVotes, id, granted);
   }
 
-  /** A member's first answer counts. */
+  /** Only a member's first answer counts. */
   #record(answers: Map<NodeId, boolean>, id: NodeId, granted: boolean): VoteResult {
     if (!answers.has(id)) answers.set(id, granted);
     return jointVote(this.configuration, (voter) => answers.get(voter));

@@ -3,7 +3,7 @@ import type { LogIndex, NodeId } from '../types.ts';
 export type VoteResult = 'won' | 'lost' | 'pending';
 
 /**
- * The largest index a majority has acknowledged: sorted downwards, the one at position ⌊n/2⌋.
+ * The largest index a majority has acknowledged: in descending order, the one at position ⌊n/2⌋.
  *
  *     acknowledged 9 7 4 2 0 -> 4: three of five hold it
  *
@@ -11,7 +11,7 @@ export type VoteResult = 'won' | 'lost' | 'pending';
  */
 export function majorityIndex(voters: ReadonlySet<NodeId>, acked: (id: NodeId) => LogIndex): LogIndex {
   if (voters.size === 0) return Number.MAX_SAFE_INTEGER;
-  // an insertion sort, because `sort` would take several times as long for so few
+  // an insertion sort, because `sort` would take several times as long for so few elements
   const sorted: LogIndex[] = [];
   for (const id of voters) {
     const index = acked(id);
@@ -22,7 +22,7 @@ export function majorityIndex(voters: ReadonlySet<NodeId>, acked: (id: NodeId) =
   return sorted[Math.floor(sorted.length / 2)]!;
 }
 
-/** `votes` answers true, false, or undefined while a voter has not answered. */
+/** `votes` returns true, false, or undefined while a voter has not answered. */
 export function majorityVote(voters: ReadonlySet<NodeId>, votes: (id: NodeId) => boolean | undefined): VoteResult {
   if (voters.size === 0) return 'won';
   const needed = Math.floor(voters.size / 2) + 1;

@@ -6,7 +6,7 @@ import { defaultMemberConfig, TestMember, type MemberConfig } from './member.ts'
 
 /** Further messages are lost, as in a real network. */
 const maxMessagesInFlight = 400;
-/** The most that a clock may be faster or slower than true time. */
+/** The maximum drift of a clock, as a fraction of true time. */
 const clockDriftMax = 0.1;
 
 /** A group whose events `random` chooses, with Raft's invariants checked after each. */
@@ -55,7 +55,7 @@ export class CheckedGroup {
     return this.members.get(id)!;
   }
 
-  /** Takes a Ready. Its messages leave at once, and its write waits. */
+  /** Takes a Ready. Its messages are sent at once, and its write waits. */
   takeReady(id: NodeId): void {
     const member = this.member(id);
     if (!member.node.hasReady()) return;
@@ -106,7 +106,7 @@ export class CheckedGroup {
     this.check(member);
   }
 
-  /** Lets the time of a tick pass, for each member by its own clock. */
+  /** Advances true time by one tick. Each member ticks according to its own clock. */
   elapse(): void {
     for (const [id, clock] of this.#clocks) {
       const before = Math.floor(clock.ticks);

@@ -49,7 +49,7 @@ const entry = (index: number, term: Term, text = ''): Entry => ({
   data: new TextEncoder().encode(text),
 });
 
-/** 1 leads term 1 and holds two entries, the first of which is on two disks and committed. */
+/** Member 1 leads term 1 and holds two entries, the first of which is on two disks and committed. */
 function group(): { checks: RaftInvariants; one: FakeMember; two: FakeMember; three: FakeMember } {
   const checks = new RaftInvariants();
   const [one, two, three] = ids.map((id) => new FakeMember(id)) as [FakeMember, FakeMember, FakeMember];

@@ -16,7 +16,7 @@ const termsOfVotesMax = 256;
  * one predecessor on all members. By induction, two logs that share an entry then share all earlier ones.
  *
  * Call `observe` after every call into a member, before its messages are delivered. Call `sent` with each message
- * when it really leaves, which may be after a write to the disk. Call `restarted` when a member starts again.
+ * when it is actually sent, which may be after a write to the disk. Call `restarted` when a member starts again.
  * All of a term's leaders must be observed. The first observed state of a member counts as correct.
  */
 export class RaftInvariants {
@@ -34,12 +34,12 @@ export class RaftInvariants {
   /** the commit index of each term's leader, in the order of terms */
   readonly #commitOfTerm: { term: Term; index: LogIndex }[] = [];
   readonly #votes = new Map<Term, Map<NodeId, NodeId>>();
-  /** each member's newest known vote, including that for itself */
+  /** each member's newest known vote, including a vote for itself */
   readonly #lastVotes = new Map<NodeId, { readonly term: Term; readonly to: NodeId }>();
   #greatestTerm: Term = 0;
   /** votes up to this term are unknown or forgotten */
   #votesUnknownTo: Term = Number.MAX_SAFE_INTEGER;
-  /** the members by the index from which they apply, in ascending order */
+  /** each configuration with the index at which it takes effect, in ascending order */
   readonly #configurations: { readonly index: LogIndex; readonly members: Members }[] = [];
   readonly reads = new ReadChecks(() => this.maxCommitted);
 
@@ -53,10 +53,11 @@ export class RaftInvariants {
     if (view.term > this.#greatestTerm) this.#beginTerm(view);
     if (member.term === 0) this.#checkKeepsVote(view);
     this.#checkGoesForward(member, view);
-    this.#takeLog(member, view);
+    this.#syncLog(member, view);
     // a restarted member does not yet know the changes that its state machine has applied
     if (view.applied !== member.applied && member.term > 0) this.#checkConfiguration(member, view);
-    if (view.role === 'candidate' && (member.role !== 'candidate' || member.term !== view.term)) this.#campaigns(view);
+    if (view.role === 'candidate' && (member.role !== 'candidate' || member.term !== view.term))
+      this.#checkCandidate(view);
     if (view.role === 'leader') this.#checkMatches(view);
     if (view.role === 'leader' && (member.role !== 'leader' || member.term !== view.term)) this.#elected(view);
     if (view.commit > member.commit) this.#advanceCommit(member, view);
@@ -76,7 +77,7 @@ export class RaftInvariants {
     } else member.restarted();
   }
 
-  /** Checks a message that leaves a member. */
+  /** Checks a message that a member sends. */
   sent(message: Message): void {
     const asks = message.type === 'vote';
     if ((!asks && message.type !== 'vote-resp') || message.reject === true) return;
@@ -165,9 +166,9 @@ export class RaftInvariants {
 
   /** Checks that a member keeps its term and vote after a restart. */
   #checkKeepsVote({ id, term, vote }: MemberView): void {
-    const told = this.#lastVotes.get(id);
-    if (told === undefined || term > told.term || (term === told.term && vote === told.to)) return;
-    const text = `${id} starts in term ${term} with a vote for ${vote || 'nobody'}, and had voted for ${told.to} in term ${told.term}`;
+    const lastVote = this.#lastVotes.get(id);
+    if (lastVote === undefined || term > lastVote.term || (term === lastVote.term && vote === lastVote.to)) return;
+    const text = `${id} starts in term ${term} with a vote for ${vote || 'nobody'}, and had voted for ${lastVote.to} in term ${lastVote.term}`;
     throw new InvariantViolation('one vote a term', text);
   }
 
@@ -187,7 +188,7 @@ export class RaftInvariants {
     }
   }
 
-  #takeLog(member: MemberShadow, view: MemberView): void {
+  #syncLog(member: MemberShadow, view: MemberView): void {
     const { lastIndex } = view;
     if (lastIndex === member.lastIndex && view.termAt(lastIndex) === member.lastTerm) return;
     const kept = member.agreesTo(view);
@@ -247,8 +248,8 @@ export class RaftInvariants {
     for (let i = since + 1; i <= view.applied; i++) if (view.entryAt(i)?.type === 'conf-change') since = i;
     const known = this.#configurations.findLast(({ index }) => index <= view.applied);
     if (known === undefined || (since > known.index && view.entryAt(since)?.type === 'conf-change')) {
-      const place = this.#configurations.findLastIndex(({ index }) => index < since) + 1;
-      this.#configurations.splice(place, 0, { index: since, members: membersOf(view) });
+      const position = this.#configurations.findLastIndex(({ index }) => index < since) + 1;
+      this.#configurations.splice(position, 0, { index: since, members: membersOf(view) });
     } else if (!areMembers(known.members, view)) {
       const seen = textOfMembers(view);
       const expected = textOfMembers(known.members);
@@ -260,7 +261,7 @@ export class RaftInvariants {
   /**
    * Checks that a candidate has applied every committed configuration change, because the change may decide who votes.
    */
-  #campaigns(view: MemberView): void {
+  #checkCandidate(view: MemberView): void {
     for (let i = view.applied + 1; i <= view.commit; i++) {
       if (view.entryAt(i)?.type !== 'conf-change') continue;
       const text = `${view.id} campaigns in term ${view.term}, and has not applied the committed configuration change ${i}`;

@@ -6,7 +6,7 @@ export interface EntryRecord extends Pick<Entry, 'term' | 'type' | 'data'> {
   readonly previousTerm: Term;
 }
 
-/** The most terms to keep of compacted entries. */
+/** The maximum number of compacted entries whose terms are kept. */
 const compactedMax = 4096;
 
 /**

@@ -102,7 +102,7 @@ export class TestMember {
     this.node = this.#open();
   }
 
-  /** Takes a snapshot of the state and cuts the log, but for the last `keep` entries. */
+  /** Takes a snapshot of the state and compacts the log, except for the last `keep` entries. */
   compact(keep = 0): void {
     const index = this.appliedIndex;
     if (index < this.storage.firstIndex()) return;

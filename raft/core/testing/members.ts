@@ -4,7 +4,7 @@ import type { MemberView } from './member-view.ts';
 /** The members of a group, copied because the sets of a view are live. */
 export type Members = Pick<MemberView, 'voters' | 'votersOutgoing' | 'learners'>;
 
-const nobody: ReadonlySet<NodeId> = new Set();
+const noMembers: ReadonlySet<NodeId> = new Set();
 
 export const membersOf = ({ voters, votersOutgoing, learners }: Members): Members => ({
   voters: new Set(voters),
@@ -16,7 +16,7 @@ export const membersOf = ({ voters, votersOutgoing, learners }: Members): Member
 export const areMembers = (a: Members, b: Members): boolean =>
   areSame(a.voters, b.voters) &&
   areSame(a.votersOutgoing, b.votersOutgoing) &&
-  areSame(a.learners ?? nobody, b.learners ?? nobody);
+  areSame(a.learners ?? noMembers, b.learners ?? noMembers);
 
 function areSame(a: ReadonlySet<NodeId>, b: ReadonlySet<NodeId>): boolean {
   if (a.size !== b.size) return false;
@@ -24,7 +24,7 @@ function areSame(a: ReadonlySet<NodeId>, b: ReadonlySet<NodeId>): boolean {
   return true;
 }
 
-export function textOfMembers({ voters, votersOutgoing, learners = nobody }: Members): string {
+export function textOfMembers({ voters, votersOutgoing, learners = noMembers }: Members): string {
   const list = (ids: ReadonlySet<NodeId>): string => [...ids].sort().join(' ');
   return `(${list(voters)})(${list(votersOutgoing)}) learners (${list(learners)})`;
 }

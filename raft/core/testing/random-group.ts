@@ -127,7 +127,7 @@ function separate(group: CheckedGroup, a: string, b: string): void {
   group.cut.add(`${a}>${b}`).add(`${b}>${a}`);
 }
 
-/** Begins reads at all members that believe to lead, because an old leader might answer wrongly. */
+/** Begins reads at all members that believe they are the leader, because an old leader might answer wrongly. */
 function readAtLeaders(group: CheckedGroup, random: Random): void {
   for (const [id, { node }] of group.members) if (node.inspection.role === 'leader') group.read(id);
   propose(group, random);
@@ -187,7 +187,7 @@ function makeProgress(group: CheckedGroup): void {
     const leader = [...group.members.values()].find(({ node }) => node.status().role === 'leader');
     if (!leader) continue;
     leader.node.propose(new Uint8Array([1]));
-    // The driver ends a leader that does not step down.
+    // The driver stops a removed leader that does not step down.
     if (leader.node.refusal === 'not-member') group.restart(leader.id);
     group.settle();
     const { voters, votersOutgoing, autoLeave } = leader.node.status().confState;

@@ -169,7 +169,7 @@ function proposeChange(scenario: Scenario, { words, options }: Call): void {
 const sayOutcome = (scenario: Scenario, node: RawNode, outcome: 'accepted' | 'dropped'): void =>
   scenario.say(outcome === 'accepted' ? outcome : `dropped: ${node.refusal}`);
 
-/** Reports why a request without an answer was dropped. */
+/** Reports why a request was dropped, for requests that return no result. */
 const sayRefusal = (scenario: Scenario, node: RawNode): void => {
   if (node.refusal) scenario.say(`dropped: ${node.refusal}`);
 };

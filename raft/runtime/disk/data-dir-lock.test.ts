@@ -40,7 +40,7 @@ void t.test('only one of many simultaneous processes gets the lock, and a later 
   }
 });
 
-void t.test('a living process keeps its lock, kill -9 frees it', async (t) => {
+void t.test('a running process keeps its lock, and kill -9 releases it', async (t) => {
   const dir = await tempDir(t);
   const module = new URL('data-dir-lock.ts', import.meta.url).href;
   const script = `const { lockDataDir } = await import(${JSON.stringify(module)});

@@ -36,13 +36,13 @@ interface Claim {
  * Processes that start at the same moment may see each other and all give up, so each tries again after a random time.
  */
 const attemptsMax = 8;
-const stepBackMsMax = 60;
+const backoffMsMax = 60;
 /** claims of this process; any other claim with our pid is from an earlier process */
 const ownNonces = new Set<string>();
 
 /**
- * Claims the directory with a file, and holds it if no other living process has claimed it. A name is never used twice,
- * so any process may remove the claim of a dead one without a race:
+ * Claims the directory with a file, and holds it if no other running process has claimed it.
+ * A name is never used twice, so any process may remove the claim of a dead one without a race:
  *
  *     A: claims, lists, sees only itself: holds        B: claims, lists, sees A: removes its own claim, gives up
  *
@@ -57,7 +57,7 @@ export async function lockDataDir(dir: string): Promise<DataDirLock> {
       if (other === undefined) return { release: () => withdraw(dir, mine) };
       await withdraw(dir, mine);
       if (attempt === attemptsMax) throw new DataDirLockedError(dir, other.pid);
-      await sleep(1 + systemRandom.below(stepBackMsMax));
+      await sleep(1 + systemRandom.below(backoffMsMax));
     }
   } catch (error) {
     throw error instanceof DataDirLockedError ? error : new DiskError('locking', dir, error);
@@ -109,8 +109,8 @@ function isAlive({ pid, startTime, nonce }: Claim): boolean {
 }
 
 /**
- * Fields 3 and 22 of /proc/<pid>/stat (proc(5)): a later process of the same pid started later. undefined without
- * /proc.
+ * Returns fields 3 and 22 of /proc/<pid>/stat (proc(5)). The start time distinguishes processes that reuse a pid.
+ * Undefined without /proc.
  */
 function statOf(pid: number): { state: string; startTime: string } | undefined {
   try {

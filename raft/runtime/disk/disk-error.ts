@@ -60,7 +60,7 @@ export class CorruptFileError extends Error {
   }
 }
 
-/** The data directory is sound, but belongs to another member. */
+/** The data directory is intact, but belongs to another member. */
 export class WrongDataDirError extends Error {
   override name = 'WrongDataDirError';
 }

@@ -30,7 +30,7 @@ export interface Disk {
   readFile(file: string): Promise<Buffer>;
   /** names in no order; rejects if the directory does not exist */
   readdir(dir: string): Promise<string[]>;
-  /** also creates its parents; an existing directory is no error */
+  /** also creates its parents; an existing directory is not an error */
   mkdir(dir: string): Promise<void>;
   rename(from: string, to: string): Promise<void>;
   unlink(file: string): Promise<void>;
@@ -103,7 +103,7 @@ function writeTo(
   });
 }
 
-/** Only on Linux such a write is as durable as a sync; on macOS it may stay in the disk's cache. */
+/** An O_DSYNC write is as durable as a sync only on Linux; on macOS it may stay in the disk's cache. */
 const syncsWrites = process.platform === 'linux';
 
 async function openFile(file: string, flags: 'r' | 'r+' | 'w'): Promise<SystemFile> {

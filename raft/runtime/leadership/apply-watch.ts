@@ -3,7 +3,7 @@ import type { LeadershipHost } from './leadership-host.ts';
 
 type ApplyWatchHost = Pick<LeadershipHost, 'raw' | 'clock' | 'options' | 'applying'>;
 
-/** Longer than the state machine's full buffer delays entries under load. */
+/** In election timeouts. This is longer than the delays that a full state machine buffer causes under load. */
 const stuckElections = 5;
 
 /**

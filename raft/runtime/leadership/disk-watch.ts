@@ -4,24 +4,24 @@ import type { LeadershipHost } from './leadership-host.ts';
 type Host = Pick<LeadershipHost, 'raw' | 'wal' | 'clock' | 'log' | 'options'>;
 
 /**
- * If leadership has come back from a successor, that one may be worse off, as on a link that loses large packets. For
- * this many election timeouts, it gets another turn only if the disk is stuck for longer.
+ * If leadership has come back from a successor, that member may have a worse problem, such as a link that loses large
+ * packets. For this many election timeouts, the leader hands over to it again only if the disk is stuck for longer.
  */
 const rememberedTimeouts = 60;
 const stuckTimeoutsForSameSuccessor = 4;
 
 /**
- * A leader with a stuck disk can still commit through the other members' disks, but it applies only entries on its own.
- * So its clients wait. After an election timeout it hands over leadership, if another member has had more on disk for
- * half of that time. If all disks are slow, a new leader would not help.
+ * A leader with a stuck disk can still commit through the other members' disks, but it applies only entries that are on
+ * its own disk. So its clients wait. After an election timeout it hands over leadership, if another member has had more
+ * on disk for half of that time. If all disks are slow, a new leader would not help.
  */
 export class DiskWatch {
   readonly #host: Host;
   readonly #handOver: (to: NodeId, reason: string) => void;
   #notBeforeMs = 0;
-  /** the time since when another member has more on disk */
+  /** when another member began to have more entries on disk */
   #behindSinceMs: number | undefined;
-  #told = false;
+  #hasWarned = false;
   /** the last member that was asked to take over */
   #successor = { id: '', term: 0, atMs: 0 };
 
@@ -35,18 +35,18 @@ export class DiskWatch {
     const stuckMs = Math.round(wal.busyMs);
     if (stuckMs < options.electionMs / 4) {
       this.#behindSinceMs = undefined;
-      this.#told = false;
+      this.#hasWarned = false;
       return;
     }
     const to = this.#ahead();
     const nowMs = clock.monotonicMs();
     this.#behindSinceMs = to === '' ? undefined : (this.#behindSinceMs ?? nowMs);
     if (stuckMs < options.electionMs) {
-      this.#told = false;
+      this.#hasWarned = false;
       return;
     }
-    if (!this.#told) log.warn({ stuckMs }, 'the disk of the log does not respond');
-    this.#told = true;
+    if (!this.#hasWarned) log.warn({ stuckMs }, 'the disk of the log does not respond');
+    this.#hasWarned = true;
     const behindMs = nowMs - (this.#behindSinceMs ?? nowMs);
     if (behindMs < options.electionMs / 2 || nowMs < this.#notBeforeMs) return;
     const { term } = this.#host.raw.status();

@@ -3,7 +3,7 @@ import type { Log } from '../../../base/log.ts';
 import type { Message, NodeId, Term } from '../../core/types.ts';
 import { restingBeatMs } from '../ticker.ts';
 
-/** The number of missing heartbeats in a row that we log. */
+/** We log a warning after this many missed heartbeats in a row. */
 const lateHeartbeats = 4;
 /** The longest gap of an idle leader that is not reported, as a multiple of its usual interval. */
 const restingShareMax = 1.5;

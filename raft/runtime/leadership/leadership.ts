@@ -39,7 +39,7 @@ export class Leadership {
   readonly #listeners = new Set<(status: NodeStatus) => void>();
   #stopEarly: (() => void) | undefined;
   #cancelFirstCampaign: (() => void) | undefined;
-  #campaignTold = false;
+  #campaignLogged = false;
   /** the term in which this member leads but has not committed yet */
   #uncommittedTerm: Term = 0;
 
@@ -139,10 +139,10 @@ export class Leadership {
     const { role, term, leader } = raw.status();
     if (role === 'leader' && softState !== undefined) this.#uncommittedTerm = term;
     if (role !== 'leader') this.#uncommittedTerm = 0;
-    if (leader !== '') this.#campaignTold = false;
-    else if (role !== 'follower' && !this.#campaignTold) {
+    if (leader !== '') this.#campaignLogged = false;
+    else if (role !== 'follower' && !this.#campaignLogged) {
       // log only the first campaign, because a member that is cut off keeps trying
-      this.#campaignTold = true;
+      this.#campaignLogged = true;
       log.info({ term, role, ...circumstances }, 'campaigning');
     }
     const status = this.#host.status();

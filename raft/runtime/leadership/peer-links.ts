@@ -1,7 +1,7 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { NodeId } from '../../core/types.ts';
 
-/** By then, each live peer has answered a new leader. */
+/** After this many ticks, each live peer has answered a new leader. */
 const settledTicks = 8;
 
 /**

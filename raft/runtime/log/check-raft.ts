@@ -40,17 +40,17 @@ export interface RaftReport {
 /** Checks a snapshot's image; throws if the state machine cannot have written it. */
 export type CheckImage = (chunks: AsyncIterable<Uint8Array>) => Promise<void>;
 
-function faultOf(place: string, error: unknown): RaftFault {
+function faultOf(path: string, error: unknown): RaftFault {
   if (error instanceof CorruptFileError) {
     const what = error.message
       .replace(/^.* is corrupt at byte \d+: /, '')
       .replace(/\. The member does not start.*$/s, '');
     return { file: error.file, offset: error.offset, what };
   }
-  return { file: place, offset: undefined, what: messageOf(error) };
+  return { file: path, offset: undefined, what: messageOf(error) };
 }
 
-/** The owner that the log names. */
+/** Reads the log's metadata, which identifies its member and cluster. */
 async function metadataOf(dir: string): Promise<WalMetadata> {
   const [first] = await listSegments(readOnlyDisk, dir);
   if (first === undefined) throw new Error('there is no log');

@@ -12,7 +12,7 @@ const logBytesMax = 64 * 1024 * 1024;
 const neededBytesMax = 512 * 1024 * 1024;
 /** A follower that lags by more than this time is rare, so entries expire after one to two such periods. */
 const freshMs = 20_000;
-/** The log keeps this much however old it is. It drops expired entries when it has twice as much. */
+/** The log keeps this many bytes regardless of their age. It drops expired entries when it has twice as much. */
 const oldBytesMax = 2 * 1024 * 1024;
 
 export interface CutterParts {

@@ -5,7 +5,7 @@ import type { SnapshotMark } from '../wal/payload.ts';
 
 /**
  * The durable part of the log, which the core reads: a copy of the write-ahead log in memory. The state
- * machine can make a snapshot at any time, so followers are offered one of the last applied entry.
+ * machine can make a snapshot at any time, so followers are offered a snapshot at the last applied entry.
  */
 export class LogWindow implements LogStorage {
   readonly #storage = new MemoryStorage();

@@ -11,7 +11,7 @@ export interface PersisterHost {
   readonly commit: LazyCommit;
   /** calls the core, and then runs a turn if that created work */
   readonly enter: (action: () => void) => void;
-  /** to another member, or to this one itself */
+  /** sends to another member, or to this one */
   readonly send: (message: Message) => void;
   readonly onRestored: () => void;
   readonly onFailed: (error: Error) => void;

@@ -107,7 +107,7 @@ export class SnapshotExchange {
     const appliedTerm = this.#host.termAt(applied);
     const image = await machine.openSnapshot();
     try {
-      // The machine does not get entries without effect, so its image also covers those.
+      // The state machine is not passed no-op entries, so its image also covers those.
       const index = image.index >= given ? Math.max(image.index, applied) : image.index;
       const term = index === applied ? appliedTerm : this.#host.termAt(index);
       if (term === undefined) throw new Error(`the image is of entry ${index}, which the log does not reach any more`);

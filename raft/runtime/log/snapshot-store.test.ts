@@ -44,7 +44,7 @@ void t.test('an interrupted stream leaves nothing behind', async (t) => {
   t.strictSame(await readdir(dir), []);
 });
 
-void t.test('files that the state machine holds and a crash’s remains are deleted', async (t) => {
+void t.test('snapshots that the state machine has persisted, and leftovers of a crash, are deleted', async (t) => {
   const { store, dir } = await openStore(t);
   for (const index of [3, 11, 300, 20]) await store.save(metaAt(index), chunksOf('x'));
   await store.prune(11);
@@ -54,7 +54,7 @@ void t.test('files that the state machine holds and a crash’s remains are dele
   t.strictSame(await readdir(dir), ['000000000000012c.snap']);
 });
 
-void t.test('each flipped byte and each cut is refused with file and offset', async (t) => {
+void t.test('each flipped byte and each truncation is refused with file and offset', async (t) => {
   const { store } = await openStore(t);
   const file = await store.save(metaAt(7), chunksOf('first chunk', 'second chunk'));
   const whole = await readFile(file);

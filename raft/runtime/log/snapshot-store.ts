@@ -147,7 +147,7 @@ function u32(value: number): Buffer {
   return out;
 }
 
-/** Reads exactly `length` bytes at `offset`, or says where the file ends. */
+/** Reads exactly `length` bytes at `offset`, or throws an error with the offset at which the file ends. */
 async function readAt(handle: DiskFile, file: string, offset: number, length: number): Promise<Buffer> {
   const bytes = Buffer.allocUnsafe(length);
   for (let have = 0; have < length;) {

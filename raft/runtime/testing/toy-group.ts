@@ -27,7 +27,7 @@ const defaultTimeoutMs = 60_000;
 const clusterId = '00000000000000c1';
 export const toyId = (n: number): NodeId => n.toString(16).padStart(16, '0');
 
-/** Real members in one process, on loopback ports of their own, in a temporary folder. For tests. */
+/** Real members in one process, each on its own loopback port, in a temporary folder. For tests. */
 export class ToyGroup {
   readonly #base: string;
   readonly #options: Partial<RaftNodeOptions>;
@@ -142,7 +142,7 @@ export class ToyGroup {
     await eventually(`${value} applied`, isApplied, timeoutMs);
   }
 
-  /** All live members hold the same values, among them `value`. */
+  /** Waits until all live members hold the same values, among them `value`. */
   async agreeOn(value: string): Promise<void> {
     await eventually(`all hold ${value}`, () => {
       const all = [...this.live.values()].map(({ machine }) => machine.values);

@@ -2,7 +2,7 @@ import type { NodeId } from '../../core/types.ts';
 import type { PeerAddress } from '../types.ts';
 
 /** The limit of members that we know only because they called us. */
-const strangersMax = 32;
+const unlistedMax = 32;
 
 /**
  * The addresses of peers, from the state machine and from the peers' own calls. A member that was down
@@ -13,7 +13,7 @@ export class AddressBook {
   readonly #own: NodeId;
   readonly #isRemoved: (id: NodeId) => boolean;
   #listed: ReadonlyMap<NodeId, PeerAddress> = new Map();
-  readonly #told = new Map<NodeId, readonly string[]>();
+  readonly #advertised = new Map<NodeId, readonly string[]>();
 
   constructor(own: NodeId, isRemoved: (id: NodeId) => boolean = () => false) {
     this.#own = own;
@@ -28,22 +28,22 @@ export class AddressBook {
   called(id: NodeId, urls: readonly string[]): boolean {
     const known = this.#urlsOf(id);
     if (id === this.#own || urls.every((url) => known.includes(url))) return false;
-    if (!this.#listed.has(id) && !this.#told.has(id) && this.#told.size >= strangersMax) return false;
-    this.#told.set(id, urls);
+    if (!this.#listed.has(id) && !this.#advertised.has(id) && this.#advertised.size >= unlistedMax) return false;
+    this.#advertised.set(id, urls);
     return true;
   }
 
   /** the addresses of all other members, without removed ones */
   get peers(): ReadonlyMap<NodeId, PeerAddress> {
-    for (const id of this.#told.keys()) if (this.#isRemoved(id)) this.#told.delete(id);
-    const ids = new Set([...this.#listed.keys(), ...this.#told.keys()]);
+    for (const id of this.#advertised.keys()) if (this.#isRemoved(id)) this.#advertised.delete(id);
+    const ids = new Set([...this.#listed.keys(), ...this.#advertised.keys()]);
     ids.delete(this.#own);
     return new Map([...ids].map((id) => [id, { id, urls: this.#urlsOf(id) }]));
   }
 
   #urlsOf(id: NodeId): readonly string[] {
     const listed = this.#listed.get(id)?.urls ?? [];
-    const told = this.#told.get(id) ?? [];
-    return [...listed, ...told.filter((url) => !listed.includes(url))];
+    const advertisedUrls = this.#advertised.get(id) ?? [];
+    return [...listed, ...advertisedUrls.filter((url) => !listed.includes(url))];
   }
 }

@@ -14,7 +14,7 @@ const own = { id: 'b', clusterId: 'c' };
 const stranger = { id: 'a', clusterId: 'c' };
 const good: Message = { type: 'heartbeat', from: 'a', to: 'b', term: 1, commit: 1 };
 
-/** As on the wire, to be corrupted field by field. */
+/** A message in wire format, so that tests can corrupt single fields. */
 const wire = (change: Record<number, unknown> = {}): unknown[] => {
   const fields: unknown[] = [4, 'a', 'b', 1, 1, 1, [], 1, null, null, null, null, null];
   for (const [i, value] of Object.entries(change)) fields[Number(i)] = value;
@@ -31,7 +31,7 @@ const cases: Readonly<Record<string, { bytes: Uint8Array; says: RegExp }>> = {
     bytes: pack([wire({ 6: [[1, 2, 7, Buffer.from('x')]] })]),
     says: /entry of the unknown type 7/,
   },
-  'a term that is no number': { bytes: pack([wire({ 3: 'two' })]), says: /whose term is invalid/ },
+  'a term that is not a number': { bytes: pack([wire({ 3: 'two' })]), says: /whose term is invalid/ },
   'a term below 0': { bytes: pack([wire({ 3: -1 })]), says: /whose term is invalid/ },
   'a term beyond 2^53': { bytes: pack([wire({ 3: 2 ** 60 })]), says: /whose term is invalid/ },
   'entries with a gap': {
@@ -71,7 +71,7 @@ async function listen(t: { teardown(fn: () => unknown): unknown }) {
   return { url: `http://127.0.0.1:${transport.ports[0]}`, messages, warnings };
 }
 
-/** Sends the batches on one stream; resolves with how it ended, where it did not stand. */
+/** Sends the batches on one stream; resolves with the stream's final status. */
 async function speak(url: string, metadata: grpc.Metadata, batches: readonly Uint8Array[], endsItself = false) {
   const { call, close } = openStream(url, messagesPath, metadata);
   call.on('error', () => {});

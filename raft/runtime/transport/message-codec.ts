@@ -115,7 +115,7 @@ export function decodeMessages(bytes: Uint8Array): Message[] {
   try {
     wire = packr.unpack(bytes);
   } catch (error) {
-    throw new RangeError(`a peer sent what is no msgpack: ${messageOf(error)}`);
+    throw new RangeError(`a peer sent what is not msgpack: ${messageOf(error)}`);
   }
   if (!Array.isArray(wire)) throw new RangeError('a peer sent something else than a batch of messages');
   return wire.map(fromWire);

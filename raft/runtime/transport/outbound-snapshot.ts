@@ -3,7 +3,7 @@ import { GrpcStream } from '../../../wire/grpc/frames/grpc-stream.ts';
 import type { GrpcStreamTarget } from '../../../wire/grpc/frames/grpc-stream.ts';
 import { grpcCode } from '../../../wire/grpc/server.ts';
 
-/** We give up a snapshot that makes no progress for this long. */
+/** We abort a snapshot that makes no progress for this long. */
 const snapshotStallMs = 30_000;
 
 /** Sends an image to a peer, on a separate connection and at the receiver's pace. */

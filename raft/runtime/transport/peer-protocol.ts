@@ -14,7 +14,7 @@ export const laneOf = (message: Message): Lane => (bulkTypes.has(message.type) ?
 
 /** Answers are empty. */
 export const answerBytesMax = 1024;
-/** A frame is a list of messages. We send one in each, and older versions several. */
+/** A frame is a list of messages. We send one message per frame; older versions send several. */
 export const frameBytesMax = 64 * 1024 * 1024;
 
 const protocolVersion = '1';
@@ -46,7 +46,7 @@ export const identityFields = (own: Identity, to: NodeId, lane: Lane | 'snapshot
 
 /**
  * Returns the caller's id.
- * Throws GrpcError if the caller is of another cluster, means another member, or uses another protocol.
+ * Throws GrpcError if the caller belongs to another cluster, addresses another member, or uses another protocol.
  */
 export function checkCaller(own: Identity, call: CallContext): NodeId {
   const version = call.metadata(names.version);

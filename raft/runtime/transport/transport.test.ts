@@ -118,7 +118,7 @@ void t.test('messages survive encoding, field by field', (t) => {
 });
 
 void t.test(
-  'messages arrive in order; a closed connection is told at once, and made again when the peer is back',
+  'messages arrive in order; a closed connection is reported at once, and reopened when the peer is back',
   async (t) => {
     const a = await start(t, 'a');
     const listenUrls = [`http://127.0.0.1:${await freePort()}`];
@@ -227,7 +227,7 @@ void t.test('a silent sender is dropped, so that another can send its snapshot',
 });
 
 void t.test(
-  'a broken connection to a live peer is made again and not told; one that a dead peer refuses is',
+  'a broken connection to a live peer is reopened without a report; a dead peer that refuses it is reported',
   async (t) => {
     const a = await start(t, 'a');
     const b = await start(t, 'b');
@@ -254,13 +254,13 @@ void t.test(
     await eventually('connection', () => a.transport.isUp('b') || undefined);
     let calm = 0;
     for (let tries = 0; calm < 2 && tries < 20; tries++) {
-      await sleep(600); // a connection that breaks at once when it is made is no stable one
+      await sleep(600); // a connection counts as stable only after it has lasted a while
       const before = made;
       const stall = watchStalls();
       cut();
       await eventually('both lanes made again', () => made >= before + 2 || undefined);
       await eventually('connection', () => a.transport.isUp('b') || undefined);
-      // a process that was paused cannot say whether the peer was quick enough
+      // if this process was stalled, the peer may have seemed too slow
       if (stall.end() < 100) {
         t.strictSame(a.seen.closed, []);
         calm++;
@@ -290,7 +290,7 @@ void t.test('a peer of another cluster, or at the wrong address, is not connecte
   t.notOk(a.transport.isUp('b'));
 });
 
-void t.test('peers know each other by mutual TLS', async (t) => {
+void t.test('peers authenticate each other with mutual TLS', async (t) => {
   const authority = await TestCa.make('CN=peers');
   const listenUrls = ['https://127.0.0.1:0'];
   const a = await start(t, 'a', { listenUrls, tls: await authority.tlsFor('a') });

@@ -24,7 +24,7 @@ export interface SnapshotMark {
   readonly logStart: { readonly index: LogIndex; readonly term: Term };
 }
 
-/** The limit of entries in one record, unless a single entry is larger. */
+/** The maximum size of the entries in one record, unless a single entry is larger. */
 const entriesRecordBytesMax = 4 * 1024 * 1024;
 const entryHeaderBytes = 1 + 8 + 8 + 4;
 const entryTypes: readonly EntryType[] = ['normal', 'conf-change'];

@@ -8,8 +8,8 @@ import { crc32c, flippedByte } from '../../../base/crypto/crc32c.ts';
  *
  * `check` covers the record's own header, so that a damaged length is not mistaken for a record that was cut off.
  * `unsyncedFrom` is the first offset that was not synced when the record was written: all records
- * before it were acknowledged. It tells damage (a bad record that a later sync had covered) from a torn write (the
- * disk wrote parts of one unsynced batch in another order). `salt` keeps a log that was stored inside a value from
+ * before it were acknowledged. It distinguishes damage (a bad record that a later sync had covered) from a torn write
+ * (the disk wrote parts of one unsynced batch in another order). `salt` keeps a log that was stored inside a value from
  * being read as records.
  */
 
@@ -101,7 +101,7 @@ export function readRecord(bytes: Buffer, at: number, salt: number): ReadRecord 
 }
 
 /** Finds the single flipped bit that explains the bad record at `at`; undefined if there is no such bit. */
-export function rottenByte(bytes: Buffer, at: number, salt: number): number | undefined {
+export function findFlippedByte(bytes: Buffer, at: number, salt: number): number | undefined {
   for (let bit = 0; bit < recordHeaderBytes * 8 && at + recordHeaderBytes <= bytes.length; bit++) {
     const byte = at + (bit >> 3);
     bytes[byte]! ^= 1 << (bit & 7);

@@ -33,7 +33,7 @@ export class WalReplay {
     this.#base = firstIndex - 1;
   }
 
-  /** Returns the name of a malformed record's part; undefined if the record is fine. Throws WrongDataDirError. */
+  /** Returns a description of what is malformed; undefined if the record is fine. Throws WrongDataDirError. */
   take(record: ReadRecord, file: string): string | undefined {
     switch (record.type) {
       case recordType.metadata:

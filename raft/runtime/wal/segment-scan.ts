@@ -4,7 +4,7 @@ import {
   readRecord,
   recordHeaderBytes,
   recordMagicBytes,
-  rottenByte,
+  findFlippedByte,
   segmentHeaderBytes,
 } from './record.ts';
 import type { ReadRecord, RecordFault } from './record.ts';
@@ -54,7 +54,7 @@ export const faultText: Readonly<Record<RecordFault, string>> = {
  * A record is torn when a crash interrupted the write that carried it: then the file ends inside it, or a sector of it
  * was never written (reads as zeros). Later records of the same unsynced write may follow it, because disks reorder
  * writes. A record of a later write may not, because that write began after this one was synced and acknowledged. Zeros
- * may also be real data: if a single flipped bit explains the fault, it is no torn write.
+ * may also be real data: if a single flipped bit explains the fault, it is not a torn write.
  */
 function refuseUnlessTorn(file: string, bytes: Buffer, at: number, salt: number, fault: RecordFault): void {
   const next = nextRecord(bytes, at + 1, salt);
@@ -64,7 +64,7 @@ function refuseUnlessTorn(file: string, bytes: Buffer, at: number, salt: number,
   if (next === undefined && fault === 'short') return;
   const hasLength = fault !== 'bad header' && at + recordHeaderBytes <= bytes.length;
   const unwritten = zeroSectors(bytes, at, at + recordHeaderBytes + (hasLength ? bytes.readUInt32LE(at + 4) : 0));
-  const rotten = unwritten.length > 0 ? rottenByte(bytes, at, salt) : undefined;
+  const rotten = unwritten.length > 0 ? findFlippedByte(bytes, at, salt) : undefined;
   const isRot = rotten !== undefined && !unwritten.some(([from, to]) => from <= rotten && rotten < to);
   if (unwritten.length > 0 && !isRot) return;
   const what = next === undefined ? 'though the file is whole' : `and sound records follow at byte ${next.at}`;

@@ -48,7 +48,7 @@ async function tempDir(t: { teardown(fn: () => unknown): unknown }): Promise<str
 const plain = (entries: readonly Entry[]): unknown[] =>
   entries.map(({ index, term, type, data }) => [index, term, type, Buffer.from(data).toString()]);
 
-/** A log of one entry a write (and sync), in one segment; returns its file. */
+/** Creates a log in one segment, with one write and sync per entry. Returns its file. */
 async function makeLog(dir: string, count: number): Promise<string> {
   const { wal } = await openWal(optionsFor(dir));
   for (let i = 2; i < count + 2; i++) await write(wal, { entries: [entry(i)] });
@@ -73,7 +73,7 @@ void t.test('a log returns its entries from several segments', async (t) => {
   await second.wal.close();
 });
 
-void t.test('an entry replaces all from its index on', async (t) => {
+void t.test('an entry replaces all entries from its index on', async (t) => {
   const options = optionsFor(await tempDir(t));
   const { wal } = await openWal(options);
   await write(wal, { entries: range(2, 9) });
@@ -157,7 +157,7 @@ void t.test('a tail of zeros after a crash is repaired', async (t) => {
 });
 
 void t.test(
-  'small writes go into zeros, which a crash leaves behind and a start accepts without a warning',
+  'small writes overwrite preallocated zeros, and opening the log after a crash accepts those without a warning',
   async (t) => {
     const dir = await tempDir(t);
     const file = segmentFile(join(dir, 'wal'), 1, 2);
@@ -191,7 +191,7 @@ void t.test('unused space does not make a damaged last record look torn', async 
   }
 });
 
-void t.test('a shorter record leaves nothing of a torn one', async (t) => {
+void t.test('a shorter record written over a torn one leaves no remains of it', async (t) => {
   const dir = await tempDir(t);
   const { wal } = await openWal(optionsFor(dir));
   await write(wal, { entries: [entry(2)] });
@@ -269,7 +269,7 @@ void t.test('a flipped bit is refused even in a last record with sectors of zero
   await wal.close();
 });
 
-void t.test('a damaged older segment, or a missing one, is refused by name', async (t) => {
+void t.test('a damaged older segment, or a missing one, is refused with the file name', async (t) => {
   const dir = await tempDir(t);
   const options = optionsFor(dir, { segmentBytes: 500 });
   const { wal } = await openWal(options);

@@ -190,12 +190,12 @@ export class Wal {
         const group = this.#takeGroup();
         const sync = group.some((queued) => queued.sync);
         this.#groupStartedMs = clock.monotonicMs();
-        if (faultPoint !== undefined) await this.#pass('raftBeforeSave', 'write');
+        if (faultPoint !== undefined) await this.#reachFaultPoint('raftBeforeSave', 'write');
         const syncedWrite = sync ? this.#syncedWrite() : undefined;
         await this.#write(group, syncedWrite);
         if (syncedWrite !== undefined) this.#synced(this.#groupStartedMs);
         else if (sync) await this.#sync();
-        if (faultPoint !== undefined) await this.#pass('raftAfterSave', 'write');
+        if (faultPoint !== undefined) await this.#reachFaultPoint('raftAfterSave', 'write');
         for (const { write } of group) this.#remember(write);
         for (const { done } of group) if (!this.#ended) done();
         if (this.#size >= segmentBytes && !this.#ended) await this.#roll();
@@ -223,8 +223,8 @@ export class Wal {
   }
 
   /**
-   * Separate calls if faults are injected, because those happen between write and sync, and for data that is not synced
-   * yet.
+   * Returns the combined write and sync, if it can be used. It cannot if faults are injected, because those happen
+   * between write and sync, or if earlier data is not synced yet.
    */
   #syncedWrite(): DiskFile['writevSynced'] {
     const { fsync, diskFault, faultPoint } = this.#options;
@@ -287,7 +287,7 @@ export class Wal {
     this.#unsyncedFrom = this.#size;
   }
 
-  async #pass(point: RaftFaultPoint, operation: string): Promise<void> {
+  async #reachFaultPoint(point: RaftFaultPoint, operation: string): Promise<void> {
     try {
       await this.#options.faultPoint?.(point);
     } catch (error) {

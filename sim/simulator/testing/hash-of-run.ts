@@ -3,7 +3,7 @@ import { createSimulator } from '../simulator.ts';
 
 /**
  * Returns a hash of the trace of a short run with load and faults of every layer.
- * As a script, prints that of a given seed.
+ * Run as a script, it prints the hash for a given seed.
  */
 export function hashOfRun(seed: number): string {
   const hash = createHash('sha256');

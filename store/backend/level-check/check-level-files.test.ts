@@ -28,7 +28,7 @@ async function makeDatabase(t: Tap): Promise<string> {
 type Tap = { teardown(action: () => void): void };
 
 void t.test(
-  'a sound database has no faults, and each flipped bit of a table or log is found with its place',
+  'an intact database has no faults, and each flipped bit of a table or log is found with its file and offset',
   async (t) => {
     const database = await makeDatabase(t);
     const names = readdirSync(database).filter((name) => /\.(ldb|log)$|^MANIFEST/.test(name));
@@ -40,7 +40,7 @@ void t.test(
       const sound = readFileSync(file);
       for (let i = 0; i < 40; i++) {
         const at = random.below(sound.length);
-        // between the two handles and the magic of a table's end are zeros that LevelDB never reads
+        // a table's footer has zeros between the two handles and the magic number, and LevelDB never reads them
         if (name.endsWith('.ldb') && at >= sound.length - 48 && at < sound.length - 8) continue;
         const copy = Buffer.from(sound);
         copy[at]! ^= 1 << random.below(8);

@@ -12,7 +12,7 @@ const headerBytes = 7;
 const typeMax = 4;
 
 export interface LogScan {
-  /** the first damaged place */
+  /** the first damaged record */
   readonly fault: { readonly offset: number; readonly what: string } | undefined;
   /** no valid data follows the fault, so a crash interrupted a write; LevelDB ignores that part */
   readonly atEnd: boolean;
@@ -34,7 +34,7 @@ function recordEnd(bytes: Buffer, at: number, blockEnd: number): number | string
 
 export function scanLevelLog(bytes: Buffer): LogScan {
   let fault: LogScan['fault'];
-  let soundBehind = false;
+  let validDataFollows = false;
   for (let at = 0; at < bytes.length;) {
     const blockEnd = at - (at % blockBytes) + blockBytes;
     const end = blockEnd - at < headerBytes ? blockEnd : recordEnd(bytes, at, blockEnd);
@@ -43,12 +43,13 @@ export function scanLevelLog(bytes: Buffer): LogScan {
       const length = at + headerBytes <= bytes.length ? bytes.readUInt16LE(at + 4) : 0;
       // if the length itself is damaged, we cannot find further records in the block
       const next = at + headerBytes + length;
-      const goesOn = next < Math.min(blockEnd, bytes.length) && typeof recordEnd(bytes, next, blockEnd) === 'number';
-      at = goesOn ? next : blockEnd;
+      const nextIsValid =
+        next < Math.min(blockEnd, bytes.length) && typeof recordEnd(bytes, next, blockEnd) === 'number';
+      at = nextIsValid ? next : blockEnd;
     } else {
-      soundBehind ||= fault !== undefined && end - at > headerBytes;
+      validDataFollows ||= fault !== undefined && end - at > headerBytes;
       at = end;
     }
   }
-  return { fault, atEnd: !soundBehind };
+  return { fault, atEnd: !validDataFollows };
 }

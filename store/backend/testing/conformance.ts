@@ -22,7 +22,7 @@ export async function* from(...batches: (readonly BackendEntry[] | Error)[]): As
 }
 
 /** Runs the tests on an empty backend, and leaves it open. */
-export async function holdToConformance(t: Test, backend: Backend): Promise<void> {
+export async function runConformanceSuite(t: Test, backend: Backend): Promise<void> {
   t.equal(await dump(backend), '', 'begins empty');
   t.equal(await backend.get(b('a')), undefined);
   await backend.write([put('b', '1'), put('a', '2'), put('c', ''), put('\u{10ffff}', 'last')]);

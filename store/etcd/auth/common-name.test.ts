@@ -11,7 +11,7 @@ const denied = '7 etcdserver: permission denied';
 
 for (const grpcServer of ['lean', 'grpc-js'] as const) {
   void t.test(
-    `${grpcServer}: the common name of a client's certificate says who calls, where no token does`,
+    `${grpcServer}: the common name of the client certificate identifies a caller that has no token`,
     async (t) => {
       const authority = await TestCa.make('CN=clients');
       const clientTls = await authority.tlsFor('member');

@@ -12,7 +12,8 @@ const key = bytes('secret');
 const id = 4711n;
 
 /**
- * The answers to an anonymous user and to a user without rights. `any` matches every answer but a refusal of access.
+ * The responses to an anonymous user and to a user without permissions. `any` matches every response except an access
+ * error.
  */
 type Row = readonly [method: string, request: object, anonymous: string | RegExp, withoutRights: string | RegExp];
 const any = /^OK$|^[A-Z_]+: (?!.*(?:permission denied|user name is empty))/;
@@ -76,7 +77,7 @@ const rows: readonly Row[] = [
   ['Auth/RoleGrantPermission', { name: 'u', perm: { key, permType: 2 } }, empty, denied],
   ['Auth/RoleRevokePermission', { role: 'u', key }, empty, denied],
 ];
-/** also served where the member has them */
+/** methods that not every member serves */
 const elsewhere: readonly Row[] = [['KV/RangeStream', { key }, empty, denied]];
 
 void t.test('rights for each method with authentication (CVE-2023-32082, CVE-2026-33343)', async (t) => {

@@ -101,7 +101,7 @@ const wrong: readonly [option: string, says: RegExp][] = [
   [both('RS256', 'small'), /priv-key: a key of 2048 bits or more is needed, not 1024/],
   [`jwt,sign-method=ES256,pub-key=${file('rsa.pub')}`, /pub-key: ES256 needs a key of kind ec, not rsa/],
   [`jwt,sign-method=RS256,pub-key=${file('other.pub')},priv-key=${file('rsa.key')}`, /keys don't match/],
-  [`${both('RS256', 'rsa')},ttl=soon`, /ttl: "soon" is no duration/],
+  [`${both('RS256', 'rsa')},ttl=soon`, /ttl: "soon" is not a duration/],
   ['jwt,sign-method', /invalid auth options: sign-method/],
   ['jwt,sign-method=RS256,sign-method=RS256', /invalid auth options: sign-method=RS256/],
 ];
@@ -117,7 +117,7 @@ void t.test('--auth-token= refuses all tokens', async (t) => {
   t.equal(await tokens.owner('a.1', 1), undefined);
 });
 
-void t.test('with JWT, a token survives a restart, and expires with each change', async (t) => {
+void t.test('with JWT, a token survives a restart, and any change of users or roles invalidates it', async (t) => {
   const { cluster, client } = await start(t, 3, { auth: { bcryptCost: 4, token: both('RS256', 'rsa') } });
   const root = await enableAuth(client(0));
   await addUser(client(0), 'u', 'mine/', 2, root);

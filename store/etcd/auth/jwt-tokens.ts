@@ -12,7 +12,7 @@ import type { TokenProvider } from './token-provider.ts';
 
 type Key = KeyObject | Uint8Array;
 
-/** the cache of valid tokens, so that a client's next call needs no check of the signature */
+/** the maximum number of cached valid tokens; the cache saves a signature check on a client's next call */
 const rememberedMax = 10_000;
 /** RFC 7518, section 3.3 */
 const rsaBitsMin = 2048;
@@ -33,7 +33,7 @@ export interface JwtOptions {
 /** A duration as Go writes it, `1h30m`, in milliseconds. */
 function durationMs(text: string): number {
   const ms = goDurationMs(text);
-  if (ms === undefined) throw new Error(`--auth-token: ttl: "${text}" is no duration`);
+  if (ms === undefined) throw new Error(`--auth-token: ttl: "${text}" is not a duration`);
   return ms;
 }
 

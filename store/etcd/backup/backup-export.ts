@@ -20,7 +20,7 @@ import type { MemberRecord } from '../options/member-record.ts';
 import type { MetaRecord } from '../state-machine/store-state.ts';
 import { storageVersion } from '../options/version.ts';
 
-/** Facts in a backup that are not in the backend. */
+/** The backup metadata that is not stored in the backend. */
 export interface BackupFacts {
   readonly term: Term;
   readonly confState: ConfState;
@@ -89,7 +89,7 @@ function alarmEntry({ key }: BackendEntry): BoltEntry {
   return { key: name, value: new Uint8Array(0) };
 }
 
-/** Writes JSON by hand, because etcd needs ids as numbers, and they do not fit into JavaScript's. */
+/** Writes JSON by hand, because etcd needs ids as numbers, and they do not fit into a JavaScript number. */
 function memberEntry({ key, value }: BackendEntry): BoltEntry {
   const id = nameOfKey(key);
   const { name, peerUrls, clientUrls, learner } = parseJson<MemberRecord>(value);
@@ -128,7 +128,7 @@ async function* metaEntries(snapshot: BackendSnapshot, { term, confState, swept 
   const values: [string, Uint8Array, boolean][] = [
     [metaName.confState, Buffer.from(confStateJson(confState)), true],
     [metaName.consistentIndex, u64(index === undefined ? 0 : parseJson<number>(index)), true],
-    // without this entry, etcd cleans up at its start
+    // without this entry, etcd resumes the compaction at startup
     [metaName.finishedCompact, compacted, compactRevision > 0 && swept],
     [metaName.scheduledCompact, compacted, compactRevision > 0],
     [metaName.storageVersion, Buffer.from(storageVersion), true],

@@ -10,7 +10,7 @@ import { bucketName, decodeRevision, metaName } from './backup-schema.ts';
 import type { EtcdRevision } from './backup-schema.ts';
 import { etcd } from '../state-machine/command.ts';
 
-/** The backup is unusable. The message names the file and, if possible, the place. */
+/** The backup is unusable. The message names the file and, if possible, the location in it. */
 class BackupError extends Error {
   override name = 'BackupError';
 }
@@ -46,7 +46,7 @@ export interface BackupRecord extends EtcdRevision {
 
 /**
  * A snapshot of etcd or Kuorum: a bbolt database, with its SHA-256 unless it is a copy of a member's file. `open` reads
- * the whole file and refuses a damaged one. It blocks while it reads, so use it only in commands.
+ * the whole file and refuses a damaged one. It blocks while it reads, so use it only in CLI commands.
  */
 export class BackupFile {
   readonly file: string;
@@ -97,7 +97,7 @@ export class BackupFile {
     return value && Buffer.from(value);
   }
 
-  /** Yields all changes in order. Throws BackupError if etcd cannot have written one. */
+  /** Yields all changes in order. Throws BackupError for a malformed record. */
   *records(): Generator<BackupRecord, void, undefined> {
     for (const entry of this.entries(bucketName.key)) {
       const record = this.#record(entry);
@@ -132,7 +132,7 @@ export class BackupFile {
     return last;
   }
 
-  /** the last log entry that the database contains; 0 if it names none */
+  /** the index of the last log entry that the database contains; 0 if none is recorded */
   consistentIndex(): number {
     const value = this.get(bucketName.meta, metaName.consistentIndex);
     return value?.length === 8 ? Number(value.readBigUInt64BE()) : 0;

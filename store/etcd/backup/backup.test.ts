@@ -20,7 +20,7 @@ async function saveTo(file: string, url: string): Promise<string> {
 }
 
 void t.test(
-  'a snapshot of three members, restored into three new ones: the same content, another cluster',
+  'restoring a snapshot of three members into three new ones gives a new cluster with the same content',
   async (t) => {
     const cluster = await TestCluster.start(3);
     const client = new TestClient(cluster.clientUrl(0));
@@ -67,7 +67,7 @@ void t.test(
   },
 );
 
-void t.test('a restore with a bump has a higher revision, with all before it compacted', async (t) => {
+void t.test('a restore with a bump has a higher revision, and all earlier revisions are compacted', async (t) => {
   const cluster = await TestCluster.start(1);
   const client = new TestClient(cluster.clientUrl(0));
   const { options, remove } = await reserveOptions(1);
@@ -119,7 +119,7 @@ void t.test('a restored member cannot join the old cluster', async (t) => {
   await t.rejects(startEtcdMember({ ...a!, initialClusterToken: 'another' }), /holds data of cluster/);
 });
 
-void t.test('a member ends with a message if all its peers belong to another cluster', async (t) => {
+void t.test('a member stops with a message if all its peers belong to another cluster', async (t) => {
   const cluster = await TestCluster.start(3);
   t.teardown(() => cluster.stop());
   await cluster.settled();
@@ -174,7 +174,7 @@ void t.test('a damaged backup is refused with its name and offset, and leaves no
 
 for (const grpcServer of ['lean', 'grpc-js'] as const) {
   void t.test(
-    `Snapshot by ${grpcServer}: blobs of at most 64 KiB that count down, and the end of it when the client goes`,
+    `Snapshot by ${grpcServer}: sends blobs of at most 64 KiB, counts down the remaining bytes, and ends when the client disconnects`,
     async (t) => {
       const cluster = await TestCluster.start(1, { grpcServer });
       const client = new TestClient(cluster.clientUrl(0));
@@ -199,37 +199,34 @@ for (const grpcServer of ['lean', 'grpc-js'] as const) {
   );
 }
 
-void t.test(
-  'a snapshot is of one moment, whatever is written while a slow client takes it, and holds nothing up',
-  async (t) => {
-    const cluster = await TestCluster.start(1);
-    const client = new TestClient(cluster.clientUrl(0));
-    const { options, remove } = await reserveOptions(1);
-    t.teardown(async () => {
-      client.close();
-      await cluster.stop();
-      await remove();
-    });
-    const put = (key: string, value: string) => client.call('KV/Put', { key: bytes(key), value: bytes(value) });
-    for (let i = 0; i < 20; i++) await put(`k${i}`, 'x'.repeat(500_000));
-    const responses = snapshotResponses(cluster.clientUrl(0));
-    const blobs: Uint8Array[] = [];
-    const first = await responses.next();
-    if (first.done !== true) blobs.push(first.value.blob.slice());
-    // the client takes no more of it for now; each of these is answered, or the call runs into its deadline
-    for (let i = 0; i < 20; i++) await put(`k${i}`, 'another');
-    await client.call('KV/DeleteRange', { key: bytes('k1') });
-    await client.call('KV/Compact', { revision: 41 });
-    for await (const { blob } of responses) blobs.push(blob.slice());
-    const file = join(dirname(options[0]!.dataDir), 'backup.db');
-    writeFileSync(file, Buffer.concat(blobs));
-    const backup = await BackupFile.open(file);
-    t.match(backup.status(), { revision: 21, totalKey: 20 });
-    t.equal(backup.compactRevision(), -1);
-    t.ok([...backup.records()].every(({ kv }) => kv.value.length === 500_000));
-    backup.close();
-  },
-);
+void t.test('a snapshot stays consistent and does not block writes while a slow client reads it', async (t) => {
+  const cluster = await TestCluster.start(1);
+  const client = new TestClient(cluster.clientUrl(0));
+  const { options, remove } = await reserveOptions(1);
+  t.teardown(async () => {
+    client.close();
+    await cluster.stop();
+    await remove();
+  });
+  const put = (key: string, value: string) => client.call('KV/Put', { key: bytes(key), value: bytes(value) });
+  for (let i = 0; i < 20; i++) await put(`k${i}`, 'x'.repeat(500_000));
+  const responses = snapshotResponses(cluster.clientUrl(0));
+  const blobs: Uint8Array[] = [];
+  const first = await responses.next();
+  if (first.done !== true) blobs.push(first.value.blob.slice());
+  // the client has paused reading the snapshot; a blocked write would exceed its deadline
+  for (let i = 0; i < 20; i++) await put(`k${i}`, 'another');
+  await client.call('KV/DeleteRange', { key: bytes('k1') });
+  await client.call('KV/Compact', { revision: 41 });
+  for await (const { blob } of responses) blobs.push(blob.slice());
+  const file = join(dirname(options[0]!.dataDir), 'backup.db');
+  writeFileSync(file, Buffer.concat(blobs));
+  const backup = await BackupFile.open(file);
+  t.match(backup.status(), { revision: 21, totalKey: 20 });
+  t.equal(backup.compactRevision(), -1);
+  t.ok([...backup.records()].every(({ kv }) => kv.value.length === 500_000));
+  backup.close();
+});
 
 void t.test('a new member of a restored cluster gets all data', async (t) => {
   const cluster = await TestCluster.start(1);

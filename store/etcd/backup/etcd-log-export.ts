@@ -8,7 +8,7 @@ import type { StoreMachine } from '../state-machine/store-machine.ts';
 import { idToHex } from '../options/member-ids.ts';
 import { etcdLog, frameHeadBytes, recordsIn, recordType } from './real-etcd-log.ts';
 
-/** An entry of ours holds many commands, and one of etcd holds one. All members must give a command the same index. */
+/** Our log entries hold many commands, but etcd's hold one each. All members must give a command the same index. */
 const commandsPerEntryMax = 32;
 const nothing = new Uint8Array(0);
 
@@ -20,9 +20,9 @@ function requestOf(command: Uint8Array | undefined): Uint8Array {
 }
 
 /**
- * Writes each command that the machine applies to `<dataDir>/member/wal` in etcd's format, because etcd's robustness
- * suite reads the history there. The file grows without a bound, so this is only for tests. A snapshot leaves a gap,
- * which the suite fills from the other members.
+ * Writes each command that the state machine applies to `<dataDir>/member/wal` in etcd's format, because etcd's
+ * robustness suite reads the history there. The file grows without a bound, so this is only for tests. A snapshot
+ * leaves a gap, which the suite fills from the other members.
  */
 export function exportAsEtcdLog(machine: StoreMachine, dataDir: string): void {
   const folder = join(dataDir, 'member', 'wal');
@@ -55,7 +55,7 @@ export function exportAsEtcdLog(machine: StoreMachine, dataDir: string): void {
     const frames: Uint8Array[][] = [];
     const inBatch = new Set<string>();
     for (const { index, data } of entries.filter((entry) => entry.index > last)) {
-      // the machine does not get entries without commands
+      // the state machine does not receive entries without commands
       while (++last < index) frames.push(framesOf(last, []));
       const { session, sequence, commands } = entryCodec.decode(data);
       const isRepeated =

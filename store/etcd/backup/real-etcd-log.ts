@@ -103,7 +103,7 @@ export function* recordsIn(bytes: Buffer): Generator<WalRecord> {
 }
 
 /** Returns the segments with entries after `applied`, in order. */
-function segmentsBehind(folder: string, applied: number): string[] {
+function segmentsAfter(folder: string, applied: number): string[] {
   const segments = readdirSync(folder)
     .filter((name) => segmentName.test(name))
     .sort();
@@ -112,10 +112,10 @@ function segmentsBehind(folder: string, applied: number): string[] {
   return segments.slice(Math.max(0, begin)).map((name) => join(folder, name));
 }
 
-/** The entries after `applied`. If a new leader replaced an index, the later entry counts. */
-function entriesBehind(folder: string, applied: number): readonly WalEntry[] {
+/** The entries after `applied`. If a new leader replaced an index, the later entry wins. */
+function entriesAfter(folder: string, applied: number): readonly WalEntry[] {
   const entries: WalEntry[] = [];
-  for (const file of segmentsBehind(folder, applied)) {
+  for (const file of segmentsAfter(folder, applied)) {
     for (const { type, data } of recordsIn(readFileSync(file))) {
       if (type !== recordType.entry) continue;
       const entry = etcdLog.entry.decode(data);
@@ -143,7 +143,7 @@ function commandOf(request: Request): LooseCommand | undefined {
 export function changesBehind(file: string, applied: number): readonly LooseCommand[] {
   const folder = join(dirname(file), '..', 'wal');
   if (basename(file) !== 'db' || basename(dirname(file)) !== 'snap' || !existsSync(folder)) return [];
-  return entriesBehind(folder, applied).flatMap(({ Type: type, Data: data }) => {
+  return entriesAfter(folder, applied).flatMap(({ Type: type, Data: data }) => {
     if (type !== normalEntry || data.length === 0) return [];
     const request = etcdLog.request.decode(data);
     if (isAuth(request)) {

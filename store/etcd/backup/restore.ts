@@ -129,7 +129,7 @@ function metaOf(backup: BackupFile, bumpRevision: number): MetaRecord {
   return { revision, compactRevision: bumpRevision > 0 ? revision : backup.compactRevision() };
 }
 
-async function refuseUsed(dataDir: string): Promise<void> {
+async function requireEmptyDir(dataDir: string): Promise<void> {
   const found = existsSync(dataDir) ? await readdir(dataDir) : [];
   if (found.length > 0) throw new Error(`data-dir ${JSON.stringify(dataDir)} exists, and is not empty`);
 }
@@ -143,7 +143,7 @@ function hashWith(sha256: string, changes: readonly LooseCommand[]): string {
 
 async function fill(directory: string, options: RestoreOptions, backup: BackupFile): Promise<Restored> {
   const { bootstrap, bumpRevision = 0 } = options;
-  const behind = changesBehind(resolve(options.file), backup.consistentIndex());
+  const logChanges = changesBehind(resolve(options.file), backup.consistentIndex());
   let meta = metaOf(backup, bumpRevision);
   let { sha256 } = backup;
   let fromLog = 0;
@@ -159,8 +159,8 @@ async function fill(directory: string, options: RestoreOptions, backup: BackupFi
   const backend = await LevelBackend.open(join(directory, 'store'));
   try {
     await backend.replace(inBatches(entries()));
-    if (behind.length > 0) ({ meta, changes: fromLog } = await applyChanges(backend, behind));
-    if (fromLog > 0) sha256 = hashWith(sha256, behind);
+    if (logChanges.length > 0) ({ meta, changes: fromLog } = await applyChanges(backend, logChanges));
+    if (fromLog > 0) sha256 = hashWith(sha256, logChanges);
     const identity = restoredIdentity(bootstrap, sha256, options.salt);
     await backend.write([{ key: identityKey, value: jsonValue(identity) }]);
     await backend.sync();
@@ -173,13 +173,13 @@ async function fill(directory: string, options: RestoreOptions, backup: BackupFi
 }
 
 /**
- * Creates the data directory of a new cluster's member from a backup. All members must use the same file. The
- * cluster's identity depends on it, so members of the old cluster, or of one from another
- * file, cannot join by mistake. The directory appears only when it is complete.
+ * Creates the data directory of a new cluster's member from a backup. All members must use the same file. The cluster
+ * ID depends on the file, so members of the old cluster, or of a cluster restored from another file, cannot join by
+ * mistake. The directory appears only when it is complete.
  */
 export async function restoreBackup(options: RestoreOptions): Promise<Restored> {
   const dataDir = resolve(options.dataDir);
-  await refuseUsed(dataDir);
+  await requireEmptyDir(dataDir);
   const checkHash = options.skipHashCheck !== true;
   const backup = await BackupFile.open(options.file, { checkHash });
   const temporary = `${dataDir}.restoring`;

@@ -25,7 +25,7 @@ void t.test('a member catches up by a snapshot, and its watchers continue', asyn
   await writer.call('KV/Compact', { revision: 100 });
   await eventually('both logs are cut', () => left.every((member) => member.status().snapshotIndex > 250));
   const term = left[0]!.status().term;
-  // the last entry is now a new leader's empty one, which the store is never given
+  // the last entry is now a new leader's empty one, which the store never receives
   await left.find((member) => member.status().role === 'leader')!.transferLeadership();
   await eventually('another leads', () =>
     left.some((member) => {

@@ -6,12 +6,12 @@ import { applyChanges } from '../state-machine/apply-changes.ts';
 import type { LooseCommand } from '../state-machine/command.ts';
 import { backupBuckets } from './backup-export.ts';
 
-/** Nobody was a member: who restores the backup names the members. */
+/** The backup lists no members, because they are specified when it is restored. */
 const confState = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 
 /**
  * Writes a snapshot file, as `etcdctl snapshot save` does, of a store in which these commands ran.
- * The file gets its name only when it is complete.
+ * The file is renamed into place only when it is complete.
  */
 export async function writeBackup(file: string, commands: readonly LooseCommand[]): Promise<void> {
   const backend = new MemoryBackend();

@@ -8,7 +8,7 @@ import { withPolicy } from './http-policy.ts';
 import { type EtcdMemberOptions, memberDefaults } from '../options/member-options.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
-/** the limit of a request's size beyond its content, as in etcd */
+/** the allowance for gRPC overhead on top of the request size limit, as in etcd */
 const grpcOverheadBytes = 512 * 1024;
 
 export interface PortPlatform {

@@ -20,7 +20,7 @@ async function get(url: string, method = 'GET'): Promise<Answer> {
   return { status: response.status, text: await response.text() };
 }
 
-/** the HTTP/2 of grpc-js answers nothing but gRPC */
+/** over HTTP/2, grpc-js serves only gRPC */
 const plainHttp2 = grpcServerFrom(process.env) === 'lean';
 
 /** as curl --http2-prior-knowledge */
@@ -70,7 +70,7 @@ void t.test('the client port also serves HTTP: health, probes, version and metri
 
   for (const other of [0, 1, 2].filter((place) => place !== leader)) await cluster.stopMember(other);
   t.match(await get(`${url}/health?serializable=true`), healthy, 'alone it still answers for itself');
-  // each is answered when its read has waited a request's whole time for a leader
+  // each responds only after its read has waited the full request timeout for a leader
   const [alone, notReady] = await Promise.all([get(`${url}/health`), get(`${url}/readyz`)]);
   t.equal(alone.status, 503);
   t.match(alone.text, /^\{"health":"false","reason":"(RAFT NO LEADER|RANGE ERROR:etcdserver: .*)"\}\n$/);

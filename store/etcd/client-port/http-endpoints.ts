@@ -40,7 +40,7 @@ function redirect(request: HttpRequest): HttpAnswer | undefined {
   const { path, query } = splitUri(request.path);
   const clean = posix.normalize(`/${path}`);
   if (clean === path) return undefined;
-  // browsers read a backslash as a slash, and would take what follows for a host
+  // browsers read a backslash as a slash, and would treat the rest as a host name
   return plain(307, '', { location: `${clean.replaceAll('\\', '%5C')}${query ? `?${query}` : ''}` });
 }
 
@@ -72,6 +72,6 @@ export function httpEndpoints(context: MemberContext, gateway?: HttpHandler): Ht
   };
 }
 
-/** reads each property instead of copying them, because `request` may be a class */
+/** inherits the properties instead of copying them, because `request` may be a class instance */
 const renamed = (request: HttpRequest, path: string): HttpRequest =>
   Object.create(request, { path: { value: path } }) as HttpRequest;

@@ -6,7 +6,7 @@ import { notFound, plain } from './http-answers.ts';
 import { isLearner } from '../services/service.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
-/** Returns the problem in etcd's words, or undefined. */
+/** Returns etcd's message for the problem, or undefined. */
 type Check = (context: MemberContext) => string | undefined | Promise<string | undefined>;
 
 const corrupt = 2;
@@ -14,8 +14,8 @@ const logPollMs = 10;
 const logTimeoutMs = 5000;
 
 /**
- * Waits for the writes of the log that are under way.
- * Reads here do not need the log, but etcd's do, so its checks notice a stuck one.
+ * Waits for pending log writes.
+ * Reads here do not need the log, but etcd's do, so its checks detect a stuck log.
  */
 async function logWritten({ node, clock }: MemberContext): Promise<void> {
   const deadlineMs = clock.monotonicMs() + logTimeoutMs;

@@ -19,7 +19,7 @@ function ask(guarded: HttpHandler, headers: Record<string, string>, more: Partia
   return guarded({ ...request, header: (name) => headers[name], ...more }) as Promise<HttpAnswer>;
 }
 
-void t.test('withPolicy allows only hosts of the whitelist without encryption', async (t) => {
+void t.test('withPolicy allows only whitelisted hosts on unencrypted connections', async (t) => {
   const guarded = withPolicy({ hosts: ['etcd.local', '127.0.0.1'], origins: ['*'] }, handler);
   t.equal((await ask(guarded, { host: 'etcd.local:2379' })).status, 200);
   t.equal((await ask(guarded, { host: '127.0.0.1' })).status, 200);

@@ -1,4 +1,4 @@
-/** Calls of the etcd API at one member. They reject with a GrpcError, and are not repeated. */
+/** Calls to one member's etcd API. They reject with a GrpcError, and are not retried. */
 import type { GrpcClient } from '../../../wire/grpc/frames/grpc-client.ts';
 import type { ProtoMethod } from '../../../wire/proto/load.ts';
 import { etcd } from '../state-machine/command.ts';

@@ -28,7 +28,7 @@ function wireOf<Res>(method: string): [path: string, grpc.serialize<object>, grp
 }
 
 /**
- * Calls one member's etcd API by grpc-js, without retries.
+ * Calls one member's etcd API through grpc-js, without retries.
  * The clients of tests and of `kuorum chaos` use this class, so that they do not share code with the tested server.
  */
 export class EtcdCalls {

@@ -10,13 +10,14 @@ import type { CorruptionCheckTimes } from '../options/member-options.ts';
 const attemptsMax = 3;
 const peerWaitMs = 5000;
 const activate = 1;
-/** the alarm is for all members if no majority shows the damaged one, as in etcd */
+/** the alarm applies to all members if no majority identifies the damaged one, as in etcd */
 const everybody = '0'.repeat(16);
 
 /**
  * Finds members whose data differ although they applied the same log, because of a damaged disk or a bug. The leader
- * asks the others for their hash at its own revision. It names members that differ from the majority in the log and in
- * the alarm CORRUPT. Then no member accepts writes until an operator has replaced the member and disarmed the alarm.
+ * asks the others for their hash at its own revision. It logs the members that differ from the majority, and raises the
+ * CORRUPT alarm for them. Then no member accepts writes until an operator has replaced the member and disarmed the
+ * alarm.
  */
 export class CorruptionCheck {
   readonly #context: MemberContext;

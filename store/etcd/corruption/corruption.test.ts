@@ -26,8 +26,8 @@ async function startCluster(t: Teardown, corruptionCheck: EtcdMemberOptions['cor
 }
 
 /** Changes one byte of the newest value that a stopped member has on its disk. */
-async function damage(cluster: TestCluster, place: number, letter: number): Promise<void> {
-  const db = new Level<Uint8Array, Uint8Array>(join(cluster.optionsOf(place).dataDir, 'store', 'db-1'), {
+async function damage(cluster: TestCluster, memberIndex: number, letter: number): Promise<void> {
+  const db = new Level<Uint8Array, Uint8Array>(join(cluster.optionsOf(memberIndex).dataDir, 'store', 'db-1'), {
     keyEncoding: 'view',
     valueEncoding: 'view',
   });
@@ -71,42 +71,39 @@ void t.test('an intact member starts beside a damaged one', async (t) => {
   t.ok(cluster.members[2]);
 });
 
-void t.test(
-  'the members find the odd one out while they run: alarm, status, refused writes, and the way back',
-  async (t) => {
-    const { cluster, client, put } = await startCluster(t, eager);
-    const id = cluster.members[2]!.id;
-    await cluster.stopMember(2);
-    await damage(cluster, 2, 0x58);
-    await cluster.startMember(2);
-    await eventually('the alarm names it', async () => (await alarmsOf(client)).includes(`${id}/2`), 60_000);
-    t.strictSame(await alarmsOf(client), [`${id}/2`]);
-    const refusal = { code: 15, details: 'etcdserver: corrupt cluster' };
-    await t.rejects(put('k/1', 'x'), refusal);
-    const key = bytes('k/1');
-    await t.rejects(client.call('KV/DeleteRange', { key }), refusal);
-    await t.rejects(client.call('KV/Txn', { success: [{ requestPut: { key, value: key } }] }), refusal);
-    await t.rejects(client.call('KV/Compact', { revision: 2 }), refusal);
-    await t.rejects(client.call('Lease/LeaseGrant', { TTL: 100 }), refusal);
-    const { count } = await client.call<{ count: number }>('KV/Range', { key: bytes('k/'), rangeEnd: bytes('k0') });
-    t.equal(count, 20, 'reads are answered');
-    const { errors } = await client.call<{ errors: string[] }>('Maintenance/Status', {});
-    t.strictSame(errors, [`memberID:${BigInt(`0x${id}`)} alarm:CORRUPT`]);
+void t.test('running members detect a damaged member: alarm, status, refused writes, and recovery', async (t) => {
+  const { cluster, client, put } = await startCluster(t, eager);
+  const id = cluster.members[2]!.id;
+  await cluster.stopMember(2);
+  await damage(cluster, 2, 0x58);
+  await cluster.startMember(2);
+  await eventually('the alarm names it', async () => (await alarmsOf(client)).includes(`${id}/2`), 60_000);
+  t.strictSame(await alarmsOf(client), [`${id}/2`]);
+  const refusal = { code: 15, details: 'etcdserver: corrupt cluster' };
+  await t.rejects(put('k/1', 'x'), refusal);
+  const key = bytes('k/1');
+  await t.rejects(client.call('KV/DeleteRange', { key }), refusal);
+  await t.rejects(client.call('KV/Txn', { success: [{ requestPut: { key, value: key } }] }), refusal);
+  await t.rejects(client.call('KV/Compact', { revision: 2 }), refusal);
+  await t.rejects(client.call('Lease/LeaseGrant', { TTL: 100 }), refusal);
+  const { count } = await client.call<{ count: number }>('KV/Range', { key: bytes('k/'), rangeEnd: bytes('k0') });
+  t.equal(count, 20, 'reads are answered');
+  const { errors } = await client.call<{ errors: string[] }>('Maintenance/Status', {});
+  t.strictSame(errors, [`memberID:${BigInt(`0x${id}`)} alarm:CORRUPT`]);
 
-    const removed = (): Promise<boolean> =>
-      client.call('Cluster/MemberRemove', { ID: BigInt(`0x${id}`) }).then(
-        () => true,
-        () => false,
-      );
-    await eventually('it is removed, as soon as the others are known to be healthy', removed, 60_000);
-    await cluster.stopMember(2).catch(() => {});
-    await client.call('Maintenance/Alarm', { action: 2, memberID: BigInt(`0x${id}`), alarm: 2 });
-    await put('k/1', 'x');
-    t.pass('once it is gone and the alarm disarmed, writes are taken again');
-  },
-);
+  const removed = (): Promise<boolean> =>
+    client.call('Cluster/MemberRemove', { ID: BigInt(`0x${id}`) }).then(
+      () => true,
+      () => false,
+    );
+  await eventually('it is removed, as soon as the others are known to be healthy', removed, 60_000);
+  await cluster.stopMember(2).catch(() => {});
+  await client.call('Maintenance/Alarm', { action: 2, memberID: BigInt(`0x${id}`), alarm: 2 });
+  await put('k/1', 'x');
+  t.pass('once it is gone and the alarm disarmed, writes are taken again');
+});
 
-void t.test('the alarm names no member without a majority', async (t) => {
+void t.test('without a majority, the alarm names no member', async (t) => {
   const { cluster, client } = await startCluster(t, { ...eager, everyMs: 300 });
   await cluster.stopMember(1);
   await cluster.stopMember(2);
@@ -116,12 +113,12 @@ void t.test('the alarm names no member without a majority', async (t) => {
   await cluster.startMember(2);
   await eventually('the alarm is raised', async () => (await alarmsOf(client)).length > 0, 60_000);
   await t.rejects(client.call('KV/Put', { key: bytes('a'), value: bytes('b') }), { message: /corrupt cluster/ });
-  // two of them may have been compared before the third was there
+  // two of them may have been compared before the third started
   t.strictSame(await alarmsOf(client), ['0000000000000000/2']);
 });
 
 void t.test(
-  'HashKV is the same on all members as of a revision, whatever each has cleaned up after a compaction',
+  'HashKV at a revision is the same on all members, regardless of how far each has cleaned up after a compaction',
   async (t) => {
     const { cluster, client, put } = await startCluster(t, eager);
     for (let i = 0; i < 30; i++) await put(`k/${i % 7}`, `again ${i}`);
@@ -147,7 +144,7 @@ void t.test(
     t.equal(new Set(at).size, 1, 'asked at once, at a revision that is past');
     t.not(at[0], before[0]);
     t.strictSame(await hashes(header.revision), at, 'and again');
-    // one that has only the outcome of it on its disk
+    // after a restart, a member has only the compacted data from its disk
     await cluster.stopMember(2);
     await cluster.startMember(2);
     await cluster.settled();

@@ -4,21 +4,24 @@ import { startEtcdMember } from '../member/member.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { reserveOptions } from '../testing/test-cluster.ts';
 
-void t.test('a member without the data of its cluster holds calls back, and is ready only with a quorum', async (t) => {
-  const { options, remove } = await reserveOptions(3, { electionMs: 5000 });
-  const members = [await startEtcdMember(options[0]!)];
-  const client = new TestClient(members[0]!.clientUrls[0]!);
-  t.teardown(async () => {
-    client.close();
-    await Promise.all(members.map((member) => member.stop()));
-    await remove();
-  });
-  const waits = [
-    members[0]!.ready,
-    client.call('KV/Range', { key: bytes('a'), serializable: true }),
-    client.call('Maintenance/Status', {}),
-  ];
-  t.equal(await Promise.race([...waits, sleep(300).then(() => 'nothing')]), 'nothing');
-  members.push(await startEtcdMember(options[1]!));
-  await t.resolves(Promise.all(waits));
-});
+void t.test(
+  'a member that does not have its cluster’s data yet delays calls, and is ready only with a quorum',
+  async (t) => {
+    const { options, remove } = await reserveOptions(3, { electionMs: 5000 });
+    const members = [await startEtcdMember(options[0]!)];
+    const client = new TestClient(members[0]!.clientUrls[0]!);
+    t.teardown(async () => {
+      client.close();
+      await Promise.all(members.map((member) => member.stop()));
+      await remove();
+    });
+    const waits = [
+      members[0]!.ready,
+      client.call('KV/Range', { key: bytes('a'), serializable: true }),
+      client.call('Maintenance/Status', {}),
+    ];
+    t.equal(await Promise.race([...waits, sleep(300).then(() => 'nothing')]), 'nothing');
+    members.push(await startEtcdMember(options[1]!));
+    await t.resolves(Promise.all(waits));
+  },
+);

@@ -11,7 +11,7 @@ export interface ArrivalOptions {
   readonly id: string;
   readonly state: () => StoreState;
   readonly clock: Clock;
-  /** the longest wait of a request */
+  /** the request timeout */
   readonly timeoutMs: number;
   /** aborts when the member stops */
   readonly signal: AbortSignal;
@@ -19,20 +19,20 @@ export interface ArrivalOptions {
 
 /**
  * A member arrives in its cluster by publishing its client URLs through the log. Once its own store shows them, it has
- * all that was committed before its first start. Until then its store is empty or partial, and says nothing about the
- * cluster.
+ * everything that was committed before its first start. Until then its store is empty or partial, and says nothing
+ * about the cluster.
  */
 export class Arrival {
   /** resolves when the member has arrived and a quorum has answered since its start */
   readonly ready: Promise<void>;
   readonly #options: ArrivalOptions;
   readonly #waiting = new Set<() => void>();
-  #tellReady = (): void => {};
+  #resolveReady = (): void => {};
   #isDone = false;
 
   constructor(options: ArrivalOptions) {
     this.#options = options;
-    this.ready = new Promise((resolve) => (this.#tellReady = resolve));
+    this.ready = new Promise((resolve) => (this.#resolveReady = resolve));
   }
 
   /** stays true when the member is removed */
@@ -69,7 +69,7 @@ export class Arrival {
     void this.#repeat(async () => {
       await this.wait();
       await barrier.wait();
-      this.#tellReady();
+      this.#resolveReady();
     });
   }
 

@@ -7,7 +7,7 @@ export interface LeaseTimeRequest {
   readonly id: string;
 }
 export interface LeaseTimeAnswer {
-  /** null if the lease has ended or does not exist */
+  /** null if the lease has expired or does not exist */
   readonly remainingS: number | null;
 }
 
@@ -33,11 +33,11 @@ export interface MemberHash {
 /** A member's requests to its peers. */
 export interface AskPeer {
   /**
-   * Returns true after the promotion, and false if the peer does not lead or does not answer.
-   * Throws the leader's refusal.
+   * Returns true after the promotion, and false if the peer is not the leader or does not answer.
+   * Throws if the leader refuses.
    */
   promote(leader: string, id: string): Promise<boolean>;
-  /** undefined if the peer does not lead or does not answer */
+  /** undefined if the peer is not the leader or does not answer */
   leaseTime(leader: string, id: bigint): Promise<LeaseTimeAnswer | undefined>;
   /** the hash of a peer's data; undefined if the peer does not answer, or if its hash is not comparable */
   hash(id: string, request: HashRequest): Promise<MemberHash | undefined>;

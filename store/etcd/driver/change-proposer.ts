@@ -9,7 +9,7 @@ import type { StoreState } from '../state-machine/store-state.ts';
 export interface ChangeProposerOptions {
   /** a random number for this run of the member */
   readonly session: bigint;
-  /** the longest wait of a caller */
+  /** the maximum time that a caller waits */
   readonly timeoutMs: number;
   readonly maxLearners: number;
   readonly state: () => StoreState;
@@ -24,14 +24,14 @@ interface Pending {
   reject(error: unknown): void;
 }
 
-/** the limit of waiting changes on this member */
+/** the maximum number of pending changes on this member */
 const pendingMax = 64;
-/** We repeat a change at this interval, because a leader does not tell us when it drops one. */
+/** We retry a change at this interval, because a leader does not tell us when it drops one. */
 const repeatEveryMs = 250;
 
 /**
- * Proposes membership changes one after another, and tells when each is applied. It repeats them
- * until then with the same identity, by which the leader recognizes copies. So each change is appended once.
+ * Proposes membership changes one after another, and reports when each is applied.
+ * Until then it retries with the same id, so the leader can detect duplicates and each change is appended once.
  */
 export class ChangeProposer {
   readonly #options: ChangeProposerOptions;

@@ -94,7 +94,7 @@ void t.test('a leader that a quorum confirms renews a lease without the log', as
   await t.rejects(lessor.renew(1n), /no quorum/);
 });
 
-void t.test('a lease ends or is renewed, never both', async (t) => {
+void t.test('a lease expires or is renewed, never both', async (t) => {
   const { lessor, fixture, leases, grant, pass } = make();
   fixture.term = 3;
   grant(1n, 5);
@@ -110,7 +110,7 @@ void t.test('a lease ends or is renewed, never both', async (t) => {
   t.equal(await lessor.renew(1n), 5, 'a renewal in the log came before it');
 });
 
-void t.test('a new leader restarts every lease', async (t) => {
+void t.test('a new leader resets the TTL of every lease', async (t) => {
   const { lessor, fixture, grant, pass } = make();
   grant(1n, 5);
   pass(4000);

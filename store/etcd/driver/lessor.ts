@@ -18,26 +18,29 @@ export interface LessorOptions {
 
 const checkEveryMs = 500;
 const revokesPerCheckMax = 500;
-/** Shorter leases are heartbeats. They do not follow a clock that a test advances, because their holders live. */
+/**
+ * Shorter leases are heartbeats.
+ * They do not follow a clock that a test advances, because their holders are still running.
+ */
 const heartbeatSecondsMax = 60;
 
 /**
- * Tracks the time of leases. Time is not part of the replicated state: the leader counts from the grant or the last
- * renewal, and only the leader proposes to revoke expired leases. With a new leader all leases start again. So a lease
- * may last longer than requested, but never shorter. And a renewal need not be in the log, if its order with the
- * lease's end is clear:
+ * Tracks lease expiry. Time is not part of the replicated state: the leader counts from the grant or the last
+ * renewal, and only the leader proposes to revoke expired leases. A new leader resets all TTLs. So a lease
+ * may last longer than requested, but never shorter.
+ * And a renewal need not be in the log, if it is clearly ordered before or after the revocation:
  *
  *     keep-alive ──▶ a quorum confirms our leadership ──▶ all earlier entries are applied: does the lease still exist?
  *
  * - If it was revoked before the keep-alive, it no longer exists (etcd 20271).
- * - If another leader follows, it was elected after the quorum's answer, and counts from then.
- * - If this leader has proposed the lease's end and the outcome is unknown, a renewal in the log decides.
+ * - Any later leader was elected after the quorum's answer, and counts the TTL from then.
+ * - If this leader has proposed the revocation and the outcome is unknown, a renewal in the log decides.
  */
 export class Lessor {
   readonly #options: LessorOptions;
   readonly #expiresAtMs = new Map<bigint, number>();
   /** leases whose revocation may be in the log */
-  readonly #ending = new Set<bigint>();
+  readonly #revoking = new Set<bigint>();
   readonly #stopCheck: () => void;
   #checking = false;
 
@@ -52,38 +55,38 @@ export class Lessor {
   }
 
   started(lease: Lease): void {
-    this.#ending.delete(lease.id); // a proposed revocation names fewer renewals, so it will fail
+    this.#revoking.delete(lease.id); // a proposed revocation has an older renewal count, so it will fail
     this.#restart(lease);
   }
 
   ended(id: bigint): void {
-    this.#ending.delete(id);
+    this.#revoking.delete(id);
     this.#expiresAtMs.delete(id);
   }
 
   /**
-   * Restarts a lease's time and returns its seconds, or 0 if the lease is gone.
+   * Resets a lease's TTL and returns it in seconds, or 0 if the lease is gone.
    * Undefined means that the log must decide.
    */
   async renew(id: bigint): Promise<number | undefined> {
     const term = this.#options.leadingTerm();
     if (term === undefined) return undefined;
     await this.#options.confirm();
-    if (this.#options.leadingTerm() !== term || this.#ending.has(id)) return undefined;
+    if (this.#options.leadingTerm() !== term || this.#revoking.has(id)) return undefined;
     const lease = this.#options.leases().get(id);
     if (lease === undefined) return 0;
     this.#restart(lease);
     return lease.ttl;
   }
 
-  /** restarts the time of all leases, after a change of leader, a restart or a snapshot */
+  /** resets the TTL of all leases, after a change of leader, a restart or a snapshot */
   extendAll(): void {
     this.#expiresAtMs.clear();
-    this.#ending.clear(); // a revocation is valid only in its own term
+    this.#revoking.clear(); // a revocation is valid only in its own term
     for (const lease of this.#options.leases().values()) this.#restart(lease);
   }
 
-  /** whole seconds; undefined if the lease has ended or does not exist */
+  /** whole seconds; undefined if the lease has expired or does not exist */
   remainingS(id: bigint): number | undefined {
     const atMs = this.#expiresAtMs.get(id);
     if (atMs === undefined) return undefined;
@@ -99,14 +102,14 @@ export class Lessor {
   async check(): Promise<void> {
     const term = this.#options.leadingTerm();
     if (term === undefined || this.#checking) return;
-    if (this.#over().length === 0) return;
+    if (this.#expired().length === 0) return;
     this.#checking = true;
     try {
       // a suspended leader may have lost its leadership (etcd PR 17425)
       await this.#options.confirm();
       if (this.#options.leadingTerm() !== term) return;
-      // look again, because clients may have renewed some
-      await Promise.allSettled(this.#over().map((lease) => this.#end(lease, term)));
+      // check again, because clients may have renewed some
+      await Promise.allSettled(this.#expired().map((lease) => this.#revoke(lease, term)));
     } catch (error) {
       this.#options.log.debug({ err: error }, 'could not confirm leadership; expired leases wait');
     } finally {
@@ -129,13 +132,13 @@ export class Lessor {
     this.#expiresAtMs.set(id, this.#options.clock.monotonicMs() + ttl * 1000);
   }
 
-  async #end({ id, renewals }: Lease, term: number): Promise<void> {
-    this.#ending.add(id);
+  async #revoke({ id, renewals }: Lease, term: number): Promise<void> {
+    this.#revoking.add(id);
     await this.#options.revoke(id, { term, renewals });
-    this.#ending.delete(id); // applied or refused as outdated; after an error the outcome is unknown
+    this.#revoking.delete(id); // applied or refused as outdated; after an error the outcome is unknown
   }
 
-  #over(): Lease[] {
+  #expired(): Lease[] {
     const now = this.#options.clock.monotonicMs();
     const over: Lease[] = [];
     for (const [id, atMs] of this.#expiresAtMs) {

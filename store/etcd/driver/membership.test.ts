@@ -12,7 +12,7 @@ void t.test('a cluster of one grows to three, member by member, through learners
   const { cluster, client } = await start(t, 1);
   await client(0).call('KV/Put', { key: bytes('a'), value: bytes('1') });
 
-  await t.test('a learner is listed, serves few requests, and needs to run for its promotion', async (t) => {
+  await t.test('a learner is listed, serves few requests, and must be running to be promoted', async (t) => {
     const place = await cluster.reserve();
     const peerURLs = [peerUrlOf(cluster, place)];
     const added = await client(0).call<Changed>('Cluster/MemberAdd', { peerURLs, isLearner: true });
@@ -74,7 +74,7 @@ void t.test('a cluster of one grows to three, member by member, through learners
   });
 });
 
-void t.test('changes that are refused, with etcd’s codes and texts', async (t) => {
+void t.test('invalid changes are refused with etcd’s codes and messages', async (t) => {
   const { cluster, client } = await start(t, 3);
   const asked = client(0);
   const cases: readonly [string, string, object, string][] = [
@@ -121,7 +121,7 @@ void t.test('strict check: one of three is down', async (t) => {
 void t.test('two simultaneous changes through different members both succeed', async (t) => {
   const { cluster, client } = await start(t, 3);
   const urls = ['http://127.0.0.1:1', 'http://127.0.0.1:2'];
-  // voters that never start: four and five make quorums of three
+  // the new voters never start; with four or five members, the quorum is still three
   const add = (i: number): Promise<string> =>
     refusal(client(i).call('Cluster/MemberAdd', { peerURLs: [urls[i - 1]], isLearner: false }));
   const answers = await Promise.all([
@@ -142,7 +142,7 @@ void t.test('two simultaneous changes through different members both succeed', a
   t.strictSame(twice.sort(), ['5 etcdserver: member not found', 'accepted'], 'of two equal removals one is too late');
 });
 
-void t.test('a change during the leader’s stop is made once', async (t) => {
+void t.test('a change is applied once if the leader stops during it', async (t) => {
   const { cluster, client } = await start(t, 3, { strictReconfigCheck: false });
   const leader = await cluster.leader();
   const [a = 0, b = 0] = [0, 1, 2].filter((i) => i !== leader);
@@ -176,7 +176,7 @@ void t.test('a learner is promoted during a change of the leader', async (t) => 
     refusal(asked.call('Cluster/MemberPromote', { ID: member.ID })),
     cluster.members[leader]!.transferLeadership(),
   ]);
-  // a new leader has not heard of the learner yet, and says so
+  // a new leader may not have heard from the learner yet, and refuses
   if (answer !== 'accepted') t.match(answer, /in sync with leader/);
   await eventually('it is promoted', async () => {
     const again = await refusal(asked.call('Cluster/MemberPromote', { ID: member.ID }));
@@ -191,7 +191,7 @@ void t.test('a learner is promoted during a change of the leader', async (t) => 
 });
 
 void t.test(
-  'a change that needs members not started yet is refused at once, though nothing can be written',
+  'a change that needs unstarted members is refused at once, even when the cluster cannot write',
   async (t) => {
     const { client } = await start(t, 1);
     const add = (port: number) => client(0).call('Cluster/MemberAdd', { peerURLs: [`http://127.0.0.1:${port}`] });

@@ -39,7 +39,7 @@ export interface MembershipOptions {
 }
 
 /** We keep the connection to a removed member for this long, so that it learns of its removal. */
-const farewellMs = 1000;
+const removalGraceMs = 1000;
 
 const addressOf = ([id, { peerUrls }]: readonly [string, MemberRecord]): PeerAddress => ({ id, urls: peerUrls });
 
@@ -69,7 +69,8 @@ export class Membership {
   /** all members to connect to */
   get peers(): PeerAddress[] {
     const { members } = this.options.state();
-    // a joining member does not know all others from its state yet, so it also uses the list that it got
+    // a joining member does not know all others from its state yet, so it also uses the list that it received when
+    // joining
     const known = members.has(this.options.id) ? members : new Map([...this.options.known, ...members]);
     const current = [...known].map(addressOf);
     const ids = new Set(current.map(({ id }) => id));
@@ -123,7 +124,7 @@ export class Membership {
         this.#leaving.delete(other);
         this.#update();
       };
-      this.#stops.push(clock.after(farewellMs, forget));
+      this.#stops.push(clock.after(removalGraceMs, forget));
     }
     this.#last = new Map([...state().members].map((member) => [member[0], addressOf(member)]));
     const { peers } = this;

@@ -8,14 +8,14 @@ import { TestClock } from '../testing/test-clock.ts';
 function make() {
   const clock = new TestClock();
   const proposed: { sequence: number; commands: number }[] = [];
-  /** as if the log had taken the latest proposal of it */
+  /** simulates that the latest proposal of this entry reached the log */
   const arrived = (sequence: number) => ({ sequence, proposal: numbers.get(sequence) ?? 0 });
   const numbers = new Map<number, number>();
   const node = {
     leader: 'a',
     isFull: false,
     leaderChanges: 0,
-    /** of this member */
+    /** this member's role and term */
     leads: { role: 'follower', term: 1 } as Pick<NodeStatus, 'role' | 'term'>,
     get standing() {
       return node.leads;
@@ -71,7 +71,7 @@ void t.test('requests of one turn share an entry, and each gets its own outcome'
   t.equal(proposer.pendingCommands, 0);
 });
 
-void t.test('after a change of the leader, open requests are repeated with the same number', async (t) => {
+void t.test('after a change of the leader, pending requests are retried with the same sequence number', async (t) => {
   const { proposer, proposed, node, arrived } = make();
   node.leader = '';
   const waiting = proposer.submit(put);
@@ -90,7 +90,7 @@ void t.test('after a change of the leader, open requests are repeated with the s
   t.equal(proposed.length, 2);
 });
 
-void t.test('a leader with a slow disk does not repeat logged requests', async (t) => {
+void t.test('a leader with a slow disk does not retry requests that are in its log', async (t) => {
   const { proposer, proposed, node, clock } = make();
   node.leads = { role: 'leader', term: 2 };
   const waiting = failure(proposer.submit(put));
@@ -108,7 +108,7 @@ void t.test('a leader with a slow disk does not repeat logged requests', async (
   await waiting;
 });
 
-void t.test('an overtaken request counts as lost and is repeated, but a slow one is not', async (t) => {
+void t.test('an overtaken request counts as lost and is retried, but a slow one is not', async (t) => {
   const { proposer, proposed, clock, arrived } = make();
   const answers: Promise<string>[] = [];
   for (let i = 0; i < 5; i++) {
@@ -134,7 +134,7 @@ void t.test('an overtaken request counts as lost and is repeated, but a slow one
   t.strictSame(new Set(await Promise.all(answers)), new Set(['ok']));
 });
 
-void t.test('requests without room in the log wait in order', async (t) => {
+void t.test('requests wait in order while the log is full', async (t) => {
   const { proposer, proposed, node, arrived } = make();
   const first = failure(proposer.submit(put));
   await turn();

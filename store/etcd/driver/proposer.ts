@@ -10,7 +10,7 @@ export interface ProposerOptions {
   /** a random number for this run of the member */
   readonly session: bigint;
   readonly maxRequestBytes: number;
-  /** the longest wait of a caller */
+  /** the maximum time that a caller waits */
   readonly timeoutMs: number;
   readonly clock?: Clock;
 }
@@ -34,9 +34,9 @@ interface PendingEntry {
   ownTerm: number;
 }
 
-/** the limit of waiting commands on this member */
+/** the maximum number of pending commands on this member */
 export const pendingCommandsMax = 8192;
-/** the limit of entries in flight; half the window, so that copies are always recognized */
+/** the maximum number of entries in flight; half the session window, so that duplicates are always detected */
 const pendingEntriesMax = sessionWindow / 2;
 const entryBytesMax = 512 * 1024;
 /** the size limit of all waiting commands */
@@ -44,16 +44,16 @@ const pendingBytesMax = 128 * 1024 * 1024;
 const sweepEveryMs = 250;
 /** Most entries have an outcome before the first check. */
 const firstSweepMs = 1000;
-/** We repeat the oldest entry if it has no outcome after this time, and then after intervals that double. */
+/** We retry the oldest entry if it has no outcome after this time, and then with exponential backoff. */
 const repeatAfterMs = 1500;
 
 /**
  * Proposes commands and returns their outcomes. Commands of the same turn of the event loop share an
- * entry. An entry that may be lost with a leader is proposed again with the same number, and applied once
+ * entry. An entry that may be lost with a leader is proposed again with the same sequence number, and applied once
  * (see Sessions). So clients of other members notice a change of leader only as a delay.
  *
- * Proposals reach the log in order. So a proposal is lost if a later one is applied first, and only then do we repeat
- * it: copies of proposals that are merely slow would slow down everything. Proposals wait in order while the log is
+ * Proposals reach the log in order. So a proposal is lost if a later one is applied first, and only then do we retry
+ * it: duplicates of proposals that are merely slow would slow down everything. Proposals wait in order while the log is
  * full.
  */
 export class Proposer {
@@ -61,8 +61,8 @@ export class Proposer {
   readonly #clock: Clock;
   readonly #sweeps: DeadlineTimer;
   readonly #pending = new Map<number, PendingEntry>();
-  /** entries in flight, by and in the order of their latest proposals' numbers */
-  readonly #underWay = new Map<number, PendingEntry>();
+  /** entries in flight, keyed and ordered by their latest proposal number */
+  readonly #inFlight = new Map<number, PendingEntry>();
   #node: RaftNode | undefined;
   #stopListening = (): void => {};
   #batch: { commands: Uint8Array[]; waiters: Waiter[]; bytes: number } = { commands: [], waiters: [], bytes: 0 };
@@ -70,8 +70,8 @@ export class Proposer {
   #sequence = 0;
   #proposals = 0;
   /** true while entries wait to be proposed; new ones then queue after them */
-  #isHeldUp = false;
-  #goesOnSoon = false;
+  #hasBacklog = false;
+  #isResumeScheduled = false;
   #waiting = 0;
   #waitingBytes = 0;
   #failed = 0;
@@ -102,9 +102,9 @@ export class Proposer {
     this.#stopListening = node.onLeaderChange((status) => {
       this.#leaderChanges = status.leaderChanges;
       if (status.leader === '') return;
-      for (const entry of this.#underWay.values()) entry.proposal = 0;
-      this.#underWay.clear();
-      this.#isHeldUp = true;
+      for (const entry of this.#inFlight.values()) entry.proposal = 0;
+      this.#inFlight.clear();
+      this.#hasBacklog = true;
       this.#proposeWaiting();
     });
   }
@@ -144,7 +144,7 @@ export class Proposer {
       if ('error' in outcome) waiter.reject(outcome.error);
       else waiter.resolve(outcome.result);
     }
-    this.#learn(proposal);
+    this.#markLostBefore(proposal);
   }
 
   /**
@@ -154,21 +154,21 @@ export class Proposer {
     if (session !== this.#options.session) return;
     const entry = this.#pending.get(sequence);
     if (entry !== undefined) this.#giveUp(entry, etcdError('timeout-leader-failure'));
-    this.#learn(proposal);
+    this.#markLostBefore(proposal);
   }
 
   /** Earlier proposals are either earlier in the log or lost. */
-  #learn(proposal: number): void {
-    for (const [number, entry] of this.#underWay) {
+  #markLostBefore(proposal: number): void {
+    for (const [number, entry] of this.#inFlight) {
       if (number >= proposal) break;
-      this.#underWay.delete(number);
+      this.#inFlight.delete(number);
       entry.proposal = 0;
-      this.#isHeldUp = true;
+      this.#hasBacklog = true;
     }
-    if (!this.#isHeldUp || this.#goesOnSoon) return;
-    this.#goesOnSoon = true;
+    if (!this.#hasBacklog || this.#isResumeScheduled) return;
+    this.#isResumeScheduled = true;
     this.#clock.soon(() => {
-      this.#goesOnSoon = false;
+      this.#isResumeScheduled = false;
       if (!this.#stopped) this.#proposeWaiting();
     });
   }
@@ -203,7 +203,7 @@ export class Proposer {
       ownTerm: 0,
     };
     this.#pending.set(entry.sequence, entry);
-    if (this.#isHeldUp) this.#proposeWaiting();
+    if (this.#hasBacklog) this.#proposeWaiting();
     else this.#propose(entry);
     this.#sweeps.expect(this.#clock.monotonicMs() + firstSweepMs);
   }
@@ -212,26 +212,26 @@ export class Proposer {
     const { session } = this.#options;
     const { sequence, commands } = entry;
     const proposal = ++this.#proposals;
-    this.#underWay.delete(entry.proposal);
+    this.#inFlight.delete(entry.proposal);
     entry.proposal = 0;
     try {
       this.#node?.propose(entryCodec.encode({ session, sequence, commands, proposal }));
       entry.proposal = proposal;
       entry.proposedAtMs = this.#clock.monotonicMs();
       entry.ownTerm = this.#ownTerm();
-      this.#underWay.set(proposal, entry);
+      this.#inFlight.set(proposal, entry);
     } catch {
       // without a leader, or with a full log, try again after the next election, the next applied entry or the next
       // sweep
-      this.#isHeldUp = true;
+      this.#hasBacklog = true;
       this.#sweeps.expect(this.#clock.monotonicMs() + sweepEveryMs);
     }
   }
 
   /** Proposes waiting entries until one is refused. */
   #proposeWaiting(): void {
-    if (!this.#isHeldUp) return;
-    this.#isHeldUp = false;
+    if (!this.#hasBacklog) return;
+    this.#hasBacklog = false;
     for (const entry of this.#pending.values()) {
       if (entry.proposal === 0) this.#propose(entry);
       if (entry.proposal === 0) return;
@@ -252,7 +252,7 @@ export class Proposer {
     this.#repeatOldest(now);
   }
 
-  /** Repeats the oldest entry. If it and all later ones were lost, the arrival of the copy reveals that. */
+  /** Retries the oldest entry. If it and all later ones were lost, the arrival of the copy reveals that. */
   #repeatOldest(now: number): void {
     const [oldest] = this.#pending.values();
     if (
@@ -283,7 +283,7 @@ export class Proposer {
 
   #remove({ sequence, proposal, waiters, bytes }: PendingEntry): void {
     this.#pending.delete(sequence);
-    this.#underWay.delete(proposal);
+    this.#inFlight.delete(proposal);
     this.#waiting -= waiters.length;
     this.#waitingBytes -= bytes;
   }

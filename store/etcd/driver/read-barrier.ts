@@ -3,11 +3,11 @@ import { type RaftNode, RaftUnavailableError } from '../../../raft/runtime/types
 import { etcdError, toGrpcError } from '../state-machine/errors.ts';
 
 const retryPauseMs = 50;
-/** the time before we repeat a request, because it may be lost with its leader */
+/** the time before we retry a request, because it may be lost with its leader */
 const attemptMs = 2000;
 
-/** after these errors we can repeat a read */
-const passing: ReadonlySet<RaftUnavailableError['kind']> = new Set(['no-leader', 'leader-changed', 'timeout']);
+/** errors after which a read can be retried */
+const retryableKinds: ReadonlySet<RaftUnavailableError['kind']> = new Set(['no-leader', 'leader-changed', 'timeout']);
 
 /**
  * Provides linearizable read points. It waits for a new leader up to the request timeout.
@@ -28,7 +28,7 @@ export class ReadBarrier {
     return this.at(() => {});
   }
 
-  /** Runs `read` at the read point. Each of the reads that share one costs just one promise. */
+  /** Runs `read` at the read point. Reads that share a read point cost only one promise each. */
   at<T>(read: () => T | Promise<T>): Promise<T> {
     return this.#node
       .readBarrier(Math.min(attemptMs, this.#timeoutMs))
@@ -36,11 +36,11 @@ export class ReadBarrier {
   }
 
   async #retry(first: unknown): Promise<void> {
-    // we save reading the clock for each read: only an attempt that timed out has used up time
+    // avoid reading the clock on each read: only an attempt that timed out has used up time
     const usedMs = first instanceof RaftUnavailableError && first.kind === 'timeout' ? attemptMs : 0;
     const deadlineMs = this.#clock.monotonicMs() + this.#timeoutMs - usedMs;
     for (let error = first; ;) {
-      if (!(error instanceof RaftUnavailableError) || !passing.has(error.kind)) throw toGrpcError(error);
+      if (!(error instanceof RaftUnavailableError) || !retryableKinds.has(error.kind)) throw toGrpcError(error);
       const leftMs = deadlineMs - this.#clock.monotonicMs();
       if (leftMs <= 0) throw etcdError('timeout');
       await sleep(Math.min(retryPauseMs, leftMs), this.#clock);

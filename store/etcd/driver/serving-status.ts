@@ -2,7 +2,9 @@
 export const servingStatus = { unknown: 0, serving: 1, notServing: 2, serviceUnknown: 3 } as const;
 export type ServingStatus = (typeof servingStatus)[keyof typeof servingStatus];
 
-/** The status of each service, and the listeners for changes. Like etcd, we know only '', which means all services. */
+/**
+ * The status of each service, and the listeners for changes. Like etcd, we support only '', which means all services.
+ */
 export class ServingStatuses {
   readonly #byService = new Map<string, ServingStatus>([['', servingStatus.serving]]);
   readonly #listeners = new Set<() => void>();
@@ -21,7 +23,7 @@ export class ServingStatuses {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Calls `listener` after each change; returns a function that ends this. */
+  /** Calls `listener` after each change; returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);

@@ -8,14 +8,15 @@ import type { Watcher, WatchOutlet } from './watch-hub.ts';
 
 const b = keyBytes;
 /**
- * The hub feeds those that lag in turns of the event loop; a timer may come before those, where the machine is busy.
+ * The hub serves lagging watchers over several event loop turns.
+ * On a busy machine, a timer could fire before they finish.
  */
 const turns = async (): Promise<void> => {
   for (let i = 0; i < 20; i++) await new Promise((resolve) => setImmediate(resolve));
 };
 const noSink = { putRecord() {}, dropRecord() {}, putLease() {}, dropLease() {} };
 
-/** writes down what it is given; takes nothing more while `full` */
+/** records what it receives; signals backpressure while `full` */
 class Recorder implements WatchOutlet {
   readonly seen: string[] = [];
   full = false;
@@ -106,7 +107,7 @@ void t.test('a watch from the future gets no older events (etcd 20221)', (t) => 
 });
 
 void t.test(
-  'a watcher whose start is compacted is refused before progress is told that does not hold for it',
+  'a watcher with a compacted start revision is refused before it can get a wrong progress notification',
   async (t) => {
     const { store, hub, recorder, outlet, put, watch } = make();
     put('a', 'a', 'a');

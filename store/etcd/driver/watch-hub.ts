@@ -29,7 +29,7 @@ export interface WatchOutlet {
 export class Watcher {
   readonly options: WatchOptions;
   readonly outlet: Outlet;
-  /** the next revision to report; for a synced watcher also a start in the future */
+  /** the next revision to report; for a synced watcher, this can be a future start revision */
   next: number;
   /** synced watchers get each commit; others catch up from the history */
   synced = false;
@@ -63,11 +63,11 @@ export class Outlet {
   }
 }
 
-/** the limit of commits to search for lagging watchers in one turn of the event loop */
+/** the maximum number of commits to scan for lagging watchers in one turn of the event loop */
 const feedCommitsMax = 2000;
 /** the approximate size of a response for a lagging watcher; a revision is never split */
 const feedBytesMax = 1024 * 1024;
-/** the approximate limit for all lagging watchers in one turn */
+/** the approximate byte limit for all lagging watchers in one turn */
 const turnBytesMax = 4 * 1024 * 1024;
 
 const eventBytes = (event: StoreEvent): number =>
@@ -77,13 +77,13 @@ const eventBytes = (event: StoreEvent): number =>
 interface Missed {
   readonly events: StoreEvent[];
   bytes: number;
-  /** the revision at which it had enough */
+  /** the revision at which it reached the size limit */
   until?: number;
 }
 
 /**
  * Sends events to all watchers of a member. It buffers no events: for a slow watcher it reads them again from the
- * store's history. So a slow watcher costs no memory and delays no other. All events of a revision leave together.
+ * store's history. So a slow watcher costs no memory and delays no other. All events of a revision are sent together.
  */
 export class WatchHub {
   readonly #store: () => MvccStore;
@@ -285,7 +285,7 @@ export class WatchHub {
   }
 
   /**
-   * Collects missed events until each watcher, or all together, have enough for this turn.
+   * Collects missed events until each watcher, or all together, reach the size limit for this turn.
    * Returns the last revision it read.
    */
   #gather(index: WatcherIndex<Watcher>, missed: ReadonlyMap<Watcher, Missed>, from: number, until: number): number {

@@ -6,7 +6,7 @@ interface Ranged {
 
 const highest = '\xff';
 
-/** True if the range is the keys with a common prefix. */
+/** True if the range covers exactly the keys with one prefix. */
 function isPrefix({ start, end, single }: KeyRange): boolean {
   if (single || end === undefined || start === '' || start.endsWith(highest)) return false;
   const last = start.length - 1;
@@ -27,7 +27,7 @@ function deleteFrom<K, V>(map: Map<K, Set<V>>, key: K, value: V): void {
 
 /**
  * Finds the watchers of a key, by the key itself and by its prefixes with the lengths that watchers use.
- * It only searches other ranges, which are few, one by one.
+ * Other ranges are rare, so it scans them linearly.
  */
 export class WatcherIndex<W extends Ranged> {
   readonly #singles = new Map<KeyName, Set<W>>();

@@ -60,7 +60,7 @@ function overHttp2(path: string): Exchange {
   return { request: stream, response: Promise.resolve(stream), destroy: () => session.destroy() };
 }
 
-/** grpc-js takes no plain HTTP/2 */
+/** grpc-js does not serve plain HTTP/2 */
 function overHttp1(path: string): Exchange {
   const request = httpRequest(`${url}${path}`, { method: 'POST', agent: false });
   request.on('error', () => {});
@@ -183,7 +183,7 @@ void t.test('a slow reader uses little memory, and misses no event', async (t) =
 });
 
 void t.test(
-  'requests beyond the bound of gRPC are refused as there, and much larger ones without being kept',
+  'requests above the gRPC size limit are refused as in gRPC, and much larger ones are not buffered',
   async (t) => {
     const put = (size: number) => post('kv/put', { key: base64('big'), value: base64('x'.repeat(size)) });
     t.match(await put(90_000), { status: 200 });
@@ -193,7 +193,7 @@ void t.test(
   },
 );
 
-void t.test('invalid bodies do no harm (every path, 600 bodies by seed)', async (t) => {
+void t.test('invalid bodies do no harm (every path, 600 seeded bodies)', async (t) => {
   const random = seededRandom(23);
   // methods that change the membership, or wait
   const left = /cluster|enable|watch|lock\/lock|campaign|observe|defragment|snapshot|keepalive/;
@@ -269,27 +269,24 @@ void t.test('with authentication, a certificate does not identify the gateway’
   });
 });
 
-void t.test(
-  'the token may come as Grpc-Metadata-Authorization; a stream that is refused says so as an error',
-  async (t) => {
-    const locked = await TestCluster.start(1, { auth: { bcryptCost: 4 } });
-    const root = new TestClient(locked.clientUrl(0));
-    t.teardown(async () => {
-      root.close();
-      await locked.stop();
-    });
-    const { token = '' } = await enableAuth(root);
-    const ask = async (path: string, headers: Record<string, string>): Promise<object> => {
-      const body = JSON.stringify(path === 'kv/range' ? { key: base64('a') } : { ID: '1' });
-      const response = await fetch(`${locked.clientUrl(0)}/v3/${path}`, { method: 'POST', headers, body });
-      return { status: response.status, answer: await response.json() };
-    };
-    t.match(await ask('kv/range', { 'grpc-metadata-authorization': token }), {
-      status: 200,
-      answer: { header: Object },
-    });
-    const invalid = { code: 16, message: 'etcdserver: invalid auth token' };
-    t.strictSame(await ask('kv/range', { authorization: 'none' }), { status: 401, answer: invalid });
-    t.strictSame(await ask('lease/keepalive', { authorization: 'none' }), { status: 401, answer: { error: invalid } });
-  },
-);
+void t.test('the token can be sent as Grpc-Metadata-Authorization; a refused stream returns an error', async (t) => {
+  const locked = await TestCluster.start(1, { auth: { bcryptCost: 4 } });
+  const root = new TestClient(locked.clientUrl(0));
+  t.teardown(async () => {
+    root.close();
+    await locked.stop();
+  });
+  const { token = '' } = await enableAuth(root);
+  const ask = async (path: string, headers: Record<string, string>): Promise<object> => {
+    const body = JSON.stringify(path === 'kv/range' ? { key: base64('a') } : { ID: '1' });
+    const response = await fetch(`${locked.clientUrl(0)}/v3/${path}`, { method: 'POST', headers, body });
+    return { status: response.status, answer: await response.json() };
+  };
+  t.match(await ask('kv/range', { 'grpc-metadata-authorization': token }), {
+    status: 200,
+    answer: { header: Object },
+  });
+  const invalid = { code: 16, message: 'etcdserver: invalid auth token' };
+  t.strictSame(await ask('kv/range', { authorization: 'none' }), { status: 401, answer: invalid });
+  t.strictSame(await ask('lease/keepalive', { authorization: 'none' }), { status: 401, answer: { error: invalid } });
+});

@@ -21,7 +21,7 @@ import type { MemberContext } from '../driver/member-context.ts';
 
 export interface GatewayOptions {
   readonly methods: readonly Method[];
-  /** the limit of a message in gRPC's encoding */
+  /** the size limit of a message in gRPC's encoding */
   readonly maxRequestBytes: number;
   readonly context: Pick<MemberContext, 'auth' | 'clock'>;
 }

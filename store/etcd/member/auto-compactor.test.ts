@@ -7,7 +7,7 @@ import { TestClock } from '../testing/test-clock.ts';
 
 const minuteMs = 60_000;
 
-/** a store whose revision is the minute; what was compacted, and in which minute */
+/** a store whose revision is the current minute; records each compacted revision and its minute */
 function setUp(t: { teardown(fn: () => void): unknown }, mode: AutoCompaction) {
   const clock = new TestClock();
   const state = { leads: true, fails: undefined as Error | undefined, compacted: [] as string[] };
@@ -69,7 +69,7 @@ void t.test('a follower compacts nothing until it leads', async (t) => {
   t.strictSame(state.compacted, ['102:69']);
 });
 
-void t.test('a failed compaction is repeated soon, and another client’s counts', async (t) => {
+void t.test('a failed compaction is retried soon, and a compaction by another client counts as success', async (t) => {
   const { state, pass } = setUp(t, { mode: 'periodic', periodMs: 30 * minuteMs });
   state.fails = new Error('no leader');
   await pass(40);

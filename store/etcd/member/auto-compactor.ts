@@ -15,7 +15,7 @@ export interface AutoCompactorOptions {
 
 const hourMs = 3_600_000;
 /** the number of checks per period, which is the precision of the retention */
-const looksPerPeriod = 10;
+const checksPerPeriod = 10;
 const revisionEveryMs = 5 * 60_000;
 
 /**
@@ -41,19 +41,19 @@ export class AutoCompactor {
       return;
     }
     const betweenMs = Math.min(mode.periodMs, hourMs);
-    const lookMs = betweenMs / looksPerPeriod;
-    const looks = Math.floor(mode.periodMs / lookMs) + 1;
+    const checkMs = betweenMs / checksPerPeriod;
+    const samplesMax = Math.floor(mode.periodMs / checkMs) + 1;
     const noted: number[] = [options.revision()];
     let lastMs = clock.monotonicMs();
     let waitMs = mode.periodMs;
-    this.#stop = clock.every(lookMs, () => {
+    this.#stop = clock.every(checkMs, () => {
       const due = clock.monotonicMs() - lastMs >= waitMs;
       if (due && options.leads()) {
         this.#maybeCompact(noted[0]!, () => (lastMs = clock.monotonicMs()));
         waitMs = betweenMs;
       }
       noted.push(options.revision());
-      if (noted.length > looks) noted.shift();
+      if (noted.length > samplesMax) noted.shift();
     });
   }
 

@@ -36,7 +36,7 @@ void t.test('each of three members accepts writes, and reads see the last one', 
   t.equal(new Set(described.map((d) => d.clusterId)).size, 1);
 });
 
-void t.test('a stop of the leader neither loses nor repeats writes', async (t) => {
+void t.test('stopping the leader neither loses nor duplicates writes', async (t) => {
   const { cluster, clients } = await three(t);
   const leader = await cluster.leader();
   const acknowledged: string[] = [];
@@ -90,7 +90,7 @@ void t.test('each member renews leases, and returns their remaining time', async
   const left = async (ID: bigint): Promise<number> =>
     (await clients[other]!.call<LeaseTimeToLiveResponse>('Lease/LeaseTimeToLive', { ID })).TTL;
   const leases = [await grant(), await grant()] as const;
-  // so much less that a pause between renewal and question cannot make up for it
+  // the TTL must drop so far that a pause between the renewal and the query cannot hide the renewal
   await eventually('some of their time is over', async () => (await left(leases[1])) < 95);
   for (const [ID, keeper] of [
     [leases[0], leader],

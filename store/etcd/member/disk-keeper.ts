@@ -1,7 +1,7 @@
 import type { MemberContext } from '../driver/member-context.ts';
 
 const mebibyte = 1024 * 1024;
-const lookEveryMs = 10_000;
+const checkEveryMs = 10_000;
 const againAfterMs = 5 * 60_000;
 /** LevelDB normally keeps this much unneeded data */
 const spareBytes = 128 * mebibyte;
@@ -12,7 +12,7 @@ export const isWasteful = (diskBytes: number, inUseBytes: number): boolean =>
   diskBytes > spareFactor * inUseBytes + spareBytes;
 
 /**
- * Returns disk space after compactions, in the background. LevelDB does that itself where new writes overlap
+ * Reclaims disk space after compactions, in the background. LevelDB does that itself where new writes overlap
  * old ones; this handles the rest.
  */
 export function keepDiskTidy({ clock, machine, log, diskBytes }: MemberContext): () => void {
@@ -33,7 +33,7 @@ export function keepDiskTidy({ clock, machine, log, diskBytes }: MemberContext):
       leftBytes = 0;
     }
   };
-  return clock.every(lookEveryMs, () => {
+  return clock.every(checkEveryMs, () => {
     const { sizeBytes, compactPending } = machine.state.mvcc;
     if (busy || compactPending || machine.stopped || clock.monotonicMs() - lastMs < againAfterMs) return;
     // another run would not free the space that the last one left

@@ -46,7 +46,7 @@ void t.test('entriesForNewCluster leaves one member', (t) => {
   t.end();
 });
 
-void t.test('bestSurvivor: the latest term decides, then the length', (t) => {
+void t.test('bestSurvivor: the latest term wins, then the longest log', (t) => {
   const a = survivor('a', {}, [90, 2]);
   const b = survivor('b', {}, [80, 3]);
   const c = survivor('c', {}, [81, 3]);
@@ -109,7 +109,7 @@ void t.test('after the loss of a quorum, one survivor continues alone, and other
   });
 });
 
-void t.test('a member that is alone only by uncommitted entries can start after the recovery', async (t) => {
+void t.test('a member whose peers are removed only by uncommitted entries can start after the recovery', async (t) => {
   const { cluster } = await start(t, 3);
   await cluster.settled();
   await Promise.all([0, 1, 2].map((i) => cluster.stopMember(i)));

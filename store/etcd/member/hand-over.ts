@@ -14,9 +14,9 @@ export interface HandOverOptions {
 }
 
 /**
- * Before a leader stops, it tells the best follower to take over, which avoids an election timeout. It runs on until
- * its own clients have their answers, but at most half an election timeout. If the whole group stops, there is no
- * member to take over.
+ * Before a leader stops, it tells the best follower to take over, which avoids an election timeout. It keeps running
+ * until its own clients have their answers, but for at most half an election timeout. If the whole group stops, there
+ * is no member to take over.
  */
 export async function handOverBeforeStop(node: RaftNode, options: HandOverOptions): Promise<void> {
   const { clock, log, electionMs, pendingCommands } = options;

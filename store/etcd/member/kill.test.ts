@@ -35,7 +35,7 @@ class Processes {
   }
 }
 
-/** place of the leader, as a member that answers says */
+/** the index of the leader, as reported by any member that responds */
 async function leaderOf(clients: readonly TestClient[], except = -1): Promise<number> {
   for (const endMs = systemClock.monotonicMs() + 60_000; systemClock.monotonicMs() < endMs; await sleep(50)) {
     for (const [i, client] of clients.entries()) {
@@ -49,7 +49,7 @@ async function leaderOf(clients: readonly TestClient[], except = -1): Promise<nu
 
 t.setTimeout(300_000); // for a file that hangs; busy machines are slow
 
-void t.test('after kill -9 of the leader and then of all, each acknowledged write is there once', async (t) => {
+void t.test('after kill -9 of the leader and then of all, each acknowledged write exists exactly once', async (t) => {
   const { options, remove } = await reserveOptions(3);
   const processes = new Processes(options);
   const clients = options.map((o) => new TestClient(o.listenClientUrls[0]!));

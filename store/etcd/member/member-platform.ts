@@ -13,7 +13,7 @@ import { type ResolveHost, resolveBySystem } from '../peers/peer-addresses.ts';
 import type { CallPeer } from '../driver/ask-peer.ts';
 import type { PortPlatform } from '../client-port/client-port.ts';
 
-/** A member's access to the outside, which a simulation replaces. */
+/** A member's clock, randomness and I/O, which a simulation replaces. */
 export interface MemberPlatform extends PortPlatform {
   readonly clock: Clock;
   readonly random: Random;

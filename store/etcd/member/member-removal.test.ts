@@ -57,11 +57,11 @@ void t.test('a dead member is replaced while others write, and no write fails', 
   });
 });
 
-void t.test('a removed member ends with a reason, and does not start again', async (t) => {
+void t.test('a removed member stops with a reason, and does not start again', async (t) => {
   const { cluster, client } = await start(t, 3);
   const leader = await cluster.leader();
 
-  await t.test('a follower that runs', async (t) => {
+  await t.test('a running follower', async (t) => {
     const gone = (leader + 1) % 3;
     const member = cluster.members[gone]!;
     await client(leader).call('Cluster/MemberRemove', { ID: idToBigint(member.id) });

@@ -34,7 +34,7 @@ async function refused(action: Promise<unknown>): Promise<string> {
   }
 }
 
-void t.test('KV: errors have etcd’s codes and texts', async (t) => {
+void t.test('KV: errors have etcd’s codes and messages', async (t) => {
   const { client } = await single(t, { maxRequestBytes: 2000, maxTxnOps: 2 });
   const key = bytes('k');
   await client.call('KV/Put', { key, value: bytes('1') });
@@ -121,7 +121,7 @@ void t.test('watch: created, events with previous values, progress, cancel, comp
   t.match(await watch.next(), { canceled: true, compactRevision: 5 });
 });
 
-void t.test('watch: fragments keep a large revision under the limit of a message', async (t) => {
+void t.test('watch: fragments keep a large revision under the message size limit', async (t) => {
   const { client } = await single(t, { maxRequestBytes: 10_000 });
   const watch = client.watch();
   t.teardown(() => watch.cancel());
@@ -147,7 +147,7 @@ void t.test('an expired lease deletes its keys', async (t) => {
   const { client, cluster } = await single(t, { electionMs: 300, heartbeatMs: 30 });
   const shortest = await client.call<LeaseGrantResponse>('Lease/LeaseGrant', { TTL: 0 });
   t.equal(shortest.TTL, 1, 'no shorter than an election');
-  // long enough for what is done while it lasts, on a busy machine too
+  // long enough for the next steps, even on a busy machine
   const { ID } = await client.call<LeaseGrantResponse>('Lease/LeaseGrant', { TTL: 5 });
   await client.call('KV/Put', { key: bytes('k'), lease: ID });
   t.match(await client.call('Lease/LeaseTimeToLive', { ID, keys: true }), { grantedTTL: 5, keys: { length: 1 } });
@@ -161,7 +161,7 @@ void t.test('an expired lease deletes its keys', async (t) => {
 void t.test('above the quota, writes are refused until space is free and the alarm is disarmed', async (t) => {
   const { client, cluster } = await single(t, { quotaBackendBytes: 5000 });
   const put = (value: number) => client.call('KV/Put', { key: bytes('k'), value: new Uint8Array(value) });
-  await put(4700); // over nine tenths: what has room is cleared without being asked
+  await put(4700); // above 90% of the quota, because the alarm clears itself below that
   const noSpace = '8 etcdserver: mvcc: database space exceeded';
   t.equal(await refused(put(3000)), noSpace);
   t.equal(await refused(put(1)), noSpace, 'the alarm holds');

@@ -35,7 +35,7 @@ import { ReadBarrier } from '../driver/read-barrier.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import { ServingStatuses } from '../driver/serving-status.ts';
 import { type MachineListener, StoreMachine } from '../state-machine/store-machine.ts';
-import { failAmongStrangers } from '../peers/strangers.ts';
+import { failOnClusterIdMismatch } from '../peers/strangers.ts';
 import { WatchHub } from '../driver/watch-hub.ts';
 
 /** etcd's request timeout is this plus two election timeouts */
@@ -145,7 +145,7 @@ class Member implements EtcdMember {
     this.#stops.push(startHousekeeping(this.#context, this.#options));
     const { dataDir, peerTls } = this.#options;
     const callPeer = this.#platform.callPeer?.(peerTls);
-    this.#stops.push(failAmongStrangers(this.#context, { dataDir, callPeer, fail: (e) => this.#failure.tell(e) }));
+    this.#stops.push(failOnClusterIdMismatch(this.#context, { dataDir, callPeer, fail: (e) => this.#failure.tell(e) }));
     this.#announce(this.#context);
   }
 

@@ -52,7 +52,7 @@ void t.test('a client’s NOSPACE alarm stays', async (t) => {
   const { client } = await startCluster(t, mib);
   const { header } = await client.call<{ header: { memberId: bigint } }>('KV/Range', { key: bytes('a') });
   await client.call('Maintenance/Alarm', { action: 1, memberID: header.memberId, alarm: 1 });
-  await new Promise((resolve) => setTimeout(resolve, 1200)); // one look
+  await new Promise((resolve) => setTimeout(resolve, 1200)); // one check interval
   t.equal(await alarms(client), 1);
 });
 
@@ -65,7 +65,7 @@ void t.test('the leader clears a removed member’s NOSPACE alarm', async (t) =>
   for (let i = 0; i < 10; i++) {
     ({ revision } = (await client.call<Put>('KV/Put', { key: bytes('k'), value })).header);
   }
-  await cluster.settled(); // each looks at its own size
+  await cluster.settled(); // each member checks its own size
   await t.rejects(other.call('KV/Put', { key: bytes('k'), value }), { message: /database space exceeded/ });
   other.close();
   await cluster.stopMember(raiser);
@@ -85,7 +85,7 @@ void t.test('NOSPACE stays while there is almost no space, and etcdctl can disar
   for (let i = 0; i < 10; i++) await put(`k${i}`);
   await t.rejects(put('k'));
   t.equal(await alarms(client), 1);
-  // 1,000 KiB of 1,024 are over nine tenths
+  // 1,000 KiB of 1,024 is above 90%
   const { alarms: raised } = await client.call<{ alarms: object[] }>('Maintenance/Alarm', { action: 0 });
   const answer = await client.call<{ alarms: object[] }>('Maintenance/Alarm', { action: 2, ...raised[0] });
   t.strictSame(answer.alarms, raised);

@@ -2,16 +2,16 @@ import { alarmKind } from '../state-machine/alarms.ts';
 import { idToBigint } from '../options/member-ids.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
-const lookEveryMs = 1000;
-/** a share of the quota. If the alarm ended right at the quota, it would return with the next write */
+const checkEveryMs = 1000;
+/** a fraction of the quota. If the alarm were cleared right at the quota, it would return with the next write */
 const clearBelow = 0.9;
 const deactivate = 2;
 
 /**
  * Clears the alarm NOSPACE once there is space again, which etcd leaves to an operator. It uses a command, so all
- * members clear it at the same place in the log. The member that raised the alarm clears it by its own quota. If
+ * members clear it at the same log index. The member that raised the alarm clears it based on its own quota. If
  * that member is gone or has restarted, the leader clears it, if it saw the store nearly full by its own quota.
- * Alarms of clients stay, because they do not mean that the store was full.
+ * Alarms raised by clients stay, because they do not mean that the store was full.
  */
 export function keepSpace(context: MemberContext): () => void {
   const { clock, machine, node, limits, log, proposer, space } = context;
@@ -36,14 +36,14 @@ export function keepSpace(context: MemberContext): () => void {
       clearing = false;
     }
   };
-  return clock.every(lookEveryMs, () => {
+  return clock.every(checkEveryMs, () => {
     const raised = [...machine.state.alarms].filter((name) => name.endsWith(`/${alarmKind.noSpace}`));
     const { sizeBytes } = machine.state.mvcc;
-    const isRoomy = (bytes: number): boolean =>
+    const hasSpaceAt = (bytes: number): boolean =>
       limits.quotaBackendBytes < 0 || bytes < limits.quotaBackendBytes * clearBelow;
-    const roomy = isRoomy(sizeBytes);
-    wasFull = raised.length > 0 && (wasFull || !roomy || !isRoomy(machine.bytesAtNoSpace));
-    if (clearing || raised.length === 0 || !roomy) return;
+    const hasSpace = hasSpaceAt(sizeBytes);
+    wasFull = raised.length > 0 && (wasFull || !hasSpace || !hasSpaceAt(machine.bytesAtNoSpace));
+    if (clearing || raised.length === 0 || !hasSpace) return;
     const leads = node.status().role === 'leader';
     const names = raised.filter((name) => (name === own && space.raisedHere) || (leads && wasFull));
     if (names.length > 0) void clear(names, sizeBytes);

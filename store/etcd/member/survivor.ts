@@ -56,7 +56,7 @@ async function readStore(dataDir: string): Promise<{ identity: Identity; state: 
 
 /**
  * Reads all data of a stopped member. Rejects with the reason if it is damaged, in use or not a member's.
- * It changes only what opening the store changes.
+ * It writes nothing, apart from the side effects of opening the store.
  */
 export async function readSurvivor(dataDir: string, log: Log): Promise<Survivor> {
   checkDataVersion(dataDir);

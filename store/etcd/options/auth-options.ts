@@ -1,6 +1,6 @@
 /** etcd's flags of the same names. */
 export interface AuthOptions {
-  /** --auth-token: `simple`, or `jwt,sign-method=…,pub-key=FILE,priv-key=FILE,ttl=10m`; '' takes no tokens */
+  /** --auth-token: `simple`, or `jwt,sign-method=…,pub-key=FILE,priv-key=FILE,ttl=10m`; '' accepts no tokens */
   readonly token?: string;
   /** --auth-token-ttl, for simple tokens; default 300 s, also for 0 */
   readonly tokenTtlMs?: number;

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 function firstEightBytes(...parts: (string | Buffer)[]): string {
   const hash = createHash('sha1');
   for (const part of parts) hash.update(part);
-  // not a slice of a longer text, because V8 compares slices slowly, and ids are compared all the time
+  // not a slice of a longer string, because V8 compares slices slowly, and ids are compared all the time
   return hash.digest().toString('hex', 0, 8);
 }
 

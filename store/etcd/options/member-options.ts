@@ -40,7 +40,7 @@ export interface EtcdMemberOptions {
   /** 'vacant' is like 'existing', but `initialCluster` may name more members than exist. Our peer URLs identify us */
   readonly initialClusterState?: 'new' | 'existing' | 'vacant';
   /**
-   * the names in `initialCluster` that formed the cluster, and from which its id follows; default all.
+   * the names in `initialCluster` that formed the cluster, and that determine its id; default all.
    * The others join it
    */
   readonly founders?: readonly string[];
@@ -50,7 +50,7 @@ export interface EtcdMemberOptions {
   readonly snapshotCount?: number;
   /** the number of entries that stay in the log for slow followers */
   readonly catchUpEntries?: number;
-  /** the interval of database syncs, after which the log can be cut; default 5 s */
+  /** the interval of database syncs, after which the log can be truncated; default 5 s */
   readonly storeSyncMs?: number;
   /** 0 means 2 GiB; negative means no quota */
   readonly quotaBackendBytes?: number;

@@ -6,8 +6,8 @@ import { addressOf } from '../../../base/net/host-port.ts';
 export type HoldPorts = (urls: readonly string[]) => Promise<() => void>;
 
 /**
- * A new member holds its peer ports while it asks the others about itself. A proxy before a closed port accepts
- * connections and stays silent, so members that start together would take each other for slow, and wait.
+ * A new member holds its peer ports while it asks the others about itself. A proxy in front of a closed port accepts
+ * connections but does not respond, so members that start together would treat each other as slow, and wait.
  */
 export const holdPorts: HoldPorts = async (urls) => {
   const servers = urls

@@ -30,8 +30,8 @@ const optionsOf = (place: number, more: Partial<EtcdMemberOptions> = {}): EtcdMe
 });
 
 /**
- * The data directories of three members, as the commands of a local cluster leave them. Members start by the real
- * identifyMember and tell joining ones what they tell in a cluster; the membership is kept here in place of a log.
+ * The data directories of three members, as the commands of a local cluster leave them. Members start through the real
+ * identifyMember and answer joining members as in a real cluster. This class tracks the membership instead of a log.
  */
 class Folders {
   readonly #random: Random;
@@ -104,17 +104,17 @@ class Folders {
   async #join(place: number): Promise<void> {
     this.#identities[place] = undefined;
     this.#backends[place] = new MemoryBackend();
-    this.#clock.advance(1000); // ids follow from the second
+    this.#clock.advance(1000); // ids are derived from the time in seconds
     const id = newMemberId([peerUrls[place]!], this.#clock.nowMs());
     applyChange(this.#state, { kind: 'add', id, peerUrls: [peerUrls[place]!] });
-    // a kill before it has caught up: the next start joins again, with what the first one wrote
+    // if it is killed before it has caught up, the next start joins again with the data of the first start
     const starts = 1 + this.#random.below(2);
     for (let i = 0; i < starts; i++)
       this.#identities[place] = await this.#start(place, { initialClusterState: 'vacant' });
     await this.#catchUp(place);
   }
 
-  /** The member has the log's changes of the membership in its store, and is known by its client URLs. */
+  /** Applies the membership changes to the member's store, and publishes its client URLs. */
   async #catchUp(place: number): Promise<void> {
     const own = this.#identities[place]?.memberId;
     const known = own === undefined ? undefined : this.#members.get(own);

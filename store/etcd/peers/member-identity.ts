@@ -45,7 +45,7 @@ export interface IdentityParts {
 
 /** as etcd's --bootstrap-timeout */
 const askTimeoutMs = 1000;
-/** A peer may not know a member yet that was just added. */
+/** A peer may not yet know about a newly added member. */
 const joinAttempts = 10;
 const joinPauseMs = 300;
 
@@ -83,7 +83,7 @@ export const knownIdsOf = ({ members, removed }: KnownMembers): KnownIds => new 
  * True if the data belongs to the cluster that the flags describe.
  *
  * Kuorum 0.1.0 did not tell joining members that a cluster was restored. We recognize such a cluster by its members:
- * ids depend on peer URLs and the cluster's token, so no other cluster has all the ids that follow from the flags.
+ * ids depend on peer URLs and the cluster's token, so no other cluster has all the ids derived from the flags.
  */
 export function isOfCluster(
   { clusterId, restoredFor, joined }: Identity,
@@ -141,7 +141,7 @@ export function checkOwner(
 }
 
 /**
- * Asks a peer about its cluster. Returns undefined if it is down or still starting. Repeats the request to a slow peer.
+ * Asks a peer about its cluster. Returns undefined if it is down or still starting. Retries if the peer is slow.
  */
 async function infoFrom(peerUrls: readonly string[], callPeer: CallPeer): Promise<ClusterInfo | undefined> {
   for (let attempt = 0; attempt < slowAttempts; attempt++) {
@@ -167,7 +167,7 @@ async function askOthers({ options, callPeer }: IdentityParts): Promise<ClusterI
 }
 
 /** Returns the id of the member with our peer URLs. Throws if the flags do not match the running cluster. */
-function ownPlace(info: ClusterInfo, options: EtcdMemberOptions): string {
+function ownMemberId(info: ClusterInfo, options: EtcdMemberOptions): string {
   const { initialCluster, initialClusterState, initialAdvertisePeerUrls: own } = options;
   const described = Object.values(initialCluster);
   const urls = info.members.map(({ peerUrls }) => peerUrls);
@@ -175,8 +175,9 @@ function ownPlace(info: ClusterInfo, options: EtcdMemberOptions): string {
   if (initialClusterState === 'existing' && described.length !== urls.length) {
     throw new Error(`${text}: member count is unequal: --initial-cluster names ${described.length} of ${urls.length}`);
   }
-  const stranger = urls.find((one) => !described.some((other) => sameUrls(one, other)));
-  if (stranger !== undefined) throw new Error(`${text}: --initial-cluster has no member with ${stranger.join()}`);
+  const unlistedUrls = urls.find((one) => !described.some((other) => sameUrls(one, other)));
+  if (unlistedUrls !== undefined)
+    throw new Error(`${text}: --initial-cluster has no member with ${unlistedUrls.join()}`);
   const place = info.members.find(({ peerUrls }) => sameUrls(peerUrls, own));
   if (place === undefined) throw new Error(`${text}: none of them is ${own.join()}`);
   return place.id;
@@ -200,7 +201,7 @@ function checkNeverRan(infos: readonly ClusterInfo[], memberId: string, { name, 
 }
 
 /** Gets the identity of a member that was added to a running cluster, by asking the other members. */
-async function findPlace(parts: IdentityParts): Promise<Identity> {
+async function fetchIdentity(parts: IdentityParts): Promise<Identity> {
   const { options, clock, addresses } = parts;
   let trouble: unknown;
   for (let attempt = 0; attempt < joinAttempts; attempt++) {
@@ -212,7 +213,7 @@ async function findPlace(parts: IdentityParts): Promise<Identity> {
         const { clusterId, restoredFor, members: joined } = info;
         const urls = joined.map(({ peerUrls }) => peerUrls);
         const described = (await addresses?.described(options, urls)) ?? options;
-        return { memberId: ownPlace(info, described), clusterId, ...(restoredFor && { restoredFor }), joined };
+        return { memberId: ownMemberId(info, described), clusterId, ...(restoredFor && { restoredFor }), joined };
       } catch (error) {
         trouble = error;
       }
@@ -230,7 +231,7 @@ async function newIdentity(parts: IdentityParts, bootstrap: Bootstrap): Promise<
 }
 
 async function join(parts: IdentityParts): Promise<Identity> {
-  const identity = await findPlace(parts);
+  const identity = await fetchIdentity(parts);
   checkNeverRan(
     [{ clusterId: identity.clusterId, members: identity.joined ?? [], removed: [] }],
     identity.memberId,

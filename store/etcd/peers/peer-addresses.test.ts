@@ -30,7 +30,7 @@ void t.test('spelledAs uses the other spelling for equal addresses', async (t) =
   }
 });
 
-void t.test('names are resolved only if texts differ, with a wait for unknown ones', async (t) => {
+void t.test('names are resolved only if the URLs differ, and unknown names are retried', async (t) => {
   const { addresses, asked } = addressesAt();
   await addresses.spelledAs(['http://db1:1'], [['http://db2:1'], ['http://db1:1']]);
   t.strictSame(asked, []);

@@ -43,7 +43,8 @@ export class PeerAddresses {
     const exact = known.find((each) => sorted(each) === sorted(urls));
     if (exact !== undefined) return exact;
     for (const each of known) {
-      if (each.length === urls.length && (await this.#places(each)) === (await this.#places(urls))) return each;
+      if (each.length === urls.length && (await this.#resolveUrls(each)) === (await this.#resolveUrls(urls)))
+        return each;
     }
     return urls;
   }
@@ -67,11 +68,11 @@ export class PeerAddresses {
     return { ...options, initialAdvertisePeerUrls: await this.spelledAs(urls, [own]) };
   }
 
-  async #places(urls: PeerUrls): Promise<string> {
-    return sorted(await Promise.all(urls.map((url) => this.#placeOf(url))));
+  async #resolveUrls(urls: PeerUrls): Promise<string> {
+    return sorted(await Promise.all(urls.map((url) => this.#resolveUrl(url))));
   }
 
-  async #placeOf(url: string): Promise<string> {
+  async #resolveUrl(url: string): Promise<string> {
     if (unixPathOf(url) !== undefined) return url;
     const { host, port } = addressOf(url);
     return `${new URL(url).protocol}//${isIP(host) === 0 ? await this.#addressOf(host) : host} ${port}`;

@@ -3,7 +3,7 @@ import type { MemberContext } from '../driver/member-context.ts';
 /** The state of a member's connection to another one. */
 export interface PeerLink {
   readonly isUp: boolean;
-  /** the time since the other's last message; undefined unless this member leads */
+  /** the time since the peer's last message; undefined unless this member is the leader */
   readonly silentMs: number | undefined;
 }
 

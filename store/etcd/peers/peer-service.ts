@@ -86,7 +86,11 @@ export function peerMethods(context: () => MemberContext | undefined): Method[] 
   ];
 }
 
-const passing: ReadonlySet<GrpcCode> = new Set([grpcCode.unavailable, grpcCode.deadlineExceeded, grpcCode.cancelled]);
+const retryableCodes: ReadonlySet<GrpcCode> = new Set([
+  grpcCode.unavailable,
+  grpcCode.deadlineExceeded,
+  grpcCode.cancelled,
+]);
 
 export function askPeerThrough(call: CallPeer | undefined, context: () => MemberContext, timeoutMs: number): AskPeer {
   return {
@@ -122,7 +126,7 @@ export function askPeerThrough(call: CallPeer | undefined, context: () => Member
         await call(url, promotePath, { clusterId: idToHex(clusterId), id } satisfies PromoteRequest, timeoutMs);
         return true;
       } catch (error) {
-        const final = error instanceof GrpcError && !passing.has(error.code);
+        const final = error instanceof GrpcError && !retryableCodes.has(error.code);
         if (final && error.message !== etcdError('not-leader').message) throw error;
         return false;
       }

@@ -52,7 +52,7 @@ async function setUp(t: { teardown(fn: () => unknown): unknown }, allowed: TlsAl
   return { write, start, members, put, revisionOf };
 }
 
-void t.test('running and starting members connect with certificates of a new authority', async (t) => {
+void t.test('running and starting members connect with certificates from a new CA', async (t) => {
   const old = await TestCa.make('CN=old');
   const next = await TestCa.make('CN=next');
   const { write, start, members, put, revisionOf } = await setUp(t);
@@ -61,11 +61,11 @@ void t.test('running and starting members connect with certificates of a new aut
   await eventually('a write is through', () => put('1'));
   await members[2]?.stop();
   members[2] = undefined;
-  // nothing of the old authority is left: what is open stays open, what is new is of the new one
+  // the old CA is removed completely: open connections stay open, and new ones use the new CA
   await write(next, 'two');
   await start(2);
   await eventually('another write is through', () => put('2'));
-  // no write within the wait: members that follow are always one behind the last
+  // do not write while waiting, because followers would always be one revision behind
   await eventually('it has joined again', () => revisionOf(2) === revisionOf(0));
   t.ok(revisionOf(2)! > 2);
 });

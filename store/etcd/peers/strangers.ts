@@ -18,25 +18,27 @@ async function clusterAt(urls: readonly string[], callPeer: CallPeer): Promise<s
   return undefined;
 }
 
-/** Returns peers of another cluster, if the remaining ones cannot elect a leader with this member. */
-async function strangersOf(
+/**
+ * Returns the cluster IDs of peers in another cluster, if the remaining peers cannot elect a leader with this member.
+ */
+async function foreignClusterIds(
   { node, machine, clusterId }: MemberContext,
   callPeer: CallPeer,
 ): Promise<readonly string[]> {
   const { members } = machine.state;
   const others = [...members].filter(([id]) => id !== node.id);
   const clusters = await Promise.all(others.map(([, { peerUrls }]) => clusterAt(peerUrls, callPeer)));
-  const strangers = clusters.filter((id) => id !== undefined && id !== idToHex(clusterId)) as string[];
+  const foreignIds = clusters.filter((id) => id !== undefined && id !== idToHex(clusterId)) as string[];
   const quorum = Math.floor(members.size / 2) + 1;
-  return members.size - strangers.length < quorum ? strangers : [];
+  return members.size - foreignIds.length < quorum ? foreignIds : [];
 }
 
 /**
  * Old data from before a restore matches the flags, but the peers refuse the member, which would wait forever for a
- * leader. So until there is a leader, it asks the peers for their cluster, and fails if that is another one. A new
+ * leader. So until there is a leader, it asks the peers for their cluster ID, and fails if it differs. A new
  * member without data keeps waiting, because its peers may be replaced next. Returns a function that stops this.
  */
-export function failAmongStrangers(
+export function failOnClusterIdMismatch(
   context: MemberContext,
   { dataDir, callPeer, fail }: { dataDir: string; callPeer: CallPeer | undefined; fail: (error: Error) => void },
 ): () => void {
@@ -44,7 +46,7 @@ export function failAmongStrangers(
   const { clock, node, clusterId, log, arrival, restoredFor } = context;
   const ask = async (): Promise<void> => {
     if (node.status().leader !== '') return stop();
-    const [other] = await strangersOf(context, callPeer);
+    const [other] = await foreignClusterIds(context, callPeer);
     if (other === undefined) return;
     stop();
     if (!arrival.isDone && restoredFor === undefined)

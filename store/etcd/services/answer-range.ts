@@ -46,14 +46,14 @@ async function inSlices(
   const header = headerOf(context, first.header.revision);
   const { count } = mvcc.range({ ...request, revision, countOnly: true });
   const parts = [codec.encode({ kvs: first.kvs })];
-  const breathe = () => new Promise<void>((resolve) => context.clock.soon(resolve));
+  const yieldToEventLoop = () => new Promise<void>((resolve) => context.clock.soon(resolve));
   try {
-    await breathe();
+    await yieldToEventLoop();
     for (const { result, isLast } of others) {
       const { kvs, more } = result;
       parts.push(codec.encode({ kvs }));
       if (isLast) parts.push(codec.encode({ header, more, count }));
-      else await breathe();
+      else await yieldToEventLoop();
     }
     return new EncodedMessage(Buffer.concat(parts));
   } catch (error) {

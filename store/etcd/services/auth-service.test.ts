@@ -22,10 +22,10 @@ const denied = '7 etcdserver: permission denied';
 const badToken = '16 etcdserver: invalid auth token';
 const put = (key: string, more = {}) => ({ key: bytes(key), value: bytes('v'), ...more });
 
-void t.test('tokens and rights are valid on all members', async (t) => {
+void t.test('tokens and permissions are valid on all members', async (t) => {
   const { cluster, client } = await start(t, 3, { auth });
   const root = await enableAuth(client(0));
-  await cluster.settled(); // a member that has not heard of it yet takes the token for nothing, as etcd's do
+  await cluster.settled(); // a member that has not yet enabled authentication ignores the token, as in etcd
   await addUser(client(1), 'u', 'mine/', 2, root);
   const u = await tokenOf(client(2), 'u', 'pw');
   for (const i of [0, 1, 2]) {
@@ -125,7 +125,7 @@ void t.test('many logins succeed during changes of users', async (t) => {
   }
 });
 
-void t.test('a watch needs the right to read only at its start', async (t) => {
+void t.test('a watch needs read permission only when it starts', async (t) => {
   const { client, cluster } = await start(t, 1, { auth });
   const root = await enableAuth(client(0));
   await addUser(client(0), 'u', 'mine/', 0, root);

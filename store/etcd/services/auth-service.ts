@@ -21,7 +21,7 @@ import type { AuthCommand } from '../state-machine/auth-command.ts';
 import type { Caller } from '../auth/authorizer.ts';
 import { propose } from './propose.ts';
 
-/** The limit of retries if users or roles change during an authentication. */
+/** The maximum number of attempts if users or roles change during an authentication. */
 const authenticateTriesMax = 16;
 
 /** Returns the auth revision at which the password was checked. Throws if it is wrong. */
@@ -57,7 +57,7 @@ async function authenticate(context: MemberContext, request: AuthenticateRequest
   }
 }
 
-/** Hashes a password with bcrypt. Checks the caller's rights first, because hashing is expensive. */
+/** Hashes a password with bcrypt. Checks the caller's permissions first, because hashing is expensive. */
 async function hashed(context: MemberContext, call: Caller, password: string): Promise<string> {
   if (context.auth.enabled) {
     await context.barrier.wait();

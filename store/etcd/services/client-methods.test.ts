@@ -15,7 +15,7 @@ t.teardown(async () => {
 
 void t.test('every unary method of the protos is served', async (t) => {
   for (const [path, { kind }] of etcd.methods) {
-    // tried one by one below and elsewhere; a campaign without a name waits for the lock without one
+    // these have their own tests; a Campaign with an empty name would wait for the Lock with the empty name
     if (kind !== 'unary' || path.endsWith('/Campaign')) continue;
     const outcome = await client.raw(path).then(
       () => '',
@@ -98,7 +98,7 @@ void t.test('RangeStream sends chunks of one revision, and header, more and coun
   t.match(await refused({ ...all, revision: 1e9 }), { code: 11 });
 });
 
-void t.test('Downgrade is refused with the reason, and mistakes have etcd’s messages', async (t) => {
+void t.test('Downgrade is refused with the reason, and invalid requests get etcd’s messages', async (t) => {
   const downgrade = (action: number, version: string): Promise<object> =>
     client.call('Maintenance/Downgrade', { action, version });
   for (const action of [0, 1]) {

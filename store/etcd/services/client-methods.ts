@@ -27,7 +27,9 @@ const services = [
   authMethods,
 ];
 
-/** Holds a call back until the member has the cluster's data. That includes the users, so it precedes the guard. */
+/**
+ * Delays a call until the member has the cluster's data. That includes the users, so it runs before the access check.
+ */
 function afterArrival({ arrival, node }: MemberContext, method: Method): Method {
   const handle = method.handle as (first: unknown, call?: CallContext) => unknown;
   const held = (first: unknown, call?: CallContext): unknown => {

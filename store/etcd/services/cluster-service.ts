@@ -78,7 +78,7 @@ async function change(context: MemberContext, wanted: MemberChange): Promise<Mem
   return membersOf(context);
 }
 
-/** Throws if the learner is behind, or if this member does not lead and cannot know. */
+/** Throws if the learner is behind, or if this member is not the leader and cannot check that. */
 function checkReady({ node }: MemberContext, id: string): void {
   const { role, progress, lastIndex } = node.status();
   if (role !== 'leader') throw etcdError('not-leader');

@@ -13,7 +13,7 @@ export interface LeaderChangeDescription {
   readonly at: string;
   readonly term: number;
   readonly leader: string;
-  /** the time without a leader before, as this member saw it */
+  /** the time without a leader before this change, as this member saw it */
   readonly withoutLeaderMs: number;
 }
 
@@ -52,7 +52,7 @@ export interface MemberDescription {
   readonly lastLeaderChange: LeaderChangeDescription | null;
   /** the latest changes, oldest first; `leader` is '' if it was lost */
   readonly recentLeaderChanges: readonly LeaderChangeDescription[];
-  /** the number of leaders by the kind of the reason */
+  /** the number of leader changes by reason */
   readonly leaderChangesByReason: Readonly<Record<string, number>>;
   /** the hash of the whole store at `revision` and `compactRevision`, equal on all healthy members */
   readonly hash: number;

@@ -99,7 +99,7 @@ async function observe(
   }
 }
 
-/** The current or next leader's proclamation; undefined means to look again. */
+/** The current or next leader's proclamation; undefined means that the caller must retry. */
 async function firstProclamation(
   hub: WatchHub,
   calls: LocalCalls,

@@ -14,20 +14,20 @@ type Stream = ServerStream<HealthCheckRequest, Loose<HealthCheckResponse>>;
 
 /** Sends the status now and after each change, until the client cancels. */
 async function watch(statuses: ServingStatuses, stream: Stream, { service }: HealthCheckRequest): Promise<void> {
-  let told: number | undefined;
-  const tell = (): void => {
+  let lastSent: number | undefined;
+  const sendStatus = (): void => {
     const status = statuses.get(service) ?? servingStatus.serviceUnknown;
-    if (status === told) return;
-    told = status;
+    if (status === lastSent) return;
+    lastSent = status;
     stream.send({ status });
   };
-  tell();
-  const stop = statuses.onChange(tell);
+  sendStatus();
+  const stop = statuses.onChange(sendStatus);
   await untilAborted(stream.signal);
   stop();
 }
 
-/** Like etcd, reports "serving" from the start, even without a leader. `/readyz` tells more. */
+/** Like etcd, reports "serving" from the start, even without a leader. `/readyz` is stricter. */
 export const healthMethods = (context: MemberContext): Method[] => [
   unary(context, '/grpc.health.v1.Health/Check', ({ service }: HealthCheckRequest) => {
     const status = context.serving.get(service);

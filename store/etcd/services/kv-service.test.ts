@@ -4,7 +4,7 @@ import type { UnaryHandler } from '../../../wire/grpc/server.ts';
 import { kvMethods } from './kv-service.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
-/** Just enough of a member to compact on: one whose clean-up does not come to an end. */
+/** A minimal fake member whose clean-up after a compaction does not finish. */
 function make() {
   const members = new Map();
   const auth = { enabled: false };

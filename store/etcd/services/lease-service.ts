@@ -25,7 +25,7 @@ const goneTtl = -1;
 
 /**
  * Renewals that one stream handles at the same time.
- * A client's leases use one stream and share confirmations; the limit leaves room for writes.
+ * A client's leases use one stream and share leadership confirmations; the limit leaves room for writes.
  */
 const renewalsMax = 64;
 

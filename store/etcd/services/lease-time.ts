@@ -19,7 +19,7 @@ export function answerLeaseTime(
 }
 
 /**
- * A lease's remaining time; undefined if it has ended.
+ * A lease's remaining time; undefined if it has expired.
  * Asks the current leader, because only the leader sees each renewal.
  */
 export async function leaseTime(context: MemberContext, id: bigint): Promise<number | undefined> {

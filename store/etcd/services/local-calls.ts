@@ -14,7 +14,7 @@ import { etcd } from '../state-machine/command.ts';
 
 /**
  * Lets services call other services of the same member like a client. So all checks apply,
- * above all those of permissions, with the metadata of the original call.
+ * especially permission checks, with the metadata of the original call.
  */
 export class LocalCalls {
   readonly #methods: ReadonlyMap<string, Method>;

@@ -38,17 +38,17 @@ const campaign = (client: TestClient, value: string, lease = 0n): StartedCall<Ca
 const grant = async (client: TestClient, TTL: number): Promise<bigint> =>
   (await client.call<LeaseGrantResponse>('Lease/LeaseGrant', { TTL })).ID;
 
-/** how many stand in the line of the name, as seen by any member */
-async function inLine(client: TestClient, name: string): Promise<number> {
+/** the number of keys queued under the name, as seen by any member */
+async function queueLength(client: TestClient, name: string): Promise<number> {
   const request = { key: bytes(`${name}/`), rangeEnd: bytes(`${name}0`), countOnly: true };
   return (await client.call<RangeResponse>('KV/Range', request)).count;
 }
 
 const standing = (client: TestClient, name: string, count: number): Promise<void> =>
-  eventually(`${count} in line`, async () => (await inLine(client, name)) === count);
+  eventually(`${count} in line`, async () => (await queueLength(client, name)) === count);
 
 void t.test(
-  'Lock: the oldest key holds it, on whatever member it was asked for; Unlock lets the next one in',
+  'Lock: the oldest key holds the lock, regardless of which member got the request; Unlock passes it to the next waiter',
   async (t) => {
     const { clients: [a, b, c] } = await threeMembers(t); // prettier-ignore
     const lease = await grant(a!, 60);
@@ -111,7 +111,7 @@ void t.test('Lock: a waiting call survives a change of the leader, and an expire
   const { cluster, clients } = await threeMembers(t);
   const leader = await cluster.leader();
   const [a, b] = clients.filter((_, i) => i !== leader);
-  const lease = await grant(a!, 5); // for as long as two take their places
+  const lease = await grant(a!, 5); // long enough for both callers to join the queue
   await lock(a!, 'm', lease).answer;
   const waiting = lock(b!, 'm');
   await standing(a!, 'm', 2);
@@ -178,7 +178,7 @@ void t.test('Election: a cancelled call leaves the queue, and a lost lease is re
   await told;
 });
 
-void t.test('with authentication, locking a name needs the right to write keys under it', async (t) => {
+void t.test('with authentication, locking a name needs permission to write keys under it', async (t) => {
   const { cluster, clients } = await threeMembers(t, 1);
   const client = clients[0]!;
   const root = await enableAuth(client);

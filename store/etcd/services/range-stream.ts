@@ -14,7 +14,7 @@ const sizeOf = (kvs: readonly KeyValue[]): number =>
 
 function check(r: RangeRequest): void {
   checkRange(r);
-  // like etcd, this ignores the target without an order
+  // like etcd, this ignores the sort target if there is no sort order
   const keyOrder = r.sortOrder === sort.none || (r.sortOrder === sort.ascend && r.sortTarget === sort.byKey);
   if (!keyOrder) {
     throw new GrpcError(grpcCode.unimplemented, 'RangeStream does not support custom sort orders');

@@ -3,8 +3,8 @@ import { reconfigFault } from './reconfig-check.ts';
 import type { MemberChange } from '../state-machine/member-change.ts';
 
 /**
- * `A3` this member; `B3` started and connected for long; `B2` for a moment; `B1` started, not connected; `B0` never
- * started; a small letter is a learner
+ * `A3` this member; `B3` started and connected for a long time; `B2` just connected; `B1` started, not connected; `B0`
+ * never started; a lowercase letter is a learner
  */
 function view(text: string) {
   const parts = text.split(' ').map((part) => [part[0]!.toLowerCase(), part[0]!, Number(part[1])] as const);

@@ -24,8 +24,7 @@ function rethrown(error: unknown): never {
 }
 
 /**
- * `complete` changes the answer of a handler that returns a promise.
- * It saves the handler a further promise for each call.
+ * `complete` post-processes the answer of a handler that returns a promise. This avoids an extra promise per call.
  */
 export function unary<Req, Res>(
   context: MemberContext,

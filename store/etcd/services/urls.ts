@@ -5,7 +5,7 @@ const unix = /^unixs?:/i;
 
 /**
  * Reads a member's URL like etcd (`types.NewURLs`): it needs a port and no path, and its scheme becomes lower case.
- * Unix sockets are `unix:///run/s.sock`, with TLS `unixs:///run/s.sock`. Throws an Error in etcd's words.
+ * Unix sockets are `unix:///run/s.sock`, with TLS `unixs:///run/s.sock`. Throws an Error with etcd's message.
  */
 export function readUrl(given: string): string {
   const text = given.trim();

@@ -48,7 +48,7 @@ export async function leaseOf(calls: LocalCalls, lease: bigint, call: CallContex
   return lease === 0n ? (await calls.leaseGrant({ TTL: ownLeaseTtl }, call)).ID : lease;
 }
 
-/** Takes a place in the line, or returns the lease's existing one with its value in `found`. */
+/** Adds a key to the queue, or returns the lease's existing key with its value in `found`. */
 export async function enter(
   calls: LocalCalls,
   wanted: { name: Uint8Array; lease: bigint; value: Uint8Array },
@@ -123,7 +123,9 @@ function throwIfAborted(signal: AbortSignal): void {
   if (signal.aborted) throw signal.reason;
 }
 
-/** Resolves with the first event of any watch; undefined means that events may be lost, so look again. */
+/**
+ * Resolves with the first event of any watch; undefined means that events may be lost, so the caller must read again.
+ */
 export function nextEvent(
   hub: WatchHub,
   watches: readonly (Pick<WatchOptions, 'range' | 'startRevision'> & Partial<WatchOptions>)[],

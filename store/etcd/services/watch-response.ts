@@ -6,7 +6,7 @@ import { etcd } from '../state-machine/command.ts';
 import { EncodedMessage, orEncoded } from './encoded-message.ts';
 
 const codec = etcd.codec<WatchResponse>('etcdserverpb.WatchResponse');
-/** ids below this are encoded once */
+/** ids below this are encoded once and cached */
 const idsMax = 10_000;
 
 export type WatchAnswer = Loose<WatchResponse> | EncodedMessage;

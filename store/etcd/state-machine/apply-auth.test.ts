@@ -38,7 +38,7 @@ async function open(backend = new MemoryBackend()) {
     initialMembers: new Map(),
   });
   let index = machine.state.appliedIndex;
-  /** 'done', or what the client is told */
+  /** 'done', or the error message for the client */
   const apply = (command: LooseCommand, user = '', authRevision = machine.state.auth.revision): string => {
     const signed = user === '' ? command : { ...command, user, authRevision };
     const commands = [commandCodec.encode(signed)];
@@ -69,7 +69,7 @@ function populate({ apply }: Opened): void {
 }
 const put = (key: string, lease = 0n): LooseCommand => ({ put: { key: b(key), value: b('v'), lease } });
 
-void t.test('a revoked right does not apply to a command that is under way', async (t) => {
+void t.test('revoking a permission also affects a command that is in flight', async (t) => {
   const opened = await open();
   const { machine, apply } = opened;
   populate(opened);
@@ -125,7 +125,7 @@ void t.test('only users who may write all keys of a lease may use, renew or revo
   await machine.stop();
 });
 
-void t.test('authentication holds only if nothing changed since the password was checked', async (t) => {
+void t.test('authentication succeeds only if nothing changed since the password was checked', async (t) => {
   const opened = await open();
   const { machine, apply, events, index } = opened;
   populate(opened);
@@ -186,7 +186,7 @@ void t.test('users and roles survive a restart and a snapshot', async (t) => {
   await other.machine.stop();
 });
 
-void t.test('two machines with the same entries have the same records', async (t) => {
+void t.test('two state machines with the same entries have the same records', async (t) => {
   const one = await open();
   const two = await open();
   for (const opened of [one, two]) {

@@ -78,7 +78,7 @@ export function applyAuth(context: ApplyContext, command: AuthCommand): object {
 
 /**
  * Checks if the user in a command still has the permission, because permissions may have changed since the command was
- * proposed. Call it only while authentication is enabled. Commands of members themselves name no user.
+ * proposed. Call it only while authentication is enabled. Commands that members propose themselves have no user.
  */
 export function checkAccess({ auth, mvcc }: StoreState, command: SignedCommand): void {
   const access = new Access(auth, mvcc.leases, { user: command.user, revision: command.authRevision });

@@ -42,7 +42,7 @@ function changeAlarm({ state, observer }: ApplyContext, { action, alarm, memberI
   const active = action === alarmAction.activate;
   const name = `${idToHex(memberID)}/${alarm}`;
   const known = state.alarms.has(name);
-  // ignore alarms without a kind, and the end of an alarm that was not raised
+  // ignore alarms without a kind, and the deactivation of an alarm that was not raised
   if (active ? alarm === alarmKind.none : !known) return { header };
   if (active) state.alarms.add(name);
   else state.alarms.delete(name);

@@ -10,7 +10,7 @@ import type {
   RoleRequest,
 } from '../../../wire/proto/etcd-auth-types.ts';
 
-/** They have no plain passwords, only bcrypt hashes in `hashedPassword`. */
+/** They contain no plaintext passwords, only bcrypt hashes in `hashedPassword`. */
 export const authCommandProto = `
 syntax = "proto3";
 package kuorum;
@@ -41,7 +41,7 @@ message Authenticate {
 export interface Authenticate {
   name: string;
   /**
-   * a random text of the asked member, which becomes the token together with the entry's index; '' without simple
+   * a random string from the member that got the request. With the entry's index, it forms the token; '' without simple
    * tokens
    */
   token: string;

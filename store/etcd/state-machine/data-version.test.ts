@@ -9,7 +9,7 @@ import { readSurvivor, startEtcdMember } from '../member/member.ts';
 import { reserveOptions } from '../testing/test-cluster.ts';
 
 void t.test(
-  'a data directory says what version wrote it; a newer one is refused, an older one taken over',
+  'a data directory records which version wrote it; newer data is refused, and older data is adopted',
   async (t) => {
     const { options, remove } = await reserveOptions(1);
     t.teardown(remove);
@@ -48,13 +48,16 @@ void t.test(
   },
 );
 
-void t.test('checkDataVersion returns none for an empty folder, and the first version without a record', async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'kuorum-version-'));
-  t.teardown(() => rmSync(directory, { recursive: true, force: true }));
-  t.equal(checkDataVersion(join(directory, 'absent')), undefined);
-  t.equal(checkDataVersion(directory), undefined);
-  mkdirSync(join(directory, 'store'));
-  t.hasStrict(checkDataVersion(directory), { kuorum: '0.1.0', format: { log: 1, store: 1 } });
-  await stampDataVersion(directory);
-  t.match(checkDataVersion(directory), { kuorum: version });
-});
+void t.test(
+  'checkDataVersion returns undefined for an empty folder, and the first version if the version file is missing',
+  async (t) => {
+    const directory = mkdtempSync(join(tmpdir(), 'kuorum-version-'));
+    t.teardown(() => rmSync(directory, { recursive: true, force: true }));
+    t.equal(checkDataVersion(join(directory, 'absent')), undefined);
+    t.equal(checkDataVersion(directory), undefined);
+    mkdirSync(join(directory, 'store'));
+    t.hasStrict(checkDataVersion(directory), { kuorum: '0.1.0', format: { log: 1, store: 1 } });
+    await stampDataVersion(directory);
+    t.match(checkDataVersion(directory), { kuorum: version });
+  },
+);

@@ -11,8 +11,8 @@ import { walFormatVersion } from '../../../raft/runtime/wal/record.ts';
  *
  *     {"kuorum": "0.2.0", "format": {"log": 1, "store": 2}}
  *
- * A directory without the file is of the first version. `store` is the format of the store's records and the log's
- * commands. Increase it if an older program would fail on new data, or silently ignore it:
+ * A directory without the file was written by the first version. `store` is the format of the store's records and the
+ * log's commands. Increase it if an older program would fail on new data, or silently ignore it:
  *
  *     1   0.1.0
  *     2   users and roles
@@ -38,7 +38,7 @@ function parse(file: string, text: string): DataVersion {
   try {
     found = JSON.parse(text) as Partial<DataVersion> | null;
   } catch {
-    // told below
+    // reported below
   }
   const { log, store } = found?.format ?? {};
   if (typeof found?.kuorum === 'string' && Number.isInteger(log) && Number.isInteger(store))

@@ -4,8 +4,11 @@ import type { MemberRecord } from '../options/member-record.ts';
 export interface Identity {
   readonly memberId: string;
   readonly clusterId: string;
-  /** only in a restored cluster: the cluster id that follows from the flags; `clusterId` is the new one */
+  /** only in a restored cluster: the cluster id derived from the flags; `clusterId` is the new one */
   readonly restoredFor?: string;
-  /** only for a member that joined: the members it was told of. Its log does not start with the cluster */
+  /**
+   * only for a member that joined: the member list that it received.
+   * Its log does not start with the cluster's configuration
+   */
   readonly joined?: readonly (MemberRecord & { readonly id: string })[];
 }

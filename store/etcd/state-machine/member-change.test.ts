@@ -65,7 +65,7 @@ void t.test('applyChange: a member from its addition to its removal', (t) => {
   t.end();
 });
 
-void t.test('a change goes through a configuration change and back', (t) => {
+void t.test('a member change round-trips through a configuration change', (t) => {
   const proposed = {
     kind: 'add',
     id: 'n',

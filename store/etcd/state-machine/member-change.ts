@@ -39,7 +39,7 @@ export const toConfChange = (change: ProposedChange): ConfChange => ({
   data: jsonValue(change),
 });
 
-/** Returns undefined for the core's own changes, such as the end of a joint configuration. */
+/** Returns undefined for the Raft core's own changes, such as the end of a joint configuration. */
 export function fromConfChange({ data }: ConfChange): ProposedChange | undefined {
   if (data.length === 0) return undefined;
   const change = parseJson<Partial<ProposedChange>>(data);
@@ -58,7 +58,7 @@ const votersOf = (state: Members): number => state.members.size - learnersOf(sta
 /** Returns the reason to refuse the change, in etcd's order of checks; undefined if it is allowed. */
 export function changeFault(state: Members, change: MemberChange, maxLearners: number): EtcdErrorName | undefined {
   const { kind, id } = change;
-  // a removed id never returns; etcd gives the same answer
+  // a removed id is never reused; etcd gives the same answer
   if (state.removed.has(id)) return 'member-not-found';
   const known = state.members.get(id);
   if (kind === 'add') {

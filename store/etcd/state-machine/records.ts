@@ -9,7 +9,7 @@
  *     a <member>/<alarm>                   an alarm
  *     g <member>                           a removed member (gone)
  *     s <session>                          the applied entries of a session
- *     u <name>, o <name>                   a user, a role (see auth/auth-records.ts)
+ *     u <name>, o <name>                   a user, a role (see auth-records.ts)
  *     x index, x meta, x auth              applied index; revision and compaction revision; state of authentication
  *     y identity                           the owner; stays when a snapshot replaces everything else
  *     y removed                            this member knows that it was removed from its cluster

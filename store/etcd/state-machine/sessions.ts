@@ -1,6 +1,6 @@
-/** the limit of a session's entries in flight, and of how far later ones may overtake an entry */
+/** the maximum number of a session's entries in flight; also limits how far later ones may overtake an entry */
 export const sessionWindow = 4096;
-/** the limit of remembered sessions. Each run of a member is one; the least recently used are dropped first */
+/** the maximum number of remembered sessions. Each run of a member is one; the least recently used are dropped first */
 const sessionsMax = 64;
 
 interface Session {
@@ -18,7 +18,7 @@ export interface SessionRecord {
 
 /**
  * Remembers applied entries, so that an entry that was proposed twice is applied once.
- * It is part of the replicated state, so all members decide the same.
+ * It is part of the replicated state, so all members make the same decision.
  */
 export class Sessions {
   readonly #sessions = new Map<string, Session>();

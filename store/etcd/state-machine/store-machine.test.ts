@@ -64,32 +64,29 @@ void t.test('applied entries survive a restart and are not applied twice (etcd 1
   await again.machine.stop();
 });
 
-void t.test(
-  'where a batch of entries breaks off, nothing of it is written: it all comes again from the log',
-  async (t) => {
-    const { machine, backend, apply } = await open();
-    apply(1, put('a'));
-    const grant = commandCodec.encode({ leaseGrant: { ID: 7n, TTL: 60 } });
-    const entries = [
-      { index: 2, term: 1, data: entryCodec.encode({ session: 5n, sequence: 2, commands: [grant] }) },
-      { index: 3, term: 1, data: Uint8Array.of(0xff) },
-    ];
-    t.throws(() => machine.apply(entries), { name: 'WireError' });
-    await machine.stop();
-    const again = await open(backend);
-    t.equal(again.machine.durableIndex, 0);
-    again.apply(1, put('a'));
-    again.apply(2, { leaseGrant: { ID: 7n, TTL: 60 } });
-    t.ok(again.machine.state.mvcc.leases.has(7n), 'and is not taken for a repetition');
-    await again.machine.stop();
-  },
-);
+void t.test('if a batch of entries fails midway, none of it is written, and the log replays all of it', async (t) => {
+  const { machine, backend, apply } = await open();
+  apply(1, put('a'));
+  const grant = commandCodec.encode({ leaseGrant: { ID: 7n, TTL: 60 } });
+  const entries = [
+    { index: 2, term: 1, data: entryCodec.encode({ session: 5n, sequence: 2, commands: [grant] }) },
+    { index: 3, term: 1, data: Uint8Array.of(0xff) },
+  ];
+  t.throws(() => machine.apply(entries), { name: 'WireError' });
+  await machine.stop();
+  const again = await open(backend);
+  t.equal(again.machine.durableIndex, 0);
+  again.apply(1, put('a'));
+  again.apply(2, { leaseGrant: { ID: 7n, TTL: 60 } });
+  t.ok(again.machine.state.mvcc.leases.has(7n), 'and is not taken for a repetition');
+  await again.machine.stop();
+});
 
 /**
  * Found by simulation: an image may hold records that a compaction has not cleaned up yet.
- * Where the receiver forgot them in memory only, they came back when all newer ones of their key were gone.
+ * If the receiver drops them only from memory, they reappear once all newer records of their key are gone.
  */
-void t.test('the open clean-up of a restored image also happens on the disk', async (t) => {
+void t.test('the pending clean-up of a restored image also happens on disk', async (t) => {
   class NotCleanedUp extends MemoryBackend {
     override write(ops: readonly WriteOp[]): Promise<void> {
       return super.write(ops.filter(({ value }) => value !== undefined));
@@ -181,7 +178,7 @@ void t.test('a full store refuses puts on every member, but accepts deletes', as
   await machine.stop();
 });
 
-void t.test('a snapshot has the state of its start, and makes members equal', async (t) => {
+void t.test('a snapshot has the state at the time it was opened, and makes members equal', async (t) => {
   const { machine, apply } = await open();
   for (let i = 1; i <= 9; i++) apply(i, put(String(i)));
   apply(10, { compact: { revision: 4 } });

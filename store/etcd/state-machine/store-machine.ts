@@ -39,7 +39,7 @@ import { loadState, type StoreState } from './store-state.ts';
 /** the outcome of one command */
 export type Outcome = { readonly result: object } | { readonly error: unknown };
 
-/** Learns about applied entries, in log order. */
+/** Is notified of applied entries, in log order. */
 export interface MachineListener {
   /** an entry of `session` was applied, with an outcome for each command */
   applied(session: bigint, entry: Arrived, outcomes: readonly Outcome[]): void;
@@ -128,7 +128,7 @@ export class StoreMachine implements StateMachine {
   }
 
   static async open(options: StoreMachineOptions): Promise<StoreMachine> {
-    // loading only deletes records that an interrupted compaction left; we stage them once the machine exists
+    // loading only deletes records that an interrupted compaction left; we stage them once the state machine exists
     const early: { key: Uint8Array; value: undefined }[] = [];
     let machine: StoreMachine | undefined;
     const stage = (key: Uint8Array, value: Uint8Array | undefined): void => {
@@ -185,9 +185,9 @@ export class StoreMachine implements StateMachine {
   apply(entries: readonly AppliedEntry[]): void | Promise<void> {
     const { state } = this;
     const startMs = this.#slowApplyMs > 0 ? this.#clock.monotonicMs() : 0;
-    this.#wholly(() => {
+    this.#abandonOnError(() => {
       for (const entry of entries) {
-        // the log repeats entries from the durable index on, so skip those that are already in memory (etcd 14685)
+        // the log replays entries from the durable index on, so skip those that are already in memory (etcd 14685)
         if (entry.index <= state.appliedIndex) continue;
         this.#applyEntry(entry);
         state.appliedIndex = entry.index;
@@ -201,7 +201,7 @@ export class StoreMachine implements StateMachine {
   }
 
   /** Stops writing if a change fails half-way, because the state then matches no index. */
-  #wholly(change: () => void): void {
+  #abandonOnError(change: () => void): void {
     try {
       change();
     } catch (error) {
@@ -226,7 +226,7 @@ export class StoreMachine implements StateMachine {
     const { state } = this;
     if (index <= state.appliedIndex) return;
     const change = fromConfChange(confChange);
-    if (change !== undefined) this.#wholly(() => this.#applyChange(index, change));
+    if (change !== undefined) this.#abandonOnError(() => this.#applyChange(index, change));
     state.appliedIndex = index;
     void this.#writer.commit(index);
     if (change !== undefined) this.#listener.membersChanged(change);

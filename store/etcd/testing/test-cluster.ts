@@ -58,14 +58,14 @@ export class TestCluster {
   }
 
   /**
-   * Reserves ports for another member that will join the current ones, and returns its
-   * number. Call MemberAdd before you start it.
+   * Reserves ports for another member that will join the current ones, and returns its index.
+   * Call MemberAdd before you start it.
    */
   async reserve(more: Partial<EtcdMemberOptions> = {}): Promise<number> {
-    const place = this.#options.length;
+    const memberIndex = this.#options.length;
     const [first] = this.#options;
     const [peer, client] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
-    const name = `m${place}`;
+    const name = `m${memberIndex}`;
     const initialCluster = Object.fromEntries(
       this.running[0]!.describe().members.map(({ id, name: known, peerUrls }) => [known || id, peerUrls]),
     );
@@ -81,7 +81,7 @@ export class TestCluster {
       ...more,
     });
     this.members.push(undefined);
-    return place;
+    return memberIndex;
   }
 
   change(i: number, more: Partial<EtcdMemberOptions>): void {
@@ -116,13 +116,13 @@ export class TestCluster {
     return this.members.filter((member) => member !== undefined);
   }
 
-  /** the number of the leader, once all running members agree */
+  /** the index of the leader, once all running members agree */
   async leader(): Promise<number> {
     for (const endMs = systemClock.monotonicMs() + timeoutMs; systemClock.monotonicMs() < endMs; await sleep(50)) {
       const leaders = new Set(this.running.map((member) => member.status().leader));
       const [id] = leaders;
-      const place = this.members.findIndex((member) => member?.id === id && member?.status().role === 'leader');
-      if (leaders.size === 1 && place >= 0) return place;
+      const memberIndex = this.members.findIndex((member) => member?.id === id && member?.status().role === 'leader');
+      if (leaders.size === 1 && memberIndex >= 0) return memberIndex;
     }
     throw new Error(`no leader after ${timeoutMs} ms`);
   }

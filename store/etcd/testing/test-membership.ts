@@ -45,18 +45,18 @@ export async function refusal(call: Promise<unknown>): Promise<string> {
 export const idOf = (cluster: TestCluster, i: number): bigint => idToBigint(cluster.members[i]!.id);
 export const peerUrlOf = (cluster: TestCluster, i: number): string => cluster.optionsOf(i).initialAdvertisePeerUrls[0]!;
 
-/** Adds a learner, starts and promotes it, and returns its number. */
+/** Adds a learner, starts and promotes it, and returns its index. */
 export async function grow(cluster: TestCluster, asked: TestClient): Promise<number> {
-  const place = await cluster.reserve();
+  const memberIndex = await cluster.reserve();
   const { member } = await asked.call<Changed>('Cluster/MemberAdd', {
-    peerURLs: [peerUrlOf(cluster, place)],
+    peerURLs: [peerUrlOf(cluster, memberIndex)],
     isLearner: true,
   });
-  await cluster.startMember(place);
+  await cluster.startMember(memberIndex);
   await eventually('the learner is promoted', async () => {
     const answer = await refusal(asked.call('Cluster/MemberPromote', { ID: member.ID }));
     if (answer !== 'accepted' && !answer.includes('in sync with leader')) throw new Error(answer);
     return answer === 'accepted';
   });
-  return place;
+  return memberIndex;
 }

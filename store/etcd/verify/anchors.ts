@@ -4,14 +4,14 @@ import type { MvccStore } from '../../mvcc/mvcc-store.ts';
 import { recordHash } from '../../mvcc/record-hash.ts';
 import type { Write } from './write-effects.ts';
 
-/** A write and its revision, which we know because only these two have the same value. */
+/** A write whose revision is known, because its key and value occur exactly once in the log and once in the store. */
 export interface Anchor {
-  /** the write's place in the log */
+  /** the write's position among the log's writes */
   readonly place: number;
   readonly revision: number;
 }
 
-const markOf = (key: Uint8Array, value: Uint8Array): string =>
+const fingerprintOf = (key: Uint8Array, value: Uint8Array): string =>
   `${recordHash(key, value, 0, 0, 0, 0, 0n)} ${keyName(key)}`;
 
 function* putsIn({ requestPut, requestTxn }: Partial<RequestOp>): Generator<PutRequest> {
@@ -19,38 +19,38 @@ function* putsIn({ requestPut, requestTxn }: Partial<RequestOp>): Generator<PutR
   for (const op of requestTxn ? [...requestTxn.success, ...requestTxn.failure] : []) yield* putsIn(op);
 }
 
-/** The place of each mark; undefined if it has several. */
-class Places {
-  readonly #places = new Map<string, number | undefined>();
+/** The position of each fingerprint; undefined if it occurs more than once. */
+class UniquePositions {
+  readonly #positions = new Map<string, number | undefined>();
 
-  add(mark: string, place: number): void {
-    this.#places.set(mark, this.#places.has(mark) ? undefined : place);
+  add(fingerprint: string, place: number): void {
+    this.#positions.set(fingerprint, this.#positions.has(fingerprint) ? undefined : place);
   }
 
-  get(mark: string): number | undefined {
-    return this.#places.get(mark);
+  get(fingerprint: string): number | undefined {
+    return this.#positions.get(fingerprint);
   }
 
   [Symbol.iterator](): Iterator<[string, number | undefined]> {
-    return this.#places.entries();
+    return this.#positions.entries();
   }
 }
 
 /** In the order of the writes. */
 export function findAnchors(mvcc: MvccStore, writes: readonly Write[]): readonly Anchor[] {
-  const revisions = new Places();
+  const revisions = new UniquePositions();
   for (let revision = Math.max(1, mvcc.compactRevision) + 1; revision <= mvcc.revision; revision++) {
     for (const { type, event } of mvcc.changesAt(revision)) {
-      if (type === 0) revisions.add(markOf(event.kv.key, event.kv.value), revision);
+      if (type === 0) revisions.add(fingerprintOf(event.kv.key, event.kv.value), revision);
     }
   }
-  const marks = new Places();
+  const writePositions = new UniquePositions();
   for (const [place, { operation }] of writes.entries()) {
-    for (const { key, value } of putsIn(operation)) marks.add(markOf(key, value), place);
+    for (const { key, value } of putsIn(operation)) writePositions.add(fingerprintOf(key, value), place);
   }
   const anchors: Anchor[] = [];
-  for (const [mark, place] of marks) {
-    const revision = revisions.get(mark);
+  for (const [fingerprint, place] of writePositions) {
+    const revision = revisions.get(fingerprint);
     if (place !== undefined && revision !== undefined) anchors.push({ place, revision });
   }
   return anchors;

@@ -13,9 +13,9 @@ import type { Write } from './write-effects.ts';
  *     log     17 put a=1     18 txn: if b is at 40, put b=2     19 delete c     20 put a=3
  *     store   41 a=1         (the comparison failed)            42 c is gone    43 a=3
  *
- * The store has all data at each revision since its compaction. So we can repeat each command on the revision
- * before it, and must get exactly the store's next revision. The log starts at the one revision from which that works
- * to the end.
+ * The store has all data at each revision since its compaction. So we can replay each command on the revision
+ * before it, and must get exactly the store's next revision.
+ * The log starts at the one revision from which the replay matches to the end.
  */
 export interface Explanation {
   /** the number of writes that are older than the store's history */
@@ -27,19 +27,19 @@ export interface Explanation {
 }
 
 interface Attempt extends Explanation {
-  /** the number of faults and misplaced anchors; the right place has the fewest */
+  /** the number of faults and misplaced anchors; the correct start has the fewest */
   readonly doubts: number;
 }
 
 /** a damaged block may have many faults */
 const doubtsAccepted = 64;
-/** enough to find the right place even if a value is damaged, or if a transaction took another branch */
+/** enough to find the correct start even if a value is damaged, or if a transaction took another branch */
 const anchorsTried = 16;
-/** the limit of writes without effect before an anchor */
+/** the maximum number of no-op writes before an anchor */
 const idleWritesMax = 256;
 /** how many later writes we try to find the one that created a revision */
 const laterWrites = 16;
-/** the limit of repeated commands in all attempts, so that a hopeless search ends */
+/** the maximum number of replayed commands in all attempts, so that a hopeless search ends */
 const stepsMax = 500_000;
 
 /** A transaction that may write. */
@@ -50,7 +50,7 @@ export const writes = ({ success, failure }: TxnRequest): boolean =>
   );
 
 /** The start of a comparison: after this many writes, the store is at this revision. */
-interface Place {
+interface Start {
   readonly skipped: number;
   readonly revision: number;
 }
@@ -58,7 +58,7 @@ interface Place {
 export class HistoryExplainer {
   readonly #mvcc: MvccStore;
   readonly #writes: readonly Write[];
-  /** revisions by the place of their write */
+  /** revisions by the position of their write */
   readonly #anchors = new Map<number, number>();
   #stepsLeft = stepsMax;
 
@@ -67,7 +67,7 @@ export class HistoryExplainer {
     this.#writes = writesOfLog;
   }
 
-  /** True if there were too many places to try, so the result is unknown. */
+  /** True if there were too many starts to try, so the result is unknown. */
   get gaveUp(): boolean {
     return this.#stepsLeft <= 0;
   }
@@ -79,7 +79,7 @@ export class HistoryExplainer {
     let best: Attempt | undefined;
     let doubtsMax = Math.min(doubtsAccepted, Math.ceil(this.#writes.length / 4));
     for (const anchor of anchors.slice(0, anchorsTried)) {
-      for (const place of this.#placesBy(anchor)) {
+      for (const place of this.#startsFor(anchor)) {
         const found = this.#from(place, doubtsMax);
         if (found !== undefined) {
           best = found;
@@ -93,7 +93,7 @@ export class HistoryExplainer {
 
   /** Searches without anchors, because all values may be deleted, or repeat values from before the log. */
   #withoutAnchors(doubtsMax: number): Explanation | undefined {
-    for (const place of this.#allPlaces()) {
+    for (const place of this.#allStarts()) {
       const found = this.#from(place, doubtsMax);
       if (found?.faults.length === 0) return found;
       if (this.gaveUp) return undefined;
@@ -101,8 +101,8 @@ export class HistoryExplainer {
     return undefined;
   }
 
-  /** Yields places with up to a few writes without effect before the anchor. */
-  *#placesBy({ place, revision }: Anchor): Generator<Place> {
+  /** Yields the starts that fit the anchor, allowing a limited number of no-op writes before it. */
+  *#startsFor({ place, revision }: Anchor): Generator<Start> {
     const older = revision - 1 - this.#first;
     for (let idle = 0; idle <= Math.min(place, idleWritesMax); idle++) {
       const skipped = place - older - idle;
@@ -111,8 +111,8 @@ export class HistoryExplainer {
     }
   }
 
-  /** Yields all places, starting with those that skip the fewest writes. */
-  *#allPlaces(): Generator<Place> {
+  /** Yields all possible starts, beginning with those that skip the fewest writes. */
+  *#allStarts(): Generator<Start> {
     const { revision } = this.#mvcc;
     const behind = this.#writes.length - (revision - this.#first);
     for (let skipped = 0; skipped <= behind; skipped++) yield { skipped, revision: this.#first };
@@ -126,7 +126,7 @@ export class HistoryExplainer {
     return Math.max(1, this.#mvcc.compactRevision);
   }
 
-  #from({ skipped, revision: begin }: Place, doubtsMax: number): Attempt | undefined {
+  #from({ skipped, revision: begin }: Start, doubtsMax: number): Attempt | undefined {
     const { revision: last } = this.#mvcc;
     const faults: string[] = [];
     const keys = new Set<KeyName>();

@@ -9,20 +9,22 @@ export interface Fault {
 export const faultText = ({ file, offset, what }: Fault): string =>
   `${file}${offset === undefined ? '' : ` at byte ${offset}`}: ${what}`;
 
-/** the limit of reported faults for each part, because one damaged block can cause thousands */
-const faultsToldMax = 20;
+/** the maximum number of reported faults for each part, because one damaged block can cause thousands */
+const reportedFaultsMax = 20;
 
 /** Collects the first faults and counts the rest. */
 export class Faults {
-  readonly #told: Fault[] = [];
+  readonly #reported: Fault[] = [];
   #more = 0;
 
   add(fault: Fault): void {
-    if (this.#told.length < faultsToldMax) this.#told.push(fault);
+    if (this.#reported.length < reportedFaultsMax) this.#reported.push(fault);
     else this.#more++;
   }
 
   list(place: string): Fault[] {
-    return this.#more === 0 ? this.#told : [...this.#told, { file: place, what: `and ${this.#more} more like these` }];
+    return this.#more === 0
+      ? this.#reported
+      : [...this.#reported, { file: place, what: `and ${this.#more} more like these` }];
   }
 }

@@ -7,7 +7,7 @@ import type { Write } from './write-effects.ts';
 interface LastValue {
   /** The store must have one of these values, unless the key was deleted or never written. */
   readonly possible: readonly Uint8Array[];
-  /** the entry that surely wrote the only possible value */
+  /** the entry that definitely wrote the only possible value */
   readonly certainIndex: number | undefined;
 }
 

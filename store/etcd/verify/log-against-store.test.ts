@@ -37,7 +37,7 @@ class Member {
   };
   readonly #state = loadState(this.backend, this.#sink);
 
-  /** `session`: of the member that was asked */
+  /** `session` is that of the member that received the request */
   async do(command: LooseCommand, session = 7n): Promise<void> {
     const sequence = this.entries.length + 2;
     const proposal = sequence + (this.#repeats.get(session) ?? 0);
@@ -95,7 +95,7 @@ class Member {
 const put = (key: string, value: string, more = {}) => ({ key: bytes(key), value: bytes(value), ...more });
 const isAt = (key: string, modRevision: number) => ({ target: 2, result: 0, key: bytes(key), modRevision });
 
-/** As the API server writes: only where the object is still at the revision that was read. */
+/** Writes like the API server: only if the object is still at the revision that was read. */
 const update = (key: string, value: string, modRevision: number): LooseCommand => ({
   txn: { compare: [isAt(key, modRevision)], success: [{ requestPut: put(key, value) }], failure: [] },
 });
@@ -114,7 +114,7 @@ void t.test('log against store: transactions’ values are compared, and a wrong
   ]);
 });
 
-void t.test('log against store: deletions, ranges, nested transactions and the end of a lease', async (t) => {
+void t.test('log against store: deletions, ranges, nested transactions and lease revocation', async (t) => {
   const member = new Member();
   await member.do({ leaseGrant: { ID: 5n, TTL: 100 } });
   for (const key of ['a1', 'a2', 'a3', 'b']) await member.do({ put: put(key, 'first') });
@@ -140,7 +140,7 @@ void t.test('log against store: deletions, ranges, nested transactions and the e
   t.match((await member.compare(6)).faults, [{ what: /^"b", which entry 10 of the log puts, has another value/ }]);
 });
 
-void t.test('log against store: a repeated transaction without an effect is no fault', async (t) => {
+void t.test('log against store: a repeated transaction without an effect is not a fault', async (t) => {
   const member = new Member();
   await member.do(update('a', 'same', 0));
   await member.do({ put: put('b', 'other') });
@@ -162,7 +162,7 @@ void t.test('log against store: an empty comparison is reported', async (t) => {
 });
 
 const names = ['a', 'b', 'c', 'd'];
-/** different values that random writes put */
+/** the number of distinct values in random writes */
 let valuesMax = 50;
 
 function randomOperation(random: Random, depth: number): object {
@@ -179,7 +179,7 @@ function randomOperation(random: Random, depth: number): object {
   };
 }
 
-/** Of one operation a branch: etcd refuses transactions that write a key twice. */
+/** One operation per branch, because etcd refuses transactions that write a key twice. */
 const randomTxn = (random: Random, depth: number): NonNullable<LooseCommand['txn']> => ({
   compare: [{ target: 0, result: random.below(4), key: bytes(names[random.below(4)]!), version: random.below(3) }],
   success: [randomOperation(random, depth)],
@@ -198,7 +198,7 @@ async function randomStep(random: Random, member: Member): Promise<void> {
   return member.do({ txn: randomTxn(random, 2) }, session);
 }
 
-void t.test('log against store: random writes are intact at each cut of the log, and damage is found', async (t) => {
+void t.test('log against store: random writes pass wherever the log is truncated, and damage is found', async (t) => {
   const wrong: string[] = [];
   let damaged = 0;
   let found = 0;
@@ -222,7 +222,7 @@ void t.test('log against store: random writes are intact at each cut of the log,
 });
 
 void t.test(
-  'log against store: equal values and repeated entries are no damage, wherever the log is cut',
+  'log against store: equal values and repeated entries are not reported as damage, wherever the log is truncated',
   async (t) => {
     valuesMax = 4;
     t.teardown(() => (valuesMax = 50));

@@ -24,7 +24,7 @@ function sweep(mvcc: MvccStore): void {
   while (mvcc.compactPending) mvcc.compactStep(10_000);
 }
 
-/** True if the log has all entries from the start. Even with a mark, they may all still be there. */
+/** True if the log has all entries from the start. Even with a snapshot mark, they may all still be there. */
 const isComplete = ({ mark }: OfflineLog, { joined, restoredFor }: Identity): boolean =>
   mark.kind !== 'reset' && mark.logStart.index <= 1 && joined === undefined && restoredFor === undefined;
 

@@ -18,12 +18,12 @@ function operationOf({ put, deleteRange, txn }: SignedCommand): RequestOp | unde
   return txn && writes(txn) ? { ...nothing, requestTxn: txn } : undefined;
 }
 
-/** Reads a log's writes, and decides which of them were surely applied. */
+/** Reads a log's writes, and decides which of them were definitely applied. */
 class WriteReader {
-  /** the highest number of each session so far */
+  /** the highest sequence number of each session so far */
   readonly #highest = new Map<bigint, number>();
   readonly #seen = new Set<string>();
-  /** leases that surely exist */
+  /** leases that definitely exist */
   readonly #leases: Set<bigint>;
   readonly #alarmed: boolean;
   readonly writes: Write[] = [];

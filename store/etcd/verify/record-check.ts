@@ -76,7 +76,8 @@ export class RecordCheck {
     const { compactRevision } = this.#meta;
     if (modRevision !== revision) this.#fault(`the record of revision ${revision} says that it is of ${modRevision}`);
     if (key.length === 0) this.#fault(`the record of revision ${revision} has no key`);
-    // up to the compaction, only some records remain. Right at it, a deletion may be missing that etcd has dropped
+    // up to the compaction, only some records remain.
+    // At the compaction revision itself, etcd may have dropped a deletion
     if (revision > compactRevision) {
       const from = Math.max(this.#revision, compactRevision, 1);
       if (revision > from + 1) this.#fault(`revisions ${from + 1} to ${revision - 1} are missing`);

@@ -5,18 +5,18 @@ import { differenceFrom, expectedOf } from './write-effects.ts';
 import type { Write } from './write-effects.ts';
 
 /**
- * The limit of coincidences in a reading. Each is a write that was probably applied, but did not create a revision that
- * matches it: it was a copy of an entry from before the log, or an older write had the same value. A log has only a
- * few.
+ * The maximum number of coincidences in an interpretation of the log. Each is a write that was probably applied, but
+ * did not create a revision that matches it: it was a copy of an entry from before the log, or an older write had the
+ * same value. A log has only a few.
  */
-const chancesMax = 4;
-/** the limit of repeated commands, so that a search through equal values ends */
+const coincidencesMax = 4;
+/** the maximum number of replayed commands, so that a search through equal values ends */
 const stepsMax = 500_000;
 
 export type Verdict = 'possible' | 'impossible' | 'unknown';
 
 /**
- * Decides if any reading of the log explains the store.
+ * Decides if any interpretation of the log explains the store.
  * It goes backwards from the end, where we know the store's revision:
  *
  *     revision   41 ── 42 ── 43          each write either created its revision,
@@ -31,34 +31,36 @@ export function findSoundReading(mvcc: MvccStore, writes: readonly Write[]): Ver
   for (const [place, { certain }] of writes.entries()) {
     anchoredBefore.push(anchoredBefore[place]! + (certain && anchors.has(place) ? 1 : 0));
   }
-  const isSoundFrom = (skipped: number, chances: number | undefined): boolean =>
-    chances !== undefined &&
-    chances + anchoredBefore[skipped]! <= chancesMax &&
+  const isSoundFrom = (skipped: number, coincidences: number | undefined): boolean =>
+    coincidences !== undefined &&
+    coincidences + anchoredBefore[skipped]! <= coincidencesMax &&
     compareLastValues(mvcc, writes, skipped).faults.length === 0;
 
   let steps = 0;
-  let behind = new Map([[mvcc.revision, 0]]);
+  let after = new Map([[mvcc.revision, 0]]);
   for (let place = writes.length; ; place--) {
-    if (isSoundFrom(place, behind.get(first))) return 'possible';
+    if (isSoundFrom(place, after.get(first))) return 'possible';
     if (place === 0) break;
     const write = writes[place - 1]!;
     const anchor = write.certain ? anchors.get(place - 1) : undefined;
     const before = new Map<number, number>();
-    const reach = (revision: number, chances: number): void => {
-      if (chances <= chancesMax && chances < (before.get(revision) ?? Infinity)) before.set(revision, chances);
+    const reach = (revision: number, coincidences: number): void => {
+      if (coincidences <= coincidencesMax && coincidences < (before.get(revision) ?? Infinity))
+        before.set(revision, coincidences);
     };
-    for (const [revision, chances] of behind) {
+    for (const [revision, coincidences] of after) {
       if (++steps > stepsMax) return 'unknown';
       const changesNothing = expectedOf(mvcc, write, revision).length === 0;
-      const isChance = write.certain && (!changesNothing || anchor !== undefined);
-      if (changesNothing || !write.certain || !write.isFirstCopy) reach(revision, chances + (isChance ? 1 : 0));
+      const isCoincidence = write.certain && (!changesNothing || anchor !== undefined);
+      if (changesNothing || !write.certain || !write.isFirstCopy)
+        reach(revision, coincidences + (isCoincidence ? 1 : 0));
       if (revision === first) continue;
       const expected = expectedOf(mvcc, write, revision - 1);
       if (expected.length === 0 || differenceFrom(mvcc, write, expected, revision) !== undefined) continue;
-      reach(revision - 1, chances + (anchor === undefined || anchor === revision ? 0 : 1));
+      reach(revision - 1, coincidences + (anchor === undefined || anchor === revision ? 0 : 1));
     }
-    behind = before;
+    after = before;
   }
   // the log may start at any revision after the compaction
-  return behind.size > 0 ? 'possible' : 'impossible';
+  return after.size > 0 ? 'possible' : 'impossible';
 }

@@ -8,12 +8,12 @@ export interface StoreCopy {
 }
 
 const isTable = (name: string): boolean => /\.(ldb|sst)$/.test(name);
-/** the lock file and LevelDB's own logs for people */
+/** the lock file and LevelDB's info logs */
 const isLeftOut = (name: string): boolean => name === 'LOCK' || name.startsWith('LOG');
 
 const prefix = '.verify-';
 
-function place(store: string): string {
+function makeTempDir(store: string): string {
   const beside = dirname(store);
   try {
     // delete leftovers of a killed run. No other run is active, because the directory is locked
@@ -27,7 +27,7 @@ function place(store: string): string {
   }
 }
 
-function bring(from: string, to: string, link: boolean): void {
+function linkOrCopy(from: string, to: string, link: boolean): void {
   try {
     if (link) return linkSync(from, to);
   } catch {
@@ -41,7 +41,7 @@ function bring(from: string, to: string, link: boolean): void {
  * Tables never change, so the copy links them.
  */
 export function copyStore(store: string): StoreCopy {
-  const directory = place(store);
+  const directory = makeTempDir(store);
   const remove = (): void => rmSync(directory, { recursive: true, force: true });
   try {
     for (const database of readdirSync(store)) {
@@ -51,7 +51,7 @@ export function copyStore(store: string): StoreCopy {
       const to = join(directory, database);
       mkdirSync(to);
       for (const name of readdirSync(from)) {
-        if (!isLeftOut(name)) bring(join(from, name), join(to, name), isTable(name));
+        if (!isLeftOut(name)) linkOrCopy(join(from, name), join(to, name), isTable(name));
       }
     }
     return { directory, remove };

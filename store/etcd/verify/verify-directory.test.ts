@@ -28,7 +28,7 @@ import { verifyDirectory } from './verify-directory.ts';
 
 t.setTimeout(300_000); // for a file that hangs; busy machines are slow
 
-/** Everything below, as names with sizes and times of change: what a check must leave alone. */
+/** Lists all files recursively with their sizes and modification times, which a check must not change. */
 function listing(directory: string): string[] {
   return readdirSync(directory, { withFileTypes: true, recursive: true })
     .filter((entry) => entry.isFile())
@@ -37,7 +37,7 @@ function listing(directory: string): string[] {
     .sort();
 }
 
-/** A stopped member's data; with a small `snapshotCount` its log is cut. */
+/** A stopped member's data; with a small `snapshotCount` its log is truncated. */
 async function stoppedMember(t: Test, more = {}, cutAt?: number): Promise<string> {
   const cluster = await TestCluster.start(1, more);
   t.teardown(() => cluster.stop());
@@ -45,7 +45,7 @@ async function stoppedMember(t: Test, more = {}, cutAt?: number): Promise<string
   await fill(client);
   for (let i = 0; i < 60; i++) await client.call('KV/Put', { key: bytes(`p${i % 10}`), value: bytes(`value ${i}`) });
   if (cutAt !== undefined) {
-    // the store is synced, and the log cut behind that, every few seconds
+    // every few seconds, the store is synced and the log is truncated
     await eventually('the log is cut', () => cluster.running[0]!.status().snapshotIndex > cutAt);
   }
   client.close();
@@ -87,36 +87,33 @@ void t.test('verifying an intact member reads every part and changes nothing', a
   t.strictSame(readdirSync(dataDir).sort(), ['raft', 'store', 'version.json']);
 });
 
-void t.test(
-  'a flipped bit in the log, in a table, in the log of the store: the file and the place are named',
-  async (t) => {
-    const dataDir = await stoppedMember(t);
-    const flip = (path: string, at: number): void => {
-      const content = readFileSync(path);
-      content[at]! ^= 4;
-      writeFileSync(path, content);
-    };
-    const inLog = copyOf(dataDir);
-    const wal = join(inLog, 'raft', 'wal');
-    const segment = join(
-      wal,
-      readdirSync(wal).find((name) => name.endsWith('.wal'))!,
-    );
-    flip(segment, 2000);
-    const [logFault] = await faultsOf(inLog);
-    t.match(logFault, { file: segment, what: /checksum|header is damaged/ });
-    t.ok(logFault!.offset! <= 2000 && logFault!.offset! > 1000, `at ${logFault!.offset}`);
+void t.test('a flipped bit in the log, a table or the store’s own log is reported with file and offset', async (t) => {
+  const dataDir = await stoppedMember(t);
+  const flip = (path: string, at: number): void => {
+    const content = readFileSync(path);
+    content[at]! ^= 4;
+    writeFileSync(path, content);
+  };
+  const inLog = copyOf(dataDir);
+  const wal = join(inLog, 'raft', 'wal');
+  const segment = join(
+    wal,
+    readdirSync(wal).find((name) => name.endsWith('.wal'))!,
+  );
+  flip(segment, 2000);
+  const [logFault] = await faultsOf(inLog);
+  t.match(logFault, { file: segment, what: /checksum|header is damaged/ });
+  t.ok(logFault!.offset! <= 2000 && logFault!.offset! > 1000, `at ${logFault!.offset}`);
 
-    const inStore = copyOf(dataDir);
-    const database = join(inStore, 'store', readFileSync(join(inStore, 'store', 'current'), 'utf8').trim());
-    const file = join(
-      database,
-      readdirSync(database).find((name) => name.endsWith('.log') && statSync(join(database, name)).size > 3000)!,
-    );
-    flip(file, 1500);
-    t.match(await faultsOf(inStore), [{ file, offset: Number, what: /checksum|header is damaged/ }]);
-  },
-);
+  const inStore = copyOf(dataDir);
+  const database = join(inStore, 'store', readFileSync(join(inStore, 'store', 'current'), 'utf8').trim());
+  const file = join(
+    database,
+    readdirSync(database).find((name) => name.endsWith('.log') && statSync(join(database, name)).size > 3000)!,
+  );
+  flip(file, 1500);
+  t.match(await faultsOf(inStore), [{ file, offset: Number, what: /checksum|header is damaged/ }]);
+});
 
 void t.test('verify finds a log that is too short, and a missing one', async (t) => {
   const dataDir = await stoppedMember(t);
@@ -207,7 +204,7 @@ void t.test('verify finds a store that contradicts the log', async (t) => {
   t.match(await faultsOf(behind), [{ what: /^the store is at revision 87, by the log it should be at \d\d?$/ }]);
 });
 
-void t.test('verify compares the last puts of a cut log', async (t) => {
+void t.test('verify compares the last puts of a truncated log', async (t) => {
   const dataDir = await stoppedMember(t, { snapshotCount: 20, catchUpEntries: 15 }, 70);
   const sound = await verifyDirectory(dataDir, 'member');
   t.strictSame(sound.faults, []);
@@ -227,7 +224,7 @@ void t.test('verify compares the last puts of a cut log', async (t) => {
 });
 
 void t.test(
-  'a running member is left alone; one made of a backup is sound before its first start and after',
+  'a running member is left alone; one restored from a backup is intact before and after its first start',
   async (t) => {
     const cluster = await TestCluster.start(1);
     const client = new TestClient(cluster.clientUrl(0));

@@ -14,7 +14,7 @@ import type { StoreReport } from './verify-store.ts';
 
 export interface VerifyReport {
   readonly directory: string;
-  /** a description of the checked parts, for people */
+  /** a human-readable description of the checked parts */
   readonly lines: readonly string[];
   readonly faults: readonly Fault[];
   /** the owner of the data; undefined if the directory does not name one */
@@ -57,7 +57,7 @@ function raftLines({ metadata, log, segments, snapshots, notes }: RaftReport): s
 }
 
 /** Checks log and store against each other. */
-function* togetherFaults(directory: string, raft: RaftReport, store: StoreReport): Generator<Fault> {
+function* crossCheckFaults(directory: string, raft: RaftReport, store: StoreReport): Generator<Fault> {
   const { metadata, log } = raft;
   const { identity, state } = store;
   if (metadata !== undefined && identity !== undefined) {
@@ -99,7 +99,7 @@ async function verifyMember(directory: string): Promise<VerifyReport> {
     return { directory, lines, faults, identity, state };
   }
   const raft = await checkRaft(raftDir, checkImage);
-  const together = [...togetherFaults(directory, raft, store)];
+  const together = [...crossCheckFaults(directory, raft, store)];
   lines.push(...raftLines(raft), ...store.lines);
   const faults = [...raft.faults, ...store.faults, ...together];
   const { state, identity, removed = false } = store;

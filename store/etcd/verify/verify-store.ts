@@ -72,8 +72,8 @@ async function checkContent(directory: string, backend: Backend): Promise<StoreR
     `store: revision ${mvcc.revision}, ${compacted}${mvcc.keyCount} keys in ${records} records, ${mvcc.leases.size} leases, ` +
       `${members.size} members; entries up to ${appliedIndex} applied`,
   ];
-  const nobody = identity === undefined ? [{ file: directory, what: 'it does not say whose it is' }] : [];
-  return { lines, faults: [...nobody, ...faults], identity, removed, state };
+  const missingIdentity = identity === undefined ? [{ file: directory, what: 'it does not say whose it is' }] : [];
+  return { lines, faults: [...missingIdentity, ...faults], identity, removed, state };
 }
 
 /** The active database, which the file `current` names. */

@@ -8,9 +8,9 @@ export interface Write {
   /** the index of its log entry */
   readonly index: number;
   readonly operation: Partial<RequestOp>;
-  /** the lease that ends, which deletes its keys */
+  /** the lease that is revoked, which deletes its keys */
   readonly endsLease?: bigint;
-  /** True if it was surely applied. The store may have refused others for reasons that are not in the log. */
+  /** True if it was definitely applied. The store may have refused others for reasons that are not in the log. */
   readonly certain: boolean;
   /**
    * True if there is no older copy of its entry. Otherwise, a copy from before the log may have been applied, and this
@@ -30,7 +30,7 @@ const namesExpected = (expected: readonly Expected[]): string =>
 
 const sameBytes = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0;
 
-/** Keys deleted by the next revision, if that is the end of the lease. */
+/** Keys deleted by the next revision, if that revision revokes the lease. */
 function attachedTo(mvcc: MvccStore, lease: bigint, revision: number): readonly Expected[] {
   const changes = mvcc.changesAt(revision + 1);
   const all = changes.every(({ type, event }) => {

@@ -33,14 +33,14 @@ export class AnswerWriter extends MessageWriter<Call> {
   finish(call: Call, code: GrpcCode, message: string): void {
     if (code !== grpcCode.ok) {
       this.head(call.id, errorTrailers(code, message, !call.headersSent), frameFlag.endStream);
-      this.#over(call);
+      this.#release(call);
       return;
     }
     if (!call.headersSent) this.#writeHeaders(call);
-    this.#endBehindAnswer(call);
+    this.#endAfterAnswer(call);
   }
 
-  /** Answers a request that became no call with an error. */
+  /** Sends an error for a request that was refused before a call was created. */
   refuse(streamId: number, code: GrpcCode, message: string, halfClosed: boolean): void {
     this.head(streamId, errorTrailers(code, message, true), frameFlag.endStream);
     this.excuse({ id: streamId, halfClosed });
@@ -57,7 +57,7 @@ export class AnswerWriter extends MessageWriter<Call> {
   }
 
   finishPlain(call: Call): void {
-    this.#endBehindAnswer(call);
+    this.#endAfterAnswer(call);
   }
 
   #writeHeaders(call: Call): void {
@@ -65,8 +65,8 @@ export class AnswerWriter extends MessageWriter<Call> {
     this.head(call.id, this.#blocks.headers(this.usesTable));
   }
 
-  /** Ends the call at once, or after the data that waits for room. */
-  #endBehindAnswer(call: Call): void {
+  /** Ends the call at once, or after the data that is blocked by flow control. */
+  #endAfterAnswer(call: Call): void {
     if (call.outbound.length > 0) call.trailers = true;
     else this.#writeEnd(call);
   }
@@ -74,10 +74,10 @@ export class AnswerWriter extends MessageWriter<Call> {
   #writeEnd(call: Call): void {
     if (call.plain) this.frame(frameType.data, frameFlag.endStream, call.id, noBytes);
     else this.head(call.id, this.#blocks.okTrailers(this.usesTable), frameFlag.endStream);
-    this.#over(call);
+    this.#release(call);
   }
 
-  #over(call: Call): void {
+  #release(call: Call): void {
     this.excuse(call);
     this.windows.forget(call);
     this.#onDone(call);

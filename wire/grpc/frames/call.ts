@@ -33,7 +33,7 @@ export interface CallRequest {
 /** One call from its headers to its trailers. The fields below are the connection's; handlers see a ServerStream. */
 export class Call extends SendingStream implements ServerStream<unknown, unknown> {
   readonly method: Method;
-  /** true for a plain HTTP request, which passes as a unary call */
+  /** true for a plain HTTP request, which is handled like a unary call */
   readonly plain: boolean;
   /** the remaining bytes of the request, if the client announced its length */
   bytesToCome: number;
@@ -41,16 +41,16 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
   readonly deadlineMs: number;
   /** how many bytes the client may still send */
   receiveWindow = streamWindow;
-  /** received bytes that the window does not yet allow again */
+  /** received bytes that are not yet acknowledged with a window update */
   owedBytes = 0;
-  /** the bytes of an incomplete message, in the connection's count */
+  /** the bytes of an incomplete message, which count toward the connection's total */
   pendingBytes = 0;
   /** true if the client has finished its request */
   halfClosed = false;
   headersSent = false;
   /** true after the trailers or a reset, so that nothing more may be sent */
   closed = false;
-  /** true if the trailers must follow the waiting answers */
+  /** true if the trailers must follow the queued answers */
   trailers = false;
   /** the request of a unary call, until the handler runs */
   unaryRequest: Buffer | undefined;

@@ -14,19 +14,19 @@ import { wholeMessage } from './message-assembler.ts';
 import { plainMethod } from './plain-http.ts';
 import type { PlainHead } from './plain-http.ts';
 
-/** The most bytes of incomplete messages in all calls of a connection. */
+/** The maximum size of incomplete messages in all calls of a connection. */
 const assemblingBytesMax = 64 * 1024 * 1024;
 /**
- * The most bytes of answers that wait for a client.
+ * The maximum size of the answers queued for a client.
  * Above that, new calls are refused, unless the client is reading, as during a large range.
  */
 const queuedBytesMax = 32 * 1024 * 1024;
-const queuedBytesEverMax = 1024 * 1024 * 1024;
+const queuedBytesHardMax = 1024 * 1024 * 1024;
 /**
  * The number of checks by `expire`, about two seconds, in which a client must read.
  * A paused server does not check, so pauses do not count.
  */
-const idleLooksMax = 20;
+const idleChecksMax = 20;
 
 export interface CallTableOptions {
   readonly methods: ReadonlyMap<string, Method>;
@@ -53,7 +53,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
   #ended = false;
   #wentOutBytes = 0;
   /** the number of consecutive checks in which the client had read nothing */
-  #idleLooks = 0;
+  #idleChecks = 0;
 
   constructor(options: CallTableOptions, writer: AnswerWriter, peer: string) {
     this.#options = options;
@@ -84,13 +84,13 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     this.#calls.clear();
   }
 
-  /** Ends calls after their deadline. Returns the time of the next check, or Infinity. */
+  /** Ends calls whose deadline has passed. Returns the time of the next check, or Infinity. */
   expire(nowMs: number): number {
     const { wentOutBytes, queuedBytes } = this.#writer.windows;
-    if (queuedBytes === 0 || wentOutBytes !== this.#wentOutBytes) this.#idleLooks = 0;
-    else this.#idleLooks++;
+    if (queuedBytes === 0 || wentOutBytes !== this.#wentOutBytes) this.#idleChecks = 0;
+    else this.#idleChecks++;
     this.#wentOutBytes = wentOutBytes;
-    // check at a steady pace whether the client reads the waiting answers
+    // check at a steady pace whether the client reads the queued answers
     let nextMs = queuedBytes > 0 ? nowMs : Infinity;
     for (const call of this.#calls.values()) {
       if (call.deadlineMs > nowMs) {
@@ -202,7 +202,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     const whole = call.assembler.end();
     if (takesStream(call) && !whole) call.fail(new GrpcError(grpcCode.internal, 'unexpected EOF'));
     else if (!takesStream(call) && call.unaryRequest === undefined) {
-      // grpc-go's words
+      // the same messages as grpc-go
       call.fail(new GrpcError(grpcCode.unknown, whole ? 'EOF' : 'unexpected EOF'));
     } else if (takesStream(call)) call.requests.end();
     else call.run();
@@ -235,7 +235,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
   #isClogged(): boolean {
     const { queuedBytes } = this.#writer.windows;
     if (queuedBytes <= queuedBytesMax) return false;
-    return queuedBytes > queuedBytesEverMax || this.#idleLooks > idleLooksMax;
+    return queuedBytes > queuedBytesHardMax || this.#idleChecks > idleChecksMax;
   }
 
   #begin(id: number, method: Method, head: CallHead, headers: HeaderFields, endStream: boolean): void {
@@ -255,7 +255,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
   }
 }
 
-/** Explains in grpc-go's words why there is no such method. */
+/** Returns grpc-go's error message for an unknown method. */
 function unknownMethod(methods: ReadonlyMap<string, Method>, path: string): string {
   const [, service, name] = /^\/(.+)\/([^/]*)$/.exec(path) ?? [];
   if (service === undefined) return `malformed method name: ${JSON.stringify(path)}`;

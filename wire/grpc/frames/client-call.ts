@@ -14,7 +14,7 @@ export class ClientCall extends SendingStream implements ServedStream, Receiving
   readonly listener: CallListener;
   /** a time of the monotonic clock */
   readonly deadlineMs: number;
-  /** true if the end of the requests must follow the waiting ones */
+  /** true if END_STREAM must follow the queued requests */
   endsLater = false;
   /** true if the server knows that all requests were sent */
   requestsEnded = false;

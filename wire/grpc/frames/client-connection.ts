@@ -23,7 +23,7 @@ const messageBytesMaxDefault = 0x7fffffff;
 
 /** A call that failed. */
 export class CallError extends GrpcError {
-  /** true if the server never saw the call, so that the caller may repeat it at any server */
+  /** true if the server never saw the call, so that the caller may retry it on any server */
   readonly unsent: boolean;
   constructor(code: GrpcCode, message: string, unsent = false) {
     super(code, message);
@@ -34,11 +34,11 @@ export class CallError extends GrpcError {
 export interface ClientConnectionOptions {
   readonly onReceived?: (bytes: number) => void;
   readonly onClosed?: () => void;
-  /** the limit of an answer's message */
+  /** the maximum size of a response message */
   readonly messageBytesMax?: number;
   /**
-   * Writes the output that has collected until then.
-   * By default that is the end of the turn, so that all its requests leave in one write.
+   * Schedules a write of the buffered output.
+   * The default is the end of the event loop turn, so that all its requests go out in one write.
    */
   readonly soon?: (write: () => void) => void;
 }
@@ -53,11 +53,11 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
   readonly #assemblers = new Map<ClientCall, MessageAssembler>();
   readonly #messageBytesMax: number;
   /**
-   * The header blocks of calls that wait for the connection, and whose requests wait for window.
+   * The header blocks of calls that wait for the connection, and whose requests are held back by a zero send window.
    * Calls cancelled before then never reach the server. Undefined once connected.
    */
   #early: Map<ClientCall, Buffer> | undefined = new Map();
-  #isGoing = false;
+  #isClosing = false;
 
   constructor(socket: Socket, options: ClientConnectionOptions) {
     this.#socket = socket;
@@ -74,7 +74,7 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
       streamWindow,
       headerListBytesMax,
     });
-    socket.once(socket instanceof TLSSocket ? 'secureConnect' : 'connect', () => this.#up());
+    socket.once(socket instanceof TLSSocket ? 'secureConnect' : 'connect', () => this.#onConnected());
     socket.on('data', (chunk: Buffer) => {
       options.onReceived?.(chunk.length);
       this.#connection.receive(chunk);
@@ -88,7 +88,7 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
   }
 
   get hasRoom(): boolean {
-    return !this.#isGoing && this.#connection.hasRoom;
+    return !this.#isClosing && this.#connection.hasRoom;
   }
 
   get heardAtMs(): number {
@@ -104,7 +104,7 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
     const window = isEarly ? 0 : this.#writer.windows.initial;
     const call = new ClientCall(this.#connection.nextStreamId(), listener, deadlineMs, window);
     this.#calls.set(call.id, call);
-    if (call.id >= streamIdMax) this.#isGoing = true;
+    if (call.id >= streamIdMax) this.#isClosing = true;
     if (isEarly) this.#early?.set(call, headerBlock);
     else this.#writer.begin(call, headerBlock);
     return call;
@@ -141,7 +141,7 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
     return nextMs;
   }
 
-  /** Ends calls after their deadline. */
+  /** Ends calls whose deadline has passed. */
   expire(nowMs: number): void {
     for (const call of this.#calls.values()) {
       if (call.deadlineMs > nowMs) continue;
@@ -203,11 +203,11 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
   }
 
   cancelAll(why = 'the connection was closed'): void {
-    this.#isGoing = true;
+    this.#isClosing = true;
     this.#endAll(this.#calls.values(), why, this.#early !== undefined);
   }
 
-  #up(): void {
+  #onConnected(): void {
     const early = this.#early ?? [];
     this.#early = undefined;
     for (const [call, headerBlock] of early) {
@@ -251,12 +251,12 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
     this.#early?.delete(call);
     this.#writer.windows.forget(call);
     call.dropOutbound();
-    if (this.#isGoing && this.#calls.size === 0) this.#socket.end();
+    if (this.#isClosing && this.#calls.size === 0) this.#socket.end();
   }
 
   /** Called if the server finishes its current calls and takes no new ones. */
   #goAway(lastStreamId: number): void {
-    this.#isGoing = true;
+    this.#isClosing = true;
     const unseen = [...this.#calls.values()].filter(({ id }) => id > lastStreamId);
     this.#endAll(unseen, 'the server is going away', true);
     if (this.#calls.size === 0) this.#socket.end();

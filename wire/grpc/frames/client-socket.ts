@@ -6,7 +6,7 @@ import { addressOf } from '../../../base/net/host-port.ts';
 import type { ClientTls } from '../tls.ts';
 import { needsTls, unixPathOf } from '../unix-path.ts';
 
-/** Opens a connection to a host in another way. The result emits `connect` when it is open. */
+/** A custom dialer. The result emits `connect` when it is open. */
 export type Dial = (place: { readonly host: string; readonly port: number }) => Duplex;
 
 /**
@@ -19,7 +19,7 @@ export function openSocket(url: string, tls: ClientTls | undefined, dial?: Dial)
   const dialled = dial !== undefined && 'host' in place ? dial(place) : undefined;
   if (!needsTls(url)) return (dialled as Socket | undefined) ?? connect(place);
   if (tls === undefined) throw new Error(`${url} needs a certificate, a key and a CA`);
-  // the server of a socket has a certificate for this machine
+  // a server on a Unix socket has a certificate for localhost
   const host = 'host' in place ? place.host : 'localhost';
   const servername = isIP(host) === 0 ? { servername: host } : {};
   return connectTls({

@@ -86,7 +86,7 @@ const failureOf = async (call: Promise<unknown>): Promise<CallError> => {
 
 const sizes = [0, 1, 100, 16_379, 16_380, 70_000, 9_000_000];
 
-void t.test('an error’s long text is shortened, and harms no other call', async (t) => {
+void t.test('a long error message is truncated, and does not affect other calls', async (t) => {
   const client = await connected(t, serveGrpc);
   const other = client.unary(never, Buffer.of(), 1000);
   t.match(await failureOf(client.unary(failAtLength, Buffer.of(), timeoutMs)), {
@@ -111,7 +111,7 @@ for (const [name, serve] of [
   ['our server', serveGrpc],
   ['grpc-js', serveGrpcJs],
 ] as const) {
-  void t.test(`${name}: answers of all sizes, many at once, each to its own call`, async (t) => {
+  void t.test(`${name}: many concurrent answers of all sizes each reach their own call`, async (t) => {
     const client = await connected(t, serve);
     const requests = [...sizes, ...Array.from({ length: 500 }, (_, i) => i)].map((size, i) => Buffer.alloc(size, i));
     const answers = await Promise.all(requests.map((request) => client.unary(echo, request, timeoutMs)));
@@ -212,7 +212,7 @@ void t.test('serverStream: the server waits for a slow reader, and notices when 
   await t.rejects(client.serverStream('/test.Echo/Nothing', Buffer.of()).next(), { code: grpcCode.unimplemented });
 });
 
-void t.test('an unreachable server has seen nothing, and the next call tries again', async (t) => {
+void t.test('a call to an unreachable server is reported as unsent, and the next call reconnects', async (t) => {
   const probe = createServer();
   const port = await listening(t, probe);
   await new Promise((resolve) => probe.close(resolve));
@@ -229,7 +229,7 @@ void t.test('an unreachable server has seen nothing, and the next call tries aga
   t.match(await failureOf(client.unary(echo, Buffer.of(), timeoutMs)), { code: grpcCode.unavailable });
 });
 
-void t.test('the server never sees a call that was cancelled before the connection', async (t) => {
+void t.test('the server never sees a call that was cancelled before the connection opened', async (t) => {
   const authority = await TestCa.make('CN=test');
   const heard: string[] = [];
   const handle = (request: Uint8Array): Uint8Array => {
@@ -273,7 +273,7 @@ void t.test('a server that disconnects may have seen the call, and one without H
   t.match(await failureOf(clientOf(t, old).unary(echo, Buffer.of(), timeoutMs)), { message: /a frame of \d+ bytes/ });
 });
 
-/** Answers with what it was sent, by Node's own HTTP/2. */
+/** Echoes the request, using node:http2. */
 function echoByNode(stream: ServerHttp2Stream): void {
   stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
   stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));

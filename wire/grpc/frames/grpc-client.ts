@@ -11,7 +11,7 @@ import { MessageQueue } from './message-queue.ts';
 
 /** grpc-timeout has at most eight digits. */
 const timeoutMax = 99_999_999;
-/** The most header blocks to keep. They depend on the method and the time limit. */
+/** The maximum number of cached header blocks. They depend on the method and the timeout. */
 const blocksMax = 64;
 
 function grpcTimeout(timeoutMs: number): string {
@@ -43,7 +43,8 @@ class UnaryAnswer implements StreamListener {
 
 /**
  * A client for one gRPC server, ours or any other. Like our server, it writes frames directly to the socket. The first
- * call opens a connection, also after a loss. If the server limits the streams, the client opens more connections.
+ * call opens a connection, and so does the first call after a disconnect.
+ * If the server limits the streams, the client opens more connections.
  */
 export class GrpcClient {
   readonly #url: string;
@@ -151,8 +152,8 @@ export class GrpcClient {
   }
 
   /**
-   * Returns the header block for a call with a time limit.
-   * The client keeps the blocks, because there are few different ones.
+   * Returns the header block for a call with a timeout.
+   * The client caches the blocks, because there are few different ones.
    */
   #timedBlock(path: string, timeout: string): Buffer {
     const key = `${timeout}${path}`;
@@ -164,7 +165,7 @@ export class GrpcClient {
     return block;
   }
 
-  /** Ends calls after their deadline. Returns the next deadline. */
+  /** Ends calls whose deadline has passed. Returns the next deadline. */
   #expire(nowMs: number): number {
     let nextMs = Infinity;
     for (const connection of this.#connections) {

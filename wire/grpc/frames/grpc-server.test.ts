@@ -37,7 +37,7 @@ async function serve(t: Teardown, change: Partial<GrpcServerOptions> = {}) {
 
 const bytesOfHex = (hex: string): Buffer => Buffer.from(hex.replaceAll(' ', ''), 'hex');
 
-void t.test('HPACK: the requests of RFC 7541, C.3 and C.4, with the table of the earlier ones', (t) => {
+void t.test('HPACK: the requests of RFC 7541, C.3 and C.4, with the dynamic table carried over between them', (t) => {
   const first = [':method', 'GET', ':scheme', 'http', ':path', '/', ':authority', 'www.example.com'];
   const second = [...first, 'cache-control', 'no-cache'];
   const index = [':method', 'GET', ':scheme', 'https', ':path', '/index.html', ':authority', 'www.example.com'];
@@ -73,46 +73,43 @@ void t.test('HPACK: invalid blocks end the connection with a reason', (t) => {
   t.end();
 });
 
-void t.test(
-  'Huffman: the code is complete, and 400 strings that node:http2 encoded come back as they were',
-  async (t) => {
-    t.equal(codeLengths.length, 257);
-    t.equal(
-      codeLengths.reduce((sum, bits) => sum + 2 ** -bits, 0),
-      1,
-      'no code is left over (Kraft)',
-    );
-    t.equal(decodeHuffman(Buffer.of(0xff)), undefined, 'padding of a whole byte');
-    const random = seededRandom(7);
-    const letter = (): string => String.fromCharCode(33 + random.below(94) + (random.below(3) === 0 ? 128 : 0));
-    const values = Array.from({ length: 400 }, () => Array.from({ length: 1 + random.below(40) }, letter).join(''));
-    const seen: string[] = [];
-    const peer = createServer((socket) => {
-      const reader = new FrameReader();
-      const decoder = new HpackDecoder(1e6);
-      socket.on('error', () => {});
-      socket.write(Buffer.from([0, 0, 0, frameType.settings, 0, 0, 0, 0, 0]));
-      socket.on('data', (chunk: Buffer) => {
-        reader.read(chunk, ({ type, payload }) => {
-          if (type !== frameType.headers) return;
-          const fields = decoder.decode(payload);
-          seen.push(fields[fields.indexOf('x-test') + 1]!);
-        });
+void t.test('Huffman: the code is complete, and 400 strings that node:http2 encoded decode correctly', async (t) => {
+  t.equal(codeLengths.length, 257);
+  t.equal(
+    codeLengths.reduce((sum, bits) => sum + 2 ** -bits, 0),
+    1,
+    'no code is left over (Kraft)',
+  );
+  t.equal(decodeHuffman(Buffer.of(0xff)), undefined, 'padding of a whole byte');
+  const random = seededRandom(7);
+  const letter = (): string => String.fromCharCode(33 + random.below(94) + (random.below(3) === 0 ? 128 : 0));
+  const values = Array.from({ length: 400 }, () => Array.from({ length: 1 + random.below(40) }, letter).join(''));
+  const seen: string[] = [];
+  const peer = createServer((socket) => {
+    const reader = new FrameReader();
+    const decoder = new HpackDecoder(1e6);
+    socket.on('error', () => {});
+    socket.write(Buffer.from([0, 0, 0, frameType.settings, 0, 0, 0, 0, 0]));
+    socket.on('data', (chunk: Buffer) => {
+      reader.read(chunk, ({ type, payload }) => {
+        if (type !== frameType.headers) return;
+        const fields = decoder.decode(payload);
+        seen.push(fields[fields.indexOf('x-test') + 1]!);
       });
     });
-    await new Promise<void>((resolve) => peer.listen(0, '127.0.0.1', resolve));
-    const client = http2.connect(`http://127.0.0.1:${(peer.address() as AddressInfo).port}`);
-    t.teardown(() => {
-      client.destroy();
-      peer.close();
-    });
-    client.on('error', () => {});
-    await new Promise((resolve) => client.once('connect', resolve));
-    for (const value of values) client.request({ ':path': '/', 'x-test': value }).on('error', () => {});
-    while (seen.length < values.length) await new Promise((resolve) => setImmediate(resolve));
-    t.strictSame(seen, values);
-  },
-);
+  });
+  await new Promise<void>((resolve) => peer.listen(0, '127.0.0.1', resolve));
+  const client = http2.connect(`http://127.0.0.1:${(peer.address() as AddressInfo).port}`);
+  t.teardown(() => {
+    client.destroy();
+    peer.close();
+  });
+  client.on('error', () => {});
+  await new Promise((resolve) => client.once('connect', resolve));
+  for (const value of values) client.request({ ':path': '/', 'x-test': value }).on('error', () => {});
+  while (seen.length < values.length) await new Promise((resolve) => setImmediate(resolve));
+  t.strictSame(seen, values);
+});
 
 void t.test('plain HTTP/2 on the same port reaches the handler, or gets 415 without one', async (t) => {
   const get = (url: string): Promise<{ status: number; text: string }> =>
@@ -140,7 +137,9 @@ void t.test('plain HTTP/2 on the same port reaches the handler, or gets 415 with
   t.match(await get(failing.url), { status: 500, text: /a bug/ });
 });
 
-/** Sends bytes, gives the GOAWAY's error code (undefined: the connection stayed or went without one). */
+/**
+ * Sends bytes and returns the GOAWAY's error code; undefined if the connection stayed open or closed without a GOAWAY.
+ */
 function goAwayAfter(port: number, bytes: Buffer): Promise<number | undefined> {
   return new Promise((resolve) => {
     const socket = connect(port, '127.0.0.1');
@@ -199,7 +198,7 @@ void t.test('data on a stream that the server has reset is ignored', async (t) =
   const { port } = await serve(t);
   const trailers = (id: number): Buffer => frame(frameType.headers, 0x5, id, literalField('a', 'b'));
   const badPing = frame(frameType.ping, 0, 0, Buffer.alloc(7));
-  // a window that grows by nothing is an error of the stream alone
+  // a window increment of 0 is only a stream error
   const provoked = frame(frameType.windowUpdate, 0, 1, Buffer.alloc(4));
   const late = [frame(frameType.data, 0, 1, Buffer.alloc(5)), trailers(1), openCall(3)];
   const bytes = Buffer.concat([hello, openCall(1), provoked, ...late, badPing]);
@@ -209,7 +208,7 @@ void t.test('data on a stream that the server has reset is ignored', async (t) =
 });
 
 void t.test(
-  'a client that asks by PING after each answer how fast the way is, as grpc-go does, is no flood',
+  'a PING after each answer, which grpc-go sends to estimate bandwidth, does not count as a flood',
   async (t) => {
     const { url } = await serve(t);
     const session = http2.connect(url);
@@ -233,7 +232,7 @@ void t.test(
   },
 );
 
-void t.test('a client without a table for header fields gets literals', async (t) => {
+void t.test('a client without an HPACK dynamic table gets literals', async (t) => {
   const { url } = await serve(t);
   const session = http2.connect(url, { settings: { headerTableSize: 0 } });
   t.teardown(() => session.destroy());
@@ -247,7 +246,7 @@ void t.test('a client without a table for header fields gets literals', async (t
   }
 });
 
-void t.test('random bytes and broken frames never harm the server (2,000 connections by seed)', async (t) => {
+void t.test('random bytes and broken frames never harm the server (2,000 seeded connections)', async (t) => {
   const { port } = await serve(t);
   const random = seededRandom(11);
   const noise = (length: number): Buffer => Buffer.from(Array.from({ length }, () => random.below(256)));
@@ -277,14 +276,13 @@ void t.test('random bytes and broken frames never harm the server (2,000 connect
 });
 
 void t.test('h2spec passes', { skip: lacking('h2spec') }, async (t) => {
-  // An answer that leaves before the request is whole cannot tell that its body is not as long as it says; some cases
-  // never end theirs.
+  // Wait for the request body, because an earlier answer could not report a wrong content-length.
+  // Some cases never end their body, so limit the wait.
   const http: HttpHandler = async (request) => {
     await Promise.race([wholeBody(request, 1 << 20), sleep(1000)]);
     return plainText(200, 'an answer of some bytes');
   };
-  // one case begins as many calls as it may, and one more: of the usual 100,000 a busy machine would not recover in
-  // time
+  // one case opens one call more than the limit; with the default of 100,000, a busy machine would not recover in time
   const { port } = await serve(t, { http, limits: { maxConcurrentCalls: 100 } });
   const args = ['-h', '127.0.0.1', '-p', String(port), '-o', '30'];
   const { stdout } = await promisify(execFile)(findPeer('h2spec')!, args, { maxBuffer: 1e7 }).catch(

@@ -16,8 +16,8 @@ import { CallTable } from './calls.ts';
 import { KeepAlive } from './keep-alive.ts';
 import type { KeepAliveLimits } from './keep-alive.ts';
 
-/** The longest time between two checks of a connection: whether its client is there and reads its answers. */
-const restMsMax = 2_000;
+/** The longest time between two checks of a connection: whether its client is alive and reads its answers. */
+const checkIntervalMsMax = 2_000;
 /** The defaults of etcd's --grpc-keepalive-interval and -timeout. */
 const silenceMsDefault = 2 * 60 * 60 * 1000;
 const answerMsDefault = 20_000;
@@ -67,7 +67,7 @@ class SocketServer implements GrpcServer {
     }
   }
 
-  /** Gives calls `graceMs` to finish, and then cuts them. */
+  /** Gives calls `graceMs` to finish, and then aborts them. */
   async close(graceMs = 0): Promise<void> {
     const closed = this.#mux.stopListening();
     for (const { connection } of this.#peers) connection.goAway();
@@ -107,7 +107,7 @@ class SocketServer implements GrpcServer {
     const peer = this.#peerOf(socket);
     const { connection } = peer;
     this.#peers.add(peer);
-    this.#deadlines.expect(this.#nextLook(peer.sinceMs));
+    this.#deadlines.expect(this.#nextCheckMs(peer.sinceMs));
     socket.on('data', (chunk: Buffer) => connection.receive(chunk));
     socket.on('drain', () => connection.drained());
     socket.on('close', () => {
@@ -121,7 +121,7 @@ class SocketServer implements GrpcServer {
 
   #peerOf(socket: Socket): Peer {
     const nowMs = (): number => systemClock.monotonicMs();
-    // write after all resolved promises, so that their answers leave in one write
+    // write after all resolved promises, so that their answers go out in one write
     const soon = (action: () => void): void => process.nextTick(action);
     const writer = new AnswerWriter(socket, soon, (call) => calls.done(call));
     let name: { readonly of: string | undefined } | undefined;
@@ -131,7 +131,7 @@ class SocketServer implements GrpcServer {
       maxRequestBytes: this.#maxRequestBytes,
       http: this.#http,
       nowMs,
-      // the certificate never changes, and reading it takes long
+      // the certificate never changes, and reading it is slow
       peerCommonName: () => (name ??= { of: commonNameOf(socket) }).of,
       encrypted: socket instanceof TLSSocket,
       maxConcurrentCalls: concurrentStreamsMax,
@@ -148,15 +148,18 @@ class SocketServer implements GrpcServer {
    * Returns when to check silent peers again, which may be up to a quarter later than their limits.
    * It prefers times at which other periodic work runs, too.
    */
-  #nextLook(nowMs: number): number {
+  #nextCheckMs(nowMs: number): number {
     const { silenceMs, answerMs } = this.#keepAliveLimits;
-    const restMs = Math.min(restMsMax, ...[silenceMs, answerMs].filter((ms) => ms > 0).map((ms) => ms / 4));
-    return restMs < 1000 ? nowMs + restMs : awakeFrom(nowMs + restMs - 500);
+    const intervalMs = Math.min(
+      checkIntervalMsMax,
+      ...[silenceMs, answerMs].filter((ms) => ms > 0).map((ms) => ms / 4),
+    );
+    return intervalMs < 1000 ? nowMs + intervalMs : awakeFrom(nowMs + intervalMs - 500);
   }
 
   /** Checks all connections. Returns the time of the next check. */
   #sweep(nowMs: number): number {
-    let nextMs = this.#peers.size > 0 ? this.#nextLook(nowMs) : Infinity;
+    let nextMs = this.#peers.size > 0 ? this.#nextCheckMs(nowMs) : Infinity;
     for (const { connection, calls, sinceMs, keepAlive } of this.#peers) {
       nextMs = Math.min(nextMs, calls.expire(nowMs));
       if (!connection.started && nowMs - sinceMs > handshakeMs) connection.destroy();

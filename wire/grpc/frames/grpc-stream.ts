@@ -9,9 +9,9 @@ import { ClientConnection } from './client-connection.ts';
 import { openSocket } from './client-socket.ts';
 import { KeepAlive } from './keep-alive.ts';
 
-const lookMs = 3_000;
-/** an answer is overdue at the next look */
-const keepAliveLimits = { silenceMs: 5_000, answerMs: lookMs / 2 };
+const checkEveryMs = 3_000;
+/** an answer is overdue at the next check */
+const keepAliveLimits = { silenceMs: 5_000, answerMs: checkEveryMs / 2 };
 
 export interface GrpcStreamTarget {
   /** `http://h:1` or `https://h:1` */
@@ -30,7 +30,7 @@ export interface GrpcStreamEvents {
   onEnd(code: GrpcCode, message: string): void;
 }
 
-/** The client's half of one bidirectional call on its own connection, which it watches over with pings. */
+/** The client's half of one bidirectional call on its own connection, which it monitors with pings. */
 export class GrpcStream {
   readonly #events: GrpcStreamEvents;
   readonly #connection: ClientConnection;
@@ -43,7 +43,7 @@ export class GrpcStream {
     this.#events = events;
     this.#connection = new ClientConnection(openSocket(url, tls && clientTls(tls)), {
       messageBytesMax: maxMessageBytes,
-      soon: (write) => process.nextTick(write), // the messages of one callback leave together
+      soon: (write) => process.nextTick(write), // the messages of one callback are sent together
     });
     const ended = (error: GrpcError | undefined): void => this.#end(error?.code ?? grpcCode.ok, error?.message ?? '');
     const listener = { message: (bytes: Uint8Array) => events.onMessage(bytes), ended };
@@ -51,7 +51,7 @@ export class GrpcStream {
     const keepAlive = new KeepAlive(this.#connection, keepAliveLimits, () =>
       this.#end(grpcCode.unavailable, 'the peer does not answer'),
     );
-    this.#stopKeepAlive = systemClock.every(lookMs, () => keepAlive.look(systemClock.monotonicMs()));
+    this.#stopKeepAlive = systemClock.every(checkEveryMs, () => keepAlive.look(systemClock.monotonicMs()));
   }
 
   /** the bytes of messages that wait for the peer or the socket */

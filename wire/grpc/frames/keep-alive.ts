@@ -9,11 +9,11 @@ interface Pinged {
 export interface KeepAliveLimits {
   /** pings the peer after this time of silence; 0 for never */
   readonly silenceMs: number;
-  /** the time for the answer; 0 for no limit */
+  /** the timeout for the answer; 0 for no limit */
   readonly answerMs: number;
 }
 
-/** Finds out whether a silent peer is still there. */
+/** Checks whether a silent peer is still alive. */
 export class KeepAlive {
   readonly #connection: Pinged;
   readonly #limits: KeepAliveLimits;

@@ -17,7 +17,7 @@ export function wholeMessage(data: Buffer): Buffer | undefined {
   return length >= 0 && data[0] === 0 && data.readUInt32BE(1) === length ? data.subarray(prefixBytes) : undefined;
 }
 
-/** Joins the content of a call's DATA frames to messages. */
+/** Joins the content of a call's DATA frames into messages. */
 export interface RequestAssembler {
   /** the bytes of an incomplete message */
   readonly pendingBytes: number;

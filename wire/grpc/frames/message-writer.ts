@@ -3,11 +3,11 @@ import { FrameWriter } from '../../http2/frame-writer.ts';
 import type { SendingStream } from '../../http2/sending-stream.ts';
 import { prefixBytes } from './message-assembler.ts';
 
-/** Writes messages, each in one frame if there is room. */
+/** Writes messages, each in one frame if the flow-control window allows it. */
 export abstract class MessageWriter<Stream extends SendingStream> extends FrameWriter<Stream> {
   /**
    * Returns true if it sent the message in one frame with these flags.
-   * Otherwise the message waits for room, and `sentAll` follows.
+   * Otherwise the message is queued, and `sentAll` is called once it is sent.
    */
   protected message(stream: Stream, message: Uint8Array, flags: number): boolean {
     const total = message.length + prefixBytes;

@@ -64,7 +64,7 @@ async function read(exchange: Exchange): Promise<string> {
 const part = (text: string): Uint8Array => Buffer.from(text);
 
 for (const [name, open] of Object.entries({ 'HTTP/1.1': overHttp1, 'HTTP/2': overHttp2 })) {
-  void t.test(`${name}: parts of an answer leave as they are made, while parts of the request come`, async (t) => {
+  void t.test(`${name}: the answer is streamed while the request is still arriving`, async (t) => {
     const url = await serve(t, ({ parts }) => ({
       status: 200,
       headers: {},
@@ -121,7 +121,7 @@ for (const [name, open] of Object.entries({ 'HTTP/1.1': overHttp1, 'HTTP/2': ove
     await eventually('it is told', () => ended && signal?.aborted === true);
   });
 
-  void t.test(`${name}: an answer that fails in the middle does not look whole`, async (t) => {
+  void t.test(`${name}: an answer that fails in the middle does not look complete`, async (t) => {
     const url = await serve(t, () => ({
       status: 200,
       headers: {},
@@ -136,7 +136,7 @@ for (const [name, open] of Object.entries({ 'HTTP/1.1': overHttp1, 'HTTP/2': ove
     await t.rejects(read(exchange));
   });
 
-  void t.test(`${name}: a body beyond the bound is refused, and errors of the handler are told`, async (t) => {
+  void t.test(`${name}: a body above the limit is refused, and handler errors are reported`, async (t) => {
     const bounded: HttpHandler = async (request) => ({
       status: 200,
       headers: {},

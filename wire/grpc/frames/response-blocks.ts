@@ -23,7 +23,7 @@ export class ResponseBlocks {
   #headersKnown = false;
   #trailersKnown = false;
 
-  /** `usesTable` allows the client's table. After one false, it must stay false. */
+  /** `usesTable` allows the use of the client's dynamic table. Once false, it must stay false. */
   headers(usesTable: boolean): Buffer {
     if (!usesTable) return literalHeaders;
     if (this.#headersKnown) return this.#trailersKnown ? headersAtSecond : headersAtNewest;
@@ -49,7 +49,7 @@ const percentEncoded = (text: string): string =>
     .toString('latin1')
     .replace(/[^ -$&-~]/g, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`);
 
-/** Cuts a message that is too long. */
+/** Truncates a message that is too long. */
 function shortened(text: string): string {
   const encoded = percentEncoded(text);
   if (encoded.length <= messageBytesMax) return encoded;

@@ -12,7 +12,7 @@ import { autoscalerDefaults } from '../settings.ts';
 export const nowMs = Date.parse('2026-01-02T03:04:05Z');
 
 export interface PodState {
-  /** thousandths of a CPU; absent if nobody has measured it */
+  /** thousandths of a CPU; absent if the pod has no metrics */
   readonly use?: number;
   /** thousandths of a CPU; null if the container has none */
   readonly request?: number | null;
@@ -23,13 +23,13 @@ export interface PodState {
   readonly startedSecondsAgo?: number;
   /** the last change of readiness; default: a second after the start */
   readonly changedSecondsAgo?: number;
-  /** of a sidecar, which is an init container */
+  /** the request of a sidecar, which is an init container */
   readonly sidecarRequest?: number;
 }
 
 const requests = (milli: number | null) => (milli === null ? {} : { resources: { requests: { cpu: `${milli}m` } } });
 
-/** `atMs` is the present for times such as `startedSecondsAgo`. */
+/** Times such as `startedSecondsAgo` are relative to `atMs`. */
 export function podOf(state: PodState, index: number, atMs = nowMs): Pod {
   const { request = 100, phase = 'Running', isReady = true, isDeleted, startedSecondsAgo = 3600 } = state;
   const { changedSecondsAgo = startedSecondsAgo - 1, sidecarRequest } = state;

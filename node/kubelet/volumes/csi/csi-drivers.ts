@@ -29,20 +29,20 @@ interface Driver {
   /** the socket of its CSI services */
   readonly socket: string;
   readonly info: NodeInfo;
-  /** tells its registration socket from a later one at the same path */
+  /** distinguishes its registration socket from a later one at the same path */
   readonly stamp: string;
 }
 
 const pluginType = 'CSIPlugin';
 const nodeIdAnnotation = 'csi.volume.kubernetes.io/nodeid';
 /** The period of checks for drivers that were not ready when their socket appeared. */
-const lookMs = 10_000;
+const scanPeriodMs = 10_000;
 
 const foldersMax = 1000;
 
 /**
  * Returns the stamps of all sockets in a folder and below it by path, and the folders.
- * Names with a leading dot do not count.
+ * Skips names with a leading dot.
  */
 async function socketsIn(root: string): Promise<{ sockets: Map<string, string>; folders: string[] }> {
   const sockets = new Map<string, string>();
@@ -74,7 +74,7 @@ export class CsiDrivers {
   readonly #drivers = new Map<string, Driver>();
   #rounds: Repeated | undefined;
   #watchers: FSWatcher[] = [];
-  /** true until the cluster knows the present drivers */
+  /** true until the current drivers are published to the API server */
   #isUnpublished = false;
 
   constructor(options: CsiDriversOptions) {
@@ -90,8 +90,8 @@ export class CsiDrivers {
   async start(): Promise<void> {
     const { clock, log } = this.#options;
     await mkdir(this.#folder, { recursive: true });
-    const options = { clock, log, periodMs: lookMs, what: 'register CSI drivers' };
-    const rounds = repeat(options, () => this.#look());
+    const options = { clock, log, periodMs: scanPeriodMs, what: 'register CSI drivers' };
+    const rounds = repeat(options, () => this.#scan());
     this.#rounds = rounds;
     void rounds.now();
   }
@@ -114,7 +114,7 @@ export class CsiDrivers {
     for (const watcher of before) watcher.close();
   }
 
-  async #look(): Promise<void> {
+  async #scan(): Promise<void> {
     // watch first, so that no socket appears unnoticed
     this.#watch((await socketsIn(this.#folder)).folders);
     const { sockets } = await socketsIn(this.#folder);

@@ -56,8 +56,8 @@ const podInfo = ({ metadata, spec }: Pod, isInline: boolean): Record<string, str
 
 const tokensKey = 'csi.storage.k8s.io/serviceAccount.tokens';
 
-/** Returns the end of a token's life, from the token itself. */
-export function tokenEnd(token: string): string {
+/** Returns a token's expiration time, from its `exp` claim. */
+export function tokenExpiry(token: string): string {
   const [, payload = ''] = token.split('.');
   const { exp = 0 } = JSON.parse(Buffer.from(payload, 'base64url').toString() || '{}') as { exp?: number };
   return new Date(exp * 1000).toISOString().replace('.000Z', 'Z');
@@ -71,7 +71,7 @@ async function tokensOf(pod: Pod, driver: CSIDriver | undefined, sources: PodSou
     const account = pod.spec?.serviceAccountName || 'default';
     const token = await sources.token(namespace, account, { audience, expirationSeconds, pod: { name, uid } });
     if (token === undefined) throw new MissingSourceError(`service account "${account}" has no token`);
-    tokens[audience] = { token, expirationTimestamp: tokenEnd(token) };
+    tokens[audience] = { token, expirationTimestamp: tokenExpiry(token) };
   }
   return Object.keys(tokens).length === 0 ? {} : { [tokensKey]: JSON.stringify(tokens) };
 }

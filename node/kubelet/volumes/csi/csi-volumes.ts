@@ -86,7 +86,7 @@ function inlineOf(pod: Pod, { name, csi }: Volume): WantedVolume {
 
 /**
  * A driver may trust the attributes of persistent volumes, which only administrators write.
- * So it must allow inline volumes by name.
+ * So it must allow inline volumes explicitly.
  */
 function checkLifecycleMode({ wanted, driver }: Mounting): void {
   const mode = wanted.claim === undefined ? 'Ephemeral' : 'Persistent';
@@ -263,7 +263,10 @@ export class CsiVolumes {
     });
   }
 
-  /** Returns the data from the driver's controller after the attachment. Empty if the volume needs no attachment. */
+  /**
+   * Returns the publish context that the driver's controller reported when it attached the volume.
+   * Empty if the volume needs no attachment.
+   */
   async #publishContext(mounting: Mounting): Promise<Record<string, string>> {
     if (!isAttached(mounting)) return {};
     const { source } = mounting.wanted;

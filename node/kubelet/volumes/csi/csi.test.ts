@@ -162,7 +162,7 @@ void t.test('pods use volumes of a CSI driver', { skip: ociMissing() ?? false },
   await client.resource(pods).delete('two', 'default', { gracePeriodSeconds: 0 });
   await eventually('the last pod gives it back, also to a new kubelet', () => driver.calls.includes('unstage vol-1'));
   await eventually('the pod is gone', () => phase('two') === undefined);
-  // a pod without grace is gone from the API before the kubelet has cleaned up
+  // a pod deleted without a grace period is gone from the API before the kubelet has cleaned up
   const mounts = (): Promise<string> => readFile('/proc/self/mounts', 'utf8');
   await eventually('nothing is mounted any more', async () => !(await mounts()).includes(dataDir));
 });

@@ -35,13 +35,13 @@ async function makeDevice(path: string): Promise<void> {
   if (!existsSync(path)) await run('mknod', [path, 'b', '7', '250']);
 }
 
-async function takeAway(path: string): Promise<void> {
+async function unmountOrRemove(path: string): Promise<void> {
   if (await isMounted(path)) await run('umount', [path]);
   else await rm(path, { recursive: true });
 }
 
 /**
- * Starts a CSI driver whose volumes are folders, which it mounts at the requested places.
+ * Starts a CSI driver whose volumes are folders, which it mounts at the requested paths.
  * Its block volumes are empty devices. It records each call.
  */
 export async function startFolderDriver(kubeletDir: string, name = 'folders.kuorum.test') {
@@ -84,11 +84,11 @@ export async function startFolderDriver(kubeletDir: string, name = 'folders.kuor
       return { capacityBytes: requiredBytes };
     },
     '/csi.v1.Node/NodeUnpublishVolume': async ({ volumeId, targetPath }) => {
-      await takeAway(targetPath);
+      await unmountOrRemove(targetPath);
       return note(`unpublish ${volumeId}`);
     },
     '/csi.v1.Node/NodeUnstageVolume': async ({ volumeId, stagingTargetPath }) => {
-      await takeAway(stagingTargetPath);
+      await unmountOrRemove(stagingTargetPath);
       return note(`unstage ${volumeId}`);
     },
   };

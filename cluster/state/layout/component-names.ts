@@ -1,6 +1,6 @@
 /**
- * The balancer and the router keep their released names in files and in JSON.
- * Commands say the plain ones, and take both.
+ * The balancer and the router keep their older names in files and in JSON.
+ * Commands print the current names, and accept both.
  */
 const plainNames = new Map([
   ['front', 'balancer'],
