@@ -145,15 +145,18 @@ export function validateObjectMeta(
       }
     }
   } else if (of.namespace) errors.push(forbidden(`${path}.namespace`, 'not allowed on this type'));
-  errors.push(
-    ...validateNonnegative(of.generation, `${path}.generation`),
+  errors.push(...validateNonnegative(of.generation, `${path}.generation`), ...validateMutableFields(of, path));
+  return errors;
+}
+
+function validateMutableFields(of: ObjectMeta, path: string): FieldError[] {
+  return [
     ...validateLabels(of.labels, `${path}.labels`),
     ...validateAnnotations(of.annotations, `${path}.annotations`),
     ...validateOwnerReferences(of.ownerReferences, `${path}.ownerReferences`),
     ...validateMetaFinalizers(of.finalizers, `${path}.finalizers`),
     ...validateManagedFields(of, `${path}.managedFields`),
-  );
-  return errors;
+  ];
 }
 
 const immutable = [
@@ -185,12 +188,6 @@ export function validateObjectMetaUpdate(
     errors.push(invalid(`${path}.generation`, of.generation ?? 0, 'must not be decremented'));
   }
   for (const key of immutable) errors.push(...validateImmutable(of[key], old[key], `${path}.${key}`));
-  errors.push(
-    ...validateLabels(of.labels, `${path}.labels`),
-    ...validateAnnotations(of.annotations, `${path}.annotations`),
-    ...validateOwnerReferences(of.ownerReferences, `${path}.ownerReferences`),
-    ...validateMetaFinalizers(of.finalizers, `${path}.finalizers`),
-    ...validateManagedFields(of, `${path}.managedFields`),
-  );
+  errors.push(...validateMutableFields(of, path));
   return errors;
 }

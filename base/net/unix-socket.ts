@@ -65,3 +65,21 @@ export async function listenUnix(server: Server, path: string): Promise<() => vo
 
 /** The path of the socket `name` in a cluster's folder `run`. */
 export const socketIn = (runDir: string, name: string): string => join(runDir, `${name}.sock`);
+
+/** Like `listenUnix`, but its stop also closes the server and all connections. */
+export async function serveUnix(server: Server, path: string): Promise<{ stop(): Promise<void> }> {
+  const open = new Set<Socket>();
+  server.on('connection', (client) => {
+    open.add(client);
+    client.once('close', () => open.delete(client));
+  });
+  const remove = await listenUnix(server, path);
+  return {
+    async stop() {
+      remove();
+      const closed = new Promise((resolve) => server.close(resolve));
+      for (const client of open) client.destroy();
+      await closed;
+    },
+  };
+}

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { abort, joinSockets } from '../../base/net/join-sockets.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { listenUnix } from '../../base/net/unix-socket.ts';
+import { serveUnix } from '../../base/net/unix-socket.ts';
 import { passDatagrams } from './datagrams.ts';
 import { DialError, protocolHeader } from './dial.ts';
 import { parseTarget } from '../../base/net/connect-target.ts';
@@ -40,11 +40,6 @@ export async function serveConnect({ socket, dial, passesUdp = false }: ConnectS
     response.writeHead(405, { allow: 'CONNECT', connection: 'close' }).end('only CONNECT is served here\n');
   });
   server.maxConnections = connectionsMax;
-  const open = new Set<Socket>();
-  server.on('connection', (client: Socket) => {
-    open.add(client);
-    client.once('close', () => open.delete(client));
-  });
   const connect = async ({ url = '', headers }: IncomingMessage, client: Socket, head: Buffer): Promise<void> => {
     client.on('error', () => client.destroy()); // errors may come before any reader
     const target = parseTarget(url);
@@ -72,13 +67,5 @@ export async function serveConnect({ socket, dial, passesUdp = false }: ConnectS
     }
   };
   server.on('connect', (request: IncomingMessage, client: Socket, head: Buffer) => void connect(request, client, head));
-  const remove = await listenUnix(server, socket);
-  return {
-    stop: async () => {
-      remove();
-      const closed = new Promise((resolve) => server.close(resolve));
-      for (const client of open) client.destroy();
-      await closed;
-    },
-  };
+  return serveUnix(server, socket);
 }

@@ -2,7 +2,7 @@ import { createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import { abort, joinSockets } from '../../../base/net/join-sockets.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { listenUnix, socketIn } from '../../../base/net/unix-socket.ts';
+import { serveUnix, socketIn } from '../../../base/net/unix-socket.ts';
 import { parseJsonLines } from '../../../client/json-lines.ts';
 import { portId, tooManyPorts } from '../../../node/ports/plan-host-ports.ts';
 import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
@@ -179,11 +179,8 @@ export async function servePorts(
 ): Promise<{ stop(): Promise<void> }> {
   const ports = new OpenPorts(options, portsMax);
   const portsOfNodes = new OpenPorts(options, portsOfNodesMax);
-  const clients = new Set<Socket>();
   let last: Promise<unknown> = Promise.resolve();
   const serve = async (client: Socket): Promise<void> => {
-    clients.add(client);
-    client.once('close', () => clients.delete(client));
     client.on('error', () => client.destroy());
     try {
       for await (const request of parseJsonLines<PortRequest>(client, requestBytesMax)) {
@@ -198,14 +195,11 @@ export async function servePorts(
   const follow = (): void => void (last = last.then(() => ports.followAddresses()).catch(() => {}));
   const stopFollowing = options.openOn?.length ? systemClock.every(addressCheckMs, follow) : undefined;
   const server = createServer((client) => void serve(client));
-  const remove = await listenUnix(server, socketIn(runDir, 'ports'));
+  const served = await serveUnix(server, socketIn(runDir, 'ports'));
   return {
     stop: async () => {
-      remove();
       stopFollowing?.();
-      const closed = new Promise((resolve) => server.close(resolve));
-      for (const client of clients) client.destroy();
-      await closed;
+      await served.stop();
       await last;
       ports.stop();
       portsOfNodes.stop();

@@ -1,6 +1,5 @@
 import { createServer } from 'node:net';
-import type { Socket } from 'node:net';
-import { listenUnix, socketIn } from '../../../base/net/unix-socket.ts';
+import { serveUnix, socketIn } from '../../../base/net/unix-socket.ts';
 import { failureOf } from '../../../node/dns/dns-message.ts';
 import { serveQueries } from '../../../node/dns/dns-server.ts';
 import type { Layout } from '../../state/layout/layout.ts';
@@ -18,7 +17,6 @@ export async function serveResolver(
   resolvConf = '/etc/resolv.conf',
 ): Promise<{ stop(): Promise<void> }> {
   const servers = nameserversIn(resolvConf);
-  const open = new Set<Socket>();
   let queries = 0;
   const answer = async (query: Buffer): Promise<Buffer> => {
     try {
@@ -27,19 +25,7 @@ export async function serveResolver(
       queries--;
     }
   };
-  const server = createServer({ allowHalfOpen: true }, (client) => {
-    open.add(client);
-    client.once('close', () => open.delete(client));
-    serveQueries(client, answer);
-  });
+  const server = createServer({ allowHalfOpen: true }, (client) => serveQueries(client, answer));
   server.maxConnections = connectionsMax;
-  const remove = await listenUnix(server, socketIn(runDir, 'resolver'));
-  return {
-    stop: async () => {
-      remove();
-      const closed = new Promise((resolve) => server.close(resolve));
-      for (const client of open) client.destroy();
-      await closed;
-    },
-  };
+  return serveUnix(server, socketIn(runDir, 'resolver'));
 }

@@ -1,37 +1,16 @@
-import { spawn } from 'node:child_process';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { searchPath } from '../../../base/system/programs.ts';
+import { runRulesProgram } from '../run-rules-program.ts';
 import type { Family } from '../endpoint-places.ts';
 import { hookLines, noRules, readSaved, restoreScript } from './iptables-script.ts';
 import type { IptablesFrame, IptablesRules } from './iptables-script.ts';
 
 /** The maximum size of a transaction. Rules grow when they become messages to the kernel. */
 const bytesMax = 24_000;
-const errorBytesMax = 500;
 const programs: Readonly<Record<Family, string>> = { IPv4: 'iptables', IPv6: 'ip6tables' };
 
-/** Runs `iptables-save` or `iptables-restore` in this process' network namespace. */
-function run(program: string, args: readonly string[], input = ''): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const env = { ...process.env, PATH: searchPath() };
-    const child = spawn(program, args, { env, stdio: ['pipe', 'pipe', 'pipe'] });
-    const output: Buffer[] = [];
-    const errors: Buffer[] = [];
-    child.stdout.on('data', (chunk: Buffer) => output.push(chunk));
-    child.stderr.on('data', (chunk: Buffer) => errors.push(chunk));
-    child.on('error', (error) => reject(new Error(`cannot run ${program}: ${error.message}`, { cause: error })));
-    child.on('close', (code) => {
-      if (code === 0) resolve(Buffer.concat(output).toString());
-      else reject(new Error(`${program}: ${Buffer.concat(errors).toString().slice(0, errorBytesMax).trim()}`));
-    });
-    child.stdin.on('error', () => {}); // the program ended before it had read everything, and `close` reports the reason
-    child.stdin.end(input);
-  });
-}
-
 async function restore(family: Family, script: string): Promise<void> {
-  if (script !== '') await run(`${programs[family]}-restore`, ['-w', '--noflush'], script);
+  if (script !== '') await runRulesProgram(`${programs[family]}-restore`, ['-w', '--noflush'], script);
 }
 
 /** Manages the rules of one purpose in the kernel, which outlive this process. */
@@ -58,7 +37,7 @@ export class IptablesTables {
         this.#written = undefined;
       }
     }
-    const saved = readSaved(await run(`${programs[this.#family]}-save`, []), this.#frame);
+    const saved = readSaved(await runRulesProgram(`${programs[this.#family]}-save`, []), this.#frame);
     const hooks = hookLines('-I', this.#frame, saved.hooked);
     await restore(this.#family, restoreScript(saved.rules, rules, hooks, bytesMax));
     this.#written = rules;
@@ -69,7 +48,7 @@ export class IptablesTables {
 export async function removeIptablesRules(...frames: readonly IptablesFrame[]): Promise<void> {
   for (const family of ['IPv4', 'IPv6'] as const) {
     // without the program, or with one that the kernel does not support, there are no rules
-    const text = await run(`${programs[family]}-save`, []).catch(() => '');
+    const text = await runRulesProgram(`${programs[family]}-save`, []).catch(() => '');
     for (const frame of frames) {
       const saved = readSaved(text, frame);
       await restore(family, restoreScript(saved.rules, noRules, hookLines('-D', frame, saved.hooked), bytesMax));

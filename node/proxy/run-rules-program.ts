@@ -1,0 +1,23 @@
+import { spawn } from 'node:child_process';
+import { searchPath } from '../../base/system/programs.ts';
+
+const errorBytesMax = 500;
+
+/** Runs nft or a program of iptables in this process' network namespace. Rejects with its error message. */
+export function runRulesProgram(program: string, args: readonly string[], input = '', name = program): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const child = spawn(program, args, { env: { ...process.env, PATH: searchPath() } });
+    const output: Buffer[] = [];
+    const errors: Buffer[] = [];
+    child.stdout.on('data', (chunk: Buffer) => output.push(chunk));
+    child.stderr.on('data', (chunk: Buffer) => errors.push(chunk));
+    child.on('error', (error) => reject(new Error(`cannot run ${name}: ${error.message}`, { cause: error })));
+    child.on('close', (code) => {
+      const message = Buffer.concat(errors).toString().slice(0, errorBytesMax).trim();
+      if (code === 0) resolve(Buffer.concat(output).toString());
+      else reject(new Error(`${name}: ${message || `code ${code}`}`));
+    });
+    child.stdin.on('error', () => {}); // the program ended before it had read everything, and `close` reports the reason
+    child.stdin.end(input);
+  });
+}
