@@ -13,7 +13,7 @@ void t.test('the gate refuses changes that were decided before the store returne
     const headers: Record<string, string> = seen === undefined ? {} : { 'kuorum-seen': String(seen) };
     return (await admin.request('POST', configMaps, { body: { metadata: { name } }, headers })).status;
   };
-  t.equal(await create('before', 1), 201, 'a server that never returned accepts all');
+  t.equal(await create('before', 1), 201, 'before any restore, every change is accepted');
   const first = await admin.request('GET', configMaps);
   const version = Number(first.json.metadata?.resourceVersion);
 

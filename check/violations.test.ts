@@ -166,12 +166,12 @@ const operationCases: Readonly<Record<string, Case>> = {
     says: /should count 5 keys, counts 3/,
     corrupt: (story) => (answer<Range>(story, 20).count = 3),
   },
-  'more is not said': {
+  'the more flag is missing': {
     checker: 'Linearizable',
     says: /should say more=true, says false/,
     corrupt: (story) => (answer<Range>(story, 20).more = false),
   },
-  'compacted, but was not': {
+  'refused as compacted without a compaction': {
     checker: 'Linearizable',
     says: /refused as compacted, but no compaction went beyond 5/,
     corrupt: (story) => Object.assign(operation(story, 18).request, { revision: 5 }),
@@ -272,7 +272,7 @@ const operationCases: Readonly<Record<string, Case>> = {
       operation(story, 21).outcome = { status: 'error', error: 'key-not-found' };
     },
   },
-  'stale read made up': {
+  'stale read with an invented value': {
     checker: 'Serializable',
     says: /wrong answer at revision 9: should have a=3/,
     corrupt: (story) => (answer<Range>(story, 12).kvs[0]!.value = 'x'),
@@ -287,7 +287,7 @@ const operationCases: Readonly<Record<string, Case>> = {
     says: /revision 10 was made by #15, called later/,
     corrupt: (story) => (answer(story, 13).revision = 10),
   },
-  'a lock is given to two': {
+  'a lock is granted to two clients': {
     checker: 'Exclusive',
     says: /m2 gave lock l to l\/2 at revision 13, and l\/1=.* was there before/,
     more: [put('l/1', ''), put('l/2', '')],
@@ -299,7 +299,7 @@ const operationCases: Readonly<Record<string, Case>> = {
       ],
     },
   },
-  'an election is won by two': {
+  'an election has two winners': {
     checker: 'Exclusive',
     says: /m2 gave lock l to l\/2 at revision 13, and l\/1=.* was there before/,
     more: [put('l/1', ''), put('l/3', '')],
@@ -377,7 +377,7 @@ const watchCases: Readonly<Record<string, Case>> = {
     says: /came twice: put b=2 at 3/,
     corrupt: (story) => story.watches[0]!.responses.splice(3, 0, eventResponses(story, 1)[1]!),
   },
-  'a transaction torn apart': {
+  'a transaction split across responses': {
     checker: 'Atomic',
     says: /revision 9 came in more than one response/,
     corrupt: (story) => {
@@ -440,12 +440,12 @@ const watchCases: Readonly<Record<string, Case>> = {
       story.watches[2]!.responses.splice(1, 1);
     },
   },
-  'creation said to be an update': {
+  'creation reported as an update': {
     checker: 'IsCreate',
     says: /put b=2 at 3 says .*version 2\), though there was nothing before/,
     corrupt: (story) => Object.assign(eventResponses(story, 1)[1]!.events[0]!.kv, { createRevision: 2, version: 2 }),
   },
-  'update said to be a creation': {
+  'update reported as a creation': {
     checker: 'IsCreate',
     says: /put a=3 at 4 says .*though there was a=1/,
     corrupt: (story) => Object.assign(eventResponses(story, 1)[2]!.events[0]!.kv, { createRevision: 4, version: 1 }),
@@ -471,7 +471,7 @@ const watchCases: Readonly<Record<string, Case>> = {
     says: /put c=7 at 10 came without its previous value c=5/,
     corrupt: (story) => delete eventResponses(story, 1)[8]!.events[0]!.prevKv,
   },
-  'previous value where nothing was': {
+  'previous value for a key that did not exist': {
     checker: 'PrevKV',
     says: /put b=2 at 3 came with the previous value b=2 .*which was nothing/,
     corrupt: (story) =>
@@ -487,7 +487,7 @@ const watchCases: Readonly<Record<string, Case>> = {
     says: /delete of .*b.* never happened; it was a put/,
     corrupt: (story) => (eventResponses(story, 1)[1]!.events[0]!.type = 'delete'),
   },
-  'event of a revision that never was': {
+  'event of a revision that never existed': {
     checker: 'Genuine',
     says: /event of revision 12, which never was: put e=9/,
     more: [put('e', '9')],
@@ -501,13 +501,13 @@ const watchCases: Readonly<Record<string, Case>> = {
     says: /put b=2 at 3 came at 12, before its write \(#2\) was asked for at 20/,
     corrupt: (story) => (eventResponses(story, 1)[1]!.time = 12),
   },
-  'cancelled for a compaction that took nothing it needs': {
+  'cancelled for a compaction that removed nothing it needs': {
     checker: 'CompactCancel',
     says: /cancelled for a compaction to 5, though it needs revisions from 12 on/,
     corrupt: (story) =>
       story.watches[0]!.responses.push({ time: 1001, kind: 'canceled', revision: 11, compactRevision: 5 }),
   },
-  'cancelled for a compaction that never was': {
+  'cancelled for a compaction that never happened': {
     checker: 'CompactCancel',
     says: /cancelled for a compaction to 50; there was none beyond 5/,
     corrupt: (story) =>

@@ -66,7 +66,11 @@ void t.test(
     t.teardown(() => client.close());
     t.equal(await client.request('GET', '/version'), 'Bearer t');
     t.hasStrict(JSON.parse(runs()[0] ?? ''), { spec: { cluster: { server: url, config: extension } } });
-    t.equal(await authorizationBy(write({ server: url }, {}, { token: 'own' })), 'Bearer own', 'a token comes first');
+    t.equal(
+      await authorizationBy(write({ server: url }, {}, { token: 'own' })),
+      'Bearer own',
+      'a token takes precedence',
+    );
   },
 );
 

@@ -40,7 +40,7 @@ void t.test('kubeconfig: credentials become request headers', async (t) => {
     t.strictSame(headers(), { authorization: 'Bearer second' });
     rmSync(tokenFile);
     nowMs += 60_000;
-    t.strictSame(headers(), { authorization: 'Bearer second' }, 'a file that is away for a moment changes nothing');
+    t.strictSame(headers(), { authorization: 'Bearer second' }, 'a briefly missing file changes nothing');
   });
 
   await t.test('impersonation', async (t) => {

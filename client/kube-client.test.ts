@@ -132,9 +132,9 @@ void t.test('parseJsonLines', async (test) => {
   test.strictSame(
     await read(100, '{"a":1}\n{"b":', '2}', '\n\n{"c":3}\n{"cut'),
     [{ a: 1 }, { b: 2 }, { c: 3 }],
-    'lines over chunks',
+    'lines split across chunks',
   );
-  test.strictSame(await read(100, '{"a":"ä'.slice(0, 7), '"}\n'), [{ a: 'ä' }], 'letters of several bytes');
+  test.strictSame(await read(100, '{"a":"ä'.slice(0, 7), '"}\n'), [{ a: 'ä' }], 'multi-byte characters');
   await test.rejects(read(4, '{"a":1}\n'), { name: 'LineTooLongError' }, 'a whole line over the bound');
   await test.rejects(read(4, '{"a"', ':1'), { name: 'LineTooLongError' }, 'an unfinished line over the bound');
 });

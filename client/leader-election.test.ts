@@ -101,7 +101,7 @@ void t.test('a waiting candidate sends no requests, and learns by a watch that t
   await eventually('b knows who leads', () => second.leader() === 'a');
   server.intercept = (method) => void asked.push(method);
   await eventually('some renewals', () => asked.filter((method) => method === 'PUT').length > 5);
-  test.ok(asked.filter((method) => method === 'GET').length <= 1, 'the watch alone');
+  test.ok(asked.filter((method) => method === 'GET').length <= 1, 'the follower watches and does not poll');
   await first.stop();
   await eventually('b leads', () => leader === 'b');
 });
@@ -200,8 +200,11 @@ void t.test('a leader that renews too slowly gets a longer lease', async (test) 
     await server.close();
   });
   const longMs = 2 * timing.renewDeadlineMs;
-  await eventually('it leads for long', () => systemClock.monotonicMs() - sinceMs > longMs);
-  test.ok((server.store.find(leases, 'kube-system', 'x') as Lease).spec!.leaseDurationSeconds! > 2, 'others know');
+  await eventually('it leads past the renew deadline', () => systemClock.monotonicMs() - sinceMs > longMs);
+  test.ok(
+    (server.store.find(leases, 'kube-system', 'x') as Lease).spec!.leaseDurationSeconds! > 2,
+    'the Lease announces a longer duration',
+  );
 });
 
 void t.test('a candidate measures the lease’s duration by its own clock, despite clock skew', async (test) => {

@@ -157,7 +157,7 @@ const setUps: Readonly<Record<string, readonly AnyObject[]>> = {
     ...workload(),
     budget({ observedGeneration: 1, disruptionsAllowed: 0, currentHealthy: 1, desiredHealthy: 1, expectedPods: 1 }),
   ],
-  'a budget for a part that is off': [budget({})],
+  'a budget for a disabled component': [budget({})],
   'an autoscaler at its maximum': [
     ...workload(),
     autoscaler(conditions('ScalingLimited', 'True', { reason: 'TooManyReplicas' })),

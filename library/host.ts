@@ -62,7 +62,7 @@ class HostedCluster implements HostCalls {
 
   async create(options: HostOptions): Promise<Place> {
     if (options.snapshot !== undefined && findState(options.dataDir)) {
-      throw new UserError(`${options.dataDir} has a cluster already, which cannot begin with a snapshot`);
+      throw new UserError(`${options.dataDir} has a cluster already, and only a new one can start from a snapshot`);
     }
     const config = await configOf(options);
     this.#isTemporary = options.isTemporary;

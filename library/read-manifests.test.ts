@@ -30,11 +30,11 @@ void t.test('readManifests splits lists and JSON streams into objects', async (t
     List: `{"apiVersion":"v1","kind":"List","items":[${json('a')},${json('b')}]}`,
     'typed list': 'apiVersion: v1\nkind: PodList\nitems: [{metadata: {name: a}}, {metadata: {name: b}}]',
     'JSON stream': `${json('a')}\n${json('b')}\n`,
-    'JSON without line ends': json('a') + json('b'),
+    'JSON without newlines': json('a') + json('b'),
     'JSON and YAML': `${json('a')}\n---\n${pod('b')}`,
-    'joined with marks': `\ufeff${pod('a')}---\r\n\ufeff${pod('b')}`,
-    'a mark before the dashes': `${pod('a')}\ufeff---\n\ufeff# b\n${pod('b')}`,
-    'JSON with marks': `\ufeff${json('a')}\ufeff${json('b')}`,
+    'concatenated files with BOMs': `\ufeff${pod('a')}---\r\n\ufeff${pod('b')}`,
+    'a BOM before the document separator': `${pod('a')}\ufeff---\n\ufeff# b\n${pod('b')}`,
+    'JSON with BOMs': `\ufeff${json('a')}\ufeff${json('b')}`,
     'UTF-16': Buffer.from(`\ufeff${pod('a')}---\r\n${pod('b')}`, 'utf16le'),
   };
   const dir = t.testdir(cases);

@@ -4,10 +4,10 @@ import { loosePatterns } from './loose-patterns.ts';
 const cases: Record<string, [source: string, lines: number[]]> = {
   'a whole pattern': ['t.match(x, []);', [1]],
   'fields on several lines': ['t.match(x, {\n  a: [],\n  b: [{ c: {} }],\n});', [2, 3]],
-  'after texts with brackets': ["test.match(f(')', /[(']/), { a: [] });", [1]],
+  'after strings with brackets': ["test.match(f(')', /[(']/), { a: [] });", [1]],
   'the value under test': ['t.match(plan([], {}), { a: 1 });', []],
   'arguments of a call in the pattern': ['t.match(x, { a: f(1, []) });', []],
-  'texts and comments': ["t.match(x, { // a: []\n  a: 'b: []', c: /: {}/ });", []],
+  'strings and comments': ["t.match(x, { // a: []\n  a: 'b: []', c: /: {}/ });", []],
   'later statements': ['t.match(x, y);\nt.strictSame(x, []);', []],
 };
 

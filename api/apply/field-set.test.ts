@@ -19,7 +19,7 @@ void t.test('path elements', (t) => {
   t.equal(keyElement([['name', 'a<b']]), 'k:{"name":"a\\u003cb"}', 'HTML is escaped as Go escapes it');
   t.equal(valueElement('\b'), 'v:"\\u0008"');
   t.equal(canonicalElement('k:{ "b": 1, "a": "x" }'), 'k:{"a":"x","b":1}', 'keys are sorted, spaces dropped');
-  t.equal(canonicalElement('x:whatever'), undefined, 'unknown kinds are passed over');
+  t.equal(canonicalElement('x:whatever'), undefined, 'unknown kinds are skipped');
   t.throws(() => canonicalElement('f'), { message: 'key must be 2 characters long:' });
   t.throws(() => canonicalElement('nocolon'), { message: 'missing colon: nocolon' });
   t.throws(() => canonicalElement('i:x'), { message: 'strconv.Atoi: parsing "x": invalid syntax' });
@@ -60,18 +60,18 @@ void t.test('sets of fields', (t) => {
   t.strictSame(a, { 'f:spec': { '.': {}, 'f:replicas': {}, 'f:template': { 'f:metadata': {} } } });
   t.strictSame(texts(a), ['.spec', '.spec.replicas', '.spec.template.metadata']);
   t.ok(hasPath(a, [spec]));
-  t.notOk(hasPath(a, [spec, 'f:template']), 'a node with members below it is none itself');
+  t.notOk(hasPath(a, [spec, 'f:template']), 'a parent of members is not itself a member');
   t.notOk(hasPath(a, []), 'nobody owns the whole object');
 
   t.strictSame(difference(a, setOf([spec])), { 'f:spec': { 'f:replicas': {}, 'f:template': { 'f:metadata': {} } } });
-  t.strictSame(recursiveDifference(a, setOf([spec])), {}, 'all below goes too');
+  t.strictSame(recursiveDifference(a, setOf([spec])), {}, 'descendants are removed too');
   t.strictSame(recursiveDifference(a, setOf([spec, 'f:template'])), { 'f:spec': { '.': {}, 'f:replicas': {} } });
   t.strictSame(intersection(a, setOf([spec, 'f:replicas'])), { 'f:spec': { 'f:replicas': {} } });
   t.strictSame(intersection(a, setOf([spec, 'f:template'])), {});
   t.strictSame(union(setOf([spec, 'f:x']), setOf([spec])), { 'f:spec': { '.': {}, 'f:x': {} } });
   t.strictSame(union(setOf([spec]), setOf([spec, 'f:x'])), { 'f:spec': { '.': {}, 'f:x': {} } });
   t.strictSame(difference(setOf([spec, 'f:x']), setOf([spec, 'f:x'])), {}, 'no node is left empty');
-  t.equal(difference(a, setOf(['f:status'])), a, 'what does not change is shared');
+  t.equal(difference(a, setOf(['f:status'])), a, 'an unchanged set is reused');
   t.end();
 });
 

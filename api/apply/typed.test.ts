@@ -16,11 +16,11 @@ const namesOf = (object: object): string[] =>
 
 void t.test('mergeObjects keeps the right side’s order for common items', (t) => {
   const cases: [title: string, left: string[], right: string[], merged: string[]][] = [
-    ['items of the left stay near', ['a', 'b', 'c', 'd'], ['d', 'b', 'x'], ['a', 'c', 'd', 'b', 'x']],
+    ['left-only items stay near their neighbors', ['a', 'b', 'c', 'd'], ['d', 'b', 'x'], ['a', 'c', 'd', 'b', 'x']],
     ['nothing shared', ['a', 'b'], ['x', 'y'], ['a', 'b', 'x', 'y']],
     ['one more in front', ['b'], ['a', 'b'], ['a', 'b']],
     ['the same', ['a', 'b'], ['a', 'b'], ['a', 'b']],
-    ['turned around', ['a', 'b', 'c'], ['c', 'b', 'a'], ['c', 'b', 'a']],
+    ['reversed', ['a', 'b', 'c'], ['c', 'b', 'a'], ['c', 'b', 'a']],
   ];
   for (const [title, left, right, merged] of cases) {
     t.strictSame(namesOf(mergeObjects(withContainers(...left), withContainers(...right), pod)), merged, title);

@@ -178,17 +178,20 @@ void t.test('evaluate stops expressions that take too long', async (t) => {
   t.ok('error' in outcome && outcome.error instanceof CostExceeded);
   t.equal('error' in outcome && outcome.error.message, 'operation cancelled: actual cost limit exceeded');
   const absorbed = evaluate(compiled('object.all(a, a >= 0) || true'), { object: fromJson(list) }, 100);
-  t.ok('error' in absorbed, 'true on the other side does not save it');
+  t.ok('error' in absorbed, '|| true does not absorb the cost error');
   const long = fromJson(Array.from({ length: 100_000 }, (_, index) => index));
   const dear = evaluate(compiled('sets.contains(object, object.map(x, x)) || true'), { object: long });
-  t.ok('error' in dear, 'what is too dear is not begun');
+  t.ok('error' in dear, 'a call that would exceed the cost limit does not start');
 });
 
 void t.test('compile refuses expressions that are too long or too deeply nested', async (t) => {
   for (const expression of ['1'.repeat(100_001), `${'('.repeat(1000)}1${')'.repeat(1000)}`]) {
     t.ok('error' in compile(expression, environment));
   }
-  t.notOk('error' in compile(Array.from({ length: 2000 }, () => 'true').join(' && '), environment), 'long is not deep');
+  t.notOk(
+    'error' in compile(Array.from({ length: 2000 }, () => 'true').join(' && '), environment),
+    'a long chain does not count as deep nesting',
+  );
 });
 
 void t.test('field names cannot access JavaScript prototypes', async (t) => {

@@ -72,7 +72,7 @@ void t.test('null in a map of bytes becomes empty, and a required field of bytes
 void t.test('bodies that are not the expected object are refused', (t) => {
   const cases: [name: string, body: string, message: string][] = [
     [
-      'no JSON',
+      'not JSON',
       'hello',
       "the object provided is unrecognized (must be of type Pod): couldn't get version/kind; json parse error: " +
         "invalid character 'h' looking for beginning of value (68656c6c6f)",
@@ -96,7 +96,7 @@ void t.test('bodies that are not the expected object are refused', (t) => {
         '"pkg/api/legacyscheme/scheme.go:30"',
     ],
     [
-      'kind named like a property of every object',
+      'kind named like a property of Object.prototype',
       '{"kind":"constructor","apiVersion":"v1"}',
       'constructor in version "v1" cannot be handled as a Pod: no kind "constructor" is registered for version "v1" ' +
         'in scheme "pkg/api/legacyscheme/scheme.go:30"',

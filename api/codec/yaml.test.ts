@@ -47,7 +47,7 @@ void t.test('parseYaml reads merges, aliases and loose indentation as kubectl do
     ['keys after a merge win', 'a: &l {x: 1, z: 1}\nb: {<<: *l, x: 2}', { x: 2, z: 1 }],
     ['a merge replaces keys above it', 'a: &l {x: 1}\nb: {x: 2, <<: *l}', { x: 1 }],
     ['the first map of a merge wins', 'b: {<<: [{x: 1}, {x: 2, z: 2}]}', { x: 1, z: 2 }],
-    ['keys are values too', 'b: {on: 1, 010: 2, "<<": 3}', { true: 1, 8: 2, '<<': 3 }],
+    ['keys are resolved like other scalars', 'b: {on: 1, 010: 2, "<<": 3}', { true: 1, 8: 2, '<<': 3 }],
     ['an anchor defined again', 'a: [&x 1, &l [*x], &x 2]\nb: [*l, *x]', [[1], 2]],
     ['an anchor used often', `a: &x 1\nb: [${'*x, '.repeat(300)}]`, Array.from({ length: 300 }, () => 1)],
     ['brackets', 'b:\n  c: [\n  1,\n2\n]\n  d: 3', { c: [1, 2], d: 3 }],

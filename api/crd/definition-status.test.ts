@@ -26,7 +26,7 @@ void t.test('withNames accepts only names that are unused in the group', (t) => 
       { type: 'Established', status: 'False', reason: 'Installing' },
     ],
   });
-  t.equal(withNames(first, [], now), undefined, 'they are settled once');
+  t.equal(withNames(first, [], now), undefined, 'accepted names need no second update');
   const rows: [CustomResourceDefinition, string, string][] = [
     [definition('bars', 'Bar', ['f']), 'ShortNamesConflict', '"f" is already in use'],
     [definition('bars', 'Foo'), 'ListKindConflict', '"FooList" is already in use'],
@@ -41,7 +41,11 @@ void t.test('withNames accepts only names that are unused in the group', (t) => 
     t.equal(withEstablished({ ...other, ...(status && { status }) }, now), undefined, 'it is not served');
   }
   const free = withNames(definition('bars', 'Bar', ['f']), [], now);
-  t.hasStrict(free?.conditions?.[0], { status: 'True' }, 'once the other has gone they are its own');
+  t.hasStrict(
+    free?.conditions?.[0],
+    { status: 'True' },
+    'the names are accepted once the conflicting definition is gone',
+  );
   t.end();
 });
 

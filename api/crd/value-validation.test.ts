@@ -20,7 +20,7 @@ const rows: [title: string, value: unknown, schema: SchemaProps, expected: strin
     object({ a: { type: 'string' } }),
     ['a: Invalid value: "null": a in body must be of type string: "null"'],
   ],
-  ['null where it may be', { a: null }, object({ a: { type: 'string', nullable: true } }), []],
+  ['null in a nullable field', { a: null }, object({ a: { type: 'string', nullable: true } }), []],
   [
     'null is in no enum',
     { a: null },
@@ -45,7 +45,7 @@ const rows: [title: string, value: unknown, schema: SchemaProps, expected: strin
     object({ a: { type: 'object', additionalProperties: false } }),
     ['a: Invalid value: "b": a.b in body is a forbidden property'],
   ],
-  ['an unknown format says nothing', { a: 'x' }, object({ a: { type: 'string', format: 'colour' } }), []],
+  ['an unknown format is ignored', { a: 'x' }, object({ a: { type: 'string', format: 'colour' } }), []],
   ['characters are counted, not their bytes', { a: '😀😀' }, object({ a: { type: 'string', maxLength: 2 } }), []],
 ];
 
@@ -76,7 +76,11 @@ void t.test('unchanged invalid values are accepted in updates', (t) => {
   t.strictSame(texts({ a: 'long', b: 'x' }, schema, { a: 'long', b: 'y' }), [], 'a field beside one that changed');
   t.strictSame(texts({ a: 'longer' }, schema, { a: 'long' }), ['a: Too long: may not be more than 2 bytes']);
   t.strictSame(texts({ list: ['long'] }, schema, { list: ['long'] }), [], 'a list that is the same');
-  t.equal(texts({ list: ['long', 'x'] }, schema, { list: ['long'] }).length, 1, 'items of plain lists are nobody’s');
+  t.equal(
+    texts({ list: ['long', 'x'] }, schema, { list: ['long'] }).length,
+    1,
+    'items of plain lists are not matched with old items',
+  );
   const before = { map: [{ k: 'a', v: 'long' }] };
   t.strictSame(
     texts(
@@ -90,7 +94,7 @@ void t.test('unchanged invalid values are accepted in updates', (t) => {
       before,
     ),
     [],
-    'items are known by their keys',
+    'items are matched by their keys',
   );
   t.end();
 });

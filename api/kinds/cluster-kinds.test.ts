@@ -204,7 +204,7 @@ void t.test('updates cannot change immutable fields', (t) => {
   const driver = (count: number, nodeID = 'a') => ({
     spec: { drivers: [{ name: 'd', nodeID, allocatable: { count } }] },
   });
-  t.strictSame(update(storage, 'CSINode', driver(2), driver(1)), [], 'but for how many volumes a node takes');
+  t.strictSame(update(storage, 'CSINode', driver(2), driver(1)), [], 'the allocatable volume count may change');
   t.equal(update(storage, 'CSINode', driver(1, 'b'), driver(1)).length, 1);
   t.end();
 });

@@ -31,7 +31,7 @@ void t.test('arithmetic is exact', (t) => {
   t.equal(formatQuantity(addQuantities(q('100m'), q('0.2'))), '300m');
   t.equal(formatQuantity(addQuantities(q('1Gi'), q('512Mi'))), '1536Mi');
   t.equal(formatQuantity(subtractQuantities(q('1'), q('1'))), '0');
-  t.equal(formatQuantity(addQuantities(q('0'), q('1Ki'))), '1Ki', 'the format of what is not zero');
+  t.equal(formatQuantity(addQuantities(q('0'), q('1Ki'))), '1Ki', 'the sum has the format of the non-zero operand');
   t.equal(compareQuantities(q('1024Mi'), q('1Gi')), 0);
   t.equal(compareQuantities(q('999m'), q('1')), -1);
   t.equal(millisOf(q('0.0001')), 1n, 'rounded away from zero');

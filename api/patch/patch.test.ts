@@ -129,8 +129,8 @@ void t.test('JSON patches', (t) => {
   const cases: [name: string, patch: unknown, code: number][] = [
     ['no list', {}, 400],
     ['failed test', [{ op: 'test', path: '/b/c', value: 'x' }], 422],
-    ['remove of what is not there', [{ op: 'remove', path: '/x' }], 422],
-    ['add below what is not there', [{ op: 'add', path: '/x/y', value: 1 }], 422],
+    ['remove of a missing path', [{ op: 'remove', path: '/x' }], 422],
+    ['add below a missing parent', [{ op: 'add', path: '/x/y', value: 1 }], 422],
     ['unknown operation', [{ op: 'bogus', path: '/a' }], 422],
     ['no operation', [null], 422],
     ['prototype', [{ op: 'add', path: '/__proto__/x', value: 1 }], 422],
@@ -195,6 +195,6 @@ void t.test('a negative index in a JSON patch counts from the end, like in Kuber
   t.hasStrict(
     applyJsonPatch(list, [{ op: 'replace', path: '/-1', value: 'b' }]),
     { '-1': 'b' },
-    'a key of an object is itself',
+    'in an object, -1 is an ordinary key',
   );
 });

@@ -81,7 +81,7 @@ void t.test('nodeMatchesPod combines nodeSelector and required affinity', (t) =>
     matchExpressions: [{ key, operator, values }],
   });
   const cases: [name: string, spec: Partial<PodSpec>, suits: boolean][] = [
-    ['nothing asked', {}, true],
+    ['no constraints', {}, true],
     ['the label', { nodeSelector: { zone: 'a' } }, true],
     ['another value', { nodeSelector: { zone: 'b' } }, false],
     ['Gt', affinity(expression('cpus', 'Gt', '4')), true],

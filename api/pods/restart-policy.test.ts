@@ -21,7 +21,7 @@ const cases: [name: string, podPolicy: string, container: Partial<Container>, ex
     { 0: false, 1: false },
   ],
   [
-    'a rule goes before the policy',
+    'a rule takes precedence over the policy',
     'Never',
     { restartPolicy: 'Never', restartPolicyRules: [rule('In', [42, 43])] },
     { 0: false, 1: false, 42: true, 43: true },
@@ -32,7 +32,7 @@ const cases: [name: string, podPolicy: string, container: Partial<Container>, ex
     { restartPolicy: 'Never', restartPolicyRules: [rule('NotIn', [0, 2])] },
     { 0: false, 1: true, 2: false, 137: true },
   ],
-  ['rules need a policy beside them', 'Never', { restartPolicyRules: [rule('In', [42])] }, { 42: false }],
+  ['rules need a restartPolicy on the container', 'Never', { restartPolicyRules: [rule('In', [42])] }, { 42: false }],
   [
     'a restart of all containers restarts this one, too',
     'Never',

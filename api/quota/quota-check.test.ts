@@ -27,7 +27,7 @@ const small = pod({ requests: { cpu: '100m', memory: '10Mi' }, limits: { cpu: '2
 
 const refused: [title: string, quota: ResourceQuota, write: QuotaWrite, refusal: string][] = [
   [
-    'one pod more than there may be',
+    'one pod over the quota',
     quota({ pods: '1' }, { pods: '1' }),
     write('pods', small),
     'exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1',
@@ -42,13 +42,13 @@ const refused: [title: string, quota: ResourceQuota, write: QuotaWrite, refusal:
     'exceeded quota: q, requested: memory=10Mi,requests.cpu=100m, used: memory=10Mi,requests.cpu=100m, limited: memory=15Mi,requests.cpu=150m',
   ],
   [
-    'containers that do not say what they need',
+    'containers without requests or limits',
     quota({ 'limits.cpu': '1', 'requests.cpu': '1' }, { 'limits.cpu': '0', 'requests.cpu': '0' }),
     write('pods', pod({}, { requests: { cpu: '1m' } })),
     'failed quota: q: must specify limits.cpu for: c0,c1; requests.cpu for: c0',
   ],
   [
-    'before anybody has counted',
+    'before usage is calculated',
     quota({ pods: '1', cpu: '1' }, {}),
     write('pods', small),
     'status unknown for quota: q, resources: cpu,pods',
@@ -157,6 +157,6 @@ void t.test('usageOf counts resources of active pods, and all pods as objects', 
     memory: '10Mi',
     pods: '1',
   });
-  t.equal(quantityTexts(usageOf(own, evaluator, pods, 30_000))['pods'], '2', 'its grace is not over');
+  t.equal(quantityTexts(usageOf(own, evaluator, pods, 30_000))['pods'], '2', 'its grace period is not over');
   return t.end();
 });

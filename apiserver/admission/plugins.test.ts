@@ -16,7 +16,7 @@ void t.test('flags add and remove plugins in chosenPlugins', (t) => {
   t.strictSame(
     chosen,
     [...chosen].sort((a, b) => order.indexOf(a) - order.indexOf(b)),
-    'the order is ours',
+    'plugins run in the built-in order',
   );
   t.end();
 });

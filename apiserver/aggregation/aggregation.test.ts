@@ -210,7 +210,9 @@ void t.test('an extension API server behind the API server', async (t) => {
     extension.floods = true;
     await publish(store, extension.port, false);
     await publish(store, extension.port, true);
-    await eventually('it is too much', async () => /longer than/.test((await conditionOf(server))?.message ?? ''));
+    await eventually('the condition reports the oversized response', async () =>
+      /longer than/.test((await conditionOf(server))?.message ?? ''),
+    );
     extension.floods = false;
     await publish(store, extension.port, false);
     await publish(store, extension.port, true);
@@ -228,7 +230,7 @@ void t.test('an extension API server behind the API server', async (t) => {
       'impersonate-group': 'a,b',
     };
     const denied = await admin.request('POST', flunders, { body, headers });
-    t.equal(denied.status, 403, 'rights are looked at here first');
+    t.equal(denied.status, 403, 'this server authorizes the request first');
     t.equal(extension.asked.length, 0);
     const created = await admin.request('POST', `${flunders}?dryRun=All`, {
       body,
@@ -277,10 +279,10 @@ void t.test('an extension API server behind the API server', async (t) => {
     let text = answer.head.toString();
     answer.socket.on('data', (chunk: Buffer) => (text += chunk.toString()));
     answer.socket.write('ada');
-    await eventually('it is heard', () => text === 'welcome, ada');
+    await eventually('the reply arrives', () => text === 'welcome, ada');
     await sleep(requestTimeoutMs * 2);
     answer.socket.write('!');
-    await eventually('it outlives the time that a request has', () => text === 'welcome, ada!');
+    await eventually('the connection outlives the request timeout', () => text === 'welcome, ada!');
     answer.socket.destroy();
     const [request] = extension.asked;
     t.equal(request?.headers['x-remote-user'], 'ada');
@@ -324,8 +326,11 @@ void t.test('an extension API server behind the API server', async (t) => {
       await reasonIs(server, 'FailedDiscoveryCheck');
       t.match((await conditionOf(server))?.message, /certificate/);
       t.equal((await admin.request('DELETE', `${services}/${name}`)).status, 200);
-      await eventually('nobody answers any more', async () => (await admin.request('GET', flunders)).status === 404);
-      await eventually('discovery has forgotten it', async () => {
+      await eventually(
+        'the API is no longer served',
+        async () => (await admin.request('GET', flunders)).status === 404,
+      );
+      await eventually('discovery no longer lists it', async () => {
         const groups = (await admin.request('GET', '/apis')).json['groups'] as { name: string }[];
         return !groups.some((each) => each.name === group);
       });

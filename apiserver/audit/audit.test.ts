@@ -56,7 +56,7 @@ void t.test('the first matching rule sets the level of the record', (t) => {
   t.equal(level({ resource: 'nodes', subresource: 'status' }), 'Request');
   t.equal(level({ resource: 'secrets', name: 'a', namespace: 'x' }), 'Metadata');
   t.equal(level({ resource: 'configmaps', namespace: 'kube-system' }), 'Request');
-  t.equal(level({ resource: 'nodes' }), 'Request', 'what has no namespace is in the empty one');
+  t.equal(level({ resource: 'nodes' }), 'Request', 'cluster-scoped resources match the empty namespace');
   t.equal(level({ path: '/healthz/etcd' }), 'None');
   t.equal(level({ path: '/version/x' }), 'Metadata');
   t.equal(level({ resource: 'configmaps', namespace: 'x' }, { name: 'x', groups: ['quiet'] }), 'None');
@@ -180,7 +180,7 @@ void t.test('requests are recorded', async (t) => {
     const answer = await admin.request('GET', '/apis');
     t.equal(answer.status, 500);
     t.match(answer.json['message'], /failed to store audit event/);
-    t.equal((await admin.request('GET', '/version')).status, 200, 'what is not recorded continues');
+    t.equal((await admin.request('GET', '/version')).status, 200, 'requests that are not audited still succeed');
   });
 });
 
@@ -254,7 +254,7 @@ void t.test('BatchingSink sends batches, retries, and drops events above its lim
   t.strictSame(sent, [['a', 'b', 'c']]);
   sink.write('d');
   await sink.close();
-  t.strictSame(sent[1], ['d'], 'what is held at the end is sent');
+  t.strictSame(sent[1], ['d'], 'buffered events are sent on close');
 });
 
 void t.test('TruncatingSink removes the bodies of long events', (t) => {

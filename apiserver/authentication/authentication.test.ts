@@ -52,7 +52,7 @@ const good: { name: string; request: FakeRequest; user: User }[] = [
     user: { name: 'n', groups: ['system:authenticated'], extra },
   },
   {
-    name: 'nobody, asking for health',
+    name: 'an anonymous health check',
     request: { path: '/readyz' },
     user: { name: 'system:anonymous', groups: ['system:unauthenticated'] },
   },
@@ -60,7 +60,7 @@ const good: { name: string; request: FakeRequest; user: User }[] = [
 
 const bad: { name: string; request: FakeRequest }[] = [
   { name: 'no credentials', request: { path: '/api' } },
-  { name: 'no credentials, a path that only begins like health', request: { path: '/livezz' } },
+  { name: 'no credentials, a path that only starts with /livez', request: { path: '/livezz' } },
   { name: 'an unknown token, even for health', request: { path: '/readyz', headers: { authorization: 'Bearer no' } } },
   { name: 'a certificate without a name', request: { clientCertificate: certificate({ O: 'g' }) } },
   {

@@ -17,17 +17,17 @@ void t.test('client certificates', async (t) => {
   const cases: Record<string, readonly [pair: KeyPair, user: string | undefined]> = {
     good: [await ca.issue('O=g,CN=jane'), 'jane'],
     // the CSR approver checks the last common name
-    'of a node, that names a stronger user first': [
+    'a node certificate whose first CN is a more privileged user': [
       await ca.issue('O=system:nodes,CN=system:kube-controller-manager,CN=system:node:n'),
       'system:node:n',
     ],
-    'a name that continues behind a NUL and a line end': [
+    'a name with an embedded NUL and CRLF': [
       await ca.issue([{ CN: ['admin\0\r\nX-Remote-Group: system:masters'] }]),
       'admin\0\r\nX-Remote-Group: system:masters',
     ],
     expired: [await ca.issue('CN=jane', { days: [-2, -1] }), undefined],
     'not yet valid': [await ca.issue('CN=jane', { days: [1, 2] }), undefined],
-    'of an authority of the same name': [await foreign.issue('O=system:masters,CN=admin'), undefined],
+    'from another CA with the same name': [await foreign.issue('O=system:masters,CN=admin'), undefined],
     'self-signed': [await foreign.own(), undefined],
     'for servers only': [await ca.issue('CN=jane', { usages: [serverAuth] }), undefined],
     'without a name': [await ca.issue('O=system:masters'), undefined],

@@ -57,15 +57,19 @@ void t.test('RequestHeaderAuthenticator', async (t) => {
   t.strictSame(
     authenticator.authenticate(asked(proxy)),
     { name: 'jane', groups: ['a,b', 'c'], extra: { 'acme.com/project': ['p'] } },
-    'the proxy says who asks; a comma in a group stays one',
+    'the proxy names the user; a comma does not split a group',
   );
-  t.equal(authenticator.authenticate(asked(undefined)), undefined, 'without a certificate headers say nothing');
+  t.equal(authenticator.authenticate(asked(undefined)), undefined, 'without a certificate the headers are ignored');
   t.equal(authenticator.authenticate(asked(other)), undefined, 'a name that is not allowed');
-  t.equal(authenticator.authenticate(asked(user)), undefined, 'the name of the proxy on a certificate of users');
+  t.equal(authenticator.authenticate(asked(user)), undefined, 'the proxy’s name on a user certificate');
   t.equal(authenticator.authenticate(fakeContext({ clientCertificate: proxy })), undefined, 'no user named');
 
   const x509 = new X509Authenticator(nowMs, authoritiesOf(clients.cert));
   t.equal(x509.authenticate(asked(user))?.name, 'front-proxy');
-  t.throws(() => x509.authenticate(asked(proxy)), { code: 401 }, 'the proxy is no user by its certificate');
-  t.throws(() => x509.authenticate(asked(proxy)), { code: 401 }, 'and stays none');
+  t.throws(
+    () => x509.authenticate(asked(proxy)),
+    { code: 401 },
+    'the proxy’s certificate does not authenticate a user',
+  );
+  t.throws(() => x509.authenticate(asked(proxy)), { code: 401 }, 'nor on a second attempt');
 });

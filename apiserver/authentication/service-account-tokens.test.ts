@@ -49,7 +49,7 @@ for (const [name, key] of [
       clock.now = start + seconds * 1000;
       return (await tokens.authenticateToken(tokenOf(request))) !== undefined;
     };
-    t.ok(await passesAt(660), 'a minute of leeway after its end');
+    t.ok(await passesAt(660), 'a minute of leeway after expiry');
     t.notOk(await passesAt(661), 'expired');
     t.ok(await passesAt(-60), 'signed by a server whose clock is a minute ahead');
     t.notOk(await passesAt(-61), 'not valid yet');
@@ -88,21 +88,24 @@ void t.test('invalid tokens identify no user', async (t) => {
     ['no algorithm', headed({ alg: undefined })],
     ['HS256 with the public key as PEM', keyed('HS256', publicKey.export({ type: 'spki', format: 'pem' }))],
     ['HS256 with the public key as DER', keyed('HS256', publicKey.export({ type: 'spki', format: 'der' }))],
-    ['RS256, and yet so', keyed('RS256', publicKey.export({ type: 'spki', format: 'pem' }))],
+    ['RS256 in the header, but an HMAC signature', keyed('RS256', publicKey.export({ type: 'spki', format: 'pem' }))],
     ['the id of another key', headed({ kid: 'x' })],
     ['an id that is a path', forged({ kid: '../../dev/null' })],
-    ['an id of every object', forged({ kid: '__proto__' })],
-    ['an id that is not text', forged({ kid: [read(header)] })],
-    ['a key of its own', forged({ kid: undefined, jwk: publicKey.export({ format: 'jwk' }), jku: 'https://x' })],
+    ['an id of __proto__', forged({ kid: '__proto__' })],
+    ['an id that is not a string', forged({ kid: [read(header)] })],
+    [
+      'a key embedded in the header',
+      forged({ kid: undefined, jwk: publicKey.export({ format: 'jwk' }), jku: 'https://x' }),
+    ],
     ['two tokens in one', `${good}.${signature}`],
     ['signed by another', tokenOf(await other.mint({}, 'n', 's'))],
     ['for another audience', elsewhere],
   ];
   for (const [name, token] of cases) t.equal(await tokens.authenticateToken(token), undefined, name);
-  t.ok(await tokens.authenticateToken(elsewhere, ['vault']), 'asked about that audience');
+  t.ok(await tokens.authenticateToken(elsewhere, ['vault']), 'valid when that audience is requested');
   t.ok(await tokens.authenticateToken(good));
   store.objects.set('/serviceaccounts', [{ metadata: { name: 's', namespace: 'n', uid: 'u2' } }]);
-  t.equal(await tokens.authenticateToken(good), undefined, 'the account was made anew');
+  t.equal(await tokens.authenticateToken(good), undefined, 'the account was recreated');
   store.objects.set('/serviceaccounts', []);
   t.equal(await tokens.authenticateToken(good), undefined, 'the account is gone');
 });
@@ -242,7 +245,7 @@ void t.test('a Secret’s token is valid while the Secret contains it', async (t
   const labels = async () => (await store.get('', 'secrets', 'n', 's-token'))?.metadata?.labels;
   t.match(await labels(), { 'kubernetes.io/legacy-token-last-used': /^\d{4}-\d\d-\d\d$/ });
   store.objects.set('/secrets', [secretWith('another')]);
-  t.equal(await tokens.authenticateToken(token), undefined, 'it holds another one');
+  t.equal(await tokens.authenticateToken(token), undefined, 'the Secret contains another token');
   store.objects.set('/secrets', [secretWith(token, { 'kubernetes.io/legacy-token-invalid-since': '2026-01-01' })]);
   t.equal(await tokens.authenticateToken(token), undefined, 'it was declared invalid');
 });

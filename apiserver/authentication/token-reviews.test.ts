@@ -22,7 +22,7 @@ void t.test('a token review returns only the token’s own audiences', async (t)
   const own = await tokenFor();
   const others = await tokenFor('vault', 'x');
   const cases: [name: string, token: string, asked: string[], told: string[] | undefined][] = [
-    ['nobody asked about', own, [], ['api']],
+    ['no audience requested', own, [], ['api']],
     ['for this server only', own, ['vault'], undefined],
     ['for others only', others, [], undefined],
     ['for one of two', others, ['vault', 'y'], ['vault']],

@@ -13,7 +13,7 @@ void t.test('webSocketToken reads a browser’s token from the protocols', async
   });
   t.strictSame(read(`a,${prefix}${encoded},b`), { token: 'a token?', otherProtocols: 'a, b' });
   t.equal(read('v5.channel.k8s.io'), undefined);
-  t.equal(read(`${prefix}${encoded}, a`, 'SPDY/3.1'), undefined, 'of WebSockets alone');
+  t.equal(read(`${prefix}${encoded}, a`, 'SPDY/3.1'), undefined, 'only for WebSocket upgrades');
 });
 
 void t.test('webSocketToken refuses invalid tokens', async (t) => {

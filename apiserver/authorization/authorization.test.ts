@@ -31,28 +31,28 @@ const kubeSystem = { group: 'coordination.k8s.io', namespace: 'kube-system' };
 const apps = { group: 'apps', namespace: 'default' };
 
 const cases: [string, User, RequestInfo, boolean][] = [
-  ['an administrator may anything', user('a', 'system:masters'), can('delete', 'nodes', { name: 'n' }), true],
-  ['anybody known may discover', user('x'), path('get', '/apis/apps/v1'), true],
+  ['an administrator may do anything', user('a', 'system:masters'), can('delete', 'nodes', { name: 'n' }), true],
+  ['authenticated users may use discovery', user('x'), path('get', '/apis/apps/v1'), true],
   [
-    'anybody known may ask what they may',
+    'authenticated users may review their own access',
     user('x'),
     can('create', 'selfsubjectaccessreviews', { group: 'authorization.k8s.io' }),
     true,
   ],
-  ['anybody known may not list pods', user('x'), can('list', 'pods', inDefault), false],
+  ['authenticated users may not list pods', user('x'), can('list', 'pods', inDefault), false],
   [
-    'nobody known may ask for health',
+    'anonymous users may check health',
     { name: 'system:anonymous', groups: ['system:unauthenticated'] },
     path('get', '/readyz'),
     true,
   ],
   [
-    'nobody known may not discover',
+    'anonymous users may not use discovery',
     { name: 'system:anonymous', groups: ['system:unauthenticated'] },
     path('get', '/apis'),
     false,
   ],
-  ['anybody known may not read metrics', user('x'), path('get', '/metrics'), false],
+  ['authenticated users may not read metrics', user('x'), path('get', '/metrics'), false],
   ['the manager scales replica sets', manager, can('update', 'replicasets', { ...apps, name: 'x' }), true],
   ['the manager creates pods', manager, can('create', 'pods', inDefault), true],
   [
@@ -232,7 +232,7 @@ void t.test('seeding writes each default once, roles before bindings', async (t)
     3,
   );
   for (const hook of authOf(store).hooks) await hook.run(store, new AbortController().signal);
-  t.equal([...store.objects.values()].flat().length, wanted, 'again changes nothing');
+  t.equal([...store.objects.values()].flat().length, wanted, 'a second run changes nothing');
   t.notOk([...store.objects.values()].flat().some((o) => /openshift/.test(o.metadata?.name ?? '')));
 });
 
@@ -257,7 +257,11 @@ void t.test('seeding adds missing rules to older defaults, and keeps user additi
     ...before.slice(0, 2),
   ]);
   t.match(await store.get(rbac, 'clusterrolebindings', '', kept), { subjects: [{ name: kept }] });
-  t.strictSame((await store.get(rbac, 'clusterroles', '', left))?.['rules'], [], 'an administrator keeps this one');
+  t.strictSame(
+    (await store.get(rbac, 'clusterroles', '', left))?.['rules'],
+    [],
+    'a role with autoupdate=false is not reconciled',
+  );
 });
 
 void t.test('impersonation needs permission, and changes the user', async (t) => {
@@ -327,8 +331,8 @@ void t.test('reviews report permissions', async (t) => {
     user: {},
     error: 'invalid bearer token',
   });
-  await t.rejects(review('subjectaccessreviews', { resourceAttributes }, user('x')), { code: 422 }, 'nobody named');
-  await t.rejects(review('selfsubjectaccessreviews', {}, user('x')), { code: 422 }, 'nothing asked');
+  await t.rejects(review('subjectaccessreviews', { resourceAttributes }, user('x')), { code: 422 }, 'no user or group');
+  await t.rejects(review('selfsubjectaccessreviews', {}, user('x')), { code: 422 }, 'no attributes');
   await t.rejects(review('localsubjectaccessreviews', { resourceAttributes, user: 'x' }, user('x'), 'web'), {
     code: 422,
   });
@@ -368,7 +372,7 @@ void t.test('users cannot grant permissions that they lack', async (t) => {
     message:
       'roles.rbac.authorization.k8s.io "x" is forbidden: user "jane" (groups=["system:authenticated"]) is attempting to grant RBAC permissions not currently held:\n{APIGroups:[""], Resources:["pods"], Verbs:["delete"]}',
   });
-  await t.rejects(check(roles, role('*')), { code: 403 }, 'all verbs are more than some');
+  await t.rejects(check(roles, role('*')), { code: 403 }, 'some verbs do not cover the wildcard');
   await t.rejects(check(bindings, bind('ClusterRole', 'cluster-admin')), { code: 403 });
   await t.rejects(check(bindings, bind('ClusterRole', 'nope')), {
     code: 404,

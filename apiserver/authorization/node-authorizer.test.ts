@@ -56,7 +56,7 @@ const allowed: [title: string, info: RequestInfo][] = [
   ['its pods', can('list', 'pods', { ...cluster, fieldSelector: 'spec.nodeName=n1' })],
   ['a pod of its own', can('get', 'pods', { name: 'mine' })],
   ['services', can('list', 'services', cluster)],
-  ['its node before there is one', can('get', 'nodes', { ...cluster, name: 'n1' })],
+  ['its Node before it exists', can('get', 'nodes', { ...cluster, name: 'n1' })],
 ];
 
 const nothing = "no relationship found between node 'n1' and this object";
@@ -68,7 +68,11 @@ const refused: [title: string, info: RequestInfo, reason: string][] = [
   ['all secrets of all namespaces', can('list', 'secrets', cluster), 'can only read namespaced object of this type'],
   ['a write of a secret', can('update', 'secrets', { name: 'mounted' }), 'can only read resources of this type'],
   ['all claims', can('list', 'persistentvolumeclaims'), 'can only get individual resources of this type'],
-  ['a token of another', can('create', 'serviceaccounts', { name: 'admin', subresource: 'token' }), nothing],
+  [
+    'a token for another service account',
+    can('create', 'serviceaccounts', { name: 'admin', subresource: 'token' }),
+    nothing,
+  ],
   ['a pod elsewhere', can('get', 'pods', { name: 'other' }), nothing],
   ['all pods', can('list', 'pods', cluster), 'can only list/watch pods with spec.nodeName field selector'],
   [
@@ -77,7 +81,7 @@ const refused: [title: string, info: RequestInfo, reason: string][] = [
     'can only list/watch pods with spec.nodeName field selector',
   ],
   [
-    'all pods, by a comma that is part of a value',
+    'all pods, through an escaped comma in the selector',
     can('list', 'pods', { ...cluster, fieldSelector: String.raw`spec.nodeName!=x\,spec.nodeName=n1` }),
     'can only list/watch pods with spec.nodeName field selector',
   ],
@@ -88,12 +92,12 @@ const refused: [title: string, info: RequestInfo, reason: string][] = [
     "node 'n1' cannot read 'n2', only its own Node object",
   ],
   [
-    'leases elsewhere',
+    'leases in another namespace',
     can('get', 'leases', { group: 'coordination.k8s.io', name: 'n1' }),
     'can only access leases in the "kube-node-lease" system namespace',
   ],
   [
-    'the lease of another',
+    'the lease of another node',
     can('update', 'leases', { group: 'coordination.k8s.io', namespace: 'kube-node-lease', name: 'n2' }),
     'can only access node lease with the same name as the requesting node',
   ],

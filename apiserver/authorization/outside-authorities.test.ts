@@ -105,7 +105,7 @@ void t.test('tokens of an OpenID issuer', async (t) => {
     t.hasStrict(
       await issuers.authenticateToken(await token({ groups: 'a' })),
       { groups: ['g:a'] },
-      'one group as text',
+      'one group as a string',
     );
     t.equal(await issuers.authenticateToken('abcdef.0123456789abcdef'), undefined, 'no token of this kind');
     t.equal(await issuers.authenticateToken(await token({ iss: 'https://elsewhere' })), undefined, 'of another issuer');
@@ -118,14 +118,14 @@ void t.test('tokens of an OpenID issuer', async (t) => {
     const stranger = generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey;
     const cases: [string, Promise<string>, RegExp][] = [
       ['expired', token({ ...good, exp: seconds() - 10 }), /exp/],
-      ['without an end', token({ ...good, exp: undefined }), /exp/],
-      ['not yet good', token({ ...good, nbf: seconds() + 600 }), /nbf/],
-      ['for somebody else', token({ ...good, aud: 'theirs' }), /aud/],
+      ['no expiry', token({ ...good, exp: undefined }), /exp/],
+      ['not yet valid', token({ ...good, nbf: seconds() + 600 }), /nbf/],
+      ['another audience', token({ ...good, aud: 'theirs' }), /aud/],
       ['signed by somebody else', token(good, stranger), /signature/],
       ['another domain', token({ hd: 'example.org' }), /required claim hd value does not match/],
       ['no domain', token({}), /required claim hd not present in ID token/],
       ['no name', token({ ...good, sub: undefined }), /parse username claims "sub"/],
-      ['groups that are none', token({ ...good, sub: 7 }), /a string is expected/],
+      ['a subject that is not a string', token({ ...good, sub: 7 }), /a string is expected/],
     ];
     for (const [what, bad, words] of cases) await t.rejects(issuers.authenticateToken(await bad), words, what);
     const bearer = new BearerAuthenticator([issuers], silentLog);
@@ -237,7 +237,7 @@ const badConfigurations: readonly [string, object, RegExp][] = [
     /prefix is required when claim is set/,
   ],
   [
-    'an expression that is none',
+    'an invalid expression',
     { issuer: { url: 'https://a', audiences: ['x'] }, claimMappings: { username: { expression: 'claims.' } } },
     /username\.expression: Invalid value: .*compilation failed/,
   ],
@@ -295,8 +295,8 @@ void t.test('bootstrap tokens', async (t) => {
   t.equal(await tokens.authenticateToken('ABCDEF.0123456789abcdef'), undefined, 'no token');
   const bad: [string, Record<string, string>, string?][] = [
     ['expired', { ...good, expiration: '2025-12-31T00:00:00Z' }],
-    ['no time', { ...good, expiration: 'soon' }],
-    ['not for this', { ...good, 'usage-bootstrap-authentication': 'false' }],
+    ['an invalid expiration', { ...good, expiration: 'soon' }],
+    ['not enabled for authentication', { ...good, 'usage-bootstrap-authentication': 'false' }],
     ['another id', { ...good, 'token-id': 'bbbbbb' }],
     ['a group of administrators', { ...good, 'auth-extra-groups': 'system:masters' }],
     ['another type', good, 'Opaque'],
@@ -369,8 +369,12 @@ void t.test('a webhook token’s audiences are the requested ones that the webho
     t.strictSame((await bearer.review(name, asked))?.audiences, told, name);
   }
   const headers = { authorization: 'Bearer nobody asked about, and for another' };
-  await t.rejects(bearer.authenticate(fakeContext({ headers })), { code: 401 }, 'a request is for this server');
-  t.hasStrict(outside.asked.at(-1)?.body, { spec: { audiences: ['api'] } }, 'which the other is told');
+  await t.rejects(
+    bearer.authenticate(fakeContext({ headers })),
+    { code: 401 },
+    'a request needs this server’s audience',
+  );
+  t.hasStrict(outside.asked.at(-1)?.body, { spec: { audiences: ['api'] } }, 'the webhook receives that audience');
 });
 
 void t.test('WebhookAuthorizer asks the webhook, and follows its failure policy', async (t) => {
@@ -436,7 +440,7 @@ void t.test('WebhookAuthorizer asks the webhook, and follows its failure policy'
   t.strictSame(
     await denying.authorize(jane, pods),
     { allowed: false, denied: true, reason: 'never' },
-    'a denial ends the search',
+    'a denial stops the authorizer chain',
   );
 
   outside.answers.set('/access', () => ({ status: { allowed: false } }));
@@ -473,9 +477,9 @@ void t.test('a webhook is called again only after temporary failures', async (t)
     return client.ask(target, {}, 20_000);
   };
   await withBackoff(ask, 1);
-  t.equal(asked, 2, 'an internal error is temporary');
+  t.equal(asked, 2, 'an internal error is retried');
   await outside.close();
   asked = 0;
   await t.rejects(withBackoff(ask, 1));
-  t.equal(asked, 1, 'refused connections do not');
+  t.equal(asked, 1, 'a refused connection is not retried');
 });

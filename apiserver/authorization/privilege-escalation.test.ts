@@ -69,7 +69,7 @@ void t.test('the client certificate for kubelets gives no access to the server i
   const askLiar = () => admin.request('GET', '/api/v1/nodes/liar/proxy/api/v1/secrets');
   t.hasStrict((await askLiar()).json, { kind: 'Status', code: 401 });
   shown = await issue();
-  t.hasStrict((await askLiar()).json, { kind: 'Status', code: 401 }, 'nor does one that was renewed');
+  t.hasStrict((await askLiar()).json, { kind: 'Status', code: 401 }, 'a renewed certificate is rejected too');
 });
 
 void t.test('an administrator of one namespace cannot reach anything outside it through its subpaths', async (t) => {

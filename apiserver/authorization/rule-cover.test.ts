@@ -11,7 +11,7 @@ void t.test('missingRights compares a billion permissions quickly', async (t) =>
     { ...all, resources: many('r', 1000).slice(500) },
   ];
   t.strictSame(missingRights([{ ...all, resources: ['*'] }], [rule]), []);
-  t.strictSame(missingRights(halves, [rule]), [], 'held in parts');
+  t.strictSame(missingRights(halves, [rule]), [], 'covered by several rules together');
   const last = { ...rule, resources: [...rule.resources, 'secrets'] };
   t.not(missingRights(halves, [last]).length, 0, 'and finds the one that is missing');
 });
@@ -21,6 +21,6 @@ void t.test('missingRights distinguishes names and paths', async (t) => {
   const urls = { verbs: ['get'], nonResourceURLs: ['/x/*'] };
   const unnamed = { verbs: ['get'], apiGroups: [''], resources: ['pods'] };
   t.strictSame(missingRights([named, urls], [named, { verbs: ['get'], nonResourceURLs: ['/x/y', '/x/z'] }]), []);
-  t.strictSame(missingRights([named], [unnamed]), [unnamed], 'all are more than one');
+  t.strictSame(missingRights([named], [unnamed]), [unnamed], 'a rule for one name does not cover all names');
   t.strictSame(missingRights([named], [{ ...named, resourceNames: ['a', 'b'] }]), [{ ...named, resourceNames: ['b'] }]);
 });

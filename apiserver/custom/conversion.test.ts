@@ -134,12 +134,12 @@ void t.test('several versions', async (t) => {
     const head = 'conversion webhook for stable.example.com/v2, Kind=CronTab';
     const rows: [string, (review: Review) => object, string][] = [
       [
-        'it says no',
+        'it reports a failure',
         ({ request }) => ({ uid: request.uid, result: { status: 'Failed', message: 'no' } }),
         'failed: no',
       ],
       [
-        'it answers somebody else',
+        'it answers with another UID',
         () => ({ uid: 'x', result: { status: 'Success' } }),
         'failed: expected response.uid=',
       ],

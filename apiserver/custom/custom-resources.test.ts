@@ -140,7 +140,7 @@ void t.test('custom resources', async (t) => {
     t.equal(await patch({ spec: { replicas: 3 } }), 2);
     t.equal(await patch({ status: { replicas: 2 } }, '/status'), 2);
     t.equal(await patch({ status: { replicas: 5 } }), 2);
-    t.equal(await patch({ spec: { selector: {} } }), 3, 'an empty object is not nothing');
+    t.equal(await patch({ spec: { selector: {} } }), 3, 'adding an empty object counts as a change');
     const { json } = await admin.request('GET', `${path}/counted`);
     t.strictSame(json['status'], { replicas: 2 });
     const stale = await admin.request('PUT', `${path}/counted`, { body: cronTab('counted', { image: 'y' }) });
@@ -266,7 +266,7 @@ void t.test('custom resources', async (t) => {
     await eventually('one object is left', async () => (await left()).length === 1);
     t.hasStrict(await left(), [{ metadata: { name: 'held' } }]);
     await admin.request('PATCH', `${path}/held`, { body: { metadata: { finalizers: null } }, ...merge });
-    await eventually('the definition goes', async () => (await admin.request('GET', name)).status === 404);
+    await eventually('the definition is deleted', async () => (await admin.request('GET', name)).status === 404);
     for (const client of [admin, other.admin]) {
       t.equal((await client.request('GET', path)).status, 404);
       t.equal((await client.request('GET', '/apis/stable.example.com')).status, 404);
@@ -296,7 +296,7 @@ void t.test('a definition without served versions can be deleted with its object
   const left = await etcd
     .client()
     .range({ key: '/registry/stable.example.com/', rangeEnd: '/registry/stable.example.com0' });
-  t.strictSame(left.kvs, [], 'with all that it had');
+  t.strictSame(left.kvs, [], 'its objects are deleted too');
 });
 
 void t.test('responses for custom resources', async (t) => {

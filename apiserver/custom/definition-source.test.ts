@@ -33,7 +33,7 @@ void t.test('a definition keeps its compiled kinds until its spec changes', (t) 
   t.ok(kindIn(first));
   const established = change(({ status }) => status?.conditions?.push({ type: 'Established', status: 'True' }));
   t.equal(kindIn(established), kindIn(first));
-  t.equal(established.discovered.length, 1, 'but the new status counts');
+  t.equal(established.discovered.length, 1, 'the new status takes effect in discovery');
   const renamed = change(({ spec }) => (spec.names.shortNames = ['cron']));
   t.not(kindIn(renamed), kindIn(established));
   t.end();

@@ -64,7 +64,7 @@ void t.test('each path returns its plain document', async (t) => {
   });
   t.hasStrict(byName.get('pods/eviction'), { singularName: '', group: 'policy', version: 'v1', kind: 'Eviction' });
   t.hasStrict(byName.get('nodes/status'), { namespaced: false, kind: 'Node' });
-  t.notOk(byName.has('secrets'), 'what is not served is not named');
+  t.notOk(byName.has('secrets'), 'resources that are not served are not listed');
   t.hasStrict(await json('/apis/authorization.k8s.io/v1'), {
     resources: [{ name: 'selfsubjectaccessreviews', verbs: ['create'] }],
   });
@@ -143,16 +143,16 @@ void t.test('aggregated discovery has the requested version and an ETag', async 
 });
 
 const formats: [string, string | undefined, boolean, string | undefined][] = [
-  ['nothing asked for', undefined, true, 'plain'],
+  ['no Accept header', undefined, true, 'plain'],
   ['anything', '*/*', true, 'plain'],
-  ['the first that we have', `${aggregatedBeta},${aggregated}`, true, 'v2beta1'],
+  ['the first supported type', `${aggregatedBeta},${aggregated}`, true, 'v2beta1'],
   [
     'an aggregated version that we do not know',
     'application/json;g=apidiscovery.k8s.io;v=v9;as=APIGroupDiscoveryList,application/json',
     true,
     'plain',
   ],
-  ['aggregated where there is none', `${aggregated},application/json`, false, 'plain'],
+  ['aggregated on a path that has no aggregated form', `${aggregated},application/json`, false, 'plain'],
   ['protobuf first', 'application/vnd.kubernetes.protobuf,application/json', true, 'plain'],
   ['protobuf only', 'application/vnd.kubernetes.protobuf', true, undefined],
   ['the better of two qualities', `application/json;q=0.5,${aggregated};q=0.9`, true, 'v2'],

@@ -51,7 +51,8 @@ void t.test('the API server never calls simulated pods', async (t) => {
     await mustMake(server, configurations, { metadata: { name: 'a' }, webhooks });
     const create = (): Promise<RestAnswer> =>
       admin.request('POST', `${namespace}/configmaps?dryRun=All`, { body: { metadata: { name: 'a' } } });
-    if (failurePolicy === 'Fail') await eventually('it counts', async () => (await create()).status !== 201);
+    if (failurePolicy === 'Fail')
+      await eventually('the webhook is in effect', async () => (await create()).status !== 201);
     const answer = await create();
     await admin.request('DELETE', `${configurations}/a`);
     await eventually('it is gone', async () => (await create()).status === 201);
@@ -61,7 +62,7 @@ void t.test('the API server never calls simulated pods', async (t) => {
   for (const [name, clientConfig, words] of [
     ['a Service', { service }, isSimulated],
     ['the address of the pod', { url: 'https://10.244.1.7:8443/x' }, isSimulated],
-    ['another way to write it', { url: 'https://[::ffff:10.244.1.7]:8443/x' }, isSimulated],
+    ['the same address as IPv4-mapped IPv6', { url: 'https://[::ffff:10.244.1.7]:8443/x' }, isSimulated],
     ['the address of the Service', { url: `https://${clusterIp}/x` }, isSimulated],
     ['an address that no pod has yet', { url: 'https://10.244.1.8/x' }, /of node n, whose pods are simulated/],
     ['an address that no Service has', { url: 'https://10.96.77.77/x' }, /is an address for Services, and none has it/],
@@ -70,7 +71,7 @@ void t.test('the API server never calls simulated pods', async (t) => {
     t.match(refused, { status: 500, json: { message: /^Internal error occurred: failed calling webhook / } }, name);
     t.match(refused.json['message'], words, name);
   }
-  t.equal((await tryWebhook({ service }, 'Ignore')).status, 201, 'the failure policy counts as for any that fails');
+  t.equal((await tryWebhook({ service }, 'Ignore')).status, 201, 'the failure policy applies as for any failed call');
 
   for (const path of ['pods/hook:8443', 'pods/https:hook:8443', 'services/hook:443', 'services/https:hook:443']) {
     t.match(await admin.request('GET', `${namespace}/${path}/proxy/x`), {
@@ -83,7 +84,7 @@ void t.test('the API server never calls simulated pods', async (t) => {
   const api = { group: 'x.example.com', version: 'v1', groupPriorityMinimum: 100, versionPriority: 100 };
   const spec = { ...api, service, insecureSkipTLSVerify: true };
   await mustMake(server, apiServices, { metadata: { name: 'v1.x.example.com' }, spec });
-  await eventually('its condition tells', async () =>
+  await eventually('its condition gives the reason', async () =>
     isSimulated.test(JSON.stringify((await admin.request('GET', `${apiServices}/v1.x.example.com`)).json['status'])),
   );
 

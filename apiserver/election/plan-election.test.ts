@@ -31,7 +31,7 @@ interface Case {
 }
 
 const cases: readonly Case[] = [
-  { title: 'nobody wants to lead', candidates: [] },
+  { title: 'no candidates', candidates: [] },
   {
     title: 'the first candidate leads at once',
     candidates: [candidate('a')],
@@ -80,7 +80,7 @@ const cases: readonly Case[] = [
     title: 'programs of one version want different strategies',
     candidates: [candidate('a'), candidate('b', { strategy: 'a.io/b' })],
   },
-  { title: 'candidates of long ago do not count', candidates: [candidate('a', { renewTime: ago(3600) })] },
+  { title: 'stale candidates are ignored', candidates: [candidate('a', { renewTime: ago(3600) })] },
 ];
 
 void t.test('planElection', (t) => {

@@ -75,7 +75,7 @@ void t.test('dealHand chooses different queues, and always the same ones for a f
   t.strictSame(
     dealHand('x', 2, 8).sort((a, b) => a - b),
     [0, 1],
-    'no more than there are',
+    'a hand is limited to the number of queues',
   );
   t.end();
 });
@@ -106,7 +106,7 @@ void t.test('seats are divided by shares, and borrowed by demand', (t) => {
     { nominal: 50, min: 50, max: 50, demand: 1 },
     { nominal: 50, ...wide, demand: 500 },
   ]);
-  t.strictSame([first, second], [50, 50], 'what may not be lent is not');
+  t.strictSame([first, second], [50, 50], 'seats that are not lendable are not lent');
   t.end();
 });
 
@@ -228,7 +228,7 @@ void t.test('flowStage', async (t) => {
   t.equal(
     found && controller.seatsFor(found, requestInfo({ resource: 'pods', verb: 'list' })),
     1,
-    'no more than a part of the level',
+    'one request gets only a fraction of the level’s seats',
   );
 
   const full = controllerOf(60, {
@@ -289,7 +289,7 @@ void t.test('the default configuration is restored after changes', async (t) => 
   };
   await maintainFlowConfigurationOnce(writable);
   const all = store.objects.get('flowcontrol.apiserver.k8s.io/flowschemas') ?? [];
-  t.equal(all.length, schemas.length, 'what is missing is there again');
+  t.equal(all.length, schemas.length, 'missing objects are recreated');
   t.strictSame(updated, []);
   const change = (name: string, annotation: string): void => {
     const object = all.find(({ metadata }) => metadata?.name === name);
@@ -304,7 +304,7 @@ void t.test('the default configuration is restored after changes', async (t) => 
   t.strictSame(
     updated.map(({ metadata }) => metadata?.name ?? '').sort(),
     ['catch-all', 'global-default'],
-    'but not what others have taken over',
+    'suggested objects with autoupdate-spec=false are not reset',
   );
 });
 

@@ -18,7 +18,7 @@ void t.test('the store’s check reads from a quorum again if the member has los
   await check.check();
   t.equal(reads, 1);
   await check.check();
-  t.ok(reads <= 2, 'the proof lasts for a while');
+  t.ok(reads <= 2, 'a successful check is cached for a while');
   const before = reads;
   leader = '0';
   await t.rejects(Promise.resolve(check.check()), /no leader/);

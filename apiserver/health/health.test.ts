@@ -32,7 +32,7 @@ const routesOf = (...checks: HealthCheck[]): NonResourceRoute[] =>
 
 const cases: { name: string; path: string; code: number; body: string }[] = [
   { name: 'alive', path: '/livez', code: 200, body: 'ok' },
-  { name: 'alive, in words', path: '/livez?verbose', code: 200, body: '[+]ping ok\n[+]etcd ok\nlivez check passed\n' },
+  { name: 'livez, verbose', path: '/livez?verbose', code: 200, body: '[+]ping ok\n[+]etcd ok\nlivez check passed\n' },
   {
     name: 'not ready',
     path: '/readyz',
@@ -40,13 +40,13 @@ const cases: { name: string; path: string; code: number; body: string }[] = [
     body: '[+]ping ok\n[+]etcd ok\n[-]poststarthook/rbac/bootstrap-roles failed: reason withheld\nreadyz check failed\n',
   },
   {
-    name: 'ready but for what was left out',
+    name: 'ready when the failing check is excluded',
     path: '/readyz?exclude=poststarthook/rbac/bootstrap-roles',
     code: 200,
     body: 'ok',
   },
   {
-    name: 'left out what is not there',
+    name: 'excluding an unknown check',
     path: '/livez?verbose&exclude=no',
     code: 200,
     body: '[+]ping ok\n[+]etcd ok\nwarn: some health checks cannot be excluded: no matches for "no"\nlivez check passed\n',

@@ -25,7 +25,7 @@ export const generatedName = (base: string): string =>
 
 /** The preparation steps that are already done for an object. */
 export interface Prepared {
-  /** it has the managers of its fields */
+  /** managedFields is already set */
   readonly hasManagers?: boolean;
   /** it has its defaults, and may share fields with the current version */
   readonly isComplete?: boolean;
@@ -72,8 +72,9 @@ const subresourceFields: Readonly<Record<string, string>> = {
 };
 
 /**
- * Prepares a changed object: restores the fields that the request may not change. With `subresource` '' it may change
- * all but the status, and with `status` and `finalize` one field and the metadata.
+ * Prepares a changed object: restores the fields that the request may not change. A write to the main resource may
+ * change everything except the status. A write to `status` or `finalize` may change only its own field and the
+ * metadata.
  */
 export function prepareChange(
   entry: ResourceEntry,
@@ -191,7 +192,7 @@ export function checkVersion(entry: ResourceEntry, asked: ObjectMeta | undefined
 }
 
 /**
- * Returns an object in Go's order and form, so that the stored bytes do not depend on the client. Fields that are
+ * Returns the object as Go would serialize it, so that the stored bytes do not depend on the client. Fields that are
  * shared with the `old` version already have this form.
  */
 export function normalized(entry: ResourceEntry, object: KubeObject, old?: KubeObject): KubeObject {

@@ -71,7 +71,7 @@ void t.test('schemas agree with the type table', (t) => {
     description: /^Periodic probe of container liveness\./,
     allOf: [{ $ref: '#/components/schemas/io.k8s.api.core.v1.Probe' }],
   });
-  t.notOk(probe?.default, 'what is a pointer in Go has no default');
+  t.notOk(probe?.default, 'a field that is a pointer in Go has no default');
   const volume = schemaOf(core, 'io.k8s.api.core.v1.AWSElasticBlockStoreVolumeSource');
   t.match(volume.description, /AWS\.\n\nAn AWS EBS disk/, 'lines are broken as in the sources');
   t.match(volume.properties?.['volumeID'], { default: '' });

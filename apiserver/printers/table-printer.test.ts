@@ -70,7 +70,7 @@ const podCases: Case[] = [
     cells: ['x', '2/2', 'Running', '1 (5m ago)', '2m', '10.1.2.3', 'n1', '<none>', '<none>'],
   },
   {
-    name: 'a pod nobody has scheduled',
+    name: 'an unscheduled pod',
     of: ['', 'v1', 'pods'],
     object: { metadata: meta, spec: { containers: [{ name: 'a' }] }, status: { phase: 'Pending' } },
     cells: ['x', '0/1', 'Pending', '0', '2m', '<none>', '<none>', '<none>', '<none>'],
@@ -125,7 +125,7 @@ const podCases: Case[] = [
     cells: ['x', '0/2', 'Signal:9', '0', '2m', ...podTail],
   },
   {
-    name: 'the second init container at work',
+    name: 'the second init container is running',
     of: ['', 'v1', 'pods'],
     object: pod(
       { initContainers: [{ name: 'i1' }, { name: 'i2' }] },
@@ -227,7 +227,7 @@ const otherCases: Case[] = [
     cells: ['x', 'ExternalName', '<none>', 'example.org', '<none>', '2m', '<none>'],
   },
   {
-    name: 'endpoints beyond three',
+    name: 'more than three endpoints',
     of: ['', 'v1', 'endpoints'],
     object: {
       metadata: meta,
@@ -236,7 +236,7 @@ const otherCases: Case[] = [
     cells: ['x', '1.1.1.1:80,1.1.1.2:80,1.1.1.1:81 + 1 more...', '2m'],
   },
   {
-    name: 'endpoints of nothing',
+    name: 'endpoints without addresses',
     of: ['', 'v1', 'endpoints'],
     object: { metadata: meta },
     cells: ['x', '<none>', '2m'],

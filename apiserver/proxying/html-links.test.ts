@@ -35,7 +35,7 @@ void t.test('rewritePage keeps the compression, and does not change pages that a
   const page = Buffer.from('<a href="/ü">ü</a>');
   t.equal((await through(page, false)).toString(), '<a href="/proxy/ü">ü</a>');
   t.equal(gunzipSync(await through(gzipSync(page), true)).toString(), '<a href="/proxy/ü">ü</a>');
-  t.strictSame(await through(page, true), page, 'it only says that it is packed');
+  t.strictSame(await through(page, true), page, 'a body wrongly marked as gzip passes unchanged');
   const large = Buffer.alloc(pageBytesMax + 100_000, '<a href="/x">');
   t.ok((await through(large, false)).equals(large));
 });

@@ -21,7 +21,7 @@ const shown = (object: KubeObject): KubeObject => ({
 void t.test('a stored object is shown with its revision, however it was stored', (t) => {
   const objects: Record<string, KubeObject> = {
     small: pod(),
-    'with text of several bytes a character': pod({ spec: { text: 'é€😀\u2028\\"' } }),
+    'with multi-byte characters': pod({ spec: { text: 'é€😀\u2028\\"' } }),
     long: pod({ spec: { text: 'é'.repeat(20_000) } }),
     'with an empty metadata': pod({ metadata: {} }),
     'without metadata': { apiVersion: 'v1', kind: 'Pod' },
@@ -33,7 +33,7 @@ void t.test('a stored object is shown with its revision, however it was stored',
     const forms = {
       'in our form': encodeForStore(object),
       'in another order': encoder.encode(JSON.stringify({ ...object, metadata })),
-      'with a line end': encoder.encode(`${JSON.stringify({ ...object, metadata }, undefined, 1)}\n`),
+      'with a trailing newline': encoder.encode(`${JSON.stringify({ ...object, metadata }, undefined, 1)}\n`),
     };
     for (const [form, value] of Object.entries(forms)) {
       const what = `${name}, ${form}`;
@@ -75,6 +75,6 @@ void t.test('managedFields are left out, whatever strings they contain', (t) => 
       t.strictSame(JSON.parse(one.slim.json), shown(pod({ metadata: slim })), `${manager}: left out`);
     }
   }
-  t.strictSame(JSON.parse(stored(encodeForStore(pod())).slim.json), shown(pod()), 'there are none');
+  t.strictSame(JSON.parse(stored(encodeForStore(pod())).slim.json), shown(pod()), 'an object without managedFields');
   t.end();
 });

@@ -48,6 +48,6 @@ void t.test('EtcdEndpoints returns to its own member some time after that works 
   await other.ping();
   await eventually('it is in use again', () => endpoints.pick().url === 'http://own');
   t.strictSame([...open].sort(), ['http://other', 'http://own'], 'watches may still be there');
-  await eventually('the other one is left', () => !open.has('http://other'));
+  await eventually('the other connection is closed', () => !open.has('http://other'));
   t.ok(open.has('http://own'));
 });

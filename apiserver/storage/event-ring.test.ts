@@ -32,7 +32,7 @@ void t.test('EventRing respects its byte limit', async (t) => {
   t.equal(revisions(ring, 6), undefined);
   ring.push(event(11, 5_000));
   t.strictSame(revisions(ring, 11), []);
-  t.equal(revisions(ring, 10), undefined, 'one that is larger than all of it is not kept either');
+  t.equal(revisions(ring, 10), undefined, 'an event larger than the whole ring is not kept either');
   ring.push(event(12, 10));
   t.strictSame(revisions(ring, 11), [12]);
 });

@@ -47,7 +47,7 @@ void t.test('LatestVersions', async (t) => {
     t.equal('cached' in a && a.cached, cache.get(`${prefix}a`));
     t.equal(again, a);
     t.equal('cached' in b && b.cached, cache.get(`${prefix}b`));
-    t.strictSame(none, { cached: undefined }, 'it is proven, too, that there is no such object');
+    t.strictSame(none, { cached: undefined }, 'the absence of an object is confirmed too');
     t.equal(asked.length, 1);
     t.equal(asked[0]?.guards.length, 3);
     t.strictSame(reads, []);
@@ -90,6 +90,6 @@ void t.test('LatestVersions', async (t) => {
     t.strictSame(reads, [`${prefix}a`]);
     fail(new EtcdError('unavailable', 'no leader'));
     await t.rejects(of('a'), { message: 'no leader' });
-    await t.rejects(of('b'), { message: 'no leader' }, 'and the next is asked for anew');
+    await t.rejects(of('b'), { message: 'no leader' }, 'the next call queries the store again');
   });
 });

@@ -39,7 +39,7 @@ void t.test('SharedLeases', async (t) => {
     t.equal(await shared.write(3600, same), '1');
     pass(1);
     t.equal(await shared.write(3600, same), '2');
-    t.equal(await shared.write(60, same), '3', 'another time to live is another lease');
+    t.equal(await shared.write(60, same), '3', 'a different TTL gets a different lease');
     t.strictSame(granted, [3600 + leaseReuseSeconds, 3600 + leaseReuseSeconds, 60 + leaseReuseSeconds]);
   });
 

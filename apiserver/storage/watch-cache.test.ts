@@ -91,7 +91,7 @@ void t.test('a long batch of events is applied whole, before later ones', async 
   t.strictSame(
     heard,
     [`${first} ADDED a`, `${first} ADDED c`, `${second} MODIFIED a`],
-    'what is not readable is left out',
+    'unreadable objects are skipped',
   );
 });
 

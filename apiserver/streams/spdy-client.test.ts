@@ -41,7 +41,7 @@ void t.test('SpdyClient opens streams, and delivers the data of each', async (t)
   t.strictSame(heard, ['stdout bin', 'stdout ends', 'stdin ends']);
   const all = Buffer.concat(sent);
   t.equal(all.subarray(0, 4).toString('hex'), '80030001', 'SYN_STREAM of SPDY 3');
-  t.equal(all.readUInt32BE(8), 1, 'a client counts in odd numbers');
+  t.equal(all.readUInt32BE(8), 1, 'client stream IDs are odd');
   t.equal(firstHeaders(all), '\0\0\0\x01\0\0\0\x0astreamtype\0\0\0\x05stdin');
   t.ok(all.includes(data(1, 0, 'ls')));
   t.ok(all.includes(data(1, 1, '')));

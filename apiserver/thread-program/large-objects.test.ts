@@ -32,7 +32,7 @@ const merge = 'application/merge-patch+json';
 const apply = 'application/apply-patch+yaml';
 const rows: readonly Row[] = [
   ['create', 'POST', deployments, deployment()],
-  ['an unknown field is told', 'POST', deployments, deployment({ replicaz: 1 })],
+  ['an unknown field gets a warning', 'POST', deployments, deployment({ replicaz: 1 })],
   ['an unknown field is refused', 'POST', `${deployments}?fieldValidation=Strict`, deployment({ replicaz: 1 })],
   ['a wrong type', 'POST', deployments, deployment({ replicas: 'many' })],
   ['an invalid object', 'POST', deployments, deployment({ replicas: -1 })],
@@ -46,11 +46,11 @@ const rows: readonly Row[] = [
   ['replace an old version', 'PUT', `${configMaps}/known`, { metadata: { name: 'known', resourceVersion: '1' } }],
   ['patch', 'PATCH', `${configMaps}/known`, { data: { a: null, b: '2' } }, merge],
   ['patch the name', 'PATCH', `${configMaps}/known`, { metadata: { name: 'other' } }, merge],
-  ['patch what is not there', 'PATCH', `${configMaps}/unknown`, { data: {} }, merge],
+  ['patch a missing object', 'PATCH', `${configMaps}/unknown`, { data: {} }, merge],
   ['a patch of no known type', 'PATCH', `${configMaps}/unknown`, {}, 'application/patch'],
   ['apply', 'PATCH', `${configMaps}/known?fieldManager=me`, configMap('known', { b: '2' }), apply],
   ['apply a conflict', 'PATCH', `${configMaps}/known?fieldManager=me`, configMap('known', { a: '2' }), apply],
-  ['apply what is new', 'PATCH', `${configMaps}/new?fieldManager=me`, configMap('new', { a: '2' }), apply],
+  ['apply a new object', 'PATCH', `${configMaps}/new?fieldManager=me`, configMap('new', { a: '2' }), apply],
 ];
 
 const tabs = '/apis/stable.example.com/v1/namespaces/default/crontabs';
@@ -69,7 +69,13 @@ const customRows: readonly Row[] = [
   ['another kind', 'POST', tabs, tab({ image: 'a' }, { kind: 'Other' })],
   ['replace', 'PUT', `${tabs}/known`, tab({ image: 'b' })],
   ['patch', 'PATCH', `${tabs}/known`, { spec: { image: 'latest' } }, merge],
-  ['patch as only built-in kinds are', 'PATCH', `${tabs}/known`, {}, 'application/strategic-merge-patch+json'],
+  [
+    'strategic merge patch, which only built-in kinds support',
+    'PATCH',
+    `${tabs}/known`,
+    {},
+    'application/strategic-merge-patch+json',
+  ],
   ['apply', 'PATCH', `${tabs}/known?fieldManager=me`, tab({ image: 'c' }), apply],
   ['apply by force', 'PATCH', `${tabs}/known?fieldManager=me&force=true`, tab({ image: 'c' }), apply],
 ];

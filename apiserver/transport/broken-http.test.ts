@@ -46,11 +46,11 @@ const head = 'GET /readyz HTTP/1.1\r\nHost: x\r\n';
 const post = 'POST /api/v1/namespaces HTTP/1.1\r\nHost: x\r\n';
 const http1: Readonly<Record<string, readonly [text: string, outcome: RegExp]>> = {
   'no HTTP at all': ['\x00\x01\x02\x03\r\n\r\n', /^HTTP\/1\.1 400 /],
-  'a method of no kind': ['G@T / HTTP/1.1\r\nHost: x\r\n\r\n', /^HTTP\/1\.1 400 /],
-  'a version of no kind': ['GET / HTTP/9.9\r\nHost: x\r\n\r\n', /^HTTP\/1\.1 400 /],
+  'an invalid method': ['G@T / HTTP/1.1\r\nHost: x\r\n\r\n', /^HTTP\/1\.1 400 /],
+  'an invalid version': ['GET / HTTP/9.9\r\nHost: x\r\n\r\n', /^HTTP\/1\.1 400 /],
   'a header without a name': [`${head}: x\r\n\r\n`, /^HTTP\/1\.1 400 /],
   'a header with a NUL': [`${head}a: \0\r\n\r\n`, /^HTTP\/1\.1 400 /],
-  'a body by length and by chunks': [
+  'both Content-Length and chunked encoding': [
     `${post}Content-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\nGET /readyz HTTP/1.1\r\n\r\n`,
     /^HTTP\/1\.1 400 /,
   ],
@@ -85,8 +85,8 @@ const request = Buffer.from([0x82, 0x87, 0x84]);
 const http2: Readonly<Record<string, readonly Buffer[]>> = {
   'no preface': [Buffer.from('x'.repeat(100))],
   'a frame that is too large': [preface, settings, Buffer.from([0xff, 0xff, 0xff, 0, 0, 0, 0, 0, 1])],
-  'data of no stream': [preface, settings, frame(0, 0, 0, Buffer.from('x'))],
-  'headers that cannot be unpacked': [preface, settings, frame(1, 4, 1, Buffer.from([0xff, 0xff, 0xff, 0xff, 0xff]))],
+  'a DATA frame on stream 0': [preface, settings, frame(0, 0, 0, Buffer.from('x'))],
+  'headers with invalid HPACK': [preface, settings, frame(1, 4, 1, Buffer.from([0xff, 0xff, 0xff, 0xff, 0xff]))],
   'a window that overflows': [preface, settings, repeated(frame(8, 0, 0, Buffer.from([0x7f, 0xff, 0xff, 0xff])), 3)],
   'headers that continue for ever': [
     preface,
@@ -94,7 +94,7 @@ const http2: Readonly<Record<string, readonly Buffer[]>> = {
     frame(1, 0, 1, request),
     repeated(frame(9, 0, 1, Buffer.from(`\0\x01a\x7f\x81\x1f${'x'.repeat(286)}`, 'latin1')), 8_000),
   ],
-  'a stream of an even number': [preface, settings, frame(1, 5, 2, request)],
+  'an even stream ID': [preface, settings, frame(1, 5, 2, request)],
 };
 
 void t.test('broken HTTP', async (t) => {

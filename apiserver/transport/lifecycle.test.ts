@@ -21,8 +21,12 @@ void t.test('requestDeadline', async (t) => {
     message: 'Timeout: request did not complete within the allotted timeout',
   };
   await t.rejects(stage(fakeContext({ info: { resource: 'pods' } }), slow), late);
-  await t.rejects(stage(fakeContext({ path: '/x?timeout=5ms' }), slow), late, 'what is asked for counts, too');
-  await t.rejects(stage(fakeContext({ path: '/x?timeout=1h' }), slow), late, 'but is no longer than the limit');
+  await t.rejects(stage(fakeContext({ path: '/x?timeout=5ms' }), slow), late, 'the timeout parameter applies too');
+  await t.rejects(
+    stage(fakeContext({ path: '/x?timeout=1h' }), slow),
+    late,
+    'the timeout parameter is capped at the limit',
+  );
   await t.rejects(stage(fakeContext({ path: '/x?timeout=soon' }), slow), {
     code: 400,
     message: /^invalid timeout specified in the request URL/,

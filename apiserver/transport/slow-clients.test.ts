@@ -92,11 +92,11 @@ void t.test('slow clients', async (t) => {
       t.match(
         await received(tls('http/1.1', patient), post('made-up', length), ''),
         /^HTTP\/1.1 401 /,
-        'before it has come',
+        'rejected before the body arrives',
       );
       t.match(await received(tls('http/1.1', patient), post('good', length) + sent, ''), /^HTTP\/1.1 200 /);
       t.strictSame(bodies, [0, size]);
-      t.strictSame(names, ['jane', 'jane'], 'who it is was asked once');
+      t.strictSame(names, ['jane', 'jane'], 'the client is authenticated only once');
     });
   }
 });

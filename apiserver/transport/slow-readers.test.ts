@@ -98,8 +98,8 @@ void t.test('clients that read nothing', async (t) => {
       await t.test(`${way}, ${path}: cut`, async () => {
         asked.clear();
         const socket = ask(path);
-        await eventually('it is asked', async () => asked.has(path));
-        await eventually('it is over', async () => !open.has(path));
+        await eventually('the request arrives', async () => asked.has(path));
+        await eventually('the response is closed', async () => !open.has(path));
         socket.destroy();
       });
     }
@@ -145,15 +145,15 @@ void t.test('an unread list counts as a request in flight until its time limit',
   await admin.request('POST', `${rbac}/clusterrolebindings`, { body: { metadata: { name: 'x' }, subjects, roleRef } });
   const jane = await server.clientFor('CN=jane');
   const get = async (): Promise<number> => (await jane.request('GET', `${maps}/large-1`)).status;
-  await eventually('she may', async () => (await get()) === 200);
+  await eventually('jane is authorized', async () => (await get()) === 200);
 
   const options = { port: server.server.port, host: '127.0.0.1', ca: ca.cert, ...identity };
   const silent = connectTls(options, () => silent.write(`GET ${maps} HTTP/1.1\r\nhost: x\r\n\r\n`));
   silent.on('error', () => {});
   // send no other request until this one is in flight
   await once(silent, 'readable');
-  t.match(String(silent.read(12)), 'HTTP/1.1 200', 'it takes the beginning, and no more');
-  t.equal(await get(), 429, 'the only place is taken');
+  t.match(String(silent.read(12)), 'HTTP/1.1 200', 'the client reads only the start of the response');
+  t.equal(await get(), 429, 'the only slot is taken');
   await eventually('it is free again', async () => (await get()) === 200);
   silent.destroy();
 });

@@ -46,7 +46,7 @@ void t.test('usageBetween averages the CPU usage between two readings', (t) => {
     ['a container that has just started', none, reading(115, 1, 110), [200, 5]],
     ['a container that has restarted since', reading(100, 50), reading(115, 1, 105), [100, 10]],
     ['the same reading again', reading(100, 3), reading(100, 3), undefined],
-    ['a counter that went back without a start', reading(100, 3, 90), reading(115, 2, 90), [80, 25]],
+    ['a counter that decreased without a restart', reading(100, 3, 90), reading(115, 2, 90), [80, 25]],
   ];
   for (const [title, before, now, expected] of cases) t.strictSame(milliCoresOf(before, now), expected, title);
   t.strictSame(usageBetween(reading(100, 3), reading(115, 3)).node, {

@@ -24,7 +24,7 @@ void t.test('tasks with different periods share the process’ wake-ups', async 
     t.ok(together.includes('c'), together.join());
   }
   await sleep(250);
-  t.equal(runs.length, count, 'what has ended runs no more');
+  t.equal(runs.length, count, 'stopped tasks no longer run');
 });
 
 void t.test('tasks with longer periods run at the same instants, regardless of their start', (t) => {

@@ -4,7 +4,7 @@ import type { Clock } from '../clock.ts';
 import { DeadlineTimer } from './deadline-timer.ts';
 
 /** A manual clock, whose timers fire only when the test advances it. */
-function stillClock(): Clock & { ms: number; timers: { atMs: number; action: () => void }[]; pass(ms: number): void } {
+function manualClock(): Clock & { ms: number; timers: { atMs: number; action: () => void }[]; pass(ms: number): void } {
   return {
     ...systemClock,
     ms: 0,
@@ -27,7 +27,7 @@ function stillClock(): Clock & { ms: number; timers: { atMs: number; action: () 
 }
 
 void t.test('DeadlineTimer wakes at the next deadline, and never without one', (t) => {
-  const clock = stillClock();
+  const clock = manualClock();
   const deadlines = new Set<number>();
   const looks: number[] = [];
   const timer = new DeadlineTimer(clock, (nowMs) => {
@@ -49,7 +49,7 @@ void t.test('DeadlineTimer wakes at the next deadline, and never without one', (
   t.equal(clock.timers.length, 0);
   for (let i = 1; i <= 50; i++) add(clock.ms + i);
   for (let i = 0; i < 50; i++) clock.pass(10);
-  t.ok(looks.length <= 5, 'close deadlines share a look');
+  t.ok(looks.length <= 5, 'nearby deadlines share one wake-up');
   t.equal(deadlines.size, 0);
   add(clock.ms + 1);
   timer.stop();

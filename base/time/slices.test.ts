@@ -53,5 +53,5 @@ void t.test('SharedTurns begins as many tasks in a turn as fit, in order', async
   await all;
   await new Promise((resolve) => setImmediate(resolve));
   while (soon.length > 0) soon.shift()?.();
-  t.equal(turns.begin(), undefined, 'nothing waits at rest');
+  t.equal(turns.begin(), undefined, 'no wait when idle');
 });

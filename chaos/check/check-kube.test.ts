@@ -104,7 +104,7 @@ const seeded: Readonly<Record<string, [change: Partial<KubeHistory>, told: RegEx
   ],
   'a lost increment': [{ counters: { c: 1 } }, /c is 1, but 2 increments were acknowledged and 1 are unknown/],
   'an increment done twice': [{ counters: { c: 4 } }, /c is 4, but 2 increments/],
-  'two clients told of the same increment': [
+  'the same increment acknowledged to two clients': [
     { increments: [...good.increments, { counter: 'c', to: 3, outcome: 'ok' }] },
     /two clients were told that they made it 3/,
   ],
@@ -112,7 +112,7 @@ const seeded: Readonly<Record<string, [change: Partial<KubeHistory>, told: RegEx
     watched(events.filter(({ number, type }) => number !== 2 || type === 'DELETED')),
     /never told of write 2 of a, version 110/,
   ],
-  'a watch that told something twice': [
+  'a watch that delivered an event twice': [
     watched([...events, event('MODIFIED', 5, 141)]),
     /told 2 times of write 5 of a/,
   ],
@@ -124,7 +124,7 @@ const seeded: Readonly<Record<string, [change: Partial<KubeHistory>, told: RegEx
     watched(events.filter(({ type }) => type !== 'DELETED')),
     /told 0 times that write 3 deleted a/,
   ],
-  'a watch that told of a refused write': [
+  'a watch that delivered a refused write': [
     watched([...events, event('MODIFIED', 6, 145)]),
     /told of write 6 of a, which was never done/,
   ],

@@ -23,7 +23,7 @@ function clusterOf(hits: number, ends: boolean) {
 }
 
 const cases: Readonly<Record<string, [hits: number, ends: boolean, problem: RegExp | undefined, done: string[]]>> = {
-  'ends with its reason': [1, true, undefined, ['started']],
+  'exits and gives the reason': [1, true, undefined, ['started']],
   'wrote nothing meanwhile': [0, false, undefined, ['forgiven']],
   'keeps running after the error': [2, false, /replica-1 went on after ENOSPC at /, ['killed', 'started']],
 };

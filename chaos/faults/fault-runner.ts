@@ -31,13 +31,13 @@ export class FaultRunner {
   readonly #records: FaultRecord[] = [];
   readonly #run: Run;
   readonly #options: FaultRunnerOptions;
-  readonly #lasting = new Set<{
+  readonly #activeFaults = new Set<{
     planned: PlannedFault;
     victims: readonly string[];
     begun: Omit<FaultRecord, 'toMs'>;
   }>();
   readonly #inFlight = new Set<Promise<void>>();
-  readonly #returns: Promise<void>[] = [];
+  readonly #recoveries: Promise<void>[] = [];
 
   constructor(run: Run, options: FaultRunnerOptions) {
     this.#run = run;
@@ -46,16 +46,19 @@ export class FaultRunner {
 
   /** All faults so far, sorted by their start. Active faults are reported as ending now. */
   get records(): FaultRecord[] {
-    const lasting = [...this.#lasting].map(({ begun }) => ({ ...begun, toMs: this.#run.nowMs() }));
+    const lasting = [...this.#activeFaults].map(({ begun }) => ({ ...begun, toMs: this.#run.nowMs() }));
     return [...this.#records, ...lasting].sort((a, b) => a.fromMs - b.fromMs);
   }
 
   /** The targets of the active faults. */
   get struck(): string[] {
-    return [...this.#lasting].flatMap(({ victims }) => victims);
+    return [...this.#activeFaults].flatMap(({ victims }) => victims);
   }
 
-  /** The first fault waits `warmUpMs`, unless it has a time. No fault begins whose duration would pass `untilMs`. */
+  /**
+   * The first fault waits `warmUpMs`, unless it has a fixed start time.
+   * A fault that would end after `untilMs` does not start.
+   */
   async run(plan: Iterable<PlannedFault>, warmUpMs: number, untilMs: number): Promise<void> {
     const { signal } = this.#options;
     for (const planned of plan) {
@@ -79,7 +82,7 @@ export class FaultRunner {
       if (alone) await strike;
     }
     await Promise.all(this.#inFlight);
-    await Promise.all(this.#returns);
+    await Promise.all(this.#recoveries);
   }
 
   /** Returns the targets, or why there are none. A fault whose time or target the user has chosen waits for them. */
@@ -92,11 +95,11 @@ export class FaultRunner {
     let victims: readonly string[] | string = 'the API does not list pods';
     const choose = async (): Promise<boolean> => {
       const running = await this.#candidates(planned);
-      const facts = { replicas: cluster.names, leader: sampler.leader, running, lasting: [...this.#lasting] };
+      const facts = { replicas: cluster.names, leader: sampler.leader, running, lasting: [...this.#activeFaults] };
       victims = chooseVictims(planned, facts);
       return typeof victims !== 'string';
     };
-    if (!scenario.isRandom) await until(async () => this.#lasting.size === 0 || choose(), Infinity, signal);
+    if (!scenario.isRandom) await until(async () => this.#activeFaults.size === 0 || choose(), Infinity, signal);
     await until(choose, scenario.isRandom && planned.entry.target === undefined ? 0 : recoveryMs, signal);
     return victims;
   }
@@ -138,7 +141,7 @@ export class FaultRunner {
     const { leader } = sampler;
     const begun = { number, fault, victims, leaderHit: victims.includes(leader ?? ''), detail: '', fromMs: nowMs() };
     const lasting = { planned, victims, begun };
-    this.#lasting.add(lasting);
+    this.#activeFaults.add(lasting);
     tell('fault', `${verb} ${victims.map((name) => (name === leader ? `${name} (leader)` : name)).join(', ')}`);
     let record: FaultRecord;
     try {
@@ -155,11 +158,11 @@ export class FaultRunner {
       if (error instanceof NotNowError) return this.#skip(planned, error.message);
       record = { ...begun, toMs: nowMs(), problem: `the fault could not be carried out: ${messageOf(error)}` };
     } finally {
-      this.#lasting.delete(lasting);
+      this.#activeFaults.delete(lasting);
     }
     this.#records.push(record);
     const returned = this.#reportEnd(record);
-    this.#returns.push(returned);
+    this.#recoveries.push(returned);
     if (afterFault) await returned.then(() => afterFault(record));
   }
 

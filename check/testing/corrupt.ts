@@ -8,7 +8,7 @@ const altered = (kv: Kv): Kv => ({ ...kv, value: `${kv.value}!` });
 
 /** Changes that always make an answer wrong, because values are unique and counts are exact. */
 export const wrongAnswers: Readonly<Record<string, Change>> = {
-  'a revision that never was': ({ response }) =>
+  'a revision that never existed': ({ response }) =>
     response.kind === 'lease-keep-alive' ? undefined : answered({ ...response, revision: response.revision + 1000 }),
   'a value nobody wrote': ({ response }) =>
     response.kind === 'range' && response.kvs.length > 0
@@ -35,7 +35,7 @@ export const wrongAnswers: Readonly<Record<string, Change>> = {
       : undefined,
   'the other branch': ({ response }) =>
     response.kind === 'txn' ? answered({ ...response, succeeded: !response.succeeded }) : undefined,
-  'a write said to have failed': ({ response }) => (response.kind === 'put' ? { status: 'failed' } : undefined),
+  'a write reported as failed': ({ response }) => (response.kind === 'put' ? { status: 'failed' } : undefined),
 };
 
 /** Changes that may or may not make a history wrong. */

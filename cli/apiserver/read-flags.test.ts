@@ -25,13 +25,13 @@ void t.test('flags are parsed as pflag parses them', (t) => {
     '-v2',
   ]);
   t.equal(asks, 'run');
-  t.strictSame(values.list('etcd-servers'), ['http://a:1', 'http://b:2', 'http://c:3'], 'lists grow');
+  t.strictSame(values.list('etcd-servers'), ['http://a:1', 'http://b:2', 'http://c:3'], 'repeated list flags append');
   t.equal(values.boolean('anonymous-auth'), false);
   t.equal(values.text('service-cluster-ip-range'), '10.0.0.0/24');
   t.strictSame(values.list('service-account-issuer'), ['https://a', 'https://b,c'], 'issuers may hold commas');
-  t.equal(values.number('secure-port'), 2, 'the last one counts');
+  t.equal(values.number('secure-port'), 2, 'the last one wins');
   t.equal(values.number('v'), 2);
-  t.equal(values.text('etcd-prefix'), '/registry', 'what is not given has its default');
+  t.equal(values.text('etcd-prefix'), '/registry', 'an omitted flag has its default');
   t.ok(given.has('anonymous-auth'));
   t.notOk(given.has('etcd-prefix'));
   t.end();
@@ -50,22 +50,22 @@ void t.test('flags select and configure admission plugins', (t) => {
 
 const refusals: readonly [string, readonly string[], RegExp][] = [
   ['an unknown flag', [store, '--nmae=x'], /^unknown flag: --nmae$/],
-  ['a slip in a flag', [store, '--secure-prot=1'], /^unknown flag: --secure-prot \(did you mean --secure-port\?\)$/],
-  ['an unknown letter', [store, '-x'], /^unknown shorthand flag: 'x' in -x$/],
-  ['a word that is not a flag', [store, 'now'], /does not take any arguments, got "now"/],
+  ['a typo in a flag', [store, '--secure-prot=1'], /^unknown flag: --secure-prot \(did you mean --secure-port\?\)$/],
+  ['an unknown shorthand flag', [store, '-x'], /^unknown shorthand flag: 'x' in -x$/],
+  ['a positional argument', [store, 'now'], /does not take any arguments, got "now"/],
   ['no value', ['--etcd-servers'], /^flag needs an argument: --etcd-servers$/],
   ['no store', [], /^required flag --etcd-servers is not set$/],
-  ['a number that is none', [store, '--secure-port=https'], /invalid argument "https" for "--secure-port"/],
-  ['a boolean that is none', [store, '--anonymous-auth=maybe'], /invalid argument "maybe" for "--anonymous-auth"/],
+  ['an invalid number', [store, '--secure-port=https'], /invalid argument "https" for "--secure-port"/],
+  ['an invalid boolean', [store, '--anonymous-auth=maybe'], /invalid argument "maybe" for "--anonymous-auth"/],
   [
     'an old TLS',
     [store, '--tls-min-version=VersionTLS10'],
     /--tls-min-version must be one of VersionTLS12, VersionTLS13/,
   ],
-  ['a feature gate that there is not', [store, '--feature-gates=Nope=true'], /unrecognized feature gate: Nope/],
+  ['an unknown feature gate', [store, '--feature-gates=Nope=true'], /unrecognized feature gate: Nope/],
   ['a feature gate without a value', [store, '--feature-gates=Nope'], /missing bool value for Nope/],
   [
-    'a feature gate that is decided',
+    'a locked feature gate',
     [store, '--feature-gates=ServiceAccountTokenJTI=false'],
     /cannot set feature gate ServiceAccountTokenJTI to false, feature is locked to true/,
   ],
@@ -83,21 +83,17 @@ const refusals: readonly [string, readonly string[], RegExp][] = [
   ['an unknown mode', [store, '--authorization-mode=Magic'], /authorization-mode "Magic" is not a valid mode/],
   ['a mode twice', [store, '--authorization-mode=RBAC,RBAC'], /has mode specified more than once/],
   ['an issuer twice', [store, '--service-account-issuer=a', '--service-account-issuer=a'], /is already specified/],
-  ['a port range that is none', [store, '--service-node-port-range=5-1'], /for "--service-node-port-range" flag/],
+  ['an invalid port range', [store, '--service-node-port-range=5-1'], /for "--service-node-port-range" flag/],
   [
-    'a directive that is none',
+    'an invalid directive',
     [store, '--strict-transport-security-directives=forever'],
     /allowed values: max-age=expireTime/,
   ],
-  ['an address that is none', [store, '--advertise-address=here'], /failed to parse IP: "here"/],
-  [
-    'a group that there is not',
-    [store, '--runtime-config=nope.example.com/v1=true'],
-    /unknown api groups nope.example.com/,
-  ],
+  ['an invalid address', [store, '--advertise-address=here'], /failed to parse IP: "here"/],
+  ['an unknown group', [store, '--runtime-config=nope.example.com/v1=true'], /unknown api groups nope.example.com/],
   ['a version that the server does not know', [store, '--emulated-version=1.20'], /the server knows 1\.36 and 1\.37/],
   [
-    'a plugin that there is not',
+    'an unknown plugin',
     [store, '--enable-admission-plugins=Nonsense'],
     /^enable-admission-plugins plugin "Nonsense" is unknown$/,
   ],
@@ -124,7 +120,7 @@ void t.test('flags without effect are accepted, and the log says why', (t) => {
   t.strictSame(
     readApiserverFlags([store, '--tracing-config-file=']).notices,
     [],
-    'said to be off, nothing is to be told',
+    'no notice if the flag turns the feature off',
   );
   t.end();
 });

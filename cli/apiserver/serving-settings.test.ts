@@ -17,7 +17,7 @@ void t.test('--cert-dir contains the served certificate', async (t) => {
 
   const made = await served('new');
   const file = join(folder, 'new', 'apiserver.crt');
-  t.equal(readFileSync(file, 'utf8'), made, 'one of its own making is kept as apiserver.crt');
+  t.equal(readFileSync(file, 'utf8'), made, 'a generated certificate is saved as apiserver.crt');
   t.match(new X509Certificate(made).subjectAltName, /DNS:kubernetes\.default\.svc/);
   t.equal(await served('new'), made, 'and served again');
 

@@ -109,7 +109,7 @@ void t.test('without a leader, saving a snapshot works but backUp fails', async 
   t.teardown(() => cluster.stop());
   await cluster.stopMember(1);
   await cluster.stopMember(2);
-  await eventually('the last one knows no leader', () => cluster.running[0]!.status().leader === '', timeoutMs);
+  await eventually('the remaining member has no leader', () => cluster.running[0]!.status().leader === '', timeoutMs);
   const address = addressOf(cluster.clientUrl(0));
   await t.rejects(backUp({ address, directory, keep: 2, signal: never }), /etcdserver: no leader/);
   const file = join(directory, 'last.db');

@@ -47,7 +47,7 @@ void t.test(
     const { restoring } = await withClusterLock(dataDir, async () => {
       const restoring = restoreCluster(backup, { file, bumpRevision: 1000 });
       await sleep(300);
-      t.notOk(existsSync(join(dataDir, 'cluster.json')), 'it waits until no other command is at work');
+      t.notOk(existsSync(join(dataDir, 'cluster.json')), 'it waits until no other command is running');
       return { restoring };
     });
     await restoring;
@@ -69,7 +69,11 @@ void t.test(
 
     await restoreCluster(backup, { dataDir, file, bumpRevision: 0 });
     const second = await Promise.all(replicas.map(storeOf));
-    t.not(second[0]!.identity.clusterId, first[0]!.identity.clusterId, 'what was moved aside can not join');
+    t.not(
+      second[0]!.identity.clusterId,
+      first[0]!.identity.clusterId,
+      'a new cluster ID keeps the old data from joining',
+    );
     t.match(second[0]!.meta, { revision: 10 });
     const aside = readdirSync(dataDir).filter((name) => name.includes('.before-restore-'));
     t.equal(aside.length, 3);

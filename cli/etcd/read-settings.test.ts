@@ -27,33 +27,33 @@ void t.test('flags are parsed as Go parses them', (t) => {
   t.equal(values.boolean('client-cert-auth'), true);
   t.equal(values.boolean('strict-reconfig-check'), false);
   t.equal(values.optional('initial-cluster'), undefined);
-  t.equal(values.number('max-txn-ops'), 128, 'what is not given has its default');
+  t.equal(values.number('max-txn-ops'), 128, 'an omitted flag has its default');
   t.strictSame([...given].sort(), ['client-cert-auth', 'data-dir', 'initial-cluster', 'name', 'strict-reconfig-check']);
-  t.equal(readSettings(['--name', 'a', '--name', 'b'], {}).values.text('name'), 'b', 'the last one counts');
+  t.equal(readSettings(['--name', 'a', '--name', 'b'], {}).values.text('name'), 'b', 'the last one wins');
   t.end();
 });
 
 const refusals: readonly [string, readonly string[], RegExp][] = [
   ['an unknown flag', ['--nmae', 'x'], /unknown option '--nmae' \(did you mean --name\?\)/],
-  ['a word that is not a flag', ['--pre-vote', 'true'], /'true' is not a valid flag/],
-  ['another program of etcd', ['grpc-proxy', 'start'], /etcd grpc-proxy is not supported by Kuorum/],
+  ['a positional argument', ['--pre-vote', 'true'], /'true' is not a valid flag/],
+  ['an etcd subcommand', ['grpc-proxy', 'start'], /etcd grpc-proxy is not supported by Kuorum/],
   ['no value', ['--name'], /flag needs an argument: --name/],
-  ['a number that is none', ['--max-txn-ops=many'], /invalid argument "many" for "--max-txn-ops"/],
+  ['an invalid number', ['--max-txn-ops=many'], /invalid argument "many" for "--max-txn-ops"/],
   ['a negative number', ['--max-txn-ops=-1'], /--max-txn-ops must be at least 0, not -1/],
   ['a duration without unit', ['--corrupt-check-time=5'], /invalid argument "5" for "--corrupt-check-time"/],
-  ['a boolean that is none', ['--client-cert-auth=maybe'], /true or false/],
-  ['a word that is not offered', ['--initial-cluster-state=old'], /must be one of new, existing, not "old"/],
+  ['an invalid boolean', ['--client-cert-auth=maybe'], /true or false/],
+  ['a value that is not among the choices', ['--initial-cluster-state=old'], /must be one of new, existing, not "old"/],
   ['discovery', ['--discovery=https://d'], /--discovery=https:\/\/d is not supported by Kuorum: .*--initial-cluster/],
   ['no pre-vote', ['--pre-vote=false'], /--pre-vote=false is not supported/],
   ['the v2 API', ['--enable-v2'], /--enable-v2=true is not supported/],
-  ['a feature gate that cannot be', ['--feature-gates=LeaseCheckpoint=true'], /LeaseCheckpoint=true is not supported/],
+  ['an unsupported feature gate', ['--feature-gates=LeaseCheckpoint=true'], /LeaseCheckpoint=true is not supported/],
   ['an unknown feature gate', ['--feature-gates=Foo=true'], /unrecognized feature gate: Foo/],
   ['both names of a flag', ['--corrupt-check-time=5m', '--experimental-corrupt-check-time=5m'], /Use only --corrupt-/],
   ['a slow heartbeat', ['--heartbeat-interval=300'], /--election-timeout\[1000ms\] should be at least as 5 times/],
   ['a long election', ['--election-timeout=60000'], /is too long, and should be set less than 50000ms/],
-  ['a name to listen on', ['--listen-peer-urls=http://example.com:1'], /expected IP in URL for binding/],
+  ['a host name in a listen URL', ['--listen-peer-urls=http://example.com:1'], /expected IP in URL for binding/],
   [
-    'a place to listen on alone',
+    'a listen URL without an advertise URL',
     ['--listen-client-urls=http://127.0.0.1:1'],
     /--advertise-client-urls is required when/,
   ],
@@ -62,7 +62,7 @@ const refusals: readonly [string, readonly string[], RegExp][] = [
   ['a URL without a host', ['--listen-peer-urls=http://:1'], /^--listen-peer-urls: /],
   ['a URL without a scheme', ['--advertise-client-urls=127.0.0.1:1'], /URL scheme must be http, https, unix, or unixs/],
   ['a URL twice in a cluster', ['--initial-cluster=a=http://a:1,b=http://a:1'], /duplicate url http:\/\/a:1/],
-  ['no file there', ['--config-file=/none.yaml'], /--config-file \/none\.yaml: ENOENT/],
+  ['a missing config file', ['--config-file=/none.yaml'], /--config-file \/none\.yaml: ENOENT/],
 ];
 
 void t.test('invalid and unsupported flags are refused with an error that names them', (t) => {
@@ -168,8 +168,8 @@ void t.test('a configuration file overrides flags and environment variables', (t
   t.equal(values.text('name'), 'm3');
   t.equal(values.optional('data-dir'), undefined);
   t.strictSame(values.list('listen-client-urls'), ['https://127.0.0.1:1', 'https://127.0.0.1:2']);
-  t.equal(values.number('max-txn-ops'), 128, 'the environment is not looked at');
-  t.equal(values.number('watch-progress-notify-interval'), 600_000, 'a number counts nanoseconds');
+  t.equal(values.number('max-txn-ops'), 128, 'the environment is ignored');
+  t.equal(values.number('watch-progress-notify-interval'), 600_000, 'a plain number means nanoseconds');
   t.equal(values.number('warning-apply-duration'), 50);
   t.equal(values.text('cert-file'), '/c.crt');
   t.equal(values.boolean('client-cert-auth'), true);

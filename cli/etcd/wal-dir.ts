@@ -27,6 +27,6 @@ export function placeLog(dataDir: string, walDir: string): void {
   }
   const target = existsSync(inside) ? realpathSync(inside) : readlinkSync(inside);
   if (target !== realpathSync(wanted)) {
-    throw new UserError(`--wal-dir ${wanted} is not where the log of ${dataDir} is, which is ${target}`);
+    throw new UserError(`--wal-dir is ${wanted}, but ${dataDir} already keeps its log in ${target}`);
   }
 }

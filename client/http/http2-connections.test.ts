@@ -78,11 +78,11 @@ void t.test('an aborted request is cancelled at the server, and does not affect 
   const silent = connections.send(asking('/silent', { signal: abort.signal }));
   const watch = await connections.send(asking('/watch', { signal: abort.signal }));
   const other = await connections.send(asking('/other'));
-  await eventually('all have come', () => open.size === 3);
+  await eventually('all requests have arrived', () => open.size === 3);
   abort.abort(new Error('enough'));
   await test.rejects(silent, /enough/);
   await test.rejects(textOf(watch), /enough/);
-  await eventually('the server knows', () => open.get('/watch')?.destroyed === true);
+  await eventually('the server sees the abort', () => open.get('/watch')?.destroyed === true);
   test.equal(open.get('/watch')?.rstCode, constants.NGHTTP2_CANCEL);
   open.get('/other')?.end('fine');
   test.equal(await textOf(other), 'fine');

@@ -105,7 +105,7 @@ void t.test('newSources also finds the run between two restarts', (t) => {
   const pod = sourcesOfPod(podWith({ state: { running: {} }, containerID: 'c3', lastState: ended('c2') }));
   const found = (...known: string[]): string[] =>
     newSources(pod, new Map(known.map((id) => [`u/app/${id}`, false]))).map(({ source }) => source.containerId);
-  t.strictSame(found(), ['c3'], 'runs before we began do not belong to it');
+  t.strictSame(found(), ['c3'], 'runs that ended before following began are skipped');
   t.strictSame(found('c1'), ['c2', 'c3']);
   t.strictSame(found('c2'), ['c3']);
   t.strictSame(found('c2', 'c3'), []);

@@ -142,7 +142,7 @@ void t.test(
     const places = await Promise.all([0, 1, 2, 3].map(() => serverOf(connection())));
     t.ok(
       places.every((place) => place === servers[1]),
-      'no new client notices',
+      'new clients reach the other server',
     );
     await cut;
     servers[0].process.kill('SIGCONT');

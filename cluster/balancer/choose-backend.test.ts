@@ -10,7 +10,7 @@ void t.test('chooseBackend prefers healthy backends and spreads connections', (t
   t.strictSame(order([0, 3, 0], 1), [2, 0, 1], 'the example of its comment');
   t.strictSame(order([0, 0, 0], 0), [0, 1, 2]);
   t.strictSame(order([0, 0, 0], 4), [1, 2, 0]);
-  t.strictSame(order([5, 2, 9], 7), [1, 0, 2], 'all doubtful: the least failures first');
+  t.strictSame(order([5, 2, 9], 7), [1, 0, 2], 'all failing: fewest failures first');
   t.strictSame(order([], 3), []);
   t.end();
 });

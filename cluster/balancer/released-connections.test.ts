@@ -8,7 +8,7 @@ const connections = [
 ];
 const cases = [
   { name: 'one late answer', silences: 1, isPaused: true, moved: ['new'], cut: [] },
-  { name: 'a busy process, for ever so long', silences: 1000, isPaused: false, moved: ['new'], cut: [] },
+  { name: 'a process that is busy for a very long time', silences: 1000, isPaused: false, moved: ['new'], cut: [] },
   { name: 'a paused process', silences: 3, isPaused: true, moved: ['new'], cut: ['request'] },
   { name: 'a process paused for long', silences: 75, isPaused: true, moved: ['new'], cut: ['request', 'watch'] },
 ];

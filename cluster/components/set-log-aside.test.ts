@@ -56,6 +56,6 @@ void t.test('kuorum logs -f misses no line of a rotated log', async (t) => {
   appendFileSync(path, 'second\n');
   await setLogAside(path, 10);
   appendFileSync(path, 'third\n');
-  await eventually('it has come to the end', () => seen.endsWith('third\n'), 60_000);
+  await eventually('it has printed the last line', () => seen.endsWith('third\n'), 60_000);
   t.equal(seen, 'first, and long\nsecond\nthird\n');
 });

@@ -115,7 +115,7 @@ void t.test('a removed machine loses its streams at once, and is only told that 
   const ended = streams.map((stream) => text(stream).catch(() => ''));
   a.adopt({ ...table, version: 2, machines: machines.slice(0, 2), removed: [machines[2]!.key] });
   await Promise.all(ended);
-  await eventually('c knows', () => ownMachine(c.table) === undefined, waitMs);
+  await eventually('c learns of its removal', () => ownMachine(c.table) === undefined, waitMs);
   t.equal(b.table.version, 2);
   t.equal(JSON.parse(readFileSync(tableFileOf(join(folder, 'b')), 'utf8')).version, 2, 'the table is on disk');
   const socket = await dialA(2);
@@ -161,10 +161,10 @@ void t.test(
       onRecovered: (_, agoMs) => void ages.push(agoMs),
     });
     former.learn(recovered.addresses);
-    await eventually('it has heard', () => ages.length > 0, waitMs);
-    t.ok(ages[0]! >= 7000 && ownMachine(former.table) !== undefined, 'the news alone does not remove it');
+    await eventually('it learns of the recovery', () => ages.length > 0, waitMs);
+    t.ok(ages[0]! >= 7000 && ownMachine(former.table) !== undefined, 'the notice alone does not remove it');
     await former.overrule(machines[0]!);
-    await eventually('the word arrives', () => overruledBy.join() === 'b', waitMs);
+    await eventually('the recovered machine is overruled', () => overruledBy.join() === 'b', waitMs);
   },
 );
 
@@ -172,7 +172,7 @@ void t.test('a worker cannot change the table of others', async (t) => {
   const { a, b, table, machines } = await threeLinks(t);
   b.adopt({ ...table, version: 9, machines: machines.slice(0, 2) });
   b.learn([{ key: machines[1]!.key, hosts: [], port: 1, stamp: 7 }]);
-  await eventually('a has later news of b', () => a.addresses.some(({ stamp }) => stamp === 8), waitMs);
+  await eventually('a has a newer address record for b', () => a.addresses.some(({ stamp }) => stamp === 8), waitMs);
   t.equal(a.table.version, 1);
 });
 
@@ -196,7 +196,7 @@ void t.test('unknown clients get no reply, whatever they send, and cannot lock m
   ];
   const answers = inputs.map(async (input) => text((await dialA(3)).end(input)).catch(() => ''));
   t.strictSame([...new Set(await Promise.all(answers))], ['']);
-  t.equal(strangers.length, 3, 'only whole messages reach the services for strangers');
+  t.equal(strangers.length, 3, 'only complete messages reach the services for unknown machines');
 
   const { port } = a.addresses[0]!;
   const plain = connect(port, host).on('error', () => {});

@@ -78,7 +78,7 @@ void t.test("a machine takes the cluster's settings, and keeps those of its node
 });
 
 void t.test(
-  'names and addresses as people write them',
+  'machine names and addresses from the user are normalized and validated',
   { skip: process.platform !== 'linux' && 'needs Linux' },
   (t) => {
     t.strictSame([machineName({}, 'Ada_s Laptop.local'), machineName({ name: 'Rack-2' })], ['ada-s-laptop', 'rack-2']);

@@ -1,6 +1,6 @@
 /**
  * `kuorum machine find`: gets the new addresses of other machines from the user and from the local network.
- * The link passes them on like any other address change.
+ * The link process forwards them to the other machines, like any address change.
  */
 import { join } from 'node:path';
 import { hostPort } from '../../base/net/host-port.ts';
@@ -76,7 +76,9 @@ export async function findMachines(layout: Layout, texts: readonly string[]): Pr
     writeAddressFile(path, { ...file, addresses: [...kept, ...addresses] });
   } else {
     await askLink(layout, ownMachine(machines)!, { service: 'learn', addresses }, dialMs).catch(() => {
-      throw new UserError('the link did not take the addresses. Run `kuorum stop link`, this command, and `kuorum up`');
+      throw new UserError(
+        'cannot send the addresses to the link. Run `kuorum stop link`, repeat this command, and run `kuorum up`',
+      );
     });
   }
   return addresses.map(({ key, hosts }) => ({

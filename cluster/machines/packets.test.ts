@@ -38,7 +38,7 @@ void t.test('a packet goes to the machine with its pod or node', (t) => {
   t.strictSame(
     [...whole.keys()].filter((length) => routes.find(whole.subarray(0, length))),
     [],
-    'a short packet goes nowhere',
+    'a short packet is dropped',
   );
   t.end();
 });

@@ -53,7 +53,7 @@ void t.test('lostReplicas: in a cluster of an older version all replicas count a
   begin(layout, 1, 3);
   t.strictSame(lostOf(layout), ['replica-2']);
   lose(layout, 3);
-  t.strictSame(lostOf(layout), ['replica-2', 'replica-3'], 'and that is written down');
+  t.strictSame(lostOf(layout), ['replica-2', 'replica-3'], 'their start stays recorded');
   t.end();
 });
 
@@ -62,7 +62,7 @@ const majorities: readonly [string, number, number[], number[], boolean][] = [
   ['one of three', 3, [], [2], true],
   ['two of three', 3, [], [2, 3], false],
   ['two of five', 5, [], [1, 5], true],
-  ['one of two that a removed one left', 3, [1], [2], false],
+  ['one of the two that remain after a removal', 3, [1], [2], false],
   ['the only one', 1, [], [1], false],
 ];
 

@@ -171,7 +171,7 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
       ...inApi,
     ],
   ],
-  'an interrupted removal that the user takes back': [
+  'an interrupted removal that the user reverts': [
     { stored: sized(1), processes: run(except('replica-3')), members: { 'replica-3': 'left', 'replica-2': 'leaves' } },
     [
       'record that these replicas are new: replica-3',
@@ -182,7 +182,7 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
       ...inApi,
     ],
   ],
-  'an interrupted growth that the user takes back': [
+  'an interrupted scale-up that the user reverts': [
     { processes: run(first), members: { 'replica-2': 'joins', 'replica-3': 'joins' } },
     [...resized, wait(first), ...leave('replica-3', 'replica-2'), ...inApi],
     { config: sized(1) },

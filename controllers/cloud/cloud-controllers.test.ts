@@ -94,7 +94,7 @@ void t.test('nodes get their machines’ data, and are deleted with them', async
   store.create(nodes, '', created);
   const node = (): Node => store.get(nodes, '', 'node-1');
   const taints = (): (string | undefined)[] => (node().spec?.taints ?? []).map(({ key }) => key);
-  await eventually('the taint goes', () => taints().join() === 'own');
+  await eventually('the taint is removed', () => taints().join() === 'own');
   t.equal(node().spec?.providerID, 'test://node-1');
   t.equal(node().metadata?.labels?.['topology.kubernetes.io/zone'], 'a');
   t.strictSame(
@@ -112,11 +112,11 @@ void t.test('nodes get their machines’ data, and are deleted with them', async
     taints().includes('node.cloudprovider.kubernetes.io/shutdown'),
   );
   store.patch(nodes, '', 'node-1', { status: condition('True') }, '');
-  await eventually('it goes when the node is ready', () => taints().join() === 'own');
+  await eventually('the taint is removed when the node is ready', () => taints().join() === 'own');
 
   machines.delete('node-1');
   store.patch(nodes, '', 'node-1', { status: condition('Unknown') }, '');
-  await eventually('the Node goes with its machine', () => store.list(nodes, '').length === 0);
+  await eventually('the Node is deleted when its machine is gone', () => store.list(nodes, '').length === 0);
 });
 
 void t.test('new nodes get the ranges that the provider names, with CloudAllocator', async (t) => {
@@ -135,7 +135,7 @@ void t.test('new nodes get the ranges that the provider names, with CloudAllocat
   const { store } = await startCluster(t, () => provider, { takesNodeRanges: true });
   store.create(nodes, '', node1);
   const ranges = (): string => String((store.get(nodes, '', 'node-1') as Node).spec?.podCIDRs);
-  await eventually('the node has them', () => ranges() === '10.7.0.0/24,fd00:7::/64');
+  await eventually('the node has its pod CIDRs', () => ranges() === '10.7.0.0/24,fd00:7::/64');
 });
 
 void t.test('a Service has a load balancer while it needs one, and failures are reported', async (t) => {
@@ -155,15 +155,15 @@ void t.test('a Service has a load balancer while it needs one, and failures are 
   t.strictSame(service('a').metadata?.finalizers, ['service.kubernetes.io/load-balancer-cleanup']);
 
   store.patch(services, 'default', 'a', { spec: { type: 'ClusterIP' } }, '');
-  await eventually('its load balancer goes', () => service('a').metadata?.finalizers?.length === 0);
+  await eventually('its load balancer is deleted', () => service('a').metadata?.finalizers?.length === 0);
   t.equal(ip('a'), undefined);
   t.equal(await provider.loadBalancers?.get(service('a')), undefined);
   t.equal(ip('other'), undefined);
-  await eventually('events tell it', () => reasons().includes('DeletedLoadBalancer'));
+  await eventually('an event reports the deletion', () => reasons().includes('DeletedLoadBalancer'));
 
   store.delete(services, 'default', 'b', {});
   await eventually(
-    'a deleted Service goes after its load balancer',
+    'a deleted Service is removed after its load balancer',
     () => store.list(services, 'default').length === 2,
   );
   t.equal(await provider.loadBalancers?.get({ metadata: { name: 'b', namespace: 'default' } }), undefined);

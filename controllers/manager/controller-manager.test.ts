@@ -158,7 +158,9 @@ void t.test('a namespace gets its service account and CA, and is emptied before 
   await eventually('it waits for the pod', () => /example.com\/run in 1 resource instances/.test(remaining() ?? ''));
   test.notOk(store.find(configMaps, 'team', 'held')?.metadata?.deletionTimestamp, 'a pod keeps its configuration');
   store.patch(pods, 'team', 'runs', { metadata: { finalizers: null } }, '');
-  await eventually('and for the rest', () => /example.com\/hold in 1 resource instances/.test(remaining() ?? ''));
+  await eventually('it waits for the other finalizer', () =>
+    /example.com\/hold in 1 resource instances/.test(remaining() ?? ''),
+  );
   store.patch(configMaps, 'team', 'held', { metadata: { finalizers: null } }, '');
   await eventually('gone', () => space() === undefined);
   test.notOk(server.requests.some((r) => r.includes('/namespaces/default/configmaps/') && r.startsWith('DELETE')));
@@ -204,7 +206,7 @@ void t.test(
     await eventually('evicted', () => list(pods).length === 1);
     const daemon = (): Pod => store.get(pods, 'default', 'daemon');
     await eventually('daemon not ready', () => daemon().status?.conditions?.[0]?.status === 'False');
-    await eventually('nobody is driven off the living one', () =>
+    await eventually('the healthy node has no NoExecute taint', () =>
       (node('n2').spec?.taints ?? []).every((taint) => taint.effect !== 'NoExecute'),
     );
     living.add('n1');

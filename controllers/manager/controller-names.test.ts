@@ -6,7 +6,7 @@ void t.test('chosenControllers reads the list as kube-controller-manager does', 
   const chosen = (...list: string[]): string[] => chosenControllers(list, controllerNames);
   const usual = controllerNames.filter((name) => name !== 'selinux-warning-controller');
   t.strictSame(chosen('*'), usual);
-  t.strictSame(chosen('*', 'selinux-warning-controller'), controllerNames, 'this one only if it is named');
+  t.strictSame(chosen('*', 'selinux-warning-controller'), controllerNames, 'off by default, on if named');
   t.strictSame(chosen('deployment-controller'), ['deployment-controller']);
   t.strictSame(chosen('*', 'bootstrapsigner', 'tokencleaner'), usual, 'the list that kubeadm writes');
   t.notOk(chosen('*', '-cronjob').includes('cronjob-controller'));

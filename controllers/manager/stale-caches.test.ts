@@ -50,7 +50,9 @@ void t.test('a namespace is not emptied because an earlier one of its name was d
   store.create(namespaces, '', { metadata: { name: 'team' } });
   store.create(configMaps, 'team', { metadata: { name: 'precious' } });
   const asked = server.requests.length;
-  await eventually('it is looked at again', () => server.requests.slice(asked).includes('GET /api/v1/namespaces/team'));
+  await eventually('the namespace is read again', () =>
+    server.requests.slice(asked).includes('GET /api/v1/namespaces/team'),
+  );
   await sleep(200);
   test.ok(store.find(configMaps, 'team', 'precious'));
 });
@@ -81,7 +83,7 @@ void t.test('an owner of a kind that is not served yet does not count as deleted
   };
   const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: 'unseen' };
   create(secrets, { metadata: { name: 'kept', ownerReferences: [owner] } });
-  await eventually('it is looked for', () => asked > 2);
+  await eventually('the owner is looked up', () => asked > 2);
   test.ok(store.find(secrets, 'default', 'kept'));
   server.intercept = () => undefined;
   await eventually('an owner that is really gone', () => !store.find(secrets, 'default', 'kept'));

@@ -80,6 +80,6 @@ void t.test('only the controllers that need an event are woken', async (t) => {
   t.strictSame(
     await wokenBy(resourceQuotas, object('quota', { status: { hard: { pods: '9' }, used: {} } })),
     [],
-    'a count',
+    'a quota status update',
   );
 });

@@ -81,9 +81,9 @@ const host = 'kubernetes.io/hostname';
 
 const cases: [name: string, nodes: Node[], pods: Pod[], wanted: Pod, expected: string][] = [
   ['no nodes', [], [], pod(), 'no nodes available to schedule pods'],
-  ['equal nodes are taken by chance', [node('n1'), node('n2')], [], pod(), 'n1 n2'],
+  ['ties are broken at random', [node('n1'), node('n2')], [], pod(), 'n1 n2'],
   [
-    'each node says why not',
+    'each node reports why it does not fit',
     [node('n1', {}, { unschedulable: true }), node('n2', {}, {}, { cpu: '1' }), node('n3', {}, {}, { pods: '0' })],
     [],
     pod({ requests: { cpu: '2', memory: '1Gi' } }),
@@ -132,7 +132,7 @@ const cases: [name: string, nodes: Node[], pods: Pod[], wanted: Pod, expected: s
     'n2',
   ],
   [
-    'nodeSelector that nothing has',
+    'nodeSelector that matches no node',
     [node('n1')],
     [],
     pod({ spec: { nodeSelector: { disk: 'ssd' } } }),
@@ -196,21 +196,21 @@ const cases: [name: string, nodes: Node[], pods: Pod[], wanted: Pod, expected: s
   ],
   ['soft spreading', [node('n1'), node('n2')], [on('n1')], pod({ spec: spread(host, 'ScheduleAnyway') }), 'n2'],
   [
-    'affinity goes where the other is',
+    'affinity selects the zone of the matching pod',
     zoned(),
     [on('b1', { labels: { app: 'db' } })],
     pod({ spec: required('podAffinity', zone, 'db') }),
     'b1',
   ],
   [
-    'the first of a group that wants to be together',
+    'the first pod of a group with affinity to itself',
     zoned(),
     [],
     pod({ spec: required('podAffinity', zone, 'a') }),
     'a1 a2 b1',
   ],
   [
-    'affinity to what is nowhere',
+    'affinity that matches no pod',
     [node('n1')],
     [],
     pod({ spec: required('podAffinity', host, 'db') }),
@@ -350,7 +350,11 @@ void t.test('a pod gets a node that can use its volumes', (t) => {
     ['a free volume for two', ['disk', 'disk-2'], "3 node(s) didn't find available persistent volumes to bind"],
     ['apart', ['on-a2', 'in-b'], "didn't match PersistentVolume's node affinity"],
     ['bound without a pod', ['now'], 'available: pod has unbound immediate PersistentVolumeClaims.'],
-    ['also beside a lost one', ['lost', 'now'], 'available: pod has unbound immediate PersistentVolumeClaims.'],
+    [
+      'unbound immediate claim next to a lost one',
+      ['lost', 'now'],
+      'available: pod has unbound immediate PersistentVolumeClaims.',
+    ],
     ['no such claim', ['none'], 'persistentvolumeclaim "none" not found'],
     ['its volume is gone', ['lost'], 'persistentvolume "none" not found'],
   ];

@@ -235,7 +235,7 @@ void t.test('indexed decisions equal those from all objects after random changes
   t.strictSame(
     [...seen].map(String).sort(),
     ['affinity', 'anti-affinity', 'existing', 'label', 'skew', 'undefined'],
-    'each answer was met',
+    'each outcome occurred',
   );
   t.end();
 });

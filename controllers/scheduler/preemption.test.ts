@@ -61,11 +61,11 @@ interface Case {
   readonly expected: string | RegExp;
 }
 const cases: Readonly<Record<string, Case>> = {
-  'only as many go as must, the least important first': {
+  'evicts as few pods as needed, lowest priority first': {
     placed: { a: [pod('p1', { priority: 1 }), pod('p2', { priority: 2 }), pod('p3', { priority: 3 }), pod('p4')] },
     expected: 'a: p1 p4',
   },
-  'among equals those that run for the shortest time': {
+  'at equal priority, evicts the pods that started last': {
     placed: { a: [pod('new', { cpu: '2', startTime: '2026-01-02T00:00:00Z' }), pod('old', { cpu: '2' })] },
     expected: 'a: new',
   },
@@ -77,7 +77,7 @@ const cases: Readonly<Record<string, Case>> = {
     placed: { a: [pod('equal', { cpu: '3', priority: 100 }), pod('small')] },
     expected: '0/1 nodes are available: 1 Insufficient cpu.',
   },
-  'nor where the node itself is in the way': {
+  'no pod is evicted from an unschedulable node': {
     placed: { a: [pod('small', { cpu: '4' })] },
     specs: { a: { unschedulable: true } },
     expected: '0/1 nodes are available: 1 Preemption is not helpful for scheduling.',
@@ -126,7 +126,7 @@ const cases: Readonly<Record<string, Case>> = {
     placed: { a: [pod('old', { cpu: '4' })], b: [pod('new', { cpu: '4', startTime: '2026-01-02T00:00:00Z' })] },
     expected: 'b: new',
   },
-  'a pod that the wanted one avoids goes, and no other': {
+  'evicts only the pod that violates the preemptor’s anti-affinity': {
     placed: { a: [pod('noisy'), pod('quiet')] },
     wanted: important({ cpu: '1', spec: away }),
     expected: 'a: noisy',
@@ -155,12 +155,12 @@ void t.test('ineligible finds pods that cannot preempt others', (t) => {
   const preempted = leaving('PreemptionByScheduler');
   const never = important({ spec: { preemptionPolicy: 'Never' } });
   const rows: [name: string, wanted: Pod, placed: Pod, nominated: string | undefined, why: RegExp | undefined][] = [
-    ['an important pod may', important(), pod('other'), undefined, undefined],
+    ['a high-priority pod may preempt', important(), pod('other'), undefined, undefined],
     ['one that says Never', never, pod('other'), undefined, /preemptionPolicy=Never/],
-    ['one whose victims are leaving', important(), preempted, 'a', /terminating pod on the nominated node/],
-    ['another is leaving by itself', important(), leaving('EvictionByEvictionAPI'), 'a', undefined],
+    ['one whose victims are terminating', important(), preempted, 'a', /terminating pod on the nominated node/],
+    ['a pod is terminating for another reason', important(), leaving('EvictionByEvictionAPI'), 'a', undefined],
     ['its victims are gone', important(), pod('other'), 'a', undefined],
-    ['the leaving one is elsewhere', important(), preempted, 'b', undefined],
+    ['the terminating pod is on another node', important(), preempted, 'b', undefined],
   ];
   for (const [name, wanted, placed, nominated, why] of rows) {
     const answer = ineligible(podInfoOf(wanted), cacheOf({ a: [placed], b: [] }), nominated);
@@ -196,10 +196,10 @@ void t.test('Nominations protect a pod’s resources from lower-priority pods', 
     const options = { random: seededRandom(1), expected: nominations.before(asker) };
     return chooseNode(podInfoOf(asker), cache, options).node !== undefined;
   };
-  t.notOk(fits(pod('less', { cpu: '2' })), 'one and two are taken of four');
+  t.notOk(fits(pod('less', { cpu: '2' })), 'three of four CPUs are used or reserved');
   t.ok(fits(pod('less', { cpu: '1' })));
   t.ok(fits(pod('more', { cpu: '2', priority: 101 })));
-  t.ok(fits(important()), 'it is not in its own way');
+  t.ok(fits(important()), 'its own nomination does not block it');
   t.hasStrict(nominations.lowerOn('a', 101), [{ metadata: { name: 'important' } }]);
   t.strictSame(nominations.lowerOn('a', 100), []);
   nominations.delete('important');

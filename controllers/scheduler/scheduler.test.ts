@@ -96,7 +96,7 @@ void t.test('hundreds of pods per second are bound without overloading a node', 
     const name = pod.spec?.nodeName ?? '';
     perNode.set(name, (perNode.get(name) ?? 0) + 1);
   }
-  t.strictSame(new Set(perNode.values()), new Set([20]), 'each node is filled to the brim');
+  t.strictSame(new Set(perNode.values()), new Set([20]), 'each node is full');
 });
 
 void t.test('with leader election the holder of kube-system/kube-scheduler works', async (t) => {
@@ -119,7 +119,7 @@ void t.test('a pod of higher priority preempts others, and the freed resources a
     metadata: { name: 'high' },
     spec: { priority: 10, containers: [{ name: 'c', image: 'i', resources: { requests: { cpu: '3' } } }] },
   } as Pod);
-  await eventually('the other is to go', () => get('low').metadata?.deletionTimestamp !== undefined);
+  await eventually('the victim is terminating', () => get('low').metadata?.deletionTimestamp !== undefined);
   t.hasStrict(get('low').status?.conditions, [
     {
       type: 'DisruptionTarget',
@@ -194,14 +194,14 @@ void t.test('changes that may help wake an unschedulable pod', async (t) => {
     const podAntiAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [term] };
     const shy = await refused('it keeps away', {}, { affinity: { podAntiAffinity } });
     store.patch(namespaces, '', 'other', { metadata: { labels: { team: 'y' } } }, '');
-    await eventually('another team does not bother it', () => isBound(shy));
+    await eventually('anti-affinity ignores the other team', () => isBound(shy));
   });
   await t.test('a label of a pod, for one with affinity to it', async () => {
     const term = { topologyKey: 'zone', labelSelector: { matchLabels: { role: 'cache' } } };
     put('friendly', {}, { affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } } });
-    await eventually('there is none', () => isRefused('friendly'));
+    await eventually('no pod matches its affinity', () => isRefused('friendly'));
     store.patch(pods, 'default', 'first', { metadata: { labels: { role: 'cache' } } }, '');
-    await eventually('it has company', () => isBound('friendly'));
+    await eventually('a pod now matches its affinity', () => isBound('friendly'));
   });
   await t.test('a node that is uncordoned, or loses a taint', async () => {
     const taints = [{ key: 'x', effect: 'NoSchedule' }];
@@ -209,7 +209,7 @@ void t.test('changes that may help wake an unschedulable pod', async (t) => {
       store.patch(nodes, '', 'n1', { spec }, '');
       const pod = await refused(`${name} keeps it out`, {}, {});
       store.patch(nodes, '', 'n1', { spec: { unschedulable: null, taints: null } }, '');
-      await eventually('it is let in', () => isBound(pod));
+      await eventually('the node accepts the pod', () => isBound(pod));
     }
   });
 });

@@ -79,7 +79,7 @@ void t.test('pop never returns a removed pod', (t) => {
   queue.remove('a');
   t.equal(popped(queue, 0), undefined);
   queue.set(pod('a'), 1);
-  t.equal(popped(queue, 1), 'a', 'and one of that uid that comes again is');
+  t.equal(popped(queue, 1), 'a', 'a pod with that uid is queued when it is added again');
   queue.remove('a');
   queue.retry('a', 2);
   t.strictSame(queue.counts(), { active: 0, backoff: 0, unschedulable: 0 });

@@ -14,9 +14,9 @@ const listOf = (ids: string, isReady: boolean): ProblemList => ({
 const cases = [
   ['the first list', undefined, listOf('ab', false), 'ab'],
   ['new problems come last while objects arrive', listOf('b', false), listOf('abc', false), 'bac'],
-  ['the last of them move nothing, either', listOf('ba', false), listOf('abc', true), 'bac'],
+  ['the last objects to arrive do not reorder the list', listOf('ba', false), listOf('abc', true), 'bac'],
   ['the same problems keep their places', listOf('ba', true), listOf('ab', true), 'ba'],
-  ['a new problem comes where it belongs', listOf('ba', true), listOf('nab', true), 'nab'],
+  ['a later problem is inserted in sort order', listOf('ba', true), listOf('nab', true), 'nab'],
 ] as const;
 
 for (const [title, shown, next, wanted] of cases) {

@@ -13,7 +13,7 @@ const namesOf = (order: Parameters<typeof arrangeRows>[1]): string[] =>
   arrangeRows(rows, order).map(({ name }) => name);
 
 void t.test('arrangeRows sorts and filters', (t) => {
-  t.strictSame(namesOf({ filter: '' }), ['api', 'web-9', 'web-10'], 'by namespace and name, numbers by their size');
+  t.strictSame(namesOf({ filter: '' }), ['api', 'web-9', 'web-10'], 'by namespace and name, numbers in numeric order');
   t.strictSame(namesOf({ filter: '', sortBy: 2, isDescending: true }), ['web-9', 'web-10', 'api']);
   t.strictSame(namesOf({ filter: '', sortBy: -1, isDescending: true }), ['web-9', 'web-10', 'api'], 'by namespace');
   t.strictSame(namesOf({ filter: 'RUNNING web' }), ['web-10'], 'every word, in any column');

@@ -105,7 +105,7 @@ void t.test('admission by kubectl', { skip }, async (t) => {
     t.equal((await kubectl('create service nodeport s -n q --tcp=80')).code, 0);
     t.match((await kubectl('create service nodeport s2 -n q --tcp=80')).err, /requested: services\.nodeports=1/);
     await kubectl('delete pod a -n q --wait=true');
-    await eventually('the pod is given back', async () => (await used('pods')) === '0');
+    await eventually('the pod’s quota is released', async () => (await used('pods')) === '0');
     t.equal((await kubectl('create -f -', pod('b', 'q', cpu))).out, 'pod/b created');
   });
 
@@ -161,7 +161,7 @@ void t.test('admission by kubectl', { skip }, async (t) => {
   });
 
   await t.test('a pod gets the token of its service account', async (t) => {
-    await eventually('there is one', async () => (await kubectl('get sa default -n default')).code === 0);
+    await eventually('the service account exists', async () => (await kubectl('get sa default -n default')).code === 0);
     t.equal((await kubectl('run web --image=app -n default')).code, 0);
     const path = '{.spec.containers[0].volumeMounts[0].mountPath} {.spec.volumes[0].projected.sources[0]}';
     t.equal(

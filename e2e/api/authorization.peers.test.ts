@@ -21,7 +21,7 @@ import { findPeer, lacking } from '../../testing/peers.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
 
-t.setTimeout(1_800_000); // for a file that hangs; busy machines are slow
+t.setTimeout(1_800_000); // only catches a hang; busy machines are slow
 const cases = Number(process.env['KUORUM_CASES'] ?? 20_000);
 const firstSeed = Number(process.env['KUORUM_SEED'] ?? 1);
 const seeds = Array.from({ length: Math.ceil(cases / casesPerSeed) }, (_, i) => firstSeed + i);

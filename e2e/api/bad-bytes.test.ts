@@ -19,7 +19,7 @@ import type { ClientTls } from '../parity/wire-client.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 t.jobs = 2; // most of the time is spent waiting for silent clients to be disconnected
 const host = '127.0.0.1';
 const timeoutMs = 60_000;
@@ -125,7 +125,7 @@ void t.test('a plain member', async (t) => {
       // Node.js' HTTP/2 server reports the error, and waits for the client to disconnect
       const isTold = port === clientPort && grpcServerFrom(process.env) === 'grpc-js';
       await eventually(
-        'it is ended',
+        'the connection is closed',
         () => caller.ended || (isTold && goAwayCode(caller.received) !== undefined),
         timeoutMs,
       );
@@ -156,8 +156,12 @@ void t.test('a plain member', async (t) => {
   });
 
   await t.test('silent clients and incomplete requests are disconnected', async (t) => {
-    await eventually('the silent are hung up on', () => silent.every(({ ended }) => ended), timeoutMs);
-    await eventually('so are those who stop in the middle', () => incomplete.every(({ ended }) => ended), timeoutMs);
+    await eventually('silent clients are disconnected', () => silent.every(({ ended }) => ended), timeoutMs);
+    await eventually(
+      'clients with incomplete requests are disconnected',
+      () => incomplete.every(({ ended }) => ended),
+      timeoutMs,
+    );
     await answers(t, client, 'at the end');
     t.ok(peerPort > 0);
   });

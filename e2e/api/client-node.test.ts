@@ -15,7 +15,7 @@ import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const namespace = 'client-node';
 
 const cluster = await startCluster({ replicas: 1, nodes: 1 });
@@ -110,7 +110,7 @@ void t.test('lists by selector, by field and in pages of one version', async (t)
     if (!_continue) break;
     page = await core.listNamespacedConfigMap({ namespace, limit: 2, labelSelector: 'set=list', _continue });
   }
-  t.strictSame(seen, names, 'the later pages show what was there when the first was read');
+  t.strictSame(seen, names, 'all pages come from the snapshot of the first');
   await core.deleteCollectionNamespacedConfigMap({ namespace, labelSelector: 'set=list' });
   t.strictSame((await core.listNamespacedConfigMap({ namespace, labelSelector: 'set=list' })).items, []);
 });
@@ -141,7 +141,7 @@ void t.test('a watch delivers each change once, in order, and resumes at its las
   const typesOf = (events: [string, V1ConfigMap][]) => events.map(([type, { data }]) => `${type} ${data?.['n']}`);
   t.strictSame(typesOf(await following), ['ADDED 0', 'MODIFIED 1', 'DELETED 1']);
   const resumed = await follow(created.metadata?.resourceVersion, 2);
-  t.strictSame(typesOf(resumed), ['MODIFIED 1', 'DELETED 1'], 'from a version on, only what came after it');
+  t.strictSame(typesOf(resumed), ['MODIFIED 1', 'DELETED 1'], 'a resumed watch gets only later events');
 });
 
 void t.test('an informer sees the pods of a Deployment start and stop', async (t) => {
@@ -198,8 +198,11 @@ void t.test('an informer sees the pods of a Deployment start and stop', async (t
   // with foreground deletion, owners are deleted after their dependents
   const hasSets = async (): Promise<boolean> => (await apps.listNamespacedReplicaSet({ namespace })).items.length > 0;
   await eventually('their ReplicaSets too', async () => !(await hasSets()));
-  await eventually('the informer knows it', () => informer.list().length === 0 && left.size === came.size);
-  t.strictSame(errors, [], 'the informer met no error');
+  await eventually(
+    'the informer has seen the deletions',
+    () => informer.list().length === 0 && left.size === came.size,
+  );
+  t.strictSame(errors, [], 'the informer reported no error');
   t.ok(came.size >= 3 + 2 + 5 + 1, `${came.size} pods came and went`);
 });
 

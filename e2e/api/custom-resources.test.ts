@@ -21,7 +21,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { kubectlBinaries } from '../../testing/local-cluster.ts';
 
 const run = promisify(execFile);
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 const etcd = new MemoryEtcd();
 const one = await startTestServer({ etcdClient: etcd.client() });

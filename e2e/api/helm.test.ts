@@ -7,7 +7,7 @@ import { findPeer } from '../../testing/peers.ts';
 import { createNamespace, ShellSession, untilLike } from '../testing/shell-session.ts';
 import type { Step } from '../testing/shell-session.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const [kubectl = ''] = kubectlBinaries();
 const helms = ['helm', 'helm-3', 'helm-4'].flatMap((name) => {
   const path = findPeer(name);

@@ -27,7 +27,7 @@ import { ShellSession, untilPrints } from '../testing/shell-session.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
 import { countingWriter } from '../testing/writers.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const program = findPeer('kube-apiserver');
 const [kubectl] = kubectlBinaries();
 const lacks = [...(program === undefined ? ['kube-apiserver'] : []), ...(kubectl === undefined ? ['kubectl'] : [])];
@@ -76,7 +76,7 @@ class StoreView {
   /** Resolves with the index of the leader, once there is one. */
   async leader(): Promise<number> {
     let found = -1;
-    await eventually('somebody leads', async () => {
+    await eventually('a leader is elected', async () => {
       const asked = this.#urls.map((_, i) => this.ask<StatusResponse>('Maintenance/Status', {}, i));
       found = (await Promise.all(asked)).findIndex(({ header, leader }) => header?.memberId === leader);
       return found >= 0;
@@ -157,7 +157,7 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
     t.equal(
       names.filter((name) => name.startsWith('piece-')).length,
       23,
-      'also what was deleted after the first piece',
+      'includes an object deleted after the first page',
     );
   });
 
@@ -224,7 +224,7 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
     const key = Buffer.from('/registry/events/default/something');
     const { kvs } = await view.ask<RangeResponse>('KV/Range', { key });
     t.ok(kvs[0]?.lease, 'its key has a lease');
-    await eventually('the member that is asked has heard of it', async () => {
+    await eventually('the queried member lists the lease', async () => {
       const { leases } = await view.ask<LeaseLeasesResponse>('Lease/LeaseLeases', {});
       return leases.some(({ ID }) => ID === kvs[0]?.lease);
     });
@@ -250,7 +250,7 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
       const { code, reason } = (await rest.request('GET', old)).json as { code?: number; reason?: string };
       return code === 410 && reason === 'Expired';
     };
-    await eventually('what is compacted is said to be gone', isGone, waitMsMax);
+    await eventually('a compacted revision is reported as gone', isGone, waitMsMax);
   });
 
   const others = ['kube-controller-manager', 'kube-scheduler'] as const;

@@ -5,7 +5,7 @@ import { deploymentSteps } from '../testing/cases/kubectl-workloads.ts';
 import { createNamespace, ShellSession } from '../testing/shell-session.ts';
 import type { Step } from '../testing/shell-session.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const [current, ...versions] = kubectlBinaries();
 const skip = versions.length === 0 && 'no kubectl.1.NN is installed beside kubectl';
 

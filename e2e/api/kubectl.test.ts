@@ -6,7 +6,7 @@ import { mainFlow } from '../testing/cases/main-flow.ts';
 import { createNamespace, ShellSession } from '../testing/shell-session.ts';
 import type { SessionOptions, Step } from '../testing/shell-session.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const [kubectl] = kubectlBinaries();
 
 const sections: readonly (readonly [namespace: string, steps: readonly Step[]])[] = [

@@ -9,7 +9,7 @@ import { endpointSlices, pods, services } from '../../client/resources.ts';
 import { startOneNode } from '../testing/one-node.ts';
 import type { OneNode } from '../testing/one-node.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 const address = Object.values(networkInterfaces())
   .flatMap((each) => each ?? [])

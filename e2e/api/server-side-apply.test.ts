@@ -8,7 +8,7 @@ import t from 'tap';
 import { startTestServer, type TestServer } from '../../apiserver/testing/test-server.ts';
 import { findPeer } from '../../testing/peers.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const kubectl = findPeer('kubectl');
 
 interface Outcome {
@@ -117,13 +117,17 @@ void t.test('kubectl apply --server-side', { skip: kubectl === undefined && 'kub
     t.equal(moved.code, 0, moved.errors);
     t.match((await tool.run('apply view-last-applied configmap/conf')).output, /data:\n {2}a: "2"\nkind/);
     const { json } = await server.admin.request('GET', '/api/v1/namespaces/default/configmaps/conf');
-    t.strictSame(json['data'], { a: '2' }, 'what client-side apply had set is removed like what this apply had set');
+    t.strictSame(
+      json['data'],
+      { a: '2' },
+      'fields set by client-side apply are removed like those set by server-side apply',
+    );
     t.strictSame(
       json.metadata?.managedFields?.map(({ manager, operation }) => `${manager} ${operation}`).sort(),
       ['kubectl Apply', 'kubectl-last-applied Apply'],
-      'and no entry of client-side apply is left: the second is what kubectl keeps the annotation with',
+      'no client-side apply entry is left; the second manager owns kubectl’s annotation',
     );
-    t.equal((await tool.run('apply -f conf.json')).code, 0, 'and back again');
+    t.equal((await tool.run('apply -f conf.json')).code, 0, 'client-side apply works again');
   });
 
   await t.test('a dry run of the server shows the result', async (t) => {

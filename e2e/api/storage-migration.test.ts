@@ -13,7 +13,7 @@ import { clusterTrustBundles, customResourceDefinitions, storageVersionMigration
 import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 const group = 'example.com';
 const version = (name: string, storage: boolean): object => ({

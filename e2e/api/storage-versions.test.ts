@@ -12,7 +12,7 @@ import { serviceAccounts, storageVersions } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 /** Starts two API servers on one store, and controllers with the identity that they have in a cluster. */
 async function startAll(t: Test, features: readonly Feature[], ...others: string[]) {

@@ -10,7 +10,7 @@ import { kubectlBinaries } from '../../testing/local-cluster.ts';
 import { startOneNode } from '../testing/one-node.ts';
 import type { OneNode } from '../testing/one-node.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const noKubectl = kubectlBinaries().length === 0 && 'kubectl is not installed';
 
 /** kubectl speaks WebSocket since 1.31, and SPDY before. */
@@ -88,7 +88,7 @@ void t.test('exec, attach and port-forward work with containers of containerd', 
       const failed = await kubectl(['exec', 'web', '--', 'sh', '-c', 'exit 3'], '', env);
       t.match(failed, { code: 3, err: /command terminated with exit code 3/ });
       const text = 'x'.repeat(200_000);
-      t.equal((await kubectl(['exec', '-i', 'web', '--', 'cat'], text, env)).out, text, 'input, and its end');
+      t.equal((await kubectl(['exec', '-i', 'web', '--', 'cat'], text, env)).out, text, 'stdin and EOF are forwarded');
       t.match((await kubectl(['exec', 'web', '--', 'nothing'], '', env)).err, /executable file not found/);
       t.match(await attached(node, env), /got hello/);
       const debug = ['debug', '-i', 'web', `--image=${testImage}`, '--image-pull-policy=Never', '--target=c'];

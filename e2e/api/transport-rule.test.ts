@@ -15,7 +15,7 @@ import { seededRandom, type Random } from '../../base/random.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startBalancer } from '../../cluster/balancer/balancer.ts';
 
-t.setTimeout(600_000); // for a file that hangs; busy machines are slow
+t.setTimeout(600_000); // only catches a hang; busy machines are slow
 
 const seed = Number(process.env['KUORUM_SEED'] ?? 1);
 const callsOfClient = Number(process.env['KUORUM_CALLS'] ?? 120);

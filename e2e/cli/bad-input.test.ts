@@ -23,7 +23,7 @@ import type { RestRequest } from '../../client/rest-client.ts';
 
 /** Each bad input gets one clear error, and existing data stays intact. */
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const path = '/api/v1/namespaces/default/configmaps';
 /** A cluster of one replica. The first test that needs it starts it, and each test leaves it unchanged. */
 const cluster = await placeCluster(1);
@@ -47,7 +47,7 @@ async function keeps(t: Test): Promise<void> {
   const rest = RestClient.of(cluster.kubeconfig);
   const answer = await rest.request('GET', `${path}/kept`);
   await rest.close();
-  t.hasStrict(answer.json, { data: { kept: 'yes' } }, 'what was acknowledged is there');
+  t.hasStrict(answer.json, { data: { kept: 'yes' } }, 'acknowledged data is kept');
 }
 
 async function listening(port: number): Promise<() => void> {
@@ -70,7 +70,7 @@ void t.test(
       ['an unknown flag', ['up', '--replikas', '3'], /unknown option '--replikas'/],
       ['an unknown flag of a component', ['etcd', '--nmae', 'x'], /unknown option '--nmae'/],
       ['an unknown command', ['upp'], /unknown command 'upp'/],
-      ['a port that is none', ['up', '--port', 'x'], /--port must be a whole number, not "x"/],
+      ['a non-numeric port', ['up', '--port', 'x'], /--port must be a whole number, not "x"/],
       ['no cluster there', ['status', '--data-dir', dataDir], /no cluster in .*; start one with `kuorum up`/],
     ];
     for (const [name, args, message] of commandLines) refused(t, await kuorum(args), message, name);
@@ -145,9 +145,9 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
     ],
     ['a too large body', 'POST', path, { body: large }, 413, 'RequestEntityTooLarge', /limit is 3145728/],
     ['an unknown kind', 'POST', path, { body: { ...configMap, kind: 'Bogus' } }, 400, 'BadRequest', /no kind "Bogus"/],
-    ['a second of the same name', 'POST', path, { body: configMap }, 409, 'AlreadyExists', /"kept" already exists/],
+    ['a duplicate name', 'POST', path, { body: configMap }, 409, 'AlreadyExists', /"kept" already exists/],
     [
-      'a body of no known type',
+      'an unknown content type',
       'POST',
       path,
       { contentType: 'text/csv', body: 'a,b' },
@@ -171,7 +171,7 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
     for (const [name, identity, health] of [
       ['none', { cert: undefined, key: undefined }, 200],
       // as in kube-apiserver, a bad certificate is not treated as an anonymous request
-      ['of a foreign authority', pair, 401],
+      ['from another CA', pair, 401],
     ] as const) {
       const stranger = RestClient.of(cluster.kubeconfig, identity);
       const answer = await stranger.request('GET', path);
@@ -195,7 +195,7 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
       ],
       ['an unknown number', ['pause', '7'], /unknown component "7"/],
       ['an unknown log', ['logs', 'nobody'], /no container that has run matches .*"nobody" is not a component/],
-      ['start of what runs', ['start', 'replica-1'], /replica-1 is already running \(pid \d+\)/],
+      ['starting a running replica', ['start', 'replica-1'], /replica-1 is already running \(pid \d+\)/],
       ['an output format', ['status', '-o', 'xml'], /-o xml is not supported/],
       ['an even number of replicas', ['scale', '--replicas', '2'], /--replicas must be one of 1, 3, 5, 7/],
       ['no size', ['scale'], /name the new size/],
@@ -258,8 +258,8 @@ void t.test('a damaged log', async (t) => {
       t.comment(outcome.stderr);
       // at most the half record at its very end is cut off
       const left = readFileSync(segment);
-      t.ok(left.length > 0 && damaged.subarray(0, left.length).equals(left), 'what is sound in the file is left');
-      t.strictSame((await cluster.status()).front.state, 'stopped', 'what up has started is stopped again');
+      t.ok(left.length > 0 && damaged.subarray(0, left.length).equals(left), 'the intact part of the file is kept');
+      t.strictSame((await cluster.status()).front.state, 'stopped', 'up stops the components that it started');
       writeFileSync(segment, good);
     });
   }

@@ -19,7 +19,7 @@ import { startCluster } from '../../library/start-cluster.ts';
 import type { RangeResponse } from '../../wire/proto/etcd-types.ts';
 import { buildOnce, execute, kuorumProgram } from '../../testing/local-cluster.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 /** Runs the command with a folder of its own for temporary files. */
 async function bench(t: Test, ...flags: string[]): Promise<{ result: BenchResult; folder: string }> {

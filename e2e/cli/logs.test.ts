@@ -9,7 +9,7 @@ import { execute, kubectlBinaries, kuorumProgram } from '../../testing/local-clu
 import { startOneNode } from '../testing/one-node.ts';
 import type { OneNode } from '../testing/one-node.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const skip = kubectlBinaries().length === 0 && 'kubectl is not installed';
 const shell = (script: string) => ({ name: 'c', image: 'app', command: ['sh', '-c', script] });
 
@@ -46,7 +46,7 @@ void t.test('kubectl logs shows what containers of the embedded runtime print', 
     (await kubectl(['logs', 'mute'])).out,
     /this container is simulated, no process runs: the entry point of \S*nginx/,
   );
-  t.equal((await kubectl(['logs', 'stuck'])).out, '', 'nobody runs it: nothing');
+  t.equal((await kubectl(['logs', 'stuck'])).out, '', 'a pod that does not run has an empty log');
   await t.test('kuorum logs merges pods, and still shows a deleted one', async (t) => {
     const logs = async (...args: string[]): Promise<string[]> => {
       const { command, args: words, env } = kuorumProgram(['logs', ...args, '--kubeconfig', node.kubeconfig]);
@@ -104,7 +104,7 @@ function ask(port: number, path: string, ca: string, identity?: KeyPair): Promis
 
 async function unauthorizedClients(t: Test, { kubeletPort, ca, identity }: OneNode): Promise<void> {
   t.equal(await ask(kubeletPort, '/pods', ca.cert), 401, 'no certificate');
-  t.equal(await ask(kubeletPort, '/pods', ca.cert, await identity('nobody')), 403, 'no right');
+  t.equal(await ask(kubeletPort, '/pods', ca.cert, await identity('nobody')), 403, 'no permission');
   t.equal(await ask(kubeletPort, '/pods', ca.cert, await identity('root', 'system:masters')), 200);
   t.equal(await ask(kubeletPort, '/nothing', ca.cert, await identity('root', 'system:masters')), 404);
 }

@@ -18,7 +18,7 @@ import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { nodes } from '../../client/resources.ts';
 import { execute, freePortBlock, kuorumProgram } from '../../testing/local-cluster.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const home = realpathSync(mkdtempSync(join(tmpdir(), 'kuorum-project-')));
 const at = (...names: string[]): string => join(home, ...names);
 

@@ -9,7 +9,7 @@ import { execute, kuorum, kuorumProgram } from '../../testing/local-cluster.ts';
 import type { Outcome } from '../../testing/local-cluster.ts';
 import { lacking } from '../../testing/peers.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const dir = mkdtempSync(join(tmpdir(), 'kuorum-reset-'));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
 

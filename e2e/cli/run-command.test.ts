@@ -9,7 +9,7 @@ import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { configMaps } from '../../client/resources.ts';
 import { execute, kuorumProgram } from '../../testing/local-cluster.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 const manifest = `
 apiVersion: v1

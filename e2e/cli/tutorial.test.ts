@@ -9,7 +9,7 @@ import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { playSession, sessionOf, tutorial } from '../testing/documented-session.ts';
 import { execute, freePortBlock, kubectlBinaries } from '../../testing/local-cluster.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 const skip = kubectlBinaries().length > 0 ? (ociMissing() ?? false) : 'needs kubectl';
 

@@ -11,7 +11,7 @@ import { kuorum, pause, placeCluster } from '../../testing/local-cluster.ts';
 import { converged } from '../testing/outage.ts';
 import { RestClient } from '../../client/rest-client.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const configMaps = '/api/v1/namespaces/default/configmaps';
 
 const pidsOf = (status: ClusterStatus): number[] =>
@@ -183,7 +183,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
       );
     }
     const text = /replica-1 +healthy +leader[^]*node-1 +True[^]*Last leader change: /;
-    await eventually('all is shown to be well', async () => text.test(await cluster.run('status')));
+    await eventually('status shows a healthy cluster', async () => text.test(await cluster.run('status')));
   });
 
   await t.test('down stops every process, and the next up finds the data', async (t) => {

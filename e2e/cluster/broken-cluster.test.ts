@@ -8,7 +8,7 @@ import { converged, faultLeader } from '../testing/outage.ts';
 import { RestClient } from '../../client/rest-client.ts';
 import { countingWriter } from '../testing/writers.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 const cluster = await placeCluster(3);
 t.teardown(() => cluster.destroy());
@@ -55,7 +55,7 @@ void t.test('two `up` at once start one cluster', async (t) => {
   t.match(outcomes, [{ code: 0 }, { code: 0 }]);
   t.equal(outcomes.filter(({ stdout }) => /replica-1 +was running/.test(stdout)).length, 1);
   const status = await cluster.until('all is well', converged);
-  if (existsSync('/proc/self/fd')) t.equal(processes().length, 6, 'no process that no command knows');
+  if (existsSync('/proc/self/fd')) t.equal(processes().length, 6, 'no orphaned processes');
   t.equal(runningOf(status), 'replica-1 replica-2 replica-3 front node-1 node-2');
 });
 

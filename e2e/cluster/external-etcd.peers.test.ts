@@ -13,7 +13,7 @@ import { findPeer, lacking } from '../../testing/peers.ts';
 import { freePorts } from '../../testing/ports.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
 
-t.setTimeout(1_500_000); // for a file that hangs; busy machines are slow
+t.setTimeout(1_500_000); // only catches a hang; busy machines are slow
 
 const skip = lacking('kubectl', 'etcd-3.7', 'etcdutl-3.7', 'kube-apiserver');
 const folder = mkdtempSync(join(tmpdir(), 'kuorum-external-'));

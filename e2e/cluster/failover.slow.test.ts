@@ -11,7 +11,7 @@ import { buildOnce } from '../../testing/local-cluster.ts';
  * machine, the bound grows by the time of this many writes.
  */
 const extraWrites = 100;
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 const cases = [
   { fault: 'kill', tries: 5, medianMs: 900, reason: 'peer connection closed' },

@@ -5,7 +5,7 @@ import { RestClient } from '../../client/rest-client.ts';
 import type { RestAnswer as Answer } from '../../client/rest-client.ts';
 import { countingWriter } from '../testing/writers.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const path = '/api/v1/namespaces/default/configmaps';
 
 /** much longer than servers wait for a quorum; busy machines are slow */
@@ -70,7 +70,7 @@ void t.test('five replicas', async (t) => {
     await cluster.until('all replicas hold the same', converged);
     t.strictSame(await counting.faults(), []);
     const after = await answered(() => rest.request('POST', path, { body: configMap('with-a-quorum') }));
-    t.ok([201, 409].includes(after.status), 'a write is taken, maybe at the first of two attempts', { after });
+    t.ok([201, 409].includes(after.status), 'a write is accepted, maybe at the first of two attempts', { after });
     await cluster.until('all replicas hold the same', converged);
   });
 });

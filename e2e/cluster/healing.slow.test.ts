@@ -5,7 +5,7 @@ import type { ClusterStatus } from '../../cluster/cluster.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
 import { converged } from '../testing/outage.ts';
 
-t.setTimeout(900_000); // for a file that hangs; busy machines are slow
+t.setTimeout(900_000); // only catches a hang; busy machines are slow
 
 const cluster = await startCluster({ replicas: 5, nodes: 0 });
 t.teardown(() => cluster.destroy());

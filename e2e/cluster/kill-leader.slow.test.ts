@@ -5,7 +5,7 @@ import { converged, faultLeader, usualWriteMs } from '../testing/outage.ts';
 import { countingWriter, creatingWriter } from '../testing/writers.ts';
 import { median } from '../../bench/report/summary.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const kills = 3;
 const electionTimeoutMs = 1000;
 /** reconnects and elections take about as long as this many writes, on any machine */
@@ -45,7 +45,11 @@ void t.test('a cluster of three survives kill -9, pauses and the end of all proc
     await cluster.run('resume', outage.replica);
     const last = leaderOf(await cluster.until('all replicas hold the same', converged));
     // a busy machine may cause extra elections
-    t.ok(last?.name !== outage.replica || (last.term ?? 0) > (next?.term ?? 0), 'it does not lead on', { next, last });
+    t.ok(
+      last?.name !== outage.replica || (last.term ?? 0) > (next?.term ?? 0),
+      'the killed replica leads again only in a later term',
+      { next, last },
+    );
     const boundMs = Math.round(5 * electionTimeoutMs + extraWrites * usualWriteMs(writers));
     t.ok(Math.min(...outage.outagesMs) < boundMs, `writes continue within a few election timeouts: ${boundMs} ms`);
   });

@@ -10,7 +10,7 @@ import { startCluster } from '../../testing/local-cluster.ts';
 import { findPeer, lacking } from '../../testing/peers.ts';
 import { freePort } from '../../testing/ports.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 interface Attribute {
   readonly key: string;

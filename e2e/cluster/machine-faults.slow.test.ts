@@ -101,7 +101,7 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
     a.changeAddress('198.51.100.21');
     t.match(await d.until('kuorum status', /^a +connected +voter +198.51.100.21:[^]*survives/m), survives);
     c.silence();
-    t.match(await write(a), /created/, 'the majority needs a');
+    t.match(await write(a), /created/, 'the quorum includes machine a');
     c.reconnect();
   });
 

@@ -48,6 +48,6 @@ void t.test('the kernel carries the packets of pods', { skip: machinesLack(), ti
   b.firewall('udp dport 6445 drop');
   await a.until("kubectl get pod b -o 'jsonpath={..restartCount} {..ready}'", /[1-9] true/);
   addresses['b'] = await a.ok("kubectl get pod b -o 'jsonpath={.status.podIP}'");
-  t.equal(await call('a', 'b'), addresses['a'], 'the link carries them again');
+  t.equal(await call('a', 'b'), addresses['a'], 'without VXLAN, packets use the link again');
   for (const machine of [b, a]) await machine.ok('kuorum reset --yes'); // root's cgroups outlive a machine
 });

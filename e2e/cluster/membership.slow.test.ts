@@ -5,7 +5,7 @@ import { startCluster } from '../../testing/local-cluster.ts';
 import { converged } from '../testing/outage.ts';
 import { countingWriter } from '../testing/writers.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 const cluster = await startCluster({ replicas: 3, nodes: 0, settings: { healReplicas: false } });
 t.teardown(() => cluster.destroy());

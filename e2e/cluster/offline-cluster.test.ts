@@ -35,7 +35,7 @@ else {
       return client.resource<Pod>(pods).create({ metadata: { name, annotations }, spec }, 'default');
     };
     const account = (): Promise<unknown> => client.resource(serviceAccounts).get('default', 'default');
-    await eventually('pods can have an account', () => account().then(Boolean, () => false));
+    await eventually('the default service account exists', () => account().then(Boolean, () => false));
     await create('web');
     await create('pretended', { 'kuorum.dev/simulate': 'after=infinity' });
     const containerId = async (name: string): Promise<string> => {
@@ -54,6 +54,9 @@ else {
     t.match(await kuorum(['image', 'load', join(folder, 'layout')]), { code: 0 });
     await eventually('the pod is real', async () => (await containerId('web')).startsWith('kuorum://'));
     t.ok(await isSimulated('pretended'), 'a pod that asks to be simulated stays so');
-    await eventually('status has nothing to tell', async () => !(await cluster.run('status')).includes('simulated'));
+    await eventually(
+      'status reports no simulated pods',
+      async () => !(await cluster.run('status')).includes('simulated'),
+    );
   });
 }

@@ -2,7 +2,7 @@ import t from 'tap';
 import { onOtherSystem, otherSystemLacks } from '../systems/other-system.ts';
 import { findPeer, lacking } from '../../testing/peers.ts';
 
-t.setTimeout(3_000_000); // for a file that hangs; busy machines are slow
+t.setTimeout(3_000_000); // only catches a hang; busy machines are slow
 
 const cases: Readonly<Record<string, { differences: string[]; needs?: string; says?: RegExp }>> = {
   'only runc may create namespaces': { differences: ['apparmor', 'docker', 'without=crun'], needs: 'runc' },

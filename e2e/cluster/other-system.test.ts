@@ -1,7 +1,7 @@
 import t from 'tap';
 import { onOtherSystem, otherSystemLacks } from '../systems/other-system.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 void t.test(
   "an ordinary user runs a real image beside Docker, with a newer system's programs, and pods keep out of the user's files",

@@ -12,7 +12,7 @@ import { lacking } from '../../testing/peers.ts';
 import { prometheusObjects } from '../testing/peers/prometheus-pod.ts';
 import { dashboardQueries, prometheusFiles, renderStack } from '../testing/peers/prometheus-stack.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 /** a checkout of prometheus-community/helm-charts */
 const charts = process.env['KUORUM_HELM_CHARTS'];

@@ -4,7 +4,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { Cluster } from '../../cluster/cluster.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
 
-t.setTimeout(600_000); // for a file that hangs; busy machines are slow
+t.setTimeout(600_000); // only catches a hang; busy machines are slow
 
 void t.test(
   'with restartComponents, crashed components restart, and those that a command stopped do not',

@@ -3,7 +3,7 @@ import t from 'tap';
 import { kuorum, startCluster } from '../../testing/local-cluster.ts';
 import { converged } from '../testing/outage.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 void t.test('members that joined a restored cluster restart with it', async (t) => {
   const cluster = await startCluster({ replicas: 3, nodes: 0 });

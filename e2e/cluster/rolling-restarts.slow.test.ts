@@ -10,7 +10,7 @@ import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
 import { lacking } from '../../testing/peers.ts';
 
-t.setTimeout(1_500_000); // for a file that hangs; busy machines are slow
+t.setTimeout(1_500_000); // only catches a hang; busy machines are slow
 
 const restartsCount = Number(process.env['KUORUM_RESTARTS'] ?? 8);
 const options = { skip: ociMissing() ?? lacking('kubectl'), timeout: 1_400_000 };

@@ -7,7 +7,7 @@ import { startCluster, startKuorum } from '../../testing/local-cluster.ts';
 import { converged } from '../testing/outage.ts';
 import { strictWriter } from '../testing/writers.ts';
 
-t.setTimeout(1_500_000); // for a file that hangs; busy machines are slow
+t.setTimeout(1_500_000); // only catches a hang; busy machines are slow
 
 /** Long enough for five replicas on a busy machine. */
 const timeouts = { heartbeat: '1s', election: '10s', lease: '60s', nodeGracePeriod: '5m' };

@@ -7,7 +7,7 @@ import { kuorum, startCluster } from '../../testing/local-cluster.ts';
 import { lacking } from '../../testing/peers.ts';
 import { buildHydrophoneImages, hydrophoneOutcomes, hydrophonePrograms, runHydrophone } from './hydrophone.ts';
 
-t.setTimeout(900_000); // for a file that hangs; busy machines are slow
+t.setTimeout(900_000); // only catches a hang; busy machines are slow
 
 void t.test('hydrophone', { skip: lacking(...hydrophonePrograms) }, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-hydrophone-'));

@@ -44,7 +44,7 @@ void t.test('parseReport distinguishes tests that ran from filtered ones', async
       ['wait', 'failed'],
     ],
   );
-  t.equal(outcomes[1]?.reason, 'timed out waiting [test/e2e/apps/job.go:7]', 'one line, with the place');
+  t.equal(outcomes[1]?.reason, 'timed out waiting [test/e2e/apps/job.go:7]', 'one line, with the source location');
   t.equal(outcomes[2]?.seconds, 1.3);
   t.strictSame(countOutcomes(outcomes), {
     all: 6,

@@ -24,7 +24,7 @@ import type { PreparedAnswers } from '../testing/peers/metrics-adapter.ts';
 import { lacking } from '../../testing/peers.ts';
 import { startRealComponent } from '../testing/peers/real-component.ts';
 
-t.setTimeout(900_000); // for a file that hangs; busy machines are slow
+t.setTimeout(900_000); // only catches a hang; busy machines are slow
 
 const controller = 'horizontal-pod-autoscaler-controller';
 const syncPeriodMs = 1000;

@@ -7,7 +7,7 @@ import { eventually } from '../../testing/eventually.ts';
 import type { KubeObject } from '../../client/types.ts';
 import { startOneProcess } from '../testing/one-process.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 const containers = [{ name: 'web', image: 'web', resources: { requests: { cpu: '100m' } } }];
 const labels = { app: 'web' };

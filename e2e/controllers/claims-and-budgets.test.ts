@@ -78,8 +78,8 @@ void t.test(
     await admin.resource(refs.deviceTaintRules).create(rule);
     const evicted = async (): Promise<boolean> =>
       (await admin.resource(refs.pods).get('p', 'default')).metadata?.deletionTimestamp !== undefined;
-    await eventually('the pod must leave', evicted);
+    await eventually('the pod is evicted', evicted);
     await admin.resource(refs.pods).delete('p', 'default', { gracePeriodSeconds: 0 });
-    await eventually('its claim goes, too', async () => !(await exists(refs.resourceClaims, name)));
+    await eventually('its claim is deleted, too', async () => !(await exists(refs.resourceClaims, name)));
   },
 );

@@ -52,7 +52,7 @@ void t.test('controllers roll out, roll back and delete a Deployment', async (te
     );
   };
   await eventually('available', settled('web:1', 3));
-  await eventually('it is said to be complete', async () => {
+  await eventually('the rollout is reported complete', async () => {
     const conditions = (await client.get('web', 'default')).status?.conditions ?? [];
     return conditions.find((c) => c.type === 'Progressing')?.reason === 'NewReplicaSetAvailable';
   });
@@ -71,7 +71,7 @@ void t.test('controllers roll out, roll back and delete a Deployment', async (te
     const objects = [...(await list(deployments)), ...(await list(replicaSets)), ...(await list(pods))];
     return objects.map((object) => object.metadata?.resourceVersion ?? '').join();
   };
-  await eventually('nobody writes when nothing changes', async () => {
+  await eventually('no writes when nothing changes', async () => {
     const before = await versions();
     await sleep(700);
     return (await versions()) === before;
@@ -162,7 +162,7 @@ void t.test('a CSI driver changes the attributes of a volume when its claim name
   const calls: unknown[] = [];
   const drive = (): Promise<void> => modifyVolumes(admin, (id, parameters) => calls.push([id, parameters]));
   await drive();
-  t.strictSame(calls, [], 'nothing is to change');
+  t.strictSame(calls, [], 'no driver calls yet');
   await claims.patch('c', 'merge', { spec: { volumeAttributesClassName: 'gold' } }, 'default');
   await drive();
   t.strictSame(calls, [['disk-7', { iops: '900' }]]);
@@ -173,6 +173,6 @@ void t.test('a CSI driver changes the attributes of a volume when its claim name
 
   await classes.delete('gold');
   await classes.delete('silver');
-  await eventually('the former class goes', async () => !(await exists(refs.volumeAttributesClasses, 'silver')));
+  await eventually('the former class is deleted', async () => !(await exists(refs.volumeAttributesClasses, 'silver')));
   t.ok(await exists(refs.volumeAttributesClasses, 'gold'), 'one that is used stays');
 });

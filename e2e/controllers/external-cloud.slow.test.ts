@@ -8,7 +8,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { startCluster, startKuorum } from '../../testing/local-cluster.ts';
 import { lacking } from '../../testing/peers.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 void t.test(
   'an external cloud controller manager serves the cluster',
@@ -64,7 +64,7 @@ void t.test(
     startManager();
     await cluster.run('kill', 'node-2');
     await eventually(
-      'the Node goes with its machine',
+      'the Node is deleted with its machine',
       async () => (await kubectl('get nodes -o name')) === 'node/node-1\n',
     );
     await kubectl('delete service web --timeout=60s');

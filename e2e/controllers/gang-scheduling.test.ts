@@ -7,7 +7,7 @@ import { playSession, sessionOf } from '../testing/documented-session.ts';
 import { execute, freePortBlock } from '../../testing/local-cluster.ts';
 import { lacking } from '../../testing/peers.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 void t.test('the example of docs/guides/gang-scheduling.md', { skip: lacking('kubectl') }, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-gang-'));

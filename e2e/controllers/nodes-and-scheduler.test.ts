@@ -78,7 +78,7 @@ async function findsToken(t: Test, { admin, ca, dataDir }: Cluster): Promise<voi
   const folder = join(volumes, (await readdir(volumes)).find((name) => name.startsWith('kube-api-access-')) ?? '');
   t.equal(await readFile(join(folder, 'ca.crt'), 'utf8'), ca);
   t.equal(await readFile(join(folder, 'namespace'), 'utf8'), 'default');
-  t.equal((await stat(join(folder, 'token'))).mode & 0o777, 0o644, 'whoever the container runs as can read it');
+  t.equal((await stat(join(folder, 'token'))).mode & 0o777, 0o644, 'any container user can read it');
   const token = await readFile(join(folder, 'token'), 'utf8');
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenReview', spec: { token } };
   const answer = await admin.request<object>('POST', '/apis/authentication.k8s.io/v1/tokenreviews', review);
@@ -116,7 +116,7 @@ void t.test('an unschedulable pod reports the reason and starts when a node has 
       condition.reason === 'Unschedulable'
     );
   });
-  await eventually('an event tells of the first', async () => {
+  await eventually('the first pod has an event', async () => {
     const { items } = await admin.resource(events).list({ namespace: 'default' });
     return items.some(({ reason }) => reason === 'Scheduled');
   });

@@ -9,7 +9,7 @@ import { resourcePoolStatusRequests, resourceSlices } from '../../client/resourc
 import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 void t.test('a request waits for all slices of a pool, and fails for a pool that its answer cannot name', async (t) => {
   const ca = await TestCa.make();

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { playRealControllers, realControllersMissing } from '../testing/peers/real-controllers.ts';
 
-t.setTimeout(600_000); // for a file that hangs; busy machines are slow
+t.setTimeout(600_000); // only catches a hang; busy machines are slow
 
 const types = { 'kube-controller-manager': 'json', 'kube-scheduler': 'vnd.kubernetes.protobuf' } as const;
 const skip = realControllersMissing;

@@ -15,7 +15,7 @@ import {
   volumeSteps,
 } from '../testing/cases/workload-steps.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const [kubectl] = kubectlBinaries();
 
 const sections: Readonly<Record<string, readonly Step[]>> = {

@@ -13,7 +13,7 @@ import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { kuorum, startCluster } from '../../testing/local-cluster.ts';
 import { lacking } from '../../testing/peers.ts';
 
-t.setTimeout(900_000); // for a file that hangs; busy machines are slow
+t.setTimeout(900_000); // only catches a hang; busy machines are slow
 
 const skip = ociMissing() ?? lacking('kubectl', 'losetup', 'mkfs.ext4');
 const options = { skip, timeout: 850_000 };

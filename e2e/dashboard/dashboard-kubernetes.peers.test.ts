@@ -10,7 +10,7 @@ import { findPeer, lacking } from '../../testing/peers.ts';
 import { RestClient } from '../../client/rest-client.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 const definition = {
   apiVersion: 'apiextensions.k8s.io/v1',

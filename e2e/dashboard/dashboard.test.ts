@@ -29,7 +29,7 @@ void t.test('a page of the dashboard', { skip: lacking('chromium') }, async (t) 
     await page.locator('.marked', { hasText: 'image: web:9' }).waitFor();
     await page.locator('.events', { hasText: markup }).waitFor();
     t.equal(await page.locator('img').count(), 0, "users' text that looks like HTML stays text");
-    t.notOk(page.url().includes('link'), 'the address keeps no secret');
+    t.notOk(page.url().includes('link'), 'the URL contains no secret');
   });
 
   await t.test('finds an object, and scales it after a dry run', async () => {

@@ -17,7 +17,7 @@ import { freePort } from '../../testing/ports.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import { etcdReleases } from '../testing/peers/real-etcd.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 async function succeed(outcome: Promise<{ code: number; stdout: string; stderr: string }>): Promise<string> {
   const { code, stdout, stderr } = await outcome;
@@ -91,7 +91,7 @@ for (const release of etcdReleases) {
     t.teardown(() => member.stop());
     const again = new TestClient(listenClientUrls[0]!);
     t.teardown(() => again.close());
-    t.strictSame(await contentOf(again), after, 'and what it made of it, we serve');
+    t.strictSame(await contentOf(again), after, 'we serve the data that etcd then wrote');
   });
 
   void t.test(`users and roles: ours → ${release.name} → ours`, { skip: release.skip }, async (t) => {

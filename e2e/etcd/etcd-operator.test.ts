@@ -16,7 +16,7 @@ import type { Outcome } from '../../testing/local-cluster.ts';
 import { grpcServerFrom } from '../../store/etcd/options/grpc-server-choice.ts';
 import { findPeer, lacking } from '../../testing/peers.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 type Teardown = { teardown(fn: () => unknown): unknown };
 
 /** etcdctl of each release line that is installed */
@@ -141,7 +141,7 @@ void t.test('a running cluster takes new certificates, including those of a new 
   t.not((await run('late', 'get', 'k')).code, 0);
   t.not((await run('foreign', 'get', 'k')).code, 0);
   const refusals = /rejected connection on client endpoint[^]*CERT_HAS_EXPIRED|CERT_HAS_EXPIRED[^]*rejected connection/;
-  await eventually('the log tells of them', () => refusals.test(cluster.members[0]!.log()));
+  await eventually('the rejected connections are logged', () => refusals.test(cluster.members[0]!.log()));
 
   // first all members trust both CAs, then they use the new certificate, then they drop the old CA
   folder.write('ca.crt', `${old.cert}\n${next.cert}`);
@@ -149,17 +149,23 @@ void t.test('a running cluster takes new certificates, including those of a new 
   folder.pair('server', await next.tlsFor('server-2'));
   for (const url of cluster.urls) {
     await eventually(
-      'the new certificate is shown',
+      'the new certificate is served',
       async () => (await shown(url, client).catch(String)) === 'server-2',
     );
   }
   folder.write('ca.crt', next.cert);
-  await eventually('the old one is forgotten', async () => (await run('client', 'get', 'k')).code !== 0);
+  await eventually('the old CA is distrusted', async () => (await run('client', 'get', 'k')).code !== 0);
   await succeeds('the new one is not', 'foreign', 'put', 'k', '2');
   await succeeds('the members reach each other', 'foreign', 'endpoint', 'health', '--cluster');
   folder.write('server.crt', 'broken');
-  t.equal(await shown(cluster.urls[0]!, await next.tlsFor('x')), 'server-2', 'a broken one leaves the one before');
-  await eventually('the log tells', () => /changed certificates are invalid/.test(cluster.members[0]!.log()));
+  t.equal(
+    await shown(cluster.urls[0]!, await next.tlsFor('x')),
+    'server-2',
+    'an invalid certificate does not replace the current one',
+  );
+  await eventually('the invalid certificate is logged', () =>
+    /changed certificates are invalid/.test(cluster.members[0]!.log()),
+  );
 });
 
 void t.test("every flag of a real etcd's --help is known: it works, is accepted, or is refused by name", async (t) => {
@@ -256,12 +262,12 @@ client-transport-security:
     t.equal(await shown(client, {}), 'kuorum');
     t.ok(
       readdirSync(folder.at('wal')).some((name) => name.endsWith('.wal')),
-      'the log is where it was asked for',
+      'the WAL is in the configured folder',
     );
     t.match(readFileSync(folder.at('log'), 'utf8'), /using the configuration file/);
     first.child.kill('SIGKILL');
     await first.ended;
     run();
-    await eventually('it has what it had', async () => (await etcdctl('get', 'k')).stdout === 'k\nkept\n');
+    await eventually('the data survives the restart', async () => (await etcdctl('get', 'k')).stdout === 'k\nkept\n');
   },
 );

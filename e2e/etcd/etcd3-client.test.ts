@@ -6,7 +6,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import { within } from '../../testing/within.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const timeoutMs = 60_000;
 /** etcd3's Isolation.SerializableSnapshot, which exists only at compile time */
 const serializableSnapshot = 0;
@@ -45,7 +45,7 @@ void t.test('etcd3 on a store of three', async (t) => {
     t.strictSame(
       await etcd.getAll().prefix('a/').revision(header.revision).keys(),
       ['a/1', 'a/2', 'a/3'],
-      'as of before',
+      'at an earlier revision',
     );
     const gone = await etcd.delete().prefix('a/').getPrevious();
     t.strictSame(
@@ -86,14 +86,14 @@ void t.test('etcd3 on a store of three', async (t) => {
     await kept.put('leased').value('x');
     let renewals = 0;
     kept.on('keepaliveSucceeded', () => renewals++);
-    await eventually('it is kept alive beyond its time', () => renewals >= 4, timeoutMs); // one renewal per third of the TTL
+    await eventually('it is kept alive beyond its TTL', () => renewals >= 4, timeoutMs); // one renewal per third of the TTL
     t.equal(await etcd.get('leased').string(), 'x');
     await kept.revoke();
     t.equal(await etcd.get('leased').exists(), false);
     const released = etcd.lease(4);
     await released.put('released').value('x');
     released.release();
-    await eventually('one that is let go runs out', async () => !(await etcd.get('released').exists()), timeoutMs);
+    await eventually('a released lease expires', async () => !(await etcd.get('released').exists()), timeoutMs);
     const lost = etcd.lease(5);
     const id = await lost.grant();
     const loss = new Promise((resolve) => lost.once('lost', resolve));
@@ -119,13 +119,13 @@ void t.test('etcd3 on a store of three', async (t) => {
     const { header } = await etcd.put('w/a').value('1');
     await etcd.put('w/b').value('2');
     await etcd.delete().key('w/a');
-    await eventually('all is told', () => allEvents.length === 3 && oneTold.length === 1, timeoutMs);
+    await eventually('all events arrive', () => allEvents.length === 3 && oneTold.length === 1, timeoutMs);
     t.strictSame(allEvents, ['put w/a=1', 'put w/b=2', 'delete w/a']);
     t.strictSame(oneTold, ['delete w/a']);
     // past events may come with the first answer, before the result of `create` has a listener
     const again = etcd.watch().prefix('w/').startRevision(header.revision).watcher();
     const replayedEvents = eventsOf(again);
-    await eventually('the past is told', () => replayedEvents.length === 3, timeoutMs);
+    await eventually('past events are replayed', () => replayedEvents.length === 3, timeoutMs);
     t.strictSame(replayedEvents, allEvents);
     await Promise.all([all.cancel(), one.cancel(), again.cancel()]);
   });
@@ -188,7 +188,7 @@ void t.test('etcd3 on a store of three', async (t) => {
         },
         timeoutMs,
       );
-      await eventually('all of them are told', () => new Set(lines).size >= 10, timeoutMs);
+      await eventually('the watcher gets all writes', () => new Set(lines).size >= 10, timeoutMs);
       t.strictSame(
         [...new Set(lines)].slice(0, 10),
         Array.from({ length: 10 }, (_, i) => `put after/${i}=${i}`),

@@ -11,7 +11,7 @@ import { execute } from '../../testing/local-cluster.ts';
 import type { Outcome } from '../../testing/local-cluster.ts';
 import { etcdctlReleases, findPeer, lacking } from '../../testing/peers.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 type Step = readonly [command: string, says: RegExp];
 const denied = /etcdserver: permission denied/;

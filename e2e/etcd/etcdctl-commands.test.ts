@@ -14,7 +14,7 @@ import { etcdctlTimeouts, execute } from '../../testing/local-cluster.ts';
 import { etcdctlReleases, findPeer } from '../../testing/peers.ts';
 import { within } from '../../testing/within.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const timeoutMs = 60_000;
 const tarHeadBytes = 512;
 
@@ -140,7 +140,7 @@ async function commands(t: Test, program: string): Promise<void> {
     await eventually('all are healthy', areHealthy, timeoutMs);
     const hashes = async (): Promise<Set<string | undefined>> =>
       new Set([...(await etcdctl('endpoint hashkv')).matchAll(/:\d+, (\d+)/g)].map(([, hash]) => hash));
-    await eventually('all have the same', async () => (await hashes()).size === 1, timeoutMs);
+    await eventually('all members have the same hash', async () => (await hashes()).size === 1, timeoutMs);
     type Status = { Endpoint: string; Status: { header: { member_id: bigint }; leader: bigint } };
     const statuses = async (): Promise<Status[]> => {
       // ids are too large to be exact as JavaScript numbers
@@ -162,7 +162,7 @@ async function commands(t: Test, program: string): Promise<void> {
         () => false,
       );
     };
-    await eventually('another leads when it is told to', hasMoved, timeoutMs);
+    await eventually('move-leader transfers the leadership', hasMoved, timeoutMs);
     t.match(await etcdctl('defrag'), /(Finished defragmenting[^]*){3}/);
     t.match(await etcdctl('compaction 2'), /^compacted revision 2$/);
     t.equal(await etcdctl('alarm list'), '');
@@ -193,7 +193,7 @@ async function commands(t: Test, program: string): Promise<void> {
       env: { ...env, ETCDCTL_ENDPOINTS: hosts[0] ?? '' },
     });
     t.match(saved, { code: 0, stdout: /Snapshot saved at/ });
-    t.equal(statSync(file).size % tarHeadBytes, 32, 'pages, and the sum of them');
+    t.equal(statSync(file).size % tarHeadBytes, 32, 'whole blocks plus a 32-byte checksum');
   });
 
   await t.test('member add, list and remove', async (t) => {

@@ -5,7 +5,7 @@ import { etcdctlTimeouts } from '../../testing/local-cluster.ts';
 import { startMember } from '../../testing/etcd-process.ts';
 import { etcdctlReleases, findPeer, lacking } from '../../testing/peers.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const timeoutMs = 60_000;
 
 /** Runs etcdctl until it is stopped. `lines` has the complete lines that it has printed. */

@@ -7,7 +7,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { execute, freePortBlock, startKuorum } from '../../testing/local-cluster.ts';
 import type { Outcome } from '../../testing/local-cluster.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const program = '/usr/bin/etcdctl';
 const skip = !existsSync(program) && 'etcdctl is not installed';
 
@@ -107,11 +107,11 @@ void t.test('etcdctl adds, promotes and removes members as in its documentation'
     async () => (await run('member', 'remove', id)).stdout.includes(`${id} removed from cluster`),
     120_000,
   );
-  await eventually('m2 ends', () => second.child.exitCode !== null);
-  t.equal(await second.ended, 1, 'the removed member ends');
+  await eventually('m2 exits', () => second.child.exitCode !== null);
+  t.equal(await second.ended, 1, 'the removed member exits');
   t.match(second.output(), /the member has been permanently removed from the cluster/);
   const again = member(2, '--initial-cluster-state', 'existing');
-  await eventually('m2 ends again', () => again.child.exitCode !== null);
+  await eventually('m2 exits again', () => again.child.exitCode !== null);
   t.equal(await again.ended, 1, 'and does not start again');
   t.match(again.output(), /kuorum: the member has been permanently removed from the cluster/);
   t.equal(await etcdctl('put', 'k', 'v2'), 'OK', 'the other continues alone');

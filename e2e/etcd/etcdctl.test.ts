@@ -6,7 +6,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { etcdctlTimeouts, execute, startCluster } from '../../testing/local-cluster.ts';
 import type { LocalCluster, Outcome } from '../../testing/local-cluster.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const program = '/usr/bin/etcdctl';
 
 /** How etcdctl reaches the cluster's store: its client port, the CA, and its own client certificate. */
@@ -61,7 +61,7 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
     t.equal(await etcdctl('put', 'k/b', '2'), 'OK');
     t.equal(await etcdctl('put', 'k/a', '3', '--prev-kv'), 'OK\nk/a\n1');
     t.equal(await etcdctl('get', '--prefix', 'k/'), 'k/a\n3\nk/b\n2');
-    t.equal(await etcdctl('get', '--prefix', 'k/', `--rev=${before}`), 'k/a\n1', 'the past is still there');
+    t.equal(await etcdctl('get', '--prefix', 'k/', `--rev=${before}`), 'k/a\n1', 'an old revision is still readable');
     t.equal(await etcdctl('get', 'k/a', 'k/z', '--keys-only', '--order=DESCEND', '--limit=1'), 'k/b');
     t.equal(await etcdctl('get', '--prefix', 'k/', '--print-value-only', '--consistency=s'), '3\n2');
     t.equal(await etcdctl('del', 'k/b', '--prev-kv'), '1\nk/b\n2');
@@ -93,7 +93,7 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
     await eventually('all is seen, in order', () => changes.test(watching.lines().join(' ')));
     await watching.stop();
     const again = background(['watch', 'w/a', `--rev=${since + 1}`], env);
-    await eventually('the past is seen', () => again.lines().length >= 8);
+    await eventually('past events are replayed', () => again.lines().length >= 8);
     await again.stop();
     t.strictSame(again.lines(), ['PUT', 'w/a', '1', 'PUT', 'w/a', '2', 'DELETE', 'w/a']);
   });
@@ -113,17 +113,17 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
     t.match(await etcdctl('lease', 'list'), id);
     t.equal(await etcdctl('lease', 'keep-alive', id, '--once'), `lease ${id} keepalived with TTL(100)`);
     t.equal(await etcdctl('lease', 'revoke', id), `lease ${id} revoked`);
-    t.equal(await etcdctl('get', 'l/a'), '', 'its key went with it');
+    t.equal(await etcdctl('get', 'l/a'), '', 'its key is deleted with it');
     t.match(await run(['lease', 'revoke', id]), { code: 1, stderr: /etcdserver: requested lease not found/ });
 
     const short = await grant('6');
     await etcdctl('put', 'l/b', '1', `--lease=${short}`);
     const keeping = background(['lease', 'keep-alive', short], env);
     // one renewal per third of the TTL
-    await eventually('it is kept alive beyond its time', () => keeping.lines().length >= 5);
+    await eventually('it is kept alive beyond its TTL', () => keeping.lines().length >= 5);
     t.equal(await etcdctl('get', 'l/b', '--print-value-only'), '1');
     await keeping.stop();
-    await eventually('it runs out', async () => (await etcdctl('get', 'l/b')) === '');
+    await eventually('the lease expires', async () => (await etcdctl('get', 'l/b')) === '');
   });
 
   await t.test('compaction removes old revisions and keeps current values', async (t) => {
@@ -161,7 +161,7 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
       ETCDCTL_KEY: join(cluster.dataDir, 'pki', 'admin.key'),
     };
     const admin = await execute(program, ['get', 'k/a', '--dial-timeout=1s', '--command-timeout=2s'], { env: wrong });
-    t.not(admin.code, 0, 'who may talk to the API server may not therefore talk to the store');
+    t.not(admin.code, 0, 'a certificate for the API server gives no access to the store');
   });
 
   await t.test("authentication on a cluster's store: the API server is identified by its certificate", async (t) => {
@@ -180,11 +180,11 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
     // the change reaches each member a moment later
     const isRefused = async (): Promise<boolean> =>
       (await execute(program, ['get', 'k/a'], { env: replica })).stderr.includes('etcdserver: permission denied');
-    await eventually('who has a certificate is not therefore permitted', isRefused);
+    await eventually('a certificate alone grants no permissions', isRefused);
     await cluster.until('all are healthy', ({ replicas }) => replicas.every(({ health }) => health === 'healthy'));
     t.equal(await etcdctl('auth', 'disable'), 'Authentication Disabled');
     await eventually(
-      'all may again',
+      'access is unrestricted again',
       async () => (await execute(program, ['get', 'k/a'], { env: replica })).code === 0,
     );
   });

@@ -4,7 +4,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { startMember } from '../../testing/etcd-process.ts';
 import { lacking } from '../../testing/peers.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
 function curl(url: string, body: object, ...more: string[]): Promise<Record<string, unknown>> {

@@ -5,7 +5,7 @@ import type { GatewayCase } from '../testing/cases/gateway-cases.ts';
 import { startMember } from '../../testing/etcd-process.ts';
 import { findPeer, lacking } from '../../testing/peers.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 interface Answer {
   readonly status: number;

@@ -13,7 +13,7 @@ import { freePort } from '../../testing/ports.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import { etcdReleases } from '../testing/peers/real-etcd.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 for (const release of etcdReleases) {
   void t.test(`${release.name} is killed: all acknowledged writes are imported`, { skip: release.skip }, async (t) => {

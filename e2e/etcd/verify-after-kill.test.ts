@@ -8,7 +8,7 @@ import { bytes, TestClient } from '../../store/etcd/testing/test-client.ts';
 import { kuorum, startKuorum } from '../../testing/local-cluster.ts';
 import { freePort } from '../../testing/ports.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const writers = 8;
 const writesEach = 120;
 

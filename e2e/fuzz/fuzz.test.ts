@@ -18,5 +18,5 @@ void t.test('an API server survives fuzzed requests', async (t) => {
   }
   t.strictSame(await session.problems(), [], 'what is stored can be read and written back');
   t.comment(JSON.stringify(Object.fromEntries(session.codes)));
-  t.ok((session.codes.get(200) ?? 0) + (session.codes.get(201) ?? 0) > requests / 20, 'some of it was good');
+  t.ok((session.codes.get(200) ?? 0) + (session.codes.get(201) ?? 0) > requests / 20, 'some requests succeeded');
 });

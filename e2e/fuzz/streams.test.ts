@@ -16,6 +16,6 @@ void t.test(
     }
     t.strictSame(await session.problems(), []);
     t.comment(JSON.stringify(Object.fromEntries(upgraded)));
-    t.equal(upgraded.size, ways.length, 'each way led to the runtime at least once');
+    t.equal(upgraded.size, ways.length, 'each kind of stream reached the runtime at least once');
   },
 );

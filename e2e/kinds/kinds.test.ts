@@ -8,7 +8,7 @@ import { withOwnServer } from './own-server.ts';
 import type { KindGroup } from './kind-case.ts';
 import { play, type Send } from './play.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 void t.test('titles are unique in their group', async (t) => {
   for (const { name, cases } of allGroups) t.equal(new Set(cases.map(({ title }) => title)).size, cases.length, name);

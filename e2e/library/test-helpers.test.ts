@@ -8,7 +8,7 @@ import type { V1Deployment } from '@kubernetes/client-node';
 import type * as library from '../../library/types.ts';
 import { kuorum } from '../../testing/local-cluster.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 await kuorum(['--version']); // builds
 const path = fileURLToPath(new URL('../../dist/library.cjs', import.meta.url));

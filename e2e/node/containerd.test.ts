@@ -64,13 +64,13 @@ void t.test('a node on containerd runs real containers', { skip: containerdMissi
   t.equal(
     lack.test(await cluster.run('status')),
     address === undefined,
-    'status tells what a machine without a network lacks',
+    'status warns only if the machine has no network',
   );
   const client = createKubeClient(loadKubeconfig(cluster.kubeconfig));
   t.teardown(() => client.close());
 
   const node = await client.resource<Node>(nodes).get('node-1');
-  t.match(node.status?.nodeInfo?.containerRuntimeVersion, /^containerd:\/\//, 'the node says what runs its pods');
+  t.match(node.status?.nodeInfo?.containerRuntimeVersion, /^containerd:\/\//, 'the node reports its container runtime');
   t.match(node.status?.addresses, [{ type: /^InternalIP$/, address: address ?? '127.0.0.1' }]);
 
   await client.resource<Deployment>(deployments).create(web(testImage), 'default');

@@ -15,7 +15,7 @@ import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
 import { lacking } from '../../testing/peers.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 const ipv6Missing = existsSync('/proc/sys/net/ipv6') ? false : 'the kernel has no IPv6';
 const options = { skip: ociMissing() ?? (ipv6Missing || lacking('kubectl')), timeout: 300_000 };
@@ -150,7 +150,7 @@ else {
     };
     await run('client', 'node-2', [client, ...urls]);
     const [own = '', ...answers] = await answersOf('client');
-    t.strictSame(families(own.split(',')), both, 'the downward API tells both');
+    t.strictSame(families(own.split(',')), both, 'the downward API reports both IP families');
     t.strictSame(
       answers,
       urls.map((url) => `${url} 200`),

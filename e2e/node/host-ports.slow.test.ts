@@ -13,7 +13,7 @@ import { startCluster } from '../../testing/local-cluster.ts';
 import { lacking } from '../../testing/peers.ts';
 import { freePorts } from '../../testing/ports.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 const options = { skip: ociMissing() ?? lacking('kubectl'), timeout: 300_000 };
 
@@ -106,7 +106,7 @@ else {
     const [pod = ''] = (await kubectl('get pods -o name')).split('\n');
     const fromPod = async (host: string, at: number): Promise<string> =>
       (await cluster.kubectl(['exec', pod, '--', process.execPath, '-e', askFromPod, host, String(at)])).trim();
-    t.equal(await fromPod(second, port), 'Hello', 'pods reach it, too, also the one that answers');
+    t.equal(await fromPod(second, port), 'Hello', 'pods reach it, including its own backend pod');
     t.equal(await fromPod(nodeAddresses[1] ?? '', nodePort), 'Hello', 'and NodePorts');
     t.equal(await fromPod(second, 9), 'ECONNREFUSED');
     t.equal(await fromPod('127.0.0.1', 8080), 'Hello', 'localhost is still the pod');
@@ -124,7 +124,7 @@ else {
     await cluster.kubectl(['patch', 'service', 'second', '-p', '{"spec":{"type":"ClusterIP"}}']);
     await eventually('a port closes with its load balancer', async () => !(await answers(port, second)));
     await eventually(
-      'the address goes, too',
+      'the address is removed, too',
       async () => (await kubectl('get service second -o jsonpath={.status.loadBalancer}')) === '{}',
     );
   });

@@ -2,7 +2,7 @@ import t from 'tap';
 import { ask, tokenFor } from '../testing/kubelet-port.ts';
 import { startOneNode } from '../testing/one-node.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 void t.test(
   "the kubelet's port accepts bearer tokens, and requires permissions on subresources of the node",
@@ -23,7 +23,7 @@ void t.test(
     t.strictSame(await codes(metrics), { ...seen, '/configz': no, '/pods': no, '/healthz': no });
     t.strictSame((await codes(configuration))['/configz'], yes);
     t.equal((await ask(node, '/metrics', '')).code, 401, 'nobody');
-    t.equal((await ask(node, '/metrics', `${metrics}x`)).code, 401, 'a token that nobody issued');
+    t.equal((await ask(node, '/metrics', `${metrics}x`)).code, 401, 'an invalid token');
     t.match(await ask(node, '/pods', metrics), {
       text: 'Forbidden (user=system:serviceaccount:default:metrics, verb=get, resource=nodes, subresource(s)=[pods proxy])',
     });

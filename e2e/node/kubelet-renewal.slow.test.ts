@@ -8,7 +8,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { certificateAt, startJoiningKubelet } from '../testing/joining-kubelet.ts';
 import { startOneNode } from '../testing/one-node.ts';
 
-t.setTimeout(600_000); // for a file that hangs; busy machines are slow
+t.setTimeout(600_000); // only catches a hang; busy machines are slow
 
 const lifeSeconds = 120;
 const timeoutMs = 300_000;
@@ -23,7 +23,7 @@ void t.test('a kubelet renews both of its certificates before they expire', asyn
     if (request) await approve(request);
   };
   const ofClient = async (): Promise<X509Certificate> => new X509Certificate(await readFile(clientCertificate));
-  await eventually('its port shows a certificate of the cluster', async () => {
+  await eventually('its port serves a certificate from the cluster CA', async () => {
     await approveAll();
     return String((await certificateAt(port)).issuer.CN) === 'test';
   });
@@ -33,16 +33,16 @@ void t.test('a kubelet renews both of its certificates before they expire', asyn
     await approveAll();
     return systemClock.nowMs() > endsMs + 2000;
   };
-  await eventually('the first certificates have ended', isOver, timeoutMs);
+  await eventually('the first certificates have expired', isOver, timeoutMs);
   t.not((await ofClient()).serialNumber, first.client.serialNumber);
-  t.ok(Date.parse((await certificateAt(port)).valid_to) > systemClock.nowMs(), 'its port shows one that is valid');
+  t.ok(Date.parse((await certificateAt(port)).valid_to) > systemClock.nowMs(), 'its port serves a valid certificate');
   const renewTime = (): Promise<string> =>
     cluster.admin
       .resource(leases)
       .get('n2', 'kube-node-lease')
       .then(({ spec }) => spec?.renewTime ?? '');
   const before = await renewTime();
-  await eventually('the API server continues to hear from the node', async () => (await renewTime()) !== before);
+  await eventually('the node keeps renewing its Lease', async () => (await renewTime()) !== before);
   const requests = (await cluster.admin.resource(certificateSigningRequests).list()).items.length;
   t.ok(requests < 12, `it asks once for each certificate: ${requests} requests`);
 });

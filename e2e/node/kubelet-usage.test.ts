@@ -6,7 +6,7 @@ import { testRuntime } from '../../node/runtime/testing/runtime.ts';
 import { ask, tokenFor } from '../testing/kubelet-port.ts';
 import { startOneNode } from '../testing/one-node.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 const valueIn = (text: string, series: string): number | undefined => {
   const line = text.split('\n').find((each) => each.startsWith(`${series} `));

@@ -11,7 +11,7 @@ import { testRuntime } from '../../node/runtime/testing/runtime.ts';
 import { startOneNode } from '../testing/one-node.ts';
 import { findPeer } from '../../testing/peers.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 const program = findPeer('metrics-server');
 const skip = program === undefined ? 'metrics-server is not installed' : (ociMissing() ?? false);

@@ -18,7 +18,7 @@ import { execute, kuorumProgram } from '../../testing/local-cluster.ts';
 import { lacking } from '../../testing/peers.ts';
 import { freePortBlock } from '../../testing/ports.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 interface User {
   readonly uid: number;
@@ -116,7 +116,7 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
   const { pid } = one()!;
 
   await kuorum('pause', 'node-1', ...at);
-  t.equal(one()?.state, 'T', 'a node that is paused stands still with its containers');
+  t.equal(one()?.state, 'T', 'pausing a node also pauses its containers');
   await kuorum('resume', 'node-1', ...at);
 
   await kuorum('kill', '--kubelet-only', 'node-1', ...at);
@@ -143,7 +143,7 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
   await kuorum('kill', 'node-1', ...at);
   t.strictSame(sleeper(), [], 'a power cut ends containers');
   await kuorum('start', 'node-1', ...at);
-  await eventually('the container starts anew', () => runs(1));
+  await eventually('the container restarts', () => runs(1));
 
   await kuorum('down', ...at);
   t.strictSame([...sleeper(), ...processesWith(dataDir)], [], 'down leaves no process');

@@ -13,7 +13,7 @@ import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
 import { lacking } from '../../testing/peers.ts';
 
-t.setTimeout(700_000); // for a file that hangs; busy machines are slow
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 const options = { skip: ociMissing() ?? lacking('kubectl'), timeout: 300_000 };
 

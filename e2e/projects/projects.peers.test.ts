@@ -138,7 +138,11 @@ void t.test('public projects run with their published manifests', { skip }, asyn
     await eventually('the shop answers at its host name', () => answers(url, 'shop.example'));
     t.equal((await fetchText(url, 'other.example')).status, 404);
     const names = new URL(await urlOf('frontend'));
-    t.equal((await fetchText(`http://shop.example.localhost:${names.port}`)).status, 200, 'also below .localhost');
+    t.equal(
+      (await fetchText(`http://shop.example.localhost:${names.port}`)).status,
+      200,
+      'also as a subdomain of .localhost',
+    );
     await cluster.kubectl(['delete', '-f', '-'], { input: boutique });
   });
 

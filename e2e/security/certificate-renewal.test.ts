@@ -60,11 +60,15 @@ void t.test('a running cluster renews its certificates without a restart', async
   const before = (await cluster.status()).replicas[0]?.pid;
   await shorten(layout);
   const endMs = Date.now() + lifeMs;
-  await eventually('the port shows the short one', async () => (await leftMs(api, layout)) < lifeMs, 60_000);
+  await eventually(
+    'the port serves the short-lived certificate',
+    async () => (await leftMs(api, layout)) < lifeMs,
+    60_000,
+  );
 
   const again = await cluster.tryRun('up', '--detach');
   t.equal(again.code, 0, again.stderr);
-  await eventually('the port shows a new one', async () => (await leftMs(api, layout)) > dayMs, 60_000);
+  await eventually('the port serves a renewed certificate', async () => (await leftMs(api, layout)) > dayMs, 60_000);
 
   await pause(Math.max(0, endMs + 2000 - Date.now()));
   const rest = RestClient.of(cluster.kubeconfig);
@@ -90,7 +94,7 @@ void t.test('a running cluster renews its certificates without a restart', async
   );
   const log = await rest.request('GET', `/api/v1/namespaces/default/pods/${(await pods())[0]?.metadata.name}/log`);
   t.equal(log.status, 200, log.text);
-  t.equal((await cluster.status()).replicas[0]?.pid, before, 'nothing was started anew');
+  t.equal((await cluster.status()).replicas[0]?.pid, before, 'the replica was not restarted');
 
   await t.test('the balancer renews them by itself', async (t) => {
     await shorten(layout);
@@ -98,7 +102,7 @@ void t.test('a running cluster renews its certificates without a restart', async
     t.teardown(() => renewal.stop());
     const isNew = (name: string): boolean =>
       Date.parse(new X509Certificate(readPair(layout.pkiDir, name).cert).validTo) > Date.now() + dayMs;
-    await eventually('all are new', () => names.every(isNew), 60_000);
+    await eventually('all certificates are renewed', () => names.every(isNew), 60_000);
   });
 
   await t.test('a key without its certificate is replaced together with it', async (t) => {

@@ -92,7 +92,7 @@ void t.test('certificates, roles and tokens of the controllers', async (t) => {
     t.ok(certificate.verify(new X509Certificate(signing.cert).publicKey));
     t.strictSame(certificate.keyUsage, ['1.3.6.1.5.5.7.3.2']);
     const hours = (Date.parse(certificate.validTo) - Date.parse(certificate.validFrom)) / 3_600_000;
-    t.ok(hours > 1 && hours < 1.2, 'as long as was asked for, and a little before');
+    t.ok(hours > 1 && hours < 1.2, 'valid for the requested duration, and slightly backdated');
   });
 
   await t.test('a request that the signer refuses fails with the reason', async (t) => {
@@ -143,10 +143,10 @@ void t.test('certificates, roles and tokens of the controllers', async (t) => {
     const aggregationRule = { clusterRoleSelectors: [{ matchLabels: labels }] };
     await admin.resource(clusterRoles).create({ metadata: { name: 'whole' }, aggregationRule });
     const whole = async () => (await admin.resource(clusterRoles).get('whole')).rules ?? [];
-    await eventually('it has them', async () => (await whole()).length === 1);
+    await eventually('the rules are aggregated', async () => (await whole()).length === 1);
     t.strictSame(await whole(), rules);
     await admin.resource(clusterRoles).delete('part');
-    await eventually('it has lost them', async () => (await whole()).length === 0);
+    await eventually('the rules are removed', async () => (await whole()).length === 0);
   });
 
   await t.test('a service account token Secret gets a token and is deleted with its account', async (t) => {

@@ -7,7 +7,7 @@ const cases: Readonly<Record<string, [megabytesAt: (minute: number) => number, g
   'a sawtooth': [(minute) => 200 + 20 * (minute % 5), false],
   'one peak at the end': [(minute) => (minute > 57 ? 900 : 200), false],
   'a leak of a megabyte a minute': [(minute) => 200 + minute, true],
-  'a leak below a sawtooth': [(minute) => 200 + 20 * (minute % 5) + 2 * minute, true],
+  'a leak hidden by a sawtooth': [(minute) => 200 + 20 * (minute % 5) + 2 * minute, true],
 };
 
 for (const [name, [megabytesAt, grows]] of Object.entries(cases)) {

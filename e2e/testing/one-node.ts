@@ -65,7 +65,7 @@ export async function startOneNode(test: Test, runtimeEndpoint: RuntimeEndpoint 
   });
   test.teardown(() => kubelet.stop());
   await kubelet.registered;
-  await eventually('the node tells its port', async () => {
+  await eventually('the node reports its port', async () => {
     const { status } = await admin.resource(nodes).get('n1');
     return status?.daemonEndpoints?.kubeletEndpoint?.Port === kubelet.port;
   });

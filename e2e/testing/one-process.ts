@@ -62,6 +62,6 @@ export async function startOneProcess(
     const maps = await admin.resource(configMaps).list({ namespace: 'default' });
     return accounts.items.length > 0 && maps.items.length > 0;
   };
-  await eventually('pods may be made: there are an account and the CA', isFilled);
+  await eventually('the service account and the CA that pods need exist', isFilled);
   return { admin, ca: ca.cert, dataDir, kubeconfig };
 }

@@ -103,7 +103,7 @@ async function isLeading({ url }: EtcdMemberProcess): Promise<boolean> {
 /** Returns the members with the leader first, because an API server connects to the first one. */
 async function leaderFirst(members: readonly EtcdMemberProcess[]): Promise<EtcdMemberProcess[]> {
   let leading = -1;
-  await eventually('one leads', async () => {
+  await eventually('a leader is elected', async () => {
     leading = (await Promise.all(members.map(isLeading))).indexOf(true);
     return leading >= 0;
   });
@@ -151,6 +151,6 @@ export async function playSeparateComponents(t: Test, program: string): Promise<
   t.strictSame(
     codes,
     { apiserver: 0, 'controller-manager': 0, scheduler: 0, kubelet: 0 },
-    'each ends cleanly when asked to',
+    'each component exits with 0 when stopped',
   );
 }

@@ -23,9 +23,9 @@ const cases: Readonly<Record<string, readonly [condition: Condition<never>, why:
   'a condition that should be false': ['Available=false', undefined],
   'an absent condition': ['Ready', 'it has no condition Ready, only Progressing, Available, Old'],
   'a condition of an earlier generation': ['Old', 'Old is True, but for generation 1, and the object has 2'],
-  'a part that fits': [{ spec: { template: { spec: { containers: [{ name: 'log' }] } } } }, undefined],
+  'a partial object that matches': [{ spec: { template: { spec: { containers: [{ name: 'log' }] } } } }, undefined],
   'an absent field': [{ metadata: { deletionTimestamp: null } }, undefined],
-  'parts that differ': [
+  'fields that differ': [
     { status: { readyReplicas: 3, phase: 'Up' }, spec: { replicas: null } },
     'status.readyReplicas is 1, expected 3\nstatus.phase is absent, expected "Up"\nspec.replicas is 3, expected none',
   ],

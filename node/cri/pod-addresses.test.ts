@@ -36,7 +36,7 @@ void t.test('PodAddresses refuses invalid ranges', (t) => {
 
 void t.test('halvesOf divides the range of each family', (t) => {
   t.strictSame(halvesOf('10.244.1.0/24,fd00::/64'), ['10.244.1.0/25,fd00::/65', '10.244.1.128/25,fd00::8000:0:0:0/65']);
-  t.strictSame(halvesOf('fd00::/126'), ['fd00::/126', 'fd00::/126'], 'a tiny one stays whole');
+  t.strictSame(halvesOf('fd00::/126'), ['fd00::/126', 'fd00::/126'], 'a tiny range is not split');
   t.strictSame(halvesOf(''), ['', '']);
   t.end();
 });

@@ -152,7 +152,7 @@ void t.test('an answer stays valid until something changes', async (t) => {
   };
   t.strictSame(await ask(1), []);
   services = all;
-  t.strictSame(await ask(2), [], 'it does not look again');
+  t.strictSame(await ask(2), [], 'the answer comes from the cache');
   revision++;
   t.hasStrict(await ask(3), [{ data: '10.96.0.7' }]);
 });

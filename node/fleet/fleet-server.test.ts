@@ -50,7 +50,7 @@ void t.test('each node of a fleet serves the logs of its pods', async (t) => {
     }
   };
 
-  await eventually('all nodes tell their ports', () => places.every(({ name }) => portOf(name) > 0));
+  await eventually('all nodes report their ports', () => places.every(({ name }) => portOf(name) > 0));
   t.equal(new Set(places.map(({ name }) => portOf(name))).size, places.length, 'each has its own');
   const command = ['sh', '-c', 'echo hello; sleep 1000; echo never'];
   const containers = [{ name: 'c', image: 'busybox', command }];
@@ -72,6 +72,6 @@ void t.test('each node of a fleet serves the logs of its pods', async (t) => {
   await fleet.stop();
   const before = portOf('node-1');
   fleet = await start();
-  await eventually('the node tells its new port', () => portOf('node-1') !== before);
+  await eventually('the node reports its new port', () => portOf('node-1') !== before);
   t.strictSame(await ask('node-1', '/containerLogs/x/a/c'), [200, 'hello\n'], 'the log is the same after a restart');
 });

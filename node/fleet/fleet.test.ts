@@ -28,7 +28,7 @@ void t.test('a fleet runs the pods of its nodes, but not of one that is halted',
     await server.close();
   });
   await eventually('all nodes are there', () => server.store.list(nodes, '').length === places.length);
-  await eventually('all of them say that they live', () => server.store.list(leases, 'kube-node-lease').length === 60);
+  await eventually('all nodes have a Lease', () => server.store.list(leases, 'kube-node-lease').length === 60);
   t.hasStrict((server.store.list(nodes, '') as Node[])[0]?.status?.conditions?.at(-1), {
     type: 'Ready',
     status: 'True',
@@ -53,7 +53,7 @@ void t.test('a fleet runs the pods of its nodes, but not of one that is halted',
   create('late', 'node-3');
   create('other', 'node-4');
   await eventually('another node continues', () => get('other')?.status?.phase === 'Running');
-  t.equal(get('late')?.status?.phase, undefined, 'nobody runs it');
+  t.equal(get('late')?.status?.phase, undefined, 'a halted node does not start its pod');
   halted.clear();
   fleet.look();
   await eventually('it runs once the node works again', () => get('late')?.status?.phase === 'Running');

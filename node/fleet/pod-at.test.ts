@@ -82,7 +82,7 @@ const cases: { name: string; pod: Pod; atS: number; phase: string; state: object
     },
     { name: 'after it', pod: withInit, atS: 5, phase: 'Running', state: { running: {} }, restarts: 0 },
     {
-      name: 'an image that the annotation keeps away',
+      name: 'an image pull that the annotation makes fail',
       pod: podOf({ containers: [{ name: 'c' }] }, { 'kuorum.dev/simulate': 'pull=fail' }),
       atS: 5,
       phase: 'Pending',

@@ -184,7 +184,11 @@ void t.test('pull gets a token with its credentials, which no other host sees', 
   t.strictSame(asked, ['/token?service=tests&scope=repository%3Aapp%3Apull'], 'one token for all requests');
   t.equal(storage.requests.length, 2);
   t.notMatch(storage.requests.join(), /Bearer|Basic/);
-  await t.rejects(store.pull(`${registry.host}/app`), { code: 'unauthorized' }, 'a present image opens no registry');
+  await t.rejects(
+    store.pull(`${registry.host}/app`),
+    { code: 'unauthorized' },
+    'a pull needs credentials even if the image is present',
+  );
 });
 
 void t.test('pull supports basic authentication, in all forms of Docker’s configuration', async (t) => {
@@ -268,7 +272,7 @@ void t.test('a pull records that a registry answered, even without the image', a
     return true;
   };
   await t.rejects(store.pull(`${registry.host}/app:1`), { code: 'unavailable' });
-  t.equal(lastAnswerMs(folder), 0, 'not by a gateway that reaches nothing');
+  t.equal(lastAnswerMs(folder), 0, 'a 503 from a gateway does not count as an answer');
   registry.intercept = () => false;
   await t.rejects(store.pull(`${registry.host}/app:1`), { code: 'not-found' });
   t.ok(lastAnswerMs(folder) > 0);
@@ -330,12 +334,12 @@ void t.test('invalid answers end a pull with a reason, and leave no files behind
   const { registry, store, root } = await setup(t);
   const digest = `sha256:${'a'.repeat(64)}`;
   const cases: Readonly<Record<string, [string | Buffer, { code: string; message: RegExp }]>> = {
-    'a page of a hotel': ['<html>Please log in</html>', { code: 'invalid', message: /the manifest is not JSON/ }],
+    'a captive portal page': ['<html>Please log in</html>', { code: 'invalid', message: /the manifest is not JSON/ }],
     nothing: ['', { code: 'invalid', message: /the manifest is not JSON/ }],
     null: ['null', { code: 'invalid', message: /not an object/ }],
     'another document': ['{"name":"app"}', { code: 'invalid', message: /not one of an image/ }],
     'an empty index': ['{"manifests":[]}', { code: 'no-platform', message: /it has none at all/ }],
-    'a layer of no size': [
+    'a layer without a size': [
       `{"config":{"digest":"${digest}","size":2},"layers":[{"digest":"${digest}"}]}`,
       { code: 'invalid', message: /no size/ },
     ],
@@ -343,7 +347,10 @@ void t.test('invalid answers end a pull with a reason, and leave no files behind
       '{"config":{"digest":"sha256:../../etc/passwd","size":2},"layers":[]}',
       { code: 'invalid', message: /without a sha256 digest/ },
     ],
-    'no end': [Buffer.alloc(5_000_000, ' '), { code: 'too-large', message: /the manifest has more than/ }],
+    'an oversized manifest': [
+      Buffer.alloc(5_000_000, ' '),
+      { code: 'too-large', message: /the manifest has more than/ },
+    ],
   };
   for (const [name, [answer, expected]] of Object.entries(cases)) {
     registry.intercept = (_, response) => Boolean(response.writeHead(200).end(answer));

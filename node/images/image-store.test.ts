@@ -77,7 +77,7 @@ void t.test('load reads OCI layouts as folder, tar and compressed tar, with all 
       'a shared layer counts once',
     );
     t.equal((await loadedIn(store)).length, 2);
-    t.strictSame(await readdir(join(root, `store of ${path}`, 'incoming')), [], 'nothing stays of the archive');
+    t.strictSame(await readdir(join(root, `store of ${path}`, 'incoming')), [], 'no files of the archive are left');
   }
 });
 
@@ -222,7 +222,7 @@ void t.test('an interrupted or damaged layer never looks complete', async (t) =>
     await writeFile(join(root, name), dockerArchive([{ image: corrupt, tags: ['app'] }]));
     await t.rejects(store.load(join(root, name)), { code: 'invalid' }, name);
     t.equal(await store.resolve('app'), undefined);
-    t.equal((await readdir(join(root, 'store', 'layers'))).length, 1, 'the good layer alone');
+    t.equal((await readdir(join(root, 'store', 'layers'))).length, 1, 'only the valid layer is stored');
   }
   // as a killed process leaves it
   const diffId = (JSON.parse(image.config.toString()) as { rootfs: { diff_ids: string[] } }).rootfs.diff_ids[1] ?? '';
@@ -245,11 +245,7 @@ void t.test('leftovers of killed processes are deleted after a day', async (t) =
   await writeFile(join(root, 'image.tar'), dockerArchive([{ image: makeImage([['a']]), tags: ['app'] }]));
   await store.load(join(root, 'image.tar'));
   await store.remove('app');
-  t.strictSame(
-    (await readdir(layers)).sort(),
-    [names[0], names[3]],
-    'an old layer without an image goes with the next removal',
-  );
+  t.strictSame((await readdir(layers)).sort(), [names[0], names[3]], 'the next removal deletes an old orphaned layer');
 });
 
 void t.test('load explains why a file is not an image archive', async (t) => {

@@ -47,7 +47,7 @@ void t.test('a hard link to a lower layer resolves to the file that its own imag
   t.equal(
     (await readdir(join(root, 'store', 'layers'))).length,
     left.reduce((sum, count) => sum + count, 0),
-    'they go with their images',
+    'the copies are removed with their images',
   );
 });
 

@@ -113,7 +113,7 @@ void t.test('a container that ignores SIGTERM is killed when the grace period en
   await client.resource(pods).delete('a', 'default', { gracePeriodSeconds: 60 });
   await eventually('the deletion is seen', () => get('a')?.metadata?.deletionTimestamp !== undefined);
   await client.resource(pods).delete('a', 'default', { gracePeriodSeconds: 1 });
-  await eventually('a shorter grace counts', () => get('a') === undefined);
+  await eventually('the shorter grace period applies', () => get('a') === undefined);
 });
 
 void t.test('restart policies decide whether a finished container runs again', async (t) => {
@@ -215,7 +215,7 @@ void t.test('a pod that does not fit is refused with Kubernetes’ message', asy
   });
   await node.restart();
   create('late', { activeDeadlineSeconds: 1 }, { 'kuorum.dev/simulate': 'pull=fail' });
-  await eventually('a pod without its image is given up', () => phase('late') === 'Failed');
+  await eventually('a pod without its image fails at its deadline', () => phase('late') === 'Failed');
   t.equal(get('second')?.status?.containerStatuses, undefined, 'no state of a container hides the reason');
   t.equal(get('late')?.status?.containerStatuses?.[0]?.state?.terminated?.reason, 'ContainerStatusUnknown');
 });
@@ -239,10 +239,10 @@ void t.test('a pod is accepted as soon as its node has lost a taint', async (t) 
   create('strays', { nodeSelector: { disk: 'tape' } }); // makes the kubelet read its Node again
   await eventually('it is refused', () => phase('strays') === 'Failed');
   create('early');
-  await eventually('the taint counts', () => phase('early') === 'Failed');
+  await eventually('the taint rejects the pod', () => phase('early') === 'Failed');
   server.store.patch(nodes, '', 'n1', { spec: { taints: null } }, '');
   create('late');
-  await eventually('it is decided', () => ['Running', 'Failed'].includes(phase('late')));
+  await eventually('the pod is admitted or rejected', () => ['Running', 'Failed'].includes(phase('late')));
   t.equal(phase('late'), 'Running');
 });
 
@@ -267,7 +267,7 @@ void t.test('a changed ConfigMap reaches the volumes of running pods', async (t)
   await eventually('the pod runs', () => phase('a') === 'Running');
   const file = join(dataDir, 'pods', get('a')?.metadata?.uid ?? '', 'volumes/v/a');
   server.store.update(configMaps, 'default', 'settings', settings('2'), '');
-  await eventually('the file has the new words', async () => (await readFile(file, 'utf8')) === '2');
+  await eventually('the file has the new content', async () => (await readFile(file, 'utf8')) === '2');
 });
 
 void t.test('containers restart while no API server answers, and the status follows later', async (t) => {
@@ -282,7 +282,10 @@ void t.test('containers restart while no API server answers, and the status foll
     return containers.some(({ metadata }) => metadata.attempt === 1);
   });
   server.intercept = () => undefined;
-  await eventually('the API server is told', () => (get('a')?.status?.containerStatuses?.[0]?.restartCount ?? 0) >= 1);
+  await eventually(
+    'the restart is reported to the API server',
+    () => (get('a')?.status?.containerStatuses?.[0]?.restartCount ?? 0) >= 1,
+  );
 });
 
 void t.test('a restart of the kubelet keeps running pods, and ends those deleted meanwhile', async (t) => {
@@ -315,7 +318,7 @@ void t.test('on simulated nodes, unknown programs end if others wait for them', 
   await eventually('the pod behind the init container is ready', () => condition('has-init', 'Ready') === 'True');
   await eventually("the Job's pod is done", () => phase('of-a-job') === 'Succeeded');
   await eventually('the hook is done', () => phase('hook') === 'Succeeded');
-  t.equal(phase('bare'), 'Running', 'others run on');
+  t.equal(phase('bare'), 'Running', 'other pods keep running');
 });
 
 void t.test('a container that cannot start has crashed', async (t) => {

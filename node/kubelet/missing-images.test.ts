@@ -47,8 +47,8 @@ void t.test('reasonFor names the first missing image', async (t) => {
 
 const realPods: Readonly<Record<string, [Pod, Registry]>> = {
   'all images are here': [podWith('a:1'), { present: ['a:1'] }],
-  'a registry answers, be it with an error': [podWith('a:1'), { answers: true }],
-  'a large image is on its way': [podWith('a:1'), { answers: true, isLarge: true }],
+  'a registry answers, even with an error': [podWith('a:1'), { answers: true }],
+  'a large image is being pulled': [podWith('a:1'), { answers: true, isLarge: true }],
   'its policy is never to pull': [
     { spec: { containers: [{ name: 'c', image: 'a:1', imagePullPolicy: 'Never' }] } },
     {},

@@ -67,7 +67,10 @@ void t.test(
     const { namespaces, node, stateFile } = namespacesIn(dir);
     t.teardown(() => namespaces.end());
     const [first, second] = await Promise.all([node(1), node(2)]);
-    t.notOk(removeLeftCgroups().includes(namespaces.cgroup), 'its cgroups are not those of a cluster that is gone');
+    t.notOk(
+      removeLeftCgroups().includes(namespaces.cgroup),
+      'a running cluster’s cgroups are not removed as leftovers',
+    );
     const answer = join(dir, 'answer');
     const ask = async (one: InitProcess, script: string): Promise<string> => {
       rmSync(answer, { force: true });
@@ -96,16 +99,16 @@ void t.test(
     await ask(first, inCgroups('mkdir "$each/left"'));
     const pid = (await first.run('sleep', 'exec sleep 1000')) ?? 0;
     await first.run('pause', 'kill -STOP -1');
-    await eventually('it stands still', () => processStateOf(pid) === 'paused');
+    await eventually('the process is paused', () => processStateOf(pid) === 'paused');
     await first.kill();
     t.equal(processStateOf(pid), 'gone', 'its processes end with it');
-    t.not(second.pid, undefined, 'and no others');
+    t.not(second.pid, undefined, 'the other node keeps running');
     t.notOk(existsSync('/var/lib/kubelet/own'));
 
     const left = await ask(await node(1), inCgroups('ls -d "$each/left"'));
-    t.equal(left, '', 'cgroups of a node that was killed go when it starts again');
+    t.equal(left, '', 'a killed node’s cgroups are removed when it restarts');
 
     rmSync(stateFile);
-    await eventually('nodes end with the folder of their cluster', () => second.pid === undefined);
+    await eventually('nodes exit when their cluster’s state file is removed', () => second.pid === undefined);
   },
 );

@@ -7,7 +7,7 @@ void t.test('numbersIn reads a process’ PIDs in our namespace and in its own',
   t.strictSame(
     numbersIn('Pid:\t812\nPPid:\t17\n'),
     { pid: 812, parent: 17, own: 812 },
-    'of a kernel without namespaces',
+    'on a kernel without namespaces',
   );
   t.end();
 });

@@ -22,10 +22,10 @@ interface Case {
   readonly warnings?: string[];
 }
 const cases: Case[] = [
-  { name: 'a ClusterIP stays inside', services: [service('web', 'ClusterIP', [port(80)])], listen: [] },
+  { name: 'a ClusterIP Service opens no host port', services: [service('web', 'ClusterIP', [port(80)])], listen: [] },
   { name: 'a NodePort', services: [service('web', 'NodePort', [port(80, 30080)])], listen: ['30080'] },
   {
-    name: 'a NodePort that another program has',
+    name: 'a NodePort that another program uses',
     services: [service('web', 'NodePort', [port(80, 30080)])],
     refused: { 30080: 'EADDRINUSE' },
     listen: ['30080'],
@@ -34,7 +34,7 @@ const cases: Case[] = [
     ],
   },
   {
-    name: 'a NodePort of SCTP',
+    name: 'an SCTP NodePort',
     services: [service('calls', 'NodePort', [port(5060, 30060, 'SCTP')])],
     listen: [],
     warnings: [
@@ -47,7 +47,7 @@ const cases: Case[] = [
     listen: ['31000'],
   },
   {
-    name: 'one number for TCP and UDP',
+    name: 'the same port for TCP and UDP',
     services: [service('dns', 'NodePort', [port(53, 30053), port(53, 30053, 'UDP')])],
     refused: { '30053/udp': 'EACCES' },
     listen: ['30053', '30053/udp'],

@@ -18,23 +18,27 @@ const unready = { isReady: false };
 
 const cases: Readonly<Record<string, [places: EndpointPlace[], cluster: string, local: string]>> = {
   'ready ones': [[place('a'), place('b', { isLocal }), place('c', unready)], 'a,b', 'b'],
-  'none that ends while others are ready': [[place('a', leaving), place('b')], 'b', ''],
-  'those that end where no other is left': [[place('a', leaving), place('b', unready)], 'a', ''],
-  'a local one that ends, for the policy Local alone': [[place('a', { isLocal, ...leaving }), place('b')], 'b', 'a'],
-  'those meant for this zone': [[place('a', { forZones: ['z'] }), place('b', { forZones: ['y'] })], 'a', ''],
+  'no terminating endpoints while others are ready': [[place('a', leaving), place('b')], 'b', ''],
+  'terminating endpoints if none is ready': [[place('a', leaving), place('b', unready)], 'a', ''],
+  'a terminating local endpoint, only for the Local policy': [
+    [place('a', { isLocal, ...leaving }), place('b')],
+    'b',
+    'a',
+  ],
+  'endpoints with a hint for this zone': [[place('a', { forZones: ['z'] }), place('b', { forZones: ['y'] })], 'a', ''],
   'all, if one has no hint': [[place('a', { forZones: ['z'] }), place('b')], 'a,b', ''],
-  'all, if no hint means this zone': [[place('a', { forZones: ['x'] }), place('b', { forZones: ['y'] })], 'a,b', ''],
-  'those meant for this node before those of its zone': [
+  'all, if no hint names this zone': [[place('a', { forZones: ['x'] }), place('b', { forZones: ['y'] })], 'a,b', ''],
+  'endpoints with a node hint before those with a zone hint': [
     [place('a', { forNodes: ['n'], forZones: ['z'] }), place('b', { forNodes: ['m'], forZones: ['z'] })],
     'a',
     '',
   ],
-  'those of the zone, if none is meant for this node': [
+  'the zone’s endpoints, if no hint names this node': [
     [place('a', { forNodes: ['m'], forZones: ['z'] }), place('b', { forNodes: ['m'], forZones: ['y'] })],
     'a',
     '',
   ],
-  'local ones whatever their hints say': [
+  'local endpoints regardless of their hints': [
     [place('a', { isLocal, forZones: ['y'] }), place('b', { forZones: ['z'] })],
     'b',
     'a',

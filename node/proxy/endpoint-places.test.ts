@@ -11,17 +11,20 @@ const slice = (addresses: readonly string[], more: object = {}, conditions = {})
 });
 
 const cases: Readonly<Record<string, [slices: EndpointSlice[], places: string]>> = {
-  'those of the port’s name': [
+  'endpoints that match the port’s name': [
     [slice(['10.0.0.2']), slice(['10.0.0.3'], { ports: [{ name: 'admin', port: 1 }] })],
     '10.0.0.2:8080',
   ],
-  'those of the port’s protocol': [[slice(['10.0.0.2'], { ports: [{ name: 'http', port: 1, protocol: 'UDP' }] })], ''],
-  'those of the family': [[slice(['fd00::1'], { addressType: 'IPv6' }), slice(['10.0.0.2'])], '10.0.0.2:8080'],
-  'each once while it moves between slices': [
+  'endpoints that match the port’s protocol': [
+    [slice(['10.0.0.2'], { ports: [{ name: 'http', port: 1, protocol: 'UDP' }] })],
+    '',
+  ],
+  'endpoints of the IP family': [[slice(['fd00::1'], { addressType: 'IPv6' }), slice(['10.0.0.2'])], '10.0.0.2:8080'],
+  'an endpoint once while it moves between slices': [
     [slice(['10.0.0.2'], {}, { ready: false }), slice(['10.0.0.2', '10.0.0.1'])],
     '10.0.0.1:8080,10.0.0.2:8080',
   ],
-  'none of lists that Go writes as null': [[slice([], { ports: null }), slice([], { endpoints: null })], ''],
+  'no endpoints for lists that Go encodes as null': [[slice([], { ports: null }), slice([], { endpoints: null })], ''],
 };
 
 void t.test('endpointPlaces finds', (t) => {

@@ -64,7 +64,10 @@ void t.test('the proxy follows the API, and writes all rules again if the kernel
     targetRef: { kind: 'Pod', namespace: 'default', name: 'p' },
   });
   const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
-  await eventually('load balancers learn that nobody is here', async () => (await answerOf(healthPort)).code === 503);
+  await eventually(
+    'the health check reports no local endpoints',
+    async () => (await answerOf(healthPort)).code === 503,
+  );
   await make(slices, {
     metadata: { name: 'web-1', labels: { 'kubernetes.io/service-name': 'web' } },
     addressType: 'IPv4',
@@ -79,7 +82,7 @@ void t.test('the proxy follows the API, and writes all rules again if the kernel
   scripts.length = 0;
   const contentType = 'application/merge-patch+json';
   await admin.request('PATCH', `${slices}/web-1`, { contentType, body: { endpoints: [pod('10.244.1.9', 'n')] } });
-  await eventually('all is written into another table', hasWritten(/delete table ip kuorum-proxy-a/));
+  await eventually('all rules are rewritten into another table', hasWritten(/delete table ip kuorum-proxy-a/));
   t.ok(hasWritten(/add rule ip kuorum-proxy-b .* dnat to 10\.244\.1\.9:8080/)());
 
   const labels = { 'service.kubernetes.io/headless': '' };

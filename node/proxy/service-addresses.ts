@@ -13,8 +13,8 @@ export const isProxied = ({ metadata, spec }: Service): boolean =>
   metadata?.labels?.[proxyNameLabel] === undefined;
 
 /**
- * Returns the ports at which this machine's programs reach a load balancer, such as `127.25.43.51` → `[80, 8080]` if 80
- * could not be opened. Pods get both. Empty if the load balancer has no address of this machine.
+ * Maps each local load balancer IP to its ports: the Service's port, and a fallback if that could not be bound, as in
+ * `127.25.43.51` → `[80, 8080]`. Pods can use either. Empty if the load balancer has no address of this machine.
  */
 export function machinePorts(
   { spec, status }: Service,

@@ -40,7 +40,7 @@ const completing: [name: string, argv: string[], exit: { code: number; afterMs: 
   ['a loop that waits', ['sh', '-c', 'until nslookup db; do sleep 2; done'], { code: 0, afterMs: 1000 }],
   ['an unknown program within a script', ['sh', '-c', 'sleep 1; migrate && exit 3'], { code: 3, afterMs: 2000 }],
   ['exec of an unknown program', ['sh', '-c', 'exec migrate; exit 3'], { code: 0, afterMs: 1000 }],
-  ['a known end', ['sh', '-c', 'exit 4'], { code: 4, afterMs: 0 }],
+  ['an explicit exit code', ['sh', '-c', 'exit 4'], { code: 4, afterMs: 0 }],
   ['a shell within a shell', ['sh', '-c', 'sh -c "exit 4"; exit 5'], { code: 5, afterMs: 0 }],
   ['sleep for ever', ['sleep', 'infinity'], undefined],
   ['an endless loop', ['sh', '-c', 'while true; do date; sleep 5; done'], undefined],

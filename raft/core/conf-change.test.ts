@@ -38,14 +38,24 @@ void t.test('configuration changes lead to the expected configuration, or are re
     { name: 'promote', from: voters('1'), steps: ['auto ~2', 'auto +2'], to: '(1 2)' },
     { name: 'demote at once', from: voters('1', '2'), steps: ['auto ~2'], to: '(1) learners (2)' },
     {
-      name: 'demote in a joint one',
+      name: 'demote in a joint configuration',
       from: voters('1', '2'),
       steps: ['joint-explicit ~2'],
       to: '(1)&&(1 2) learners next (2)',
     },
-    { name: 'and leave', from: voters('1', '2'), steps: ['joint-explicit ~2', 'auto'], to: '(1) learners (2)' },
+    {
+      name: 'demote, then leave the joint configuration',
+      from: voters('1', '2'),
+      steps: ['joint-explicit ~2', 'auto'],
+      to: '(1) learners (2)',
+    },
     { name: 'demote and remove', from: voters('1', '2'), steps: ['joint-explicit ~2 -2', 'auto'], to: '(1)' },
-    { name: 'two: auto becomes joint', from: voters('1'), steps: ['auto +2 +3'], to: '(1 2 3)&&(1) auto-leave' },
+    {
+      name: 'auto with two changes becomes joint',
+      from: voters('1'),
+      steps: ['auto +2 +3'],
+      to: '(1 2 3)&&(1) auto-leave',
+    },
     { name: 'implicit with one', from: voters('1'), steps: ['joint-implicit +2'], to: '(1 2)&&(1) auto-leave' },
     { name: 'explicit', from: voters('1'), steps: ['joint-explicit +2'], to: '(1 2)&&(1)' },
     { name: 'replace the only voter', from: voters('1'), steps: ['joint-explicit +2 -1', 'auto'], to: '(2)' },
@@ -56,8 +66,8 @@ void t.test('configuration changes lead to the expected configuration, or are re
       to: /already joint/,
     },
     { name: 'simple within joint', from: voters('1'), steps: ['joint-explicit +2', 'auto +3'], to: /is joint/ },
-    { name: 'leave what is not joint', from: voters('1'), steps: ['auto'], to: /not joint/ },
-    { name: 'update changes nobody', from: voters('1'), steps: ['auto =1'], to: '(1)' },
+    { name: 'leave a configuration that is not joint', from: voters('1'), steps: ['auto'], to: /not joint/ },
+    { name: 'update leaves the membership unchanged', from: voters('1'), steps: ['auto =1'], to: '(1)' },
   ];
   for (const { name, from, steps, to } of cases) {
     const run = (): string =>

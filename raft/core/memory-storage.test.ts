@@ -23,8 +23,8 @@ void t.test('append replaces the log from its first entry on, ignores compacted 
     { name: 'at the end', appended: [entry(6, 3)], terms: [1, 1, 2, 3] },
     { name: 'over the tail', appended: [entry(4, 3)], terms: [1, 3] },
     { name: 'over all', appended: [entry(3, 3)], terms: [3] },
-    { name: 'partly cut off', appended: [entry(2, 1), entry(3, 3)], terms: [3] },
-    { name: 'all cut off', appended: [entry(1, 1), entry(2, 1)], terms: [1, 1, 2] },
+    { name: 'partly compacted', appended: [entry(2, 1), entry(3, 3)], terms: [3] },
+    { name: 'entirely compacted', appended: [entry(1, 1), entry(2, 1)], terms: [1, 1, 2] },
     { name: 'nothing', appended: [], terms: [1, 1, 2] },
   ];
   for (const { name, appended, terms } of cases) {

@@ -116,7 +116,7 @@ void t.test('5.2: a member votes once in each term, also after a restart', (t) =
   t.strictSame(
     text(subject.receive('vote', '2', 1, { index: 0, logTerm: 0 })),
     ['1->2 vote-resp t1'],
-    'again the same',
+    'the same candidate gets the vote again',
   );
   t.strictSame(text(subject.receive('vote', '3', 1, { index: 0, logTerm: 0 })), ['1->3 vote-resp t1 reject']);
   const storage = new MemoryStorage({
@@ -203,8 +203,8 @@ void t.test('5.3: a follower refuses an append that does not match its log, with
   const cases: [name: string, index: number, logTerm: number, answer: string][] = [
     ['fits', 2, 2, '1->2 app-resp t3 2'],
     ['beyond the end', 5, 2, '1->2 app-resp t3 reject 5 hint 2@2'],
-    ['another term there', 2, 3, '1->2 app-resp t3 reject 2 hint 2@2'],
-    ['a smaller term there', 2, 1, '1->2 app-resp t3 reject 2 hint 1@1'],
+    ['a greater term at that index', 2, 3, '1->2 app-resp t3 reject 2 hint 2@2'],
+    ['a smaller term at that index', 2, 1, '1->2 app-resp t3 reject 2 hint 1@1'],
   ];
   for (const [name, index, logTerm, answer] of cases) {
     t.strictSame(text(new Subject({ log: [1, 2] }).receive('app', '2', 3, { index, logTerm })), [answer], name);
@@ -217,7 +217,7 @@ void t.test('5.3: a follower replaces conflicting entries with the leader’s', 
     ['conflict at the end', 2, 2, [entry(3, 3)], [1, 2, 3]],
     ['conflict before', 1, 1, [entry(2, 3), entry(3, 4)], [1, 3, 4]],
     ['from the beginning', 0, 0, [entry(1, 1)], [1, 2]],
-    ['all other', 0, 0, [entry(1, 3)], [3]],
+    ['all entries conflict', 0, 0, [entry(1, 3)], [3]],
   ];
   for (const [name, index, logTerm, entries, terms] of cases) {
     const subject = new Subject({ log: [1, 2] });
@@ -229,9 +229,9 @@ void t.test('5.3: a follower replaces conflicting entries with the leader’s', 
 
 void t.test('5.3: a follower commits only entries that match the leader’s', (t) => {
   const cases: [name: string, index: number, entries: Entry[], commit: number, expected: number][] = [
-    ['an empty append, a tail of our own behind it', 1, [], 9, 1],
+    ['an empty append, and the follower has later entries', 1, [], 9, 1],
     ['a new entry, the leader is ahead', 1, [entry(2, 3)], 9, 2],
-    ['an entry we have, a tail of our own behind it', 1, [entry(2, 2)], 9, 2],
+    ['a known entry, and the follower has later entries', 1, [entry(2, 2)], 9, 2],
     ['less is committed than was sent', 1, [entry(2, 3), entry(3, 3)], 2, 2],
   ];
   for (const [name, index, entries, commit, expected] of cases) {
@@ -287,7 +287,7 @@ void t.test('6: members refuse votes soon after a leader’s heartbeat', (t) => 
   t.strictSame(
     text(moved.receive('vote', '3', 5, { index: 9, logTerm: 4 })),
     ['1->3 vote-resp t5'],
-    'after it is granted',
+    'the vote is granted after the election timeout',
   );
   t.end();
 });
@@ -303,7 +303,7 @@ void t.test('7: a snapshot replaces the log, unless the log contains it', (t) =>
   t.strictSame(text(has.receive('snap', '2', 3, { snapshot: { index: 2, term: 1, confState } })), [
     '1->2 app-resp t3 2',
   ]);
-  t.match(has.node.status(), { lastIndex: 3, commit: 2 }, 'the entries behind it stay');
+  t.match(has.node.status(), { lastIndex: 3, commit: 2 }, 'later entries are kept');
   t.end();
 });
 

@@ -61,7 +61,7 @@ void t.test('heartbeatAhead: an idle leader sends its heartbeat early, and a bus
   t.ok(sendsAhead());
   group.settle();
   t.notOk(sendsAhead(), 'the last one was just sent');
-  t.strictSame(heartbeatTicks(group, 20), [10, 20], 'the next one counts from there');
+  t.strictSame(heartbeatTicks(group, 20), [10, 20], 'the heartbeat interval restarts from there');
   group.cut.add('1>3').add('3>1');
   node.propose(Uint8Array.of(1));
   group.settle();

@@ -24,7 +24,7 @@ const cases: readonly Case[] = [
     happens: (group, leader) => group.crash(leader.id),
   },
   {
-    name: 'nothing is heard of it (a pause, a cut cable)',
+    name: 'it goes silent (a pause or a partition)',
     reason: /^election timeout$/,
     own: /^quorum lost$/,
     happens(group, leader) {
@@ -32,7 +32,7 @@ const cases: readonly Case[] = [
     },
   },
   {
-    name: 'it hands over',
+    name: 'it transfers leadership',
     reason: /^leadership transfer: for a test$/,
     own: /^leadership transfer: for a test$/,
     happens: (group, leader) => leader.member.transferLeadership(group.follower().id, 30_000, 'for a test'),
@@ -67,12 +67,15 @@ for (const { name, reason, own, happens } of cases) {
     const tookMs = performance.now() - started;
     for (const node of others) {
       const isExpected = (r: LeaderRecord): boolean => r.term > term && r.leader !== '' && reason.test(r.reason);
-      const last = await eventually('the change is told', () => of(node).find(isExpected));
+      const last = await eventually('the change is reported', () => of(node).find(isExpected));
       const { leaderChangesByReason } = node.member.status();
       t.ok((leaderChangesByReason.get(kindOfReason(last.reason)) ?? 0) > 0, 'counted under its kind');
     }
     if (own !== undefined) {
-      await eventually('the old leader knows why', () => of(leader).some((r) => own.test(r.reason)) || undefined);
+      await eventually(
+        'the old leader reports the reason',
+        () => of(leader).some((r) => own.test(r.reason)) || undefined,
+      );
     }
     t.comment(`another leader after ${Math.round(tookMs)} ms`);
     await group.write(successor, 'after');

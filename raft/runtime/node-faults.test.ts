@@ -18,7 +18,7 @@ async function withLaggard(t: { teardown(fn: () => unknown): unknown }): Promise
   for (let i = 0; i < 60; i++) await group.write(leader, `value ${i}`);
   await group.agreeOn('value 59');
   for (const { machine, member } of group.live.values()) member.stateDurable(machine.flush());
-  await eventually('the leader has cut its log', () => leader.member.status().snapshotIndex > 20 || undefined);
+  await eventually('the leader has compacted its log', () => leader.member.status().snapshotIndex > 20 || undefined);
   return { group, id };
 }
 
@@ -112,7 +112,7 @@ void t.test(
     release();
     await crashed;
     const again = await group.open(id);
-    t.ok(again.machine.restores === 1, 'restored before it took part');
+    t.ok(again.machine.restores === 1, 'restored before it rejoined the group');
     await group.write(await group.leader(), 'after');
     await group.agreeOn('after');
     t.ok(once(again.machine.values));

@@ -87,7 +87,7 @@ void t.test('a follower that lags too far gets a snapshot, and keeps it after a 
     await group.write(leader, `value ${i}`);
     if (i % 20 === 0) for (const { machine, member } of group.live.values()) member.stateDurable(machine.flush());
   }
-  t.ok(leader.member.status().snapshotIndex > 50, 'the leader has cut its log');
+  t.ok(leader.member.status().snapshotIndex > 50, 'the leader has compacted its log');
   let late = await group.open(id);
   await group.agreeOn('value 199');
   t.equal(late.machine.restores, 1);
@@ -151,7 +151,7 @@ void t.test('a member joins through a configuration change, and leaves', async (
   const none = new Uint8Array(0);
   leader.member.proposeConfChange({ transition: 'auto', changes: [{ type: 'add-voter', id }], data: none });
   await group.agreeOn('early');
-  t.equal(joined.machine.restores, 1, 'it got a snapshot, as the log alone does not tell the first configuration');
+  t.equal(joined.machine.restores, 1, 'it got a snapshot, because the log does not contain the initial configuration');
   await eventually('four voters', () => joined.member.status().confState.voters.length === 4 || undefined);
   await group.crash(id);
   await group.write(leader, 'while it was down');

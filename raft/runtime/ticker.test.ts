@@ -72,7 +72,11 @@ void t.test('ticks follow the clock, even if most do nothing', (t) => {
     const { clock, seen } = start({ ticksAtRest: () => rest });
     clock.pass(10_000);
     t.ok(Math.abs(seen.ticks - 400) <= 10, `${rest}: ${seen.ticks} ticks`);
-    t.equal(clock.fired, Math.floor(400 / Math.min(rest, 20)), 'the timer fires for the last of them');
+    t.equal(
+      clock.fired,
+      Math.floor(400 / Math.min(rest, 20)),
+      'the timer fires only for the last tick of each idle period',
+    );
   }
   t.end();
 });
@@ -90,9 +94,9 @@ void t.test('an idle member ticks with shared wake-ups, without its own timer', 
   rest = 4;
   ticker.look();
   clock.pass(400);
-  t.equal(clock.fired, 4, 'a tick between two beats has something to do');
+  t.equal(clock.fired, 4, 'the timer fires if a tick is needed between two beats');
   clock.pass(5000, 5000);
-  t.equal(seen.pauses, 1, 'a pause shows');
+  t.equal(seen.pauses, 1, 'a pause is detected');
   t.end();
 });
 
@@ -103,9 +107,9 @@ void t.test('catchUp runs due ticks before a message', (t) => {
   ticker.catchUp();
   t.equal(seen.ticks, 3);
   clock.pass(190);
-  t.equal(seen.ticks, 3, 'the timer rests anew from there');
+  t.equal(seen.ticks, 3, 'the idle period restarts after catchUp');
   clock.pass(100);
-  t.equal(seen.ticks, 11, 'and makes up for it');
+  t.equal(seen.ticks, 11, 'the skipped ticks run afterwards');
   t.end();
 });
 
@@ -116,7 +120,7 @@ void t.test('look() ends a rest early if a tick is needed sooner', (t) => {
   rest = 1;
   ticker.look();
   clock.pass(1);
-  t.equal(seen.ticks, 2, 'those that were due');
+  t.equal(seen.ticks, 2, 'the due ticks have run');
   clock.pass(25);
   t.equal(seen.ticks, 3);
   t.end();
@@ -125,7 +129,7 @@ void t.test('look() ends a rest early if a tick is needed sooner', (t) => {
 void t.test('a delay counts for heartbeats, but a pause does not', (t) => {
   const delayed = start({ ticksAtRest: () => 4 });
   delayed.clock.pass(600, 600);
-  t.equal(delayed.seen.ticks, 8, 'four that were to be, and four for the delay');
+  t.equal(delayed.seen.ticks, 8, 'four scheduled ticks, and four for the delay');
   t.equal(delayed.ticker.lateMaxMs, 500);
   const paused = start({ ticksAtRest: () => 4 });
   paused.clock.pass(5000, 5000);

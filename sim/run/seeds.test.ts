@@ -22,7 +22,7 @@ void t.test('a repeated seed has the same steps', async (t) => {
     const first = await sim(...argv);
     const second = await sim(...argv);
     t.ok(first.output.length > 10_000, `seed ${seed} writes ${first.output.length} characters`);
-    t.ok(first.output === second.output, 'the same ones twice');
+    t.ok(first.output === second.output, 'both runs give the same output');
     const json = ['--seed', seed, '--seconds', '10', '--json'];
     const traced = await sim(...json);
     const plain = await sim('--jobs', '2', ...json);
@@ -43,7 +43,7 @@ void t.test('the summary of a run in two processes shows the seeds and where to 
   t.match(
     summary,
     { command, from: 5, seeds: 3, next: 8, violations: { length: 0 } },
-    'without the folder of the file',
+    'the command omits the file’s folder',
   );
   t.ok(Number(summary['simulated seconds']) >= 15);
   t.ok(Number(summary['processor seconds']) > 0);

@@ -28,7 +28,7 @@ void t.test('shrink keeps only the necessary faults and time', (t) => {
   t.strictSame(shrunk.options.only, needs, 'two faults are left');
   t.equal(shrunk.options.clients, 3, 'and three clients');
   const { safetyMs } = drawConfig(seed, shrunk.options);
-  t.ok(safetyMs > b!.atMs && safetyMs < b!.atMs + 2000, 'the time ends soon after the last of them');
+  t.ok(safetyMs > b!.atMs && safetyMs < b!.atMs + 2000, 'the run ends soon after the last fault');
   t.ok(shrunk.runs < 150, `in ${shrunk.runs} runs`);
   t.end();
 });
@@ -42,7 +42,7 @@ void t.test('shrink respects its limit of runs and the kind of the violation', (
   };
   const shrunk = shrink(resultOf({}, true, 5000), {}, { runsMax: 7, run: other });
   t.equal(runs, 7);
-  t.strictSame(shrunk.options, {}, 'nothing that fails otherwise was taken');
+  t.strictSame(shrunk.options, {}, 'runs with a different failure are not accepted');
   t.end();
 });
 

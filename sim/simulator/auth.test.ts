@@ -160,7 +160,7 @@ for (let seed = 1; seed <= seeds; seed++) {
           new Set(states.map((state) => `${state?.appliedIndex} ${state?.hash}`)).size === 1 && states[0] !== undefined
         );
       };
-      t.ok(sim.runUntil(same, 30_000), 'all members come to the same users, roles and keys');
+      t.ok(sim.runUntil(same, 30_000), 'all members converge on the same users, roles and keys');
     });
   });
 }

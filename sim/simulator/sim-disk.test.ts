@@ -69,7 +69,7 @@ void t.test('a trap acts once, during or right after its operation', async (t) =
       moments.add(synced ? 'after' : 'during');
     });
     await run(files.syncDir('/d'));
-    t.equal(sprung, 0, 'the first is let pass');
+    t.equal(sprung, 0, 'the first sync does not trigger the fault');
     await run(files.syncDir('/d').then(() => (synced = true)));
     await run(files.syncDir('/d'));
     await run(new Promise<void>((resolve) => void queue.plan(1_000_000, life, resolve)));

@@ -112,7 +112,7 @@ void t.test('a synced write does not cover earlier ones, except in its page', (t
   file.write(4105, b('|alone'));
   file.synced(file.made, from);
   file.lose('lost', seededRandom(1));
-  t.equal(text(file).slice(4090), '\0'.repeat(6) + ' the page|alone', 'of one page only');
+  t.equal(text(file).slice(4090), '\0'.repeat(6) + ' the page|alone', 'only the synced page survives');
   t.end();
 });
 

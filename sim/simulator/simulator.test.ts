@@ -95,7 +95,7 @@ void t.test('a paused leader is replaced, and follows when it resumes', async (t
     const term = old.view!.term;
     cluster.pause(old.place);
     t.ok(sim.runUntil(() => (cluster.leader()?.view?.term ?? 0) > term, 10_000));
-    t.equal(old.view!.role, 'leader', 'it does not know yet');
+    t.equal(old.view!.role, 'leader', 'the paused member still considers itself the leader');
     cluster.resume(old.place);
     t.ok(sim.runUntil(() => old.view!.role === 'follower', 5_000));
     t.strictSame(sim.failures, []);

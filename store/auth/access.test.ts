@@ -43,20 +43,20 @@ const txn = (success: RequestOp[] = [], failure: RequestOp[] = [], compare: stri
 const nested = (inner: TxnRequest): RequestOp => ({ requestTxn: inner });
 
 const operations: readonly [name: string, op: RequestOp, allowed: boolean][] = [
-  ['reads what it may read', range('r'), true],
-  ['reads what it may only write', range('w'), false],
-  ['puts what it may write', put('w'), true],
-  ['puts what it may only read', put('r'), false],
+  ['reads a readable key', range('r'), true],
+  ['reads a write-only key', range('w'), false],
+  ['puts a writable key', put('w'), true],
+  ['puts a read-only key', put('r'), false],
   ['puts, and reads what was there', put('w', { prevKv: true }), false],
-  ['puts, and reads what was there, where it may both', put('rw', { prevKv: true }), true],
+  ['puts a read-write key with prevKv', put('rw', { prevKv: true }), true],
   ['puts with a lease whose keys it may write', put('w', { lease: 1n }), true],
   ['puts with a lease that holds a key it may not write', put('w', { lease: 2n }), false],
-  ['puts with a lease that holds nothing', put('w', { lease: 3n }), true],
+  ['puts with a lease that has no keys', put('w', { lease: 3n }), true],
   ['puts with a lease that is not there', put('w', { lease: 9n }), true],
-  ['deletes what it may write', remove('w'), true],
-  ['deletes what it may only read', remove('r'), false],
+  ['deletes a writable key', remove('w'), true],
+  ['deletes a read-only key', remove('r'), false],
   ['deletes, and reads what was there', remove('w', { prevKv: true }), false],
-  ['deletes, and reads what was there, where it may both', remove('rw', { prevKv: true }), true],
+  ['deletes a read-write key with prevKv', remove('rw', { prevKv: true }), true],
   ['deletes a range', remove('w', { rangeEnd: b('x') }), false],
 ];
 
@@ -86,7 +86,7 @@ for (const [name, op, allowed] of operations) {
       'success of success': txn([nested(txn([op]))]),
       'failure of success': txn([nested(txn([], [op]))]),
       'success of failure': txn([], [nested(txn([op]))]),
-      'three deep, behind others': txn([range('r'), nested(txn([], [put('w'), nested(txn([], [op]))]))]),
+      'three deep, after other operations': txn([range('r'), nested(txn([], [put('w'), nested(txn([], [op]))]))]),
     };
     for (const [place, request] of Object.entries(nestings)) check(t, place, () => access.txn(request));
     t.end();

@@ -40,24 +40,29 @@ const cases: readonly Case[] = [
   ['a user twice', false, (s) => s.userAdd({ name: 'u', password: secret, noPassword: true }), 'user-exists'],
   ['deleting root while enabled', true, (s) => s.userDelete('root'), 'invalid-auth-management'],
   ['deleting root while not enabled', false, (s) => s.userDelete('root'), 'done'],
-  ['deleting nobody', true, (s) => s.userDelete('x'), 'user-not-found'],
-  ['a password for nobody', true, (s) => s.userChangePassword('x', secret), 'user-not-found'],
-  ['a role for nobody, which is not there either', true, (s) => s.userGrantRole('x', 'y'), 'user-not-found'],
+  ['deleting an unknown user', true, (s) => s.userDelete('x'), 'user-not-found'],
+  ['a password for an unknown user', true, (s) => s.userChangePassword('x', secret), 'user-not-found'],
+  ['an unknown role for an unknown user', true, (s) => s.userGrantRole('x', 'y'), 'user-not-found'],
   ['a role that is not there', true, (s) => s.userGrantRole('u', 'y'), 'role-not-found'],
-  ['the role root, which need not be there', true, (s) => s.userGrantRole('u', 'root'), 'done'],
-  ['taking root from root while enabled', true, (s) => s.userRevokeRole('root', 'root'), 'invalid-auth-management'],
-  ['taking root from root while not enabled', false, (s) => s.userRevokeRole('root', 'root'), 'done'],
-  ['taking a role from nobody', true, (s) => s.userRevokeRole('x', 'r'), 'user-not-found'],
-  ['taking a role that was not given', true, (s) => s.userRevokeRole('root', 'r'), 'role-not-granted'],
+  ['granting the root role, which need not exist', true, (s) => s.userGrantRole('u', 'root'), 'done'],
+  [
+    'revoking the root role from root while enabled',
+    true,
+    (s) => s.userRevokeRole('root', 'root'),
+    'invalid-auth-management',
+  ],
+  ['revoking the root role from root while not enabled', false, (s) => s.userRevokeRole('root', 'root'), 'done'],
+  ['revoking a role from an unknown user', true, (s) => s.userRevokeRole('x', 'r'), 'user-not-found'],
+  ['revoking a role that was not granted', true, (s) => s.userRevokeRole('root', 'r'), 'role-not-granted'],
   ['a role without a name', true, (s) => s.roleAdd(''), 'role-empty'],
   ['a role twice', true, (s) => s.roleAdd('r'), 'role-exists'],
   ['deleting the role root while enabled', true, (s) => s.roleDelete('root'), 'invalid-auth-management'],
   ['deleting a role that is not there', true, (s) => s.roleDelete('y'), 'role-not-found'],
   ['granting nothing', true, (s) => s.roleGrantPermission('y', undefined), 'permission-not-given'],
-  ['granting to no role', true, (s) => s.roleGrantPermission('y', permission(0, 'a')), 'role-not-found'],
+  ['granting to an unknown role', true, (s) => s.roleGrantPermission('y', permission(0, 'a')), 'role-not-found'],
   ['granting an empty key', true, (s) => s.roleGrantPermission('y', permission(0, '')), 'invalid-auth-management'],
   [
-    'granting a range the wrong way round',
+    'granting a reversed range',
     true,
     (s) => s.roleGrantPermission('r', permission(0, 'b', 'a')),
     'invalid-auth-management',
@@ -69,11 +74,11 @@ const cases: readonly Case[] = [
     'invalid-auth-management',
   ],
   ['granting an open-ended range', true, (s) => s.roleGrantPermission('r', permission(0, 'b', '\0')), 'done'],
-  ['revoking from no role', true, (s) => s.roleRevokePermission('y', range('a')), 'role-not-found'],
+  ['revoking from an unknown role', true, (s) => s.roleRevokePermission('y', range('a')), 'role-not-found'],
   ['revoking what was not granted', true, (s) => s.roleRevokePermission('r', range('a')), 'permission-not-granted'],
   ['revoking what was granted', true, (s) => s.roleRevokePermission('r', range('a', 'c')), 'done'],
-  ['looking at nobody', true, (s) => s.userRoles('x'), 'user-not-found'],
-  ['looking at no role', true, (s) => s.rolePermissions('y'), 'role-not-found'],
+  ['getting an unknown user', true, (s) => s.userRoles('x'), 'user-not-found'],
+  ['getting an unknown role', true, (s) => s.rolePermissions('y'), 'role-not-found'],
 ];
 
 for (const [name, enabled, action, kind] of cases) {
@@ -108,7 +113,7 @@ void t.test('authentication needs the user root with the role root', (t) => {
   t.equal(
     kindOf(() => store.enable()),
     'done',
-    'once more is nothing',
+    'repeating it is a no-op',
   );
   store.disable();
   t.notOk(store.enabled);
@@ -134,7 +139,7 @@ void t.test('users have the rights of their roles, and root has all', (t) => {
   t.equal(ask('', 'write', 'x', '', 0), 'done', 'while not enabled');
   store.enable();
   t.equal(ask('', 'read', 'a', '', 0), 'user-empty');
-  t.equal(ask('x', 'read', 'a'), 'permission-denied', 'who is not there');
+  t.equal(ask('x', 'read', 'a'), 'permission-denied', 'an unknown user');
   t.equal(ask('root', 'write', '\0', '\0'), 'done');
   t.equal(ask('u', 'read', 'a', 'c'), 'done');
   t.equal(ask('u', 'read', 'a', 'd'), 'permission-denied');
@@ -146,7 +151,7 @@ void t.test('users have the rights of their roles, and root has all', (t) => {
   t.equal(ask('u', 'write', 'c'), 'done');
   t.equal(ask('u', 'read', 'a', '', store.revision - 1), 'auth-old-revision');
   store.roleGrantPermission('s', permission(permissionType.write, 'c', 'd'));
-  t.equal(ask('u', 'read', 'c'), 'permission-denied', 'granted anew, as something else');
+  t.equal(ask('u', 'read', 'c'), 'permission-denied', 'a new grant replaces the permission type');
   store.roleDelete('s');
   t.equal(ask('u', 'write', 'c'), 'permission-denied');
   t.strictSame(store.userRoles('u'), ['r']);

@@ -17,7 +17,7 @@ const cases: readonly { name: string; granted: string; covered: string; not: str
   { name: 'two that overlap', granted: 'a-d b-f', covered: 'a-f c-e', not: 'a-g' },
   { name: 'one inside another', granted: 'a-f b-c', covered: 'a-f d-e', not: 'a-g' },
   { name: 'a gap', granted: 'a-b c-d', covered: 'a-b c-d', not: 'a-d b a-c\0' },
-  { name: 'a key and the range behind it', granted: 'a a\0-c', covered: 'a-c', not: 'a-d' },
+  { name: 'a key and the range right after it', granted: 'a a\0-c', covered: 'a-c', not: 'a-d' },
   { name: 'open-ended', granted: 'm-', covered: 'm m- n-z z- x-\xff\xff', not: 'l- l-n a' },
   { name: 'up to where an open-ended one begins', granted: 'a-m m-', covered: 'a- b-z', not: '0-' },
   { name: 'everything', granted: '\0-', covered: '\0- a a- \0-z', not: '' },

@@ -78,7 +78,7 @@ void t.test('image: the content is unchanged, in chunks of at most 1 MiB', async
   };
   await t.rejects(drain(chunks.slice(0, -1)), BackendError, 'cut off');
   await t.rejects(drain([...chunks, b('x')]), BackendError, 'too long');
-  await t.rejects(drain([b('something quite different')]), BackendError, 'of another kind');
+  await t.rejects(drain([b('something quite different')]), BackendError, 'wrong format');
   await t.rejects(drain([]), BackendError, 'empty');
 });
 

@@ -45,7 +45,7 @@ void t.test('freed space is reused, and compact returns it, during reads and wri
   }
   const shown = sizes.map((size) => (size / mib).toFixed(0)).join(' ');
   t.comment(`MiB on disk after each round of 15 MiB: ${shown}`);
-  t.ok(Math.max(...sizes) < 120 * mib, 'never nearly as much as was written, 180 MiB');
+  t.ok(Math.max(...sizes) < 120 * mib, 'disk usage stays well below the 180 MiB written');
 
   const compacting = backend.compact();
   const ended = { already: false };
@@ -59,5 +59,5 @@ void t.test('freed space is reused, and compact returns it, during reads and wri
   }
   await compacting;
   t.comment(`${between} writes and reads continued meanwhile`);
-  t.ok((await backend.sizeBytes()) < 40 * mib, 'what is left is what is kept');
+  t.ok((await backend.sizeBytes()) < 40 * mib, 'only live data remains on disk');
 });

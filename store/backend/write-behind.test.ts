@@ -83,7 +83,7 @@ void t.test('flush, stop and replacements wait for a second commit of an index',
   const paused = { yet: false };
   const pausing = writer.pause().then(() => (paused.yet = true));
   await new Promise((resolve) => setTimeout(resolve, 5));
-  t.notOk(paused.yet, 'the clean-up is still on its way');
+  t.notOk(paused.yet, 'the clean-up is still in progress');
   open();
   await pausing;
   t.strictSame(backend.batches, ['a index', 'a index']);

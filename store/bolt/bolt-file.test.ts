@@ -32,7 +32,7 @@ async function write(content: Content): Promise<string> {
   const chunks: Uint8Array[] = [];
   for await (const chunk of writeBolt(plan)) chunks.push(chunk);
   const bytes = Buffer.concat(chunks);
-  t.equal(bytes.length, plan.bytes, 'the plan knew how long it would be');
+  t.equal(bytes.length, plan.bytes, 'the file has the planned size');
   const file = join(directory, `${++files}.db`);
   writeFileSync(file, bytes);
   return file;

@@ -32,7 +32,7 @@ void t.test('the example of key-chunk.ts', (t) => {
   );
   filled.add('/pods/b/x');
   filled.add('');
-  t.strictSame(filled.names(), ['', ...wanted, '/pods/b/x'], 'what they have in common may get less');
+  t.strictSame(filled.names(), ['', ...wanted, '/pods/b/x'], 'the common prefix can shrink');
   t.strictSame([filled.chunk.lowerBound('/pods/a/nginx'), filled.chunk.lowerBound('/pods/c')], [1, 10]);
   t.end();
 });

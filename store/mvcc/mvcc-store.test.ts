@@ -116,7 +116,7 @@ void t.test('range: bounds, limit, sort, filters, count and more', (t) => {
     t.strictSame([result.count, result.more], [count, more], `${name}: count and more`);
   }
   t.strictSame(store.range({ key: b('b'), keysOnly: true }).kvs[0]?.value.length, 0, 'keys only');
-  t.strictSame(store.range({ key: b('b') }).kvs[0]?.value.length, 1, 'keys only left the store alone');
+  t.strictSame(store.range({ key: b('b') }).kvs[0]?.value.length, 1, 'keysOnly did not change the stored value');
   t.end();
 });
 
@@ -155,7 +155,7 @@ void t.test('txn: comparisons with each target', (t) => {
     'lease equal': [{ key, target: 4, result: 0, lease: 7n }, true],
     'absent key: mod revision 0': [{ key: b('no'), target: 2, result: 0, modRevision: 0 }, true],
     'absent key: create revision greater 0': [{ key: b('no'), target: 1, result: 1, createRevision: 0 }, false],
-    'absent key: a value never compares': [{ key: b('no'), target: 3, result: 3, value: b('x') }, false],
+    'absent key: a value comparison always fails': [{ key: b('no'), target: 3, result: 3, value: b('x') }, false],
     'range: each must hold': [{ key: zero, rangeEnd: zero, target: 2, result: 1, modRevision: 2 }, true],
     'range: one does not': [{ key: zero, rangeEnd: zero, target: 2, result: 1, modRevision: 3 }, false],
     'empty range: like an absent key': [{ key: b('x'), rangeEnd: b('z'), target: 0, result: 0, version: 0 }, true],

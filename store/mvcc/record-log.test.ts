@@ -42,9 +42,9 @@ void t.test('the example of record-segment.ts', (t) => {
   t.strictSame(
     [segment.read(2), segment.read(2).value.buffer.byteLength],
     [third, 6],
-    'sealed, it takes no more than it needs',
+    'a sealed segment has no spare capacity',
   );
-  t.strictSame(before, third, 'and what was read before is still there');
+  t.strictSame(before, third, 'a record read before sealing stays valid');
   t.end();
 });
 
@@ -132,12 +132,12 @@ void t.test('an old record moves, so that its neighbours’ memory becomes free'
   log.settleBefore(11);
   t.strictSame([layout(log), log.repackPending], [['1/8 settled', '1/2'], true]);
   t.equal(log.repack(0, old), 0);
-  t.equal(log.repack(10, old), 1, 'it is the first that is looked at, and the last that is live');
+  t.equal(log.repack(10, old), 1, 'the first record checked is the only live one');
   t.strictSame([layout(log).sort(), log.repackPending], [['1/1', '1/2'], false]);
   t.strictSame(
     [shown(log.read(old.positions[0]!)), shown(before)],
     ['2av', '2av'],
-    'what was read before the move is still there',
+    'a record read before the move stays valid',
   );
   t.end();
 });

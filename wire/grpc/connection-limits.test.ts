@@ -7,7 +7,7 @@ import { frameType, preface } from '../http2/frame.ts';
 import { serveGrpc } from './frames/grpc-server.ts';
 import type { Method } from './server.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const raw = { decode: (bytes: Uint8Array) => bytes, encode: (bytes: Uint8Array) => bytes };
 const echo: Method = { kind: 'unary', path: '/t.T/Echo', request: raw, response: raw, handle: (bytes) => bytes };
 const emptySettings = Buffer.from([0, 0, 0, frameType.settings, 0, 0, 0, 0, 0]);
@@ -41,7 +41,7 @@ for (const [name, serve] of [
       const session = http2.connect(`http://127.0.0.1:${port}`);
       t.teardown(() => session.destroy());
       await new Promise((resolve) => session.once('connect', resolve));
-      await eventually('the silent one is left', () => closed);
+      await eventually('the silent connection is closed', () => closed);
       t.equal(session.closed, false);
     },
   );

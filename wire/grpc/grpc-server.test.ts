@@ -305,7 +305,11 @@ each(
       });
       socket.once('error', reject);
     });
-    t.equal(protocol, kind === 'lean' ? 'h2' : 'http/1.1', 'who can speak both gets what has plain HTTP too');
+    t.equal(
+      protocol,
+      kind === 'lean' ? 'h2' : 'http/1.1',
+      'a client that offers both gets the protocol that also serves plain HTTP',
+    );
   },
 );
 

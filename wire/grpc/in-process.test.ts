@@ -89,7 +89,7 @@ void t.test('a stream answers in order, and ends with its handler', async (t) =>
   const stream = calls.stream('/Shout', {}, first);
   stream.write(bytes('a'));
   stream.write(bytes('b'));
-  t.strictSame(first.heard, [], 'nothing is heard within the call');
+  t.strictSame(first.heard, [], 'nothing is delivered synchronously');
   stream.end();
   await first.over;
   t.strictSame(first.heard, ['A', 'B', 'end: ok']);

@@ -125,7 +125,7 @@ for (const [name, serve] of [
     const own = await authority.tlsFor('client');
     t.equal(await shown(port, own), 'first');
     files.pair(await authority.tlsFor('second'));
-    await eventually('the new certificate is shown', async () => (await shown(port, own)) === 'second');
+    await eventually('the new certificate is served', async () => (await shown(port, own)) === 'second');
     t.equal(await ask(port, authority, own), 'hello');
     t.strictSame(errors, []);
   });
@@ -155,7 +155,7 @@ for (const [name, serve] of [
     t.match(await ask(port, authority, stranger), /UNAVAILABLE/);
     t.match(await ask(port, authority), /UNAVAILABLE/, 'no certificate at all');
     files.write('ca.crt', other.cert);
-    await eventually('the other authority counts', async () => (await ask(port, authority, stranger)) === 'hello');
+    await eventually('the other CA is trusted', async () => (await ask(port, authority, stranger)) === 'hello');
     t.match(await ask(port, authority, own), /UNAVAILABLE/);
   });
 

@@ -22,7 +22,7 @@ void t.test('JsonSplitter finds the same values however the input is chunked', (
   const values = ['{"a":[1,2.5e-3,{"b":null}]}', '[]', '"x\\"}\\u00e9é{"', '-0', '17', 'true', '{}', '[[[]],{"":{}}]'];
   const text = values.join('\n ');
   for (const pieceBytes of [1, 2, 3, 7, 1000]) t.strictSame(split(text, pieceBytes), values, `pieces of ${pieceBytes}`);
-  t.strictSame(split('{"a":1}{"b":2}"x"[3]'), ['{"a":1}', '{"b":2}', '"x"', '[3]'], 'nothing has to be between them');
+  t.strictSame(split('{"a":1}{"b":2}"x"[3]'), ['{"a":1}', '{"b":2}', '"x"', '[3]'], 'values need no separator');
   t.strictSame(split('1 "a"'), ['1', '"a"']);
   t.strictSame(split(' \n\t'), []);
   t.end();
@@ -127,7 +127,7 @@ void t.test('messageToJson writes proto names in order, without defaults', (t) =
     '{"header":{"cluster_id":"18446744073709551615","revision":"3"},"kvs":[{"key":"aw==","create_revision":"2",' +
       '"mod_revision":"3","version":"1","lease":"7"}],"count":"1"}',
   );
-  t.equal(messageToJson(type, { header: {} }), '{"header":{}}', 'a message that is there is shown');
+  t.equal(messageToJson(type, { header: {} }), '{"header":{}}', 'an empty message that is set is included');
   const compare = etcd.type('etcdserverpb.Compare');
   t.equal(messageToJson(compare, { target: 4, result: 9, lease: 0n }), '{"result":9,"target":"LEASE","lease":"0"}');
   t.equal(messageToJson(etcd.type('etcdserverpb.HashResponse'), { hash: 4294967295 }), '{"hash":4294967295}');

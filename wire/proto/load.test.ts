@@ -33,7 +33,7 @@ const cases: Record<string, Record<string, unknown>> = {
     sbig: -(2n ** 62n),
     fixed: 2n ** 63n + 1n,
   },
-  'wide integers at a byte border': { big: 2n ** 32n, number: 2 ** 32, ubig: 2n ** 35n - 1n, sbig: 64n },
+  'wide integers at a byte boundary': { big: 2n ** 32n, number: 2 ** 32, ubig: 2n ** 35n - 1n, sbig: 64n },
   lists: { packed: [1, -1, 0x7fffffff], texts: ['', 'b'], inners: [{ name: 'n', id: 1n }, {}] },
   maps: { labels: { a: 'b', '': 'c' }, nested: { x: { name: 'y', id: 3n } }, counts: { 4: 5n } },
   presence: { left: '', maybe: 0, inner: {} },

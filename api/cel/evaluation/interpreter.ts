@@ -307,7 +307,10 @@ const unwrap = (value: CelValue): CelValue | undefined => {
   return value.value;
 };
 
-/** Yields the items of a loop: elements or keys, or with `pairs` index and element, or key and value. */
+/**
+ * Yields a list's elements or a map's keys.
+ * With `pairs`, yields each index with its element, or each key with its value.
+ */
 function* elementsOf(source: CelValue, pairs: boolean): Generator<readonly [CelValue, CelValue]> {
   if (source instanceof CelList) {
     const { size } = source;

@@ -26,12 +26,12 @@ void t.test('Deployments: selector, strategy and counts', (t) => {
       ],
     ],
     [
-      'labels that do not fit',
+      'labels that do not match the selector',
       spec({ a: 'c' }, { matchLabels: { a: 'b' } }),
       ['spec.template.metadata.labels: Invalid value: {"a":"c"}: `selector` does not match template `labels`'],
     ],
     [
-      'surge of 150%',
+      'maxUnavailable of 150%',
       spec({ a: 'b' }, { matchLabels: { a: 'b' } }, { strategy: { rollingUpdate: { maxUnavailable: '150%' } } }),
       ['spec.strategy.rollingUpdate.maxUnavailable: Invalid value: "150%": must not be greater than 100%'],
     ],

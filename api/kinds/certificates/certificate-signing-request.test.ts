@@ -45,7 +45,7 @@ void t.test('the server sets the requester; subresources set approval and certif
     username: 'mallory',
     groups: ['system:masters-of-all'],
   };
-  t.equal((await send('POST', '', { metadata: { name: 'r' }, spec: null })).status, 422, 'no spec is no request');
+  t.equal((await send('POST', '', { metadata: { name: 'r' }, spec: null })).status, 422, 'the spec is required');
   const made = await send('POST', '', {
     metadata: { name: 'r' },
     spec,
@@ -53,7 +53,7 @@ void t.test('the server sets the requester; subresources set approval and certif
   });
   t.equal(made.status, 201, made.text);
   t.hasStrict(made.json, { spec: { username: 'admin', groups: ['system:masters', 'system:authenticated'] } });
-  t.strictSame((made.json as { status?: unknown }).status, {}, 'nobody creates an approved request');
+  t.strictSame((made.json as { status?: unknown }).status, {}, 'a request cannot be created as approved');
 
   const conditions = [{ type: 'Approved', status: 'True', reason: 'Because' }];
   const withStatus = (status: object): object => ({ ...made.json, metadata: { name: 'r' }, status });

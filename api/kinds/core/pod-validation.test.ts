@@ -40,7 +40,7 @@ void t.test('validation of a new pod reports each invalid field', (t) => {
       ['spec.volumes[0].hostPath: Forbidden: may not specify more than 1 volume type'],
     ],
     [
-      'twice the volume',
+      'duplicate volume name',
       podWith({ volumes: [{ name: 'v' }, { name: 'v' }] }),
       ['spec.volumes[1].name: Duplicate value: "v"'],
     ],
@@ -92,7 +92,7 @@ void t.test('validation of a new pod reports each invalid field', (t) => {
       ['spec.tolerations[0].operator: Invalid value: "b": value must be empty when `operator` is \'Exists\''],
     ],
     [
-      'host ports taken twice',
+      'duplicate host ports',
       podWith({
         containers: [
           { name: 'a', image: 'i', ports: [{ containerPort: 1, hostPort: 80 }] },
@@ -101,7 +101,11 @@ void t.test('validation of a new pod reports each invalid field', (t) => {
       }),
       ['spec.containers[1].ports[0].hostPort: Duplicate value: "TCP//80"'],
     ],
-    ['grace of null', { ...podWith({}), metadata: { ...meta, namespace: '' } }, ['metadata.namespace: Required value']],
+    [
+      'empty namespace',
+      { ...podWith({}), metadata: { ...meta, namespace: '' } },
+      ['metadata.namespace: Required value'],
+    ],
     [
       'ephemeral containers',
       podWith({ ephemeralContainers: [{ name: 'e', image: 'i' }] }),

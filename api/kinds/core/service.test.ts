@@ -25,7 +25,7 @@ void t.test('a PUT without node ports keeps the allocated ones', async (t) => {
     t.strictSame(nodePorts(await send('PUT', 'named', { ports: [port('b', 91), port('a', 90)] })), [b, a]);
     const taken = await send('PUT', 'named', { ports: [port('a', 90), port('b', 91, { nodePort: a as number })] });
     t.equal(nodePorts(taken)[1], a);
-    t.not(nodePorts(taken)[0], a, 'a number that another port has now is not given twice');
+    t.not(nodePorts(taken)[0], a, 'a node port that moved to another port is not assigned twice');
     const [only] = nodePorts(await send('POST', 'unnamed', { ports: [{ port: 80 }] }));
     t.strictSame(nodePorts(await send('PUT', 'unnamed', { ports: [{ port: 8080 }] })), [only]);
   });

@@ -21,19 +21,19 @@ const ingresses: [title: string, object: KubeObject, errors: string[]][] = [
     ['spec: Invalid value: null: either `defaultBackend` or `rules` must be specified'],
   ],
   [
-    'no type of path',
+    'no pathType',
     rule({ path: '/', backend }),
     ['spec.rules[0].http.paths[0].pathType: Required value: pathType must be specified'],
   ],
   [
-    'an unknown type of path',
+    'an unknown pathType',
     rule({ path: '/', pathType: 'Glob', backend }),
     [
       'spec.rules[0].http.paths[0].pathType: Unsupported value: "Glob": supported values: "Exact", "ImplementationSpecific", "Prefix"',
     ],
   ],
   [
-    'steps in a path',
+    'a relative path with dot segments',
     rule({ path: 'a/../b', pathType: 'Exact', backend }),
     [
       'spec.rules[0].http.paths[0].path: Invalid value: "a/../b": must be an absolute path',
@@ -93,12 +93,12 @@ const policies: [title: string, spec: KubeObject, errors: string[]][] = [
   ],
   ['an empty peer', { egress: [{ to: [{}] }] }, ['spec.egress[0].to[0]: Required value: must specify a peer']],
   [
-    'an exception outside',
+    'an except entry outside the CIDR',
     { egress: [{ to: [{ ipBlock: { cidr: '10.0.0.0/8', except: ['10.1.0.0/16', '11.0.0.0/8'] } }] }] },
     ['spec.egress[0].to[0].ipBlock.except[1]: Invalid value: "11.0.0.0/8": must be a strict subset of `cidr`'],
   ],
   [
-    'a block with bits too many, beside another peer',
+    'an ipBlock with host bits set, combined with another peer',
     { ingress: [{ from: [{ ipBlock: { cidr: '10.0.0.1/8' }, podSelector: {} }] }] },
     [
       'spec.ingress[0].from[0].ipBlock.cidr: Invalid value: "10.0.0.1/8": must not have bits set beyond the prefix length',

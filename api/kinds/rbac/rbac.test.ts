@@ -32,7 +32,7 @@ const cases: { name: string; kind: string; object: KubeObject; errors: string[] 
     ],
   },
   {
-    name: 'paths in a namespace',
+    name: 'non-resource URLs in a Role',
     kind: 'Role',
     object: named({ rules: [{ verbs: ['get'], nonResourceURLs: ['/x'] }] }),
     errors: ['rules[0].nonResourceURLs: Invalid value: ["/x"]: namespaced rules cannot apply to non-resource URLs'],
@@ -46,7 +46,7 @@ const cases: { name: string; kind: string; object: KubeObject; errors: string[] 
     ],
   },
   {
-    name: 'an aggregation of nothing',
+    name: 'an aggregation rule without selectors',
     kind: 'ClusterRole',
     object: cluster({ aggregationRule: {} }),
     errors: [

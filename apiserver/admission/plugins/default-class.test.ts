@@ -19,7 +19,7 @@ void t.test('DefaultStorageClass chooses the newest default class, and breaks ti
     return (request.object['spec'] as { storageClassName?: string }).storageClassName;
   };
   t.equal(await named({ spec: {} }), 'a');
-  t.equal(await named({ spec: { storageClassName: '' } }), '', 'an empty name asks for none');
+  t.equal(await named({ spec: { storageClassName: '' } }), '', 'an empty name means no class');
   t.equal(await named({ spec: { storageClassName: 'own' } }), 'own');
   const annotations = { 'volume.beta.kubernetes.io/storage-class': 'x' };
   t.equal(await named({ metadata: { name: 'c', annotations }, spec: {} }), undefined);

@@ -74,13 +74,13 @@ const refused: [title: string, limits: object[], object: object, why: string][] 
     'cpu max limit to request ratio per Container is 2, but provided ratio is 3.000000',
   ],
   [
-    'a pod whose containers are too much together',
+    'containers that together exceed the pod maximum',
     [{ type: 'Pod', max: { cpu: '3' } }],
     pod(cpu('1', '2'), cpu('1', '2')),
     'maximum cpu usage per Pod is 3, but limit is 4',
   ],
   [
-    'all that is wrong, each once',
+    'every violation is reported once',
     [{ type: 'Container', min: { cpu: '50m' }, max: { cpu: '1' } }],
     pod(cpu('10m'), cpu('10m')),
     '[minimum cpu usage per Container is 50m, but request is 10m, maximum cpu usage per Container is 1.  No limit is specified]',

@@ -75,7 +75,7 @@ const refused: [title: string, resource: string, object: object, parts: Parts, w
     'pods "p" is forbidden: node "n1" can only create pods with spec.nodeName set to itself',
   ],
   [
-    'a mirror pod of nobody',
+    'a mirror pod without an owner',
     'pods',
     mirror({}, { ownerReferences: [] }),
     {},
@@ -145,14 +145,14 @@ const refused: [title: string, resource: string, object: object, parts: Parts, w
     'nodes "n1" is forbidden: node "n1" is not allowed to modify taints',
   ],
   [
-    'a lease elsewhere',
+    'a lease in another namespace',
     lease,
     { metadata: { name: 'n1' } },
     {},
     'leases.coordination.k8s.io "n1" is forbidden: can only access leases in the "kube-node-lease" system namespace',
   ],
   [
-    'a token for nothing',
+    'a token that is not bound to a pod',
     'serviceaccounts',
     { metadata: { name: 'default' }, spec: {} },
     forToken,
@@ -166,7 +166,7 @@ const refused: [title: string, resource: string, object: object, parts: Parts, w
     'serviceaccounts "default" is forbidden: node requested token bound to a pod scheduled on a different node',
   ],
   [
-    'a token for an audience of nobody',
+    'a token for an unauthorized audience',
     'serviceaccounts',
     token('mine', { audiences: ['x'] }),
     forToken,

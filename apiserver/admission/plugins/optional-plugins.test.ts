@@ -63,7 +63,7 @@ void t.test('DenyServiceExternalIPs', async (t) => {
   const run = (now: object, old?: object): Promise<void> =>
     admit(denyServiceExternalIps, admissionRequest('services', now, old && { old }));
   await t.resolves(run(service()));
-  await t.resolves(run(service('1.1.1.1'), service('1.1.1.1', '2.2.2.2')), 'what was there may stay');
+  await t.resolves(run(service('1.1.1.1'), service('1.1.1.1', '2.2.2.2')), 'existing external IPs may stay');
   await t.rejects(run(service('1.1.1.1')), {
     message: 'services "s" is forbidden: Use of external IPs is denied by admission control',
   });

@@ -23,18 +23,14 @@ void t.test('readPodSecurityConfiguration uses privileged for missing levels', (
 const refused: [title: string, given: unknown, message: RegExp][] = [
   ['another kind', { kind: 'X' }, /^a PodSecurityConfiguration of/],
   ['nothing', undefined, /^a PodSecurityConfiguration of/],
+  ['an unknown level', { ...head, defaults: { warn: 'x' } }, /^defaults\.warn: Invalid value: "x": must be one of/],
+  ['an invalid version', { ...head, defaults: { 'audit-version': '1' } }, /^defaults\.audit-version: Invalid value/],
+  ['an unknown field', { ...head, exemptions: { users: [] } }, /^unknown field "exemptions\.users"$/],
   [
-    'a level that there is not',
-    { ...head, defaults: { warn: 'x' } },
-    /^defaults\.warn: Invalid value: "x": must be one of/,
+    'names that are not strings',
+    { ...head, exemptions: { usernames: [1] } },
+    /^exemptions\.usernames: a list of names/,
   ],
-  [
-    'a version that there is not',
-    { ...head, defaults: { 'audit-version': '1' } },
-    /^defaults\.audit-version: Invalid value/,
-  ],
-  ['a field that there is not', { ...head, exemptions: { users: [] } }, /^unknown field "exemptions\.users"$/],
-  ['names that are none', { ...head, exemptions: { usernames: [1] } }, /^exemptions\.usernames: a list of names/],
 ];
 
 void t.test('readPodSecurityConfiguration refuses invalid configurations', (t) => {

@@ -91,7 +91,7 @@ const refused: [title: string, level: string, spec: object, why: string][] = [
     { securityContext: { windowsOptions: { hostProcess: true } } },
     'hostProcess (pod must not set securityContext.windowsOptions.hostProcess=true)',
   ],
-  ['what restricted asks for', 'restricted', {}, restricted],
+  ['fields that the restricted level requires', 'restricted', {}, restricted],
   [
     'volumes of other kinds',
     'restricted',
@@ -138,7 +138,7 @@ void t.test('PodSecurity warns about pods and about workloads', async (t) => {
   t.strictSame(
     (await check(enforce, deployment, 'apps/deployments')).warnings,
     [warning],
-    'what is enforced is warned of',
+    'the enforced level also produces warnings',
   );
   const cronJob = { metadata: { name: 'j' }, spec: { jobTemplate: { spec: { template: { spec: pod({}).spec } } } } };
   t.strictSame((await check(enforce, cronJob, 'batch/cronjobs')).warnings, [warning]);

@@ -109,7 +109,7 @@ void t.test('ValidatingAdmissionPolicy', async (t) => {
       t.match(worse.json, {
         message: /denied request: failed expression: !has\(object.data\) \|\| !\('worse' in object.data\)$/,
       });
-      t.equal((await post(configMap('kube-a', { a: '', b: '', c: '' }))).status, 201, 'match conditions leave it out');
+      t.equal((await post(configMap('kube-a', { a: '', b: '', c: '' }))).status, 201, 'match conditions exclude it');
       t.equal((await post(configMap('fine', { a: '' }))).status, 201);
       const update = await server.admin.request('PUT', `${configMaps}/fine`, { body: configMap('fine', { bad: '' }) });
       t.equal(update.status, 422, 'updates too');
@@ -208,7 +208,7 @@ void t.test('ValidatingAdmissionPolicy', async (t) => {
         () => post({ guarded: 'yes' }, 'default'),
         ({ status }) => status === 422,
       );
-      t.match(denied.json['message'], /denied request: sa$/, 'the first holds, the second not');
+      t.match(denied.json['message'], /denied request: sa$/, 'the first validation passes, the second fails');
       t.equal((await post({}, 'default')).status, 201);
       t.equal((await post({ guarded: 'yes' }, 'kube-system')).status, 201);
     });

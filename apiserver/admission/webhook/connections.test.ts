@@ -69,7 +69,7 @@ void t.test('webhooks see connections, and may change their options', async (t) 
   t.hasStrict(hooks.seen.at(-1)?.review.request, { kind: { kind: 'PodProxyOptions' }, object: { path: '/a/b' } });
   const heardBefore = asked.length;
   t.match(await connect('attach?stdout=true'), /^403 /);
-  t.equal(asked.length, heardBefore, 'nobody else hears of it');
+  t.equal(asked.length, heardBefore, 'the denied request is not forwarded');
   await removeAll(setup);
 
   hooks.at('/change', () => patch({ op: 'replace', path: '/command/0', value: 'true' }));

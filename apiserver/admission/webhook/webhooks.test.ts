@@ -181,7 +181,11 @@ void t.test('validating webhooks', async (t) => {
         () => post('a'),
         ({ json }) => String(json['message']).includes('certificate'),
       );
-      t.match(answer.json['message'], /certificate is valid for .*, not other.default.svc$/, 'it must prove who it is');
+      t.match(
+        answer.json['message'],
+        /certificate is valid for .*, not other.default.svc$/,
+        'the certificate must match the Service name',
+      );
       await removeAll(setup);
     },
   );

@@ -165,7 +165,7 @@ void t.test('server-side apply', async (t) => {
         'metadata.managedFields must be nil',
       ],
       [
-        'a uid of nothing',
+        'a uid for an object that does not exist',
         { ...config, metadata: { name: 'bad', uid: 'u' } },
         'fieldManager=m',
         409,
@@ -274,7 +274,7 @@ void t.test('managedFields of other writes', async (t) => {
     const { metadata } = patched.json;
     const put = await admin.request('PUT', `${path}?fieldManager=putter`, { body: { metadata, data: { b: '3' } } });
     t.strictSame(fieldsOf(put, 'putter'), { 'f:data': { 'f:b': {} } });
-    t.equal(fieldsOf(put, 'patcher'), undefined, 'who owns nothing any more is gone');
+    t.equal(fieldsOf(put, 'patcher'), undefined, 'a manager without fields is removed');
   });
 
   await t.test('in a body are kept if valid, and reset by an empty entry', async (t) => {
@@ -286,7 +286,7 @@ void t.test('managedFields of other writes', async (t) => {
     });
     t.strictSame(managers(kept), managers(before));
     const bare = await admin.request('PUT', path, { body: { metadata: { name: 'kept' }, data: { b: '3' } } });
-    t.strictSame(managers(bare), managers(before), 'a client that does not know them does not lose them');
+    t.strictSame(managers(bare), managers(before), 'an update without managedFields keeps them');
     const reset = await admin.request('PATCH', path, {
       body: { metadata: { managedFields: [{}] } },
       contentType: 'application/merge-patch+json',
@@ -344,7 +344,7 @@ void t.test('kubectl migrates from client-side to server-side apply', async (t) 
   t.equal(
     moved.json.metadata?.annotations?.[note],
     '{"apiVersion":"v1","data":{"a":"2","b":"1"},"kind":"ConfigMap","metadata":{"name":"moved","namespace":"default"}}\n',
-    'the annotation stays in step',
+    'the annotation stays in sync',
   );
   await admin.request('PATCH', `${path}?fieldManager=other`, {
     body: { data: { b: '9' } },

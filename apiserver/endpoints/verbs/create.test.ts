@@ -98,6 +98,6 @@ void t.test('POST refuses a resourceVersion, except in a dry run', async (t) => 
   const message = 'resourceVersion should not be set on objects to be created';
   t.match(await create('7'), { status: 500, json: { message } });
   t.equal((await create('7', '?dryRun=All')).status, 201, 'not in a dry run');
-  t.equal((await create('7', '', 'A b')).status, 422, 'what is invalid is said first');
-  t.equal((await create('0')).status, 201, '0 is none');
+  t.equal((await create('7', '', 'A b')).status, 422, 'validation errors come first');
+  t.equal((await create('0')).status, 201, '0 counts as unset');
 });

@@ -33,6 +33,6 @@ void t.test('a long list has every item once in every format', async (t) => {
       itemsOf(json as never).map(({ metadata }) => metadata.name),
       names,
     );
-    t.equal(text, `${JSON.stringify(json)}\n`, 'and nothing but that');
+    t.equal(text, `${JSON.stringify(json)}\n`, 'the body is compact JSON and a newline');
   }
 });

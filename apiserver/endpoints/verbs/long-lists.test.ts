@@ -41,7 +41,7 @@ void t.test('lists that are sent while they are encoded arrive whole', async (t)
   await new Promise<void>((resolve) => leaving.on('response', (answer) => answer.once('data', () => resolve())).end());
   leaving.destroy();
   const again = await client.resource(configMaps).list({ namespace: 'default' });
-  t.equal(again.items.length, items.length, 'a client that leaves harms no other');
+  t.equal(again.items.length, items.length, 'a client that disconnects does not affect others');
 });
 
 void t.test('an audit log that records responses gets the whole list', async (t) => {

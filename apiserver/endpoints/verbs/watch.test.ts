@@ -122,7 +122,7 @@ void t.test('watch', async (t) => {
       await admin.request('DELETE', `${path}/${name}`);
     }
     for (const seen of await both)
-      t.strictSame(brief(seen), ['ADDED d', 'DELETED d', 'ADDED d'], 'nothing of the other');
+      t.strictSame(brief(seen), ['ADDED d', 'DELETED d', 'ADDED d'], 'no events for the other object');
   });
 
   await t.test('in its old form with a name shows only that object', async (t) => {

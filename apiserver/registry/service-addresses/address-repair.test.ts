@@ -24,7 +24,11 @@ void t.test('planRepairs', (t) => {
   const right = [reserved('10.96.0.7', 'web'), reserved('fd00::7', 'web')];
   t.strictSame(repairs([web, serviceOf('headless', 'None')], ...right), []);
   t.strictSame(repairs([web], right[0]!), ['fd00::7 web'], 'one is missing');
-  t.strictSame(repairs([web], right[0]!, reserved('fd00::7', 'other')), ['fd00::7 web'], 'it belongs to nobody');
+  t.strictSame(
+    repairs([web], right[0]!, reserved('fd00::7', 'other')),
+    ['fd00::7 web'],
+    'its parent Service does not exist',
+  );
   t.strictSame(
     repairs([web], right[0]!, reserved('fd00::7', 'web', { labels: {} })),
     ['fd00::7 web'],
@@ -33,11 +37,11 @@ void t.test('planRepairs', (t) => {
   t.strictSame(
     repairs([web, serviceOf('twin', '10.96.0.7')], ...right),
     [],
-    'only people can give one of them another',
+    'two Services with one address need a manual fix',
   );
-  t.strictSame(repairs([], right[0]!), ['10.96.0.7 -'], 'nobody has it');
+  t.strictSame(repairs([], right[0]!), ['10.96.0.7 -'], 'no Service uses it');
   const young = { creationTimestamp: '2026-01-01T00:01:00Z' };
-  t.strictSame(repairs([], reserved('10.96.0.7', 'web', young)), [], 'its Service may follow');
+  t.strictSame(repairs([], reserved('10.96.0.7', 'web', young)), [], 'its Service may still be created');
   t.strictSame(repairs([], reserved('10.96.0.7', 'web', { labels: {} })), [], 'somebody else made it');
   t.end();
 });

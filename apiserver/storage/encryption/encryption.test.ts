@@ -32,13 +32,13 @@ void t.test('values are encrypted and decrypted', (t) => {
     const plain = Buffer.from('{"data":{"password":"hunter2"}}');
     const sealed = Buffer.from(transformer?.seal(plain, at) ?? []);
     t.equal(sealed.subarray(0, `k8s:enc:${kind}:v1:k1:`.length).toString(), `k8s:enc:${kind}:v1:k1:`);
-    t.notOk(sealed.includes('hunter2'), 'nothing of it can be read');
+    t.notOk(sealed.includes('hunter2'), 'the plaintext is not visible');
     const opened = transformer?.open(sealed, at);
     t.equal(Buffer.from(opened?.value ?? []).toString(), plain.toString());
     t.equal(opened?.form, `k8s:enc:${kind}:v1:k1:`);
     sealed[sealed.length - 1]! ^= 1;
     if (kind !== 'aescbc') t.throws(() => transformer?.open(sealed, at), 'changed since');
-    t.strictSame(transformer?.open(plain, at).form, '', 'what was stored before is read as it is');
+    t.strictSame(transformer?.open(plain, at).form, '', 'unencrypted values are read as they are');
   }
   t.end();
 });
@@ -90,15 +90,11 @@ const bad: readonly [what: string, document: object, message: RegExp][] = [
   ],
   ['no provider', configuration([['secrets'], {}]), /provider does not contain any of the expected providers/],
   [
-    'a key service',
+    'a KMS provider',
     configuration([['secrets'], { kms: { name: 'x' } }]),
     /key management services are not supported by Kuorum/,
   ],
-  [
-    'everything by a star',
-    configuration([['*'], identity]),
-    /use '\*\.' to encrypt all the resources from core API group/,
-  ],
+  ['a bare wildcard', configuration([['*'], identity]), /use '\*\.' to encrypt all the resources from core API group/],
   [
     'a masked rule',
     configuration([['*.'], identity], [['secrets'], identity]),
@@ -133,7 +129,7 @@ void t.test('an API server on an encrypted store', async (t) => {
     current = readEncryptionConfiguration(configuration([['secrets'], gcm(['k2', key(32, 2)], ['k1', key(32, 1)])]));
     const { json } = await admin.request('GET', `${path}/a`);
     t.equal((await admin.request('PUT', `${path}/a?dryRun=All`, { body: json })).status, 200);
-    t.ok((await stored('a')).toString('latin1').startsWith('k8s:enc:aesgcm:v1:k1:'), 'not by trying to');
+    t.ok((await stored('a')).toString('latin1').startsWith('k8s:enc:aesgcm:v1:k1:'), 'a dry run does not rotate it');
     t.equal((await admin.request('PUT', `${path}/a`, { body: json })).status, 200);
     t.ok((await stored('a')).toString('latin1').startsWith('k8s:enc:aesgcm:v1:k2:'));
   });
@@ -180,7 +176,7 @@ void t.test('an API server on an encrypted store', async (t) => {
     await other.admin.request('POST', `${rbac}/rolebindings`, { body: { ...role, subjects, roleRef } });
     const refused = await other.admin.request('DELETE', gone, { headers: { 'impersonate-user': 'cleaner' } });
     t.match(refused, { status: 403, text: /cannot unsafe-delete-ignore-read-errors resource/ });
-    t.equal((await other.admin.request('DELETE', `${path}/a`)).status, 500, 'a common deletion reads it first');
+    t.equal((await other.admin.request('DELETE', `${path}/a`)).status, 500, 'a normal delete reads the object first');
     t.equal((await other.admin.request('DELETE', `${gone}&dryRun=All`)).status, 200);
     t.equal((await other.admin.request('DELETE', `${gone}&gracePeriodSeconds=0`)).status, 422);
     const fresh = { metadata: { name: 'fresh' } };

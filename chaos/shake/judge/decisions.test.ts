@@ -55,7 +55,7 @@ void t.test('isFaultOver', async (t) => {
     'an operator that runs': [{}, 600],
     'one that is still starting': [{ isUp: false }, Infinity],
     'one that is down': [{ isUp: false, keepsDown: true }, 150],
-    'one that never rests': [{ changes: 101 }, 0],
+    'one that never stops writing': [{ changes: 101 }, 0],
   };
   for (const [name, [facts, wantedMs]] of Object.entries(cases))
     t.equal(
@@ -77,11 +77,11 @@ void t.test('isCleanStepOver', async (t) => {
   const cases: Record<string, [Partial<CleanStepFacts>, number]> = {
     'a healthy state': [{}, 4000],
     "the operator's start": [{ step: 0 }, 1500],
-    'an operator that asks for nothing': [{ hasStarted: false }, Infinity],
+    'an operator that sends no requests': [{ hasStarted: false }, Infinity],
     'one that has polled': [{ isWatching: false, hasPolled: true }, 4000],
     'one that has not polled yet': [{ isWatching: false }, 20_000],
     'an unhealthy state': [{ isHealthy: () => false }, 20_000],
-    'missing rights': [{ isHealthy: () => false, isForbidden: true }, 4000],
+    'missing permissions': [{ isHealthy: () => false, isForbidden: true }, 4000],
   };
   for (const [name, [facts, wantedMs]] of Object.entries(cases))
     t.equal(
@@ -157,9 +157,9 @@ void t.test('nextTurn learns from symptoms', async (t) => {
   };
   const missed = planOf({ type: 'missed', step: 1, lastStep: 1 }, 2);
   t.equal(next([planOf(crash(1), 1), missed]), '2');
-  t.equal(next([planOf(crash(1), 1), missed], true), '1', 'a new symptom earns its type a turn');
+  t.equal(next([planOf(crash(1), 1), missed], true), '1', 'a new symptom raises the priority of its fault type');
   t.equal(next([planOf(crash(1), 1), planOf(down(1), 2)]), '1');
-  t.equal(next([planOf(crash(1), 1), planOf(down(1), 2)], false), '2', 'a known one costs it a turn');
+  t.equal(next([planOf(crash(1), 1), planOf(down(1), 2)], false), '2', 'a known symptom lowers it');
   t.equal(next([planOf(down(1), 1), near(down(1), 2)], true), '2', 'other faults at its subject run sooner');
   t.equal(next([near(crash(1), 1), planOf(crash(1), 2)], true), '2', 'the same fault there runs later');
 });
@@ -177,7 +177,7 @@ void t.test('missedGoals names the custom resources of the steps that are never 
     ],
     'ready once': [[ready('False'), ready('True'), ready('False')], []],
     'a phase': [[shop({ phase: 'Initializing' })], ['Shop a has status.phase "Initializing"']],
-    'a status that does not tell': [[shop({ phase: 'Running' })], []],
+    'an inconclusive status': [[shop({ phase: 'Running' })], []],
     'an ignored field': [[ready('False')], [], 'Shop status.conditions'],
     'an ignored object': [[ready('False')], [], 'Shop/a'],
     'an object of the operator': [[[{ ...ready('False')[0], metadata: { name: 'b' } }]], []],

@@ -127,7 +127,7 @@ void t.test('Services open at their names under .localhost, but not for other si
   const { headers, ...rest } = JSON.parse(posted.text) as { headers: IncomingHttpHeaders };
   t.strictSame(rest, { method: 'POST', url: '/a?b=c', body: 'text' });
   t.hasStrict(headers, { host, 'x-own': '1', 'x-forwarded-host': host, 'x-forwarded-for': '127.0.0.1' });
-  t.notOk('te' in headers, 'fields of the connection stay behind');
+  t.notOk('te' in headers, 'hop-by-hop headers are not forwarded');
 
   const echoed = await new Promise<string>((resolve, reject) => {
     const incoming = request({ host: '127.0.0.1', port, headers: { host, upgrade: 'echo', connection: 'Upgrade' } });

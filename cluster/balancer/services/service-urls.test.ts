@@ -41,7 +41,7 @@ const cases: readonly (readonly [what: string, service: Service, urls: string[]]
     ['http://127.0.0.1:30080'],
   ],
   [
-    'a port that opens elsewhere',
+    'a port that is opened under another number',
     service(
       'LoadBalancer',
       [{ port: 80 }],

@@ -42,7 +42,7 @@ const cases: Case[] = [
     nodes: nodes('simulated'),
     route: /node-1 are simulated/,
   },
-  { name: 'a pod of nobody', to: '10.244.9.7', nodes: nodes('real'), route: /no node has it/ },
+  { name: 'a pod address that no node has', to: '10.244.9.7', nodes: nodes('real'), route: /no node has it/ },
   { name: 'a pod of containerd', to: '10.244.1.7', nodes: nodes('external'), route: 'machine' },
   { name: 'this machine', to: '127.0.0.1', nodes: nodes('real'), route: 'machine' },
   { name: 'elsewhere', to: '203.0.113.5', nodes: nodes('real'), route: 'machine' },

@@ -25,5 +25,5 @@ void t.test('FirstConnection skips failing and silent nodes, and remembers the o
   for (const socket of sockets) socket.destroy();
   server.close();
   const other = way('works', () => Promise.reject(new Error('the way of last resort')));
-  await t.rejects(connections.dial([dead, other]), { message: 'refused' }, 'the failure of the first way counts');
+  await t.rejects(connections.dial([dead, other]), { message: 'refused' }, 'the first route’s error is reported');
 });

@@ -70,7 +70,7 @@ void t.test(
     t.strictSame(
       await next.ask([{ port: second, to: { port: taken } }]),
       {},
-      'the next client changes where a port leads',
+      'the next client changes a port’s target',
     );
     t.strictSame(await next.ask([{ port: second, to }]), {});
 
@@ -118,7 +118,7 @@ void t.test('the balancer forwards datagrams to a node, and replies back to thei
   t.strictSame(await asker.ask([{ port, protocol: 'UDP', to: { port: service.address().port } }]), {});
   const [first, second] = await Promise.all(clients.map((client, i) => echoed(client, port, `hello ${i}`)));
   t.match([first, second], [/^hello 0 from \d+$/, /^hello 1 from \d+$/]);
-  t.equal(await echoed(clients[0], port, 'hello 0'), first, 'a client keeps its way');
+  t.equal(await echoed(clients[0], port, 'hello 0'), first, 'a client keeps its source port');
   t.equal(
     (await asker.ask([{ port: service.address().port, protocol: 'UDP', to: { port } }]))[
       `${service.address().port}/udp`

@@ -15,6 +15,6 @@ void t.test('a step is repeated while the API server does not answer', async (t)
   await t.rejects(
     untilAnswered(() => Promise.reject(refused)),
     refused,
-    'but not if it says no',
+    'a refusal is not retried',
   );
 });

@@ -41,7 +41,7 @@ void t.test('a fault point acts until its counts are used up', async (t) => {
   t.equal(points.hitsOf('walBeforeSync'), 2);
   const rare = new FaultPoints({ log: silentLog, random: { next: () => 0.5, below: () => 0 } });
   rare.arm('raftBeforeSave', '50%sleep(1)');
-  t.equal(rare.reach('raftBeforeSave'), undefined, 'chance was against it');
+  t.equal(rare.reach('raftBeforeSave'), undefined, 'the 50% fault did not trigger');
   t.end();
 });
 

@@ -77,7 +77,7 @@ void t.test('a delayed link keeps the order, also when the delay ends', async (t
   const sentMs = performance.now();
   client.socket.write('0');
   await until(() => client.received === '0');
-  t.ok(performance.now() - sentMs >= 2 * 60, 'it was held there and back');
+  t.ok(performance.now() - sentMs >= 2 * 60, 'it was delayed in both directions');
   client.socket.write('1');
   await pause(20);
   link.set('pass');

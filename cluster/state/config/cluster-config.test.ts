@@ -23,9 +23,12 @@ const refusals: Readonly<Record<string, [string, RegExp]>> = {
     'timeouts:\n  heartbeat: 500ms\n',
     /at least 5 times timeouts\.heartbeat/,
   ],
-  'a slip in a key, with the right one': ['replcas: 3', /unknown key "replcas"; .* \(did you mean replicas\?\)$/],
-  'a key given twice in other letters': ['port: 7000\nPort: 8000', /^c\.yaml:2: Map keys must be unique/],
-  'a range that is none': ['network: {podCidr: 10.300.0.0/16}', /podCidr must be an IPv4 range/],
+  'a typo in a key (the correct key is suggested)': [
+    'replcas: 3',
+    /unknown key "replcas"; .* \(did you mean replicas\?\)$/,
+  ],
+  'a key given twice in different case': ['port: 7000\nPort: 8000', /^c\.yaml:2: Map keys must be unique/],
+  'an invalid range': ['network: {podCidr: 10.300.0.0/16}', /podCidr must be an IPv4 range/],
   'a range with a mask that is too long': [
     'network: {podCidr: "fd00::/129"}',
     /network\.podCidr must be an IPv4 range/,
@@ -39,13 +42,13 @@ const refusals: Readonly<Record<string, [string, RegExp]>> = {
     /network\.podCidr has 3 ranges, not one or two/,
   ],
   'IPv4 in the form of IPv6': ['network: {podCidr: "::ffff:10.1.0.0/112"}', /network\.podCidr must be an IPv4 range/],
-  'a shared port that is none': ['network: {sharedPorts: [5432, 70000]}', /sharedPorts must be a list of TCP ports/],
+  'an invalid shared port': ['network: {sharedPorts: [5432, 70000]}', /sharedPorts must be a list of TCP ports/],
   'the nameserver’s port among the shared ones': ['network: {sharedPorts: 53}', /sharedPorts cannot have 53/],
   'a scalar for a group': ['nodes: 3', /^c\.yaml:1: nodes must be a map with keys such as count$/],
   'a list as the whole file': ['- a\n- b', /expected keys with values/],
   'broken YAML': ['replicas: [3\nport: 1', /^c\.yaml:2: /],
   'a key given twice': ['port: 7000\nport: 8000', /^c\.yaml:2: Map keys must be unique/],
-  'another word than those it knows': [
+  'a value that is not among the choices': [
     'nodes: {offline: never}',
     /nodes\.offline must be simulate or wait, not "never"$/,
   ],

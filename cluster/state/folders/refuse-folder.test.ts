@@ -38,7 +38,7 @@ void t.test('memberFolderFault refuses folders with other data and suggests the 
       'lost+found/',
       'm1.log',
     ),
-    'a log elsewhere, not begun': folder('placed', 'raft/'),
+    'only an empty raft folder': folder('placed', 'raft/'),
     'a member': single,
     'a replica': join(nested, 'replica-1'),
     'a member with a damaged log': folder('damaged', `raft/wal/${segment}`, 'store/current', 'version.json'),
@@ -53,7 +53,7 @@ void t.test('memberFolderFault refuses folders with other data and suggests the 
     ['a cluster', nested, /Start it with `kuorum up --data-dir .*cluster`/],
     ['one level too high', folder('.', 'kept.bin'), /contains one\. Use .*m1 or .*an etcd's$/],
     ['another program', folder('postgres', 'PG_VERSION', 'base/1'), /contains other files \(PG_VERSION, base\)/],
-    ['its own raft and store', folder('consul', 'raft/raft.db', 'serf/x'), /contains other files/],
+    ['another program with a raft folder', folder('consul', 'raft/raft.db', 'serf/x'), /contains other files/],
   ];
   for (const [name, dir, expected] of refused) t.match(memberFolderFault(dir, flags), expected, name);
   t.end();
@@ -72,7 +72,7 @@ void t.test('the data of an etcd member is recognized in each of its folders, wi
   }
   t.equal(unusedData(single, flags), undefined);
   const both = folder('both', ...member, 'member/snap/db');
-  t.equal(memberFolderFault(both, flags), undefined, 'a store that was begun beside it goes on');
+  t.equal(memberFolderFault(both, flags), undefined, 'an existing store next to etcd’s data is accepted');
   t.match(unusedData(both, flags), /also contains the data of an etcd member.* copy with `kuorum snapshot restore/);
   t.throws(() => checkBackupFile(etcd), { name: 'UserError', message: /use its database file .*member\/snap\/db/ });
   t.match(logFolderFault(join(etcd, 'member', 'wal')), /contains the log of an etcd member/);

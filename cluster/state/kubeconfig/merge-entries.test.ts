@@ -39,7 +39,7 @@ void t.test('mergeEntry adds the cluster as current context; removeEntry leaves 
 const emptyOnes: Readonly<Record<string, string>> = {
   'an empty file': '',
   'a file of comments': '# mine\n',
-  'what kubectl writes for nothing': 'apiVersion: v1\nclusters: null\ncontexts: null\nkind: Config\nusers: null\n',
+  'the empty config that kubectl writes': 'apiVersion: v1\nclusters: null\ncontexts: null\nkind: Config\nusers: null\n',
   JSON: '{"apiVersion": "v1", "kind": "Config", "clusters": []}',
 };
 for (const [name, source] of Object.entries(emptyOnes)) {
@@ -87,7 +87,7 @@ void t.test('renewEntry and removeEntry keep an entry that now points to another
   const other = { ...entry, authority: 'T1RIRVI=', certificate: 'TkVX' };
   t.equal(renewEntry(merged, other), merged);
   t.equal(removeEntry(merged, other), merged);
-  t.equal(renewEntry(theirs, entry), theirs, 'an entry that its owner removed stays away');
+  t.equal(renewEntry(theirs, entry), theirs, 'an entry that its owner removed is not restored');
   t.equal(renewEntry(merged, { ...entry, certificate: 'TkVX' }), merged.replace('QkJC', 'TkVX'));
   t.end();
 });

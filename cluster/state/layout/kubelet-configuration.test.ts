@@ -34,7 +34,7 @@ const refused: Readonly<Record<string, [text: string, told: RegExp]>> = {
     `${head}port: 1\nclusterDNS: [10.0.0.1]\n`,
     /the cluster itself sets port, clusterDNS/,
   ],
-  'a threshold that is none': [`${head}evictionHard: { memory.available: much }\n`, /"much" is neither a size/],
+  'an invalid threshold': [`${head}evictionHard: { memory.available: much }\n`, /"much" is neither a size/],
   'a folder of static pods that is absent': [
     `${head}staticPodPath: none\n`,
     /staticPodPath names .*none, which does not/,

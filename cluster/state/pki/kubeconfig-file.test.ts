@@ -19,7 +19,7 @@ void t.test('certificates with a future start are replaced, also in the kubeconf
   const edited = `${readFileSync(layout.kubeconfig, 'utf8')}# mine\n`;
   writeFileSync(layout.kubeconfig, edited);
   writeKubeconfig(layout);
-  t.equal(readFileSync(layout.kubeconfig, 'utf8'), edited, 'what leads to the cluster stays as it is');
+  t.equal(readFileSync(layout.kubeconfig, 'utf8'), edited, 'a working kubeconfig is not rewritten');
   t.strictSame(await ensurePki(layout), []);
 
   t.teardown(() => Object.assign(systemClock, { machineMs: () => Date.now() }));
@@ -45,7 +45,7 @@ void t.test('the kubeconfig has its EC key as EC PRIVATE KEY, even if an older v
   const edited = `${text}# mine\n`;
   writeFileSync(layout.kubeconfig, edited.replace(data, Buffer.from(key).toString('base64')));
   writeKubeconfig(layout);
-  t.equal(readFileSync(layout.kubeconfig, 'utf8'), edited, 'what people changed stays');
+  t.equal(readFileSync(layout.kubeconfig, 'utf8'), edited, 'the user’s edits are kept');
 });
 
 void t.test('a lost public key for tokens is derived from the private one', async (t) => {

@@ -84,7 +84,7 @@ void t.test('nodeAddress gives each node with real containers its own address', 
     status: { addresses: [{ type: 'InternalIP', address: ip }] },
   });
   t.equal(nodeAddress(node('node-2', '10.95.0.3'), 6443), '127.25.43.2');
-  t.equal(nodeAddress(node('node-2', '10.95.0.3'), 7443), '127.29.19.2', 'another cluster has others');
+  t.equal(nodeAddress(node('node-2', '10.95.0.3'), 7443), '127.29.19.2', 'another cluster has other node addresses');
   t.equal(nodeAddress(node('node-2', '127.0.0.1'), 6443), undefined, 'nothing answers at a simulated node');
   t.equal(nodeAddress(node('node-2', '::1'), 6443), undefined, 'also by IPv6');
   t.equal(nodeAddress(node('node-51', '10.95.0.52'), 6443), undefined, 'this address is a load balancer’s');

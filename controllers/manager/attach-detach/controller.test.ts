@@ -26,7 +26,7 @@ void t.test('volumes are attached to their pods’ nodes, unless the driver need
   create(pods, { metadata: { name: 'pending' }, spec: { volumes } });
   create(pods, { metadata: { name: 'p' }, spec: { volumes, nodeName: 'n1' } });
   const attachments = (): VolumeAttachment[] => store.list(volumeAttachments, '') as VolumeAttachment[];
-  await eventually('one is there', () => attachments().length > 0);
+  await eventually('an attachment exists', () => attachments().length > 0);
   t.match(attachments(), [
     {
       // sha256 of volume, driver and node, concatenated
@@ -48,5 +48,5 @@ void t.test('volumes are attached to their pods’ nodes, unless the driver need
     ['n2'],
   );
   await client.resource(nodes).patch('n2', 'merge', { status: { volumesInUse: [] } }, '', 'status');
-  await eventually('and loses it afterwards', () => attachments().length === 0);
+  await eventually('the volume is detached once it is unmounted', () => attachments().length === 0);
 });

@@ -11,10 +11,14 @@ void t.test('aggregatedRules accepts roles with missing fields', (t) => {
   t.strictSame(
     aggregatedRules(role('sum', { aggregationRule, rules: null }), all),
     [rule],
-    'rules are null, and doubled',
+    'null rules and duplicates are skipped',
   );
-  t.equal(aggregatedRules(role('sum', { aggregationRule, rules: [rule] }), all), undefined, 'it has them');
-  t.equal(aggregatedRules(role('none', { aggregationRule, rules: null }), []), undefined, 'null and none are one');
+  t.equal(
+    aggregatedRules(role('sum', { aggregationRule, rules: [rule] }), all),
+    undefined,
+    'no update if the rules are current',
+  );
+  t.equal(aggregatedRules(role('none', { aggregationRule, rules: null }), []), undefined, 'null equals an empty list');
   t.equal(aggregatedRules(role('plain', { rules: [rule] }), all), undefined);
   t.end();
 });

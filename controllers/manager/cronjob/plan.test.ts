@@ -35,7 +35,7 @@ void t.test('planStart', (test) => {
     ],
     ['several missed: the last one', cronJob({ schedule: '*/10 * * * *' }), '10:30:00', 570],
     ['beyond the deadline', cronJob({ schedule: '15 * * * *', startingDeadlineSeconds: 60 }), undefined, 2670],
-    ['within it', cronJob({ schedule: '15 * * * *', startingDeadlineSeconds: 1000 }), '10:15:00', 2670],
+    ['within the deadline', cronJob({ schedule: '15 * * * *', startingDeadlineSeconds: 1000 }), '10:15:00', 2670],
     [
       'far too many missed',
       cronJob({ schedule: '* * * * *' }, { lastScheduleTime: '2025-06-02T10:30:00Z' }),

@@ -21,40 +21,40 @@ const cases: [title: string, signer: string, asked: RequestedCertificate, usages
   ['a kubelet client', signers.kubeletClient, asked(), client, ''],
   ['with key encipherment', signers.kubeletClient, asked(), [...client, 'key encipherment'], ''],
   [
-    'of another group',
+    'wrong organization',
     signers.kubeletClient,
     asked({ organizations: ['a'] }),
     client,
     'subject organization is not system:nodes',
   ],
-  ['with a name', signers.kubeletClient, asked({ dnsNames: ['a'] }), client, 'DNS subjectAltNames are not allowed'],
+  ['with a DNS name', signers.kubeletClient, asked({ dnsNames: ['a'] }), client, 'DNS subjectAltNames are not allowed'],
   [
-    'of no node',
+    'common name is not a node',
     signers.kubeletClient,
     asked({ commonName: 'n' }),
     client,
     'subject common name does not begin with system:node:',
   ],
   [
-    'of other usages',
+    'wrong usages',
     signers.kubeletClient,
     asked(),
     ['client auth'],
     'usages did not match [client auth digital signature key encipherment]',
   ],
   ['a kubelet server', signers.kubeletServing, asked({ ipAddresses: ['10.0.0.1'] }), server, ''],
-  ['without a name', signers.kubeletServing, asked(), server, 'DNS or IP subjectAltName is required'],
+  ['without a DNS name or IP address', signers.kubeletServing, asked(), server, 'DNS or IP subjectAltName is required'],
   [
-    'with an address of mail',
+    'with an email address',
     signers.kubeletServing,
     asked({ dnsNames: ['n'], emails: ['a@b'] }),
     server,
     'Email subjectAltNames are not allowed',
   ],
   ['a client', signers.client, asked(), client, ''],
-  ['a client that serves', signers.client, asked(), server, 'invalid usage for client certificate: server auth'],
+  ['a client with server auth', signers.client, asked(), server, 'invalid usage for client certificate: server auth'],
   [
-    'a client without the usage',
+    'a client without client auth',
     signers.client,
     asked(),
     ['digital signature'],
@@ -106,7 +106,7 @@ void t.test('recognitionsOf finds renewals before first certificates', (t) => {
 
 const hourMs = 3_600_000;
 const ages: [title: string, request: CertificateSigningRequest, keptMs: number][] = [
-  ['nobody looked at', request([]), 24 * hourMs],
+  ['pending', request([]), 24 * hourMs],
   ['denied', request([{ ...approved, type: 'Denied' }]), hourMs],
   ['failed', request([{ ...approved, type: 'Failed' }]), hourMs],
   ['approved and not signed', request([approved]), 24 * hourMs],
@@ -118,6 +118,6 @@ void t.test('isOutdated', (t) => {
     t.notOk(isOutdated(own, undefined, keptMs), title);
     t.ok(isOutdated(own, undefined, keptMs + 1), title);
   }
-  t.ok(isOutdated(request([approved], { certificate: 'x' }), 10, 11), 'its certificate has ended');
+  t.ok(isOutdated(request([approved], { certificate: 'x' }), 10, 11), 'its certificate has expired');
   t.end();
 });

@@ -48,16 +48,16 @@ void t.test('planDaemons', (test) => {
   const taintedA = node('a', [taint('x', 'NoSchedule')]);
   const cases: [string, DaemonView, string][] = [
     ['a pod for each node', view(''), '+a +b +c'],
-    ['only where there is none', view('a c'), '+b'],
-    ['not before the last one is gone', view('a bd c'), ''],
+    ['only on nodes without a pod', view('a c'), '+b'],
+    ['no replacement while the old pod terminates', view('a bd c'), ''],
     ['nodes that are selected', view('', [node('a'), node('b', [], { disk: 'ssd' })], selects), '+b'],
     ['a node that lost its label loses the pod', view('a', [node('a')], selects), '-a'],
     [
-      'NoSchedule keeps the next one out',
+      'NoSchedule blocks new pods only',
       view('a', [node('a', [taint('x', 'NoSchedule')]), node('b', [taint('x', 'NoSchedule')])]),
       '',
     ],
-    ['NoExecute sends it away', view('a', [node('a', [taint('x', 'NoExecute')])]), '-a'],
+    ['NoExecute evicts the pod', view('a', [node('a', [taint('x', 'NoExecute')])]), '-a'],
     [
       'cordoned and unreachable nodes keep theirs',
       view('', [
@@ -68,14 +68,14 @@ void t.test('planDaemons', (test) => {
       ]),
       '+a',
     ],
-    ['a pod that waits for a node that is gone goes, one that ran there is not ours', view('ap b c zp zpd z'), '-zp'],
+    ['on a deleted node, a pending pod is deleted and a running one is left alone', view('ap b c zp zpd z'), '-zp'],
     ['a failed pod goes', view('af b c'), '-af'],
     ['the younger of two goes', view('a ax b c'), '-ax'],
     ['an update: one node at a time', view('ao bo co'), '-ao'],
     ['it waits for the new one', view('ax bo co'), ''],
-    ['one that serves nobody goes at once', view('ax bo cox'), '-cox'],
-    ['several may be missing', view('ao bo co', three, rolling({ maxUnavailable: '50%' })), '-ao -bo'],
-    ['OnDelete waits for you', view('ao bo co', three, { updateStrategy: { type: 'OnDelete' } }), ''],
+    ['an unready old pod is deleted at once', view('ax bo cox'), '-cox'],
+    ['maxUnavailable allows several at once', view('ao bo co', three, rolling({ maxUnavailable: '50%' })), '-ao -bo'],
+    ['OnDelete replaces no pods', view('ao bo co', three, { updateStrategy: { type: 'OnDelete' } }), ''],
     ['surge: the new one comes first', view('ao bo co', three, surge), '+a'],
     ['surge: it is waited for', view('ao ax bo co', three, surge), ''],
     ['surge: a node that keeps it out', view('ao b c', [taintedA, node('b'), node('c')], surge), '-ao'],
@@ -85,8 +85,8 @@ void t.test('planDaemons', (test) => {
       view('aox b cx', [taintedA, node('b'), node('c')], surge),
       '-aox',
     ],
-    ['a pod that is kept out for good', view('ap b c', [taintedA, node('b'), node('c')]), '-ap'],
-    ['of two the one that serves stays', view('aox a b c'), '-aox'],
+    ['a pending pod that a taint blocks is deleted', view('ap b c', [taintedA, node('b'), node('c')]), '-ap'],
+    ['of two pods, the ready one stays', view('aox a b c'), '-aox'],
     ['surge: then the old one goes, and the next node has its turn', view('ao a bo co', three, surge), '+b -ao'],
   ];
   for (const [name, of, expected] of cases) {

@@ -87,7 +87,7 @@ void t.test('a refused pod is reported by ReplicaSet and Deployment, and tried a
   test.match(condition('ReplicaFailure'), { reason: /^FailedCreate$/, message: /exceeded quota/ });
   server.intercept = () => undefined;
   await eventually('available', available(2));
-  await eventually('well again', () => condition('ReplicaFailure') === undefined);
+  await eventually('ReplicaFailure is cleared', () => condition('ReplicaFailure') === undefined);
   test.equal(list(pods).length, 2);
 });
 

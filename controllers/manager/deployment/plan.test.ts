@@ -71,13 +71,13 @@ void t.test('fenceposts round surge up and unavailable down, and never leave bot
 void t.test('planNewSet grows within maxSurge and shrinks to the wanted size', (test) => {
   const cases: [string, Deployment, number, number, number | undefined][] = [
     ['a fresh Deployment', deployment(10), 0, 0, 10],
-    ['the surge is free', deployment(10, 3, 0), 0, 10, 3],
+    ['scales up by maxSurge', deployment(10, 3, 0), 0, 10, 3],
     ['no room', deployment(10, 3, 0), 3, 10, undefined],
-    ['room by removed old pods', deployment(10, 3, 0), 3, 8, 5],
+    ['removed old pods allow more new ones', deployment(10, 3, 0), 3, 8, 5],
     ['not beyond the wanted number', deployment(10, 5, 0), 8, 2, 10],
     ['complete', deployment(10), 10, 0, undefined],
     ['too large', deployment(10), 12, 0, 10],
-    ['Recreate takes all at once', deployment(10, 0, 0, 'Recreate'), 0, 0, 10],
+    ['Recreate scales up at once', deployment(10, 0, 0, 'Recreate'), 0, 0, 10],
   ];
   for (const [name, d, current, old, expected] of cases) {
     test.equal(planNewSet(d, set('z', current), [set('a', old)])?.replicas, expected, name);
@@ -87,10 +87,16 @@ void t.test('planNewSet grows within maxSurge and shrinks to the wanted size', (
 
 void t.test('planOldSets removes broken pods first and keeps the minimum available', (test) => {
   const cases: [string, Deployment, ReplicaSet | undefined, ReplicaSet[], Record<string, number>][] = [
-    ['maxUnavailable may go at once', deployment(10, 0, 2), set('z', 0), [set('a', 10)], { a: 8 }],
-    ['nothing may go', deployment(10, 2, 0), set('z', 2, { available: 0 }), [set('a', 10)], {}],
-    ['as many as new ones came', deployment(10, 2, 0), set('z', 2), [set('a', 10)], { a: 8 }],
-    ['a broken new version stops the roll', deployment(10, 3, 2), set('z', 5, { available: 0 }), [set('a', 8)], {}],
+    ['scales down by maxUnavailable at once', deployment(10, 0, 2), set('z', 0), [set('a', 10)], { a: 8 }],
+    [
+      'no scale-down while new pods are unavailable',
+      deployment(10, 2, 0),
+      set('z', 2, { available: 0 }),
+      [set('a', 10)],
+      {},
+    ],
+    ['one old pod less per available new pod', deployment(10, 2, 0), set('z', 2), [set('a', 10)], { a: 8 }],
+    ['a broken new version stops the rollout', deployment(10, 3, 2), set('z', 5, { available: 0 }), [set('a', 8)], {}],
     [
       'broken old pods first, then the oldest',
       deployment(10, 2, 2),
@@ -150,27 +156,27 @@ void t.test('a rolling update completes within its bounds for all small sizes', 
 void t.test('planScale', (test) => {
   const at = (max: number, desired: number): SetFacts => ({ max, desired });
   const cases: [string, Deployment, ReplicaSet | undefined, ReplicaSet[], Record<string, number>][] = [
-    ['one active set takes all', deployment(10), set('z', 0), [set('a', 5)], { a: 10 }],
+    ['the only active set gets all replicas', deployment(10), set('z', 0), [set('a', 5)], { a: 10 }],
     ['none active: the new one', deployment(10), set('z', 0), [set('a', 0)], { z: 10 }],
     ['none active, no new one: the newest', deployment(10), undefined, [set('a', 0), set('b', 0)], { b: 10 }],
     ['saturated: old ones go', deployment(10), set('z', 10, { desired: 10 }), [set('a', 5)], { a: 0 }],
     ['in proportion', deployment(15, 3, 2), set('z', 5, at(13, 10)), [set('a', 8, at(13, 10))], { a: 11, z: 7 }],
     [
-      'down in proportion, the rest from the older',
+      'down in proportion, the older set loses the remainder',
       deployment(5, 0, 0),
       set('z', 5, at(10, 10)),
       [set('a', 5, at(10, 10))],
       { a: 2, z: 3 },
     ],
     [
-      'the rest goes to the largest',
+      'the largest set gets the remainder',
       deployment(20, 0, 1),
       set('z', 3, at(10, 10)),
       [set('a', 4, at(10, 10)), set('b', 3, at(10, 10))],
       { a: 8, z: 6, b: 6 },
     ],
     ['to zero', deployment(0, 3, 2), set('z', 5, at(13, 10)), [set('a', 8, at(13, 10))], { a: 0, z: 0 }],
-    ['Recreate with two active: not here', deployment(10, 0, 0, 'Recreate'), set('z', 5), [set('a', 5)], {}],
+    ['Recreate with two active sets: no scaling', deployment(10, 0, 0, 'Recreate'), set('z', 5), [set('a', 5)], {}],
   ];
   for (const [name, d, newSet, old, expected] of cases)
     test.strictSame(sizes(planScale(d, newSet, old)), expected, name);
@@ -241,7 +247,7 @@ void t.test('templateHash is stable, depends on the collision count, and does no
     const constraint = { maxSkew: 1, topologyKey: 'zone', whenUnsatisfiable: 'DoNotSchedule', ...more };
     return { ...template, spec: { ...template.spec, topologySpreadConstraints: [constraint] } as never };
   };
-  test.notOk(sameTemplate(spread({}), spread({ labelSelector: {} })), 'all pods are not none');
+  test.notOk(sameTemplate(spread({}), spread({ labelSelector: {} })), 'an empty selector differs from no selector');
   test.ok(sameTemplate(spread({}), spread({ matchLabelKeys: [] })));
   test.end();
 });

@@ -25,14 +25,14 @@ const view = (spec: PodDisruptionBudgetSpec, pods: string, status?: PodDisruptio
 void t.test('planBudget', (test) => {
   const evicted = (time: string) => ({ disruptedPods: { a: time } });
   const cases: [string, BudgetView, expected: number, desired: number, healthy: number, allowed: number][] = [
-    ['minAvailable as a number counts what is there', view({ minAvailable: 1 }, 'a b cx'), 3, 1, 2, 1],
-    ['as a share, of what is wanted', view({ minAvailable: '50%' }, 'a b c'), 4, 2, 3, 1],
+    ['minAvailable as a number counts existing pods', view({ minAvailable: 1 }, 'a b cx'), 3, 1, 2, 1],
+    ['minAvailable as a percentage of the desired replicas', view({ minAvailable: '50%' }, 'a b c'), 4, 2, 3, 1],
     ['maxUnavailable: missing pods are unavailable', view({ maxUnavailable: 1 }, 'a b c'), 4, 3, 3, 0],
-    ['pods on their way out are not healthy', view({ maxUnavailable: 1 }, 'a b c d ed'), 4, 3, 3, 0],
+    ['terminating pods are not healthy', view({ maxUnavailable: 1 }, 'a b c d ed'), 4, 3, 3, 0],
     ['all are there', view({ maxUnavailable: 1 }, 'a b c e'), 4, 3, 4, 1],
     ['no pods, no evictions', view({ minAvailable: 0 }, ''), 0, 0, 0, 0],
     ['a granted eviction counts', view({ minAvailable: 1 }, 'a b', evicted('2026-01-01T23:59:00Z')), 2, 1, 1, 0],
-    ['but not for ever', view({ minAvailable: 1 }, 'a b', evicted('2026-01-01T23:57:00Z')), 2, 1, 2, 1],
+    ['a granted eviction expires', view({ minAvailable: 1 }, 'a b', evicted('2026-01-01T23:57:00Z')), 2, 1, 2, 1],
   ];
   for (const [name, of, expected, desired, healthy, allowed] of cases) {
     const { expectedPods, desiredHealthy, currentHealthy, disruptionsAllowed, conditions } = planBudget(of).status;

@@ -25,5 +25,5 @@ void t.test('staleFromMs: a DisruptionTarget condition becomes stale after two m
 void t.test('the condition of a pod that was not deleted after all becomes False', async (t) => {
   const { create, list } = await startCluster(t, { controllers: ['disruption-controller'], leaderElect: false });
   create(pods, podOf('EvictionByEvictionAPI'));
-  await eventually('taken back', () => list<Pod>(pods)[0]?.status?.conditions?.[0]?.status === 'False');
+  await eventually('the condition is reset', () => list<Pod>(pods)[0]?.status?.conditions?.[0]?.status === 'False');
 });

@@ -25,13 +25,13 @@ void t.test('isMirrored is true for Endpoints that users maintain', (t) => {
     ['without a service', endpoints([]), undefined, false],
     ['that are gone', undefined, service(), false],
     [
-      'that ask not to be',
+      'with the skip-mirror label',
       endpoints([], { labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } }),
       service(),
       false,
     ],
     [
-      'that are a lock',
+      'that are a leader election lock',
       endpoints([], { annotations: { 'control-plane.alpha.kubernetes.io/leader': '{}' } }),
       service(),
       false,
@@ -73,7 +73,7 @@ void t.test('planMirror keeps one slice for each set of ports and type of addres
   t.strictSame(
     [shapeOf(moved.create), shapeOf(moved.update), shapeOf(moved.remove)],
     [[], ['db-0 IPv4 90 2'], ['db-1 IPv6 5432 1', 'db-2 IPv4 80 1']],
-    'what would go becomes what would come',
+    'an obsolete slice is reused instead of creating one',
   );
   t.end();
 });

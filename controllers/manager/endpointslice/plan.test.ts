@@ -57,7 +57,7 @@ void t.test('an invalid address does not affect the other endpoints', (test) => 
   );
   const onHost = pod(1, { ip: '127.0.0.1' });
   const [alone] = plan(service(), [onHost]).create;
-  test.strictSame(alone?.endpoints, [], 'a service without others knows that it has none');
+  test.strictSame(alone?.endpoints, [], 'a service with only a loopback pod gets an empty slice');
   const dual = { ...onHost, status: { ...onHost.status, podIPs: [{ ip: '127.0.0.1' }, { ip: '10.0.0.7' }] } };
   test.hasStrict(plan(service(), [dual]).create[0]?.endpoints, [{ addresses: ['10.0.0.7'] }]);
   test.end();
@@ -106,7 +106,11 @@ void t.test('planSlices gives hints for trafficDistribution to ready endpoints',
   test.equal(hintsWith('PreferSameNode', false), undefined);
   test.equal(hintsWith(undefined), undefined);
   const near = named(plan(service({ trafficDistribution: 'PreferSameZone' }), [pod(1)]).create);
-  test.match(plan(service(), [pod(1)], near).update, [{ endpoints: [{ hints: undefined }] }], 'they go with the field');
+  test.match(
+    plan(service(), [pod(1)], near).update,
+    [{ endpoints: [{ hints: undefined }] }],
+    'hints are removed with trafficDistribution',
+  );
   test.end();
 });
 
@@ -142,7 +146,7 @@ void t.test('planSlices fills slices to 100, groups by ports, and changes as lit
   test.strictSame(
     grown.update.map((s) => [s.metadata?.name, s.endpoints?.length]),
     [['s-2', 51]],
-    'one more goes where there is room',
+    'a new endpoint is added to a slice that is not full',
   );
   const shrunk = plan(service(), pods.slice(0, 200), existing);
   test.strictSame(

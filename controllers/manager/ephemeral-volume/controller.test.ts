@@ -27,5 +27,5 @@ void t.test('an ephemeral volume gets a claim that its pod owns, and gets it aga
   );
   const { uid } = scratch()?.metadata ?? {};
   await client.resource(persistentVolumeClaims).delete('p-scratch', 'default');
-  await eventually('there is another', () => scratch() !== undefined && scratch()?.metadata?.uid !== uid);
+  await eventually('the claim is recreated', () => scratch() !== undefined && scratch()?.metadata?.uid !== uid);
 });

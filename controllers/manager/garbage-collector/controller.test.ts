@@ -31,7 +31,7 @@ void t.test(
     create(secrets, owned('lost'));
     await eventually('lost is gone', () => !store.find(secrets, 'default', 'lost'));
     await sleep(200);
-    test.ok(store.find(secrets, 'default', 'kept'), 'its owner lives');
+    test.ok(store.find(secrets, 'default', 'kept'), 'its owner exists');
     test.ok(store.find(clusterRoles, '', 'role'));
   },
 );
@@ -61,7 +61,7 @@ void t.test('a kind that cannot be listed delays foreground deletion, and other 
   aheadMs = 30_000;
   await eventually('lost is gone', () => !store.find(secrets, 'default', 'lost'));
   await sleep(300);
-  test.ok(store.find(secrets, 'default', 'foreground'), 'a dependent may only be unread');
+  test.ok(store.find(secrets, 'default', 'foreground'), 'the owner stays, as an unlisted resource may have dependents');
   server.intercept = () => undefined;
   await eventually('gone too', () => !store.find(secrets, 'default', 'foreground'));
 });
@@ -102,7 +102,7 @@ void t.test('an owner with another namespace, name or kind does not count, and a
   await eventually('the wrong ones are gone', () =>
     ['misnamed', 'of-a-secret'].every((name) => !store.find(secrets, 'default', name)),
   );
-  await eventually('the foreign one, too', () => !store.find(secrets, 'away', 'foreign'));
+  await eventually('the one in another namespace is gone', () => !store.find(secrets, 'away', 'foreign'));
   await eventually('only the right reference is left', () => ownersOf('twice').length === 1);
   test.hasStrict(ownersOf('twice'), [{ name: 'owner' }]);
   test.ok(store.find(secrets, 'default', 'right'));

@@ -98,10 +98,10 @@ void t.test('planItem', (test) => {
       [],
       { action: 'delete', policy: 'Foreground' },
     ],
-    ['an owner waits, and it has none', ['waiting'], false, [], { action: 'delete', policy: 'Background' }],
-    ['asked to orphan before', ['dangling'], false, ['orphan'], { action: 'delete', policy: 'Orphan' }],
+    ['an owner waits, and it has no dependents', ['waiting'], false, [], { action: 'delete', policy: 'Background' }],
+    ['has the orphan finalizer', ['dangling'], false, ['orphan'], { action: 'delete', policy: 'Orphan' }],
     [
-      'asked for foreground before',
+      'has the foregroundDeletion finalizer',
       ['dangling'],
       false,
       ['foregroundDeletion'],
@@ -113,7 +113,7 @@ void t.test('planItem', (test) => {
   }
   test.equal(ownerState(owner('a'), undefined), 'dangling');
   test.equal(ownerState(owner('a'), { uid: 'b' }), 'dangling', 'another object of the same name');
-  test.equal(ownerState(owner('a'), { uid: 'a', deletionTimestamp: 'x' }), 'solid', 'being deleted is not gone');
+  test.equal(ownerState(owner('a'), { uid: 'a', deletionTimestamp: 'x' }), 'solid', 'a terminating owner still exists');
   test.equal(
     ownerState(owner('a'), { uid: 'a', deletionTimestamp: 'x', finalizers: ['foregroundDeletion'] }),
     'waiting',

@@ -40,7 +40,7 @@ const cases: Record<string, readonly [current: number, desired: number, rules: C
     { up: { selectPolicy: 'Min', policies: [pods(5), percent(10)] } },
     '11 ScaleUpLimit',
   ],
-  'Disabled stays': [10, 40, { up: { selectPolicy: 'Disabled' } }, '10 ScaleUpLimit'],
+  'Disabled prevents scaling': [10, 40, { up: { selectPolicy: 'Disabled' } }, '10 ScaleUpLimit'],
   'a percentage is rounded up on the way up': [1, 40, { up: { policies: [percent(10)] } }, '2 ScaleUpLimit'],
   'a policy counts from the start of its period': [
     8,
@@ -49,12 +49,12 @@ const cases: Record<string, readonly [current: number, desired: number, rules: C
     '10 ScaleUpLimit',
   ],
   'earlier periods do not count': [8, 40, { up: { policies: [pods(5)] }, changes: [[3, 61]] }, '13 ScaleUpLimit'],
-  'the most replicas are a limit': [40, 90, {}, '50 TooManyReplicas'],
-  'the least replicas are a limit': [10, 0, {}, '2 TooFewReplicas'],
+  'maxReplicas is a limit': [40, 90, {}, '50 TooManyReplicas'],
+  'minReplicas is a limit': [10, 0, {}, '2 TooFewReplicas'],
   'a percentage is cut off on the way down': [10, 2, { down: { policies: [percent(15)] } }, '8 ScaleDownLimit'],
   'removed pods count, too': [7, 2, { down: { policies: [pods(4)] }, changes: [[-3, 30]] }, '6 ScaleDownLimit'],
   'Min removes fewer': [10, 2, { down: { selectPolicy: 'Min', policies: [pods(1), percent(50)] } }, '9 ScaleDownLimit'],
-  'a window for up takes the lowest recommendation': [
+  'the scale-up window uses the lowest recommendation': [
     3,
     7,
     {
@@ -67,7 +67,7 @@ const cases: Record<string, readonly [current: number, desired: number, rules: C
     },
     '4 DesiredWithinRange',
   ],
-  'a window for down takes the highest recommendation': [
+  'the scale-down window uses the highest recommendation': [
     9,
     3,
     {

@@ -23,9 +23,9 @@ const cases: Record<string, readonly [expected: number, situation: Situation]> =
     2,
     { pods: times(4, { use: 25 }), later: 301, history: { recommendations: [], changes: [] } },
   ],
-  'recent higher recommendations keep them': [4, { pods: times(4, { use: 25 }), later: 60 }],
-  'the most replicas are a limit': [10, { pods: times(8, { use: 100 }) }],
-  'more than twice as many at once are too many': [8, { pods: times(4, { use: 300 }), spec: { maxReplicas: 100 } }],
+  'recent higher recommendations prevent a scale-down': [4, { pods: times(4, { use: 25 }), later: 60 }],
+  'maxReplicas is a limit': [10, { pods: times(8, { use: 100 }) }],
+  'one step at most doubles the replicas': [8, { pods: times(4, { use: 300 }), spec: { maxReplicas: 100 } }],
   'deleted and failed pods do not count': [
     2,
     { wanted: 1, pods: [{ use: 100 }, { use: 900, isDeleted: true }, { use: 900, phase: 'Failed' }] },
@@ -79,10 +79,10 @@ void t.test('metrics are ignored if the replica count is outside the limits, or 
   const planFor = (wanted: number): Plan => planAutoscaler(viewOf({ wanted, spec: { minReplicas: 2 } }));
   t.strictSame(planFor(12).rescale, { replicas: 10, reason: 'Current number of replicas above Spec.MaxReplicas' });
   t.strictSame(planFor(1).rescale, { replicas: 2, reason: 'Current number of replicas below Spec.MinReplicas' });
-  t.equal(planFor(0).rescale, undefined, 'zero replicas are a pause');
+  t.equal(planFor(0).rescale, undefined, 'zero replicas disable autoscaling');
   t.hasStrict(reasonsOf(planFor(0)), { ScalingActive: 'ScalingDisabled' });
   const { autoscaler, scale } = viewOf({ wanted: 12 });
-  t.notOk(needsMetrics(autoscaler, scale), 'then nobody has to ask for metrics');
+  t.notOk(needsMetrics(autoscaler, scale), 'no metrics are needed above maxReplicas');
   t.end();
 });
 
@@ -212,7 +212,7 @@ void t.test('if one metric fails, the others may scale up but not down', (t) => 
   t.strictSame(
     up.status.currentMetrics?.map(({ type }) => type),
     ['', 'External'],
-    'each metric keeps its place',
+    'each metric keeps its index',
   );
   t.end();
 });

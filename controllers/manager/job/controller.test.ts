@@ -54,7 +54,7 @@ void t.test('a finished Job is deleted after its TTL', async (test) => {
   await eventually('a pod', () => list(pods).length === 1);
   list(pods).forEach((pod) => end(pod, 'Succeeded'));
   await eventually('complete', () => condition('Complete') !== undefined);
-  await eventually('on its way out', () => job()?.metadata?.deletionTimestamp !== undefined);
+  await eventually('the Job is being deleted', () => job()?.metadata?.deletionTimestamp !== undefined);
   test.strictSame(job()?.metadata?.finalizers, ['foregroundDeletion']);
 });
 

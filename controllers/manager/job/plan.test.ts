@@ -85,23 +85,31 @@ void t.test('planPods', (test) => {
   const indexed: Partial<JobSpec> = { completionMode: 'Indexed', parallelism: 3, completions: 5 };
   const perIndex = { ...indexed, backoffLimitPerIndex: 2 };
   const cases: [string, JobView, string][] = [
-    ['a new Job gets as many as run side by side', view(job({ parallelism: 3, completions: 5 })), 'create 3'],
-    ['no more than are still to succeed', view(job({ parallelism: 3, completions: 5 }, { succeeded: 4 })), 'create 1'],
+    ['a new Job gets as many pods as its parallelism', view(job({ parallelism: 3, completions: 5 })), 'create 3'],
+    [
+      'no more than the remaining completions',
+      view(job({ parallelism: 3, completions: 5 }, { succeeded: 4 })),
+      'create 1',
+    ],
     ['enough run', view(job(), [pod('a')]), 'none'],
-    ['one too many: the one that came less far goes', view(job(), [pod('a'), pod('b', { phase: 'Pending' })]), '-b'],
+    ['one too many: the pending pod is deleted', view(job(), [pod('a'), pod('b', { phase: 'Pending' })]), '-b'],
     ['work queue: full before the first success', view(job({ parallelism: 2, completions: undefined })), 'create 2'],
     [
-      'work queue: no more after it',
+      'work queue: no new pods after a success',
       view(job({ parallelism: 2, completions: undefined }), [done('a'), pod('b')]),
       'none',
     ],
     ['suspended', view(job({ suspend: true }), [pod('a')]), '-a'],
     ['a failure delays the next', view(job(), [failed('a', { endedAgo: 4 })]), 'wait 6000'],
-    ['the second longer', view(job({}, { failed: 1 }), [failed('a')], { failures: 1, lastFailureMs: 0 }), 'wait 20000'],
-    ['afterwards it is made', view(job(), [failed('a', { endedAgo: 11 })]), 'create 1'],
-    ['a pod on its way out has a successor', view(job(), [pod('a', { isLeaving: true })]), 'wait 10000'],
     [
-      'podReplacementPolicy Failed waits for its end',
+      'a second failure doubles the delay',
+      view(job({}, { failed: 1 }), [failed('a')], { failures: 1, lastFailureMs: 0 }),
+      'wait 20000',
+    ],
+    ['the pod is created after the delay', view(job(), [failed('a', { endedAgo: 11 })]), 'create 1'],
+    ['a terminating pod is replaced after the back-off', view(job(), [pod('a', { isLeaving: true })]), 'wait 10000'],
+    [
+      'podReplacementPolicy Failed waits until the pod has terminated',
       view(job({ podReplacementPolicy: 'Failed' }), [pod('a', { isLeaving: true })]),
       'none',
     ],
@@ -173,7 +181,7 @@ void t.test('verdictOf returns when and why a Job ends', (test) => {
     ['an ignored failure', view(job({ ...policy, backoffLimit: 0 }), [failed('a')]), undefined],
     ['a fatal one', view(job(policy), [failed('a', { code: 42 })]), 'Failed PodFailurePolicy'],
     [
-      'what was said stands',
+      'an existing FailureTarget condition is final',
       view(job({}, { conditions: [{ type: 'FailureTarget', status: 'True', reason: 'Why', message: 'm' }] })),
       'Failed Why',
     ],

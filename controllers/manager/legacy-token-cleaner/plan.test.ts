@@ -23,7 +23,7 @@ void t.test('fateOf', (t) => {
     ['young', secret({}, young), lister, false, 'keep'],
     ['another type', secret({}, { type: 'Opaque' }), lister, false, 'keep'],
     ['created by a person', secret(), { metadata: { name: 'a' } }, false, 'keep'],
-    ['of no account', secret(), undefined, false, 'keep'],
+    ['without a service account', secret(), undefined, false, 'keep'],
     ['mounted by a pod', secret(), lister, true, 'keep'],
     ['invalid for less than a year', secret(invalid('2025-12-01')), lister, false, 'keep'],
     ['invalid for longer', secret(invalid('2025-06-01')), lister, false, 'delete'],

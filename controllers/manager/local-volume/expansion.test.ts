@@ -24,6 +24,6 @@ void t.test('a claim of a local volume can grow', async (t) => {
   await client.resource(persistentVolumeClaims).patch('c', 'merge', { spec: { resources: { requests } } }, 'default');
   const volume = (): PersistentVolume => store.get(persistentVolumes, '', 'v');
   const claimed = (): PersistentVolumeClaim => store.get(persistentVolumeClaims, 'default', 'c');
-  await eventually('the claim tells', () => claimed().status?.capacity?.['storage'] === '2Gi');
+  await eventually('the claim reports the new capacity', () => claimed().status?.capacity?.['storage'] === '2Gi');
   t.strictSame(volume().spec?.capacity, requests);
 });

@@ -48,8 +48,8 @@ void t.test('planProvision makes a folder of the chosen node into a volume', (t)
   );
   const cases: [string, PersistentVolumeClaim, Node | undefined, string][] = [
     ['for many nodes', claim({ accessModes: ['ReadWriteMany'] }), ready, 'refuse'],
-    ['a block device of a node that can make none', claim({ volumeMode: 'Block' }), ready, 'refuse'],
-    ['by labels', claim({ selector: {} }), ready, 'refuse'],
+    ['a block volume on a node without block support', claim({ volumeMode: 'Block' }), ready, 'refuse'],
+    ['with a selector', claim({ selector: {} }), ready, 'refuse'],
     ['no node yet', claim({}, ''), ready, 'wait'],
     ['a node that is gone', claim(), undefined, 'reschedule'],
     ['a node that keeps no volumes', claim(), node({}), 'reschedule'],

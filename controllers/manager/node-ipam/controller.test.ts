@@ -24,14 +24,14 @@ void t.test('new nodes get ranges of both families, which are freed when the nod
   });
   test.teardown(() => manager.stop());
   const ranges = (name: string): string => String((store.get(nodes, '', name) as Node).spec?.podCIDRs ?? '');
-  await eventually('a node that was there has ranges', () => ranges('first') === '10.244.1.0/24,fd00:244::/64');
+  await eventually('an existing node gets ranges', () => ranges('first') === '10.244.1.0/24,fd00:244::/64');
   test.equal((store.get(nodes, '', 'first') as Node).spec?.podCIDR, '10.244.1.0/24');
   test.equal(ranges('old'), '10.244.0.0/24', 'others keep theirs');
 
   create(nodes, { metadata: { name: 'second' } });
-  await eventually('a new one has others', () => ranges('second') === '10.244.2.0/24,fd00:244:0:1::/64');
+  await eventually('a new node gets different ranges', () => ranges('second') === '10.244.2.0/24,fd00:244:0:1::/64');
   create(nodes, { metadata: { name: 'third' } });
-  await eventually('an event tells that none is free', () =>
+  await eventually('an event reports that no range is free', () =>
     store.list(events, 'default').some((event) => (event as { reason?: string }).reason === 'CIDRNotAvailable'),
   );
   test.equal(ranges('third'), '');

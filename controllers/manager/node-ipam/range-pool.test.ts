@@ -4,7 +4,7 @@ import { RangePool } from './range-pool.ts';
 void t.test('RangePool gives each owner a separate part, and reuses free ones last', (t) => {
   const pool = new RangePool('10.244.0.0/22', 24);
   t.equal(pool.take('a'), '10.244.0.0/24');
-  t.equal(pool.take('a'), '10.244.0.0/24', 'asked again, an owner has the same');
+  t.equal(pool.take('a'), '10.244.0.0/24', 'the same owner gets the same range again');
   t.equal(pool.take('b'), '10.244.1.0/24');
   pool.set('a', []);
   t.equal(pool.take('c'), '10.244.2.0/24');
@@ -24,7 +24,7 @@ void t.test('RangePool skips ranges in use, of any size', (t) => {
   pool.set('small', []);
   t.equal(pool.take('b'), '10.244.6.0/24');
   t.equal(pool.take('c'), '10.244.7.0/24');
-  t.equal(pool.take('d'), undefined, 'a part with two owners stays while one has it');
+  t.equal(pool.take('d'), undefined, 'a range with two owners stays allocated until both release it');
   pool.set('same', []);
   t.equal(pool.take('d'), '10.244.4.0/24');
   pool.set('all', ['10.0.0.0/8']);

@@ -20,7 +20,7 @@ void t.test('a new leader keeps the taints of dead nodes with their times', asyn
   const next = startControllerManager({ client, identity: 'm2', log, leaderElect: false, controllers, settings });
   test.teardown(() => next.stop());
   const node = (name: string): Node => store.get(nodes, '', name);
-  await eventually('at work', () => node('well').spec?.taints?.length === 1);
+  await eventually('the new controller runs', () => node('well').spec?.taints?.length === 1);
   test.strictSame(node('dead').spec?.taints, taints);
   test.notOk(server.requests.some((line) => line.startsWith('PATCH') && line.includes('/nodes/dead')));
 });

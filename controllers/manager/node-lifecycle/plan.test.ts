@@ -31,9 +31,9 @@ void t.test('planTaints', (test) => {
     ['ready', node('n', 'True'), true, undefined],
     ['not ready', node('n', 'False'), true, ['not-ready:NoSchedule', 'not-ready:NoExecute']],
     ['unknown, eviction not allowed yet', node('n', 'Unknown'), false, ['unreachable:NoSchedule']],
-    ['stands already', node('n', 'Unknown', { taints: unreachable }), true, undefined],
+    ['already tainted', node('n', 'Unknown', { taints: unreachable }), true, undefined],
     ['eviction withdrawn', node('n', 'Unknown', { taints: unreachable }), false, ['unreachable:NoSchedule']],
-    ['well again', node('n', 'True', { taints: [foreign, ...unreachable] }), false, ['example.com/x:NoExecute']],
+    ['ready again', node('n', 'True', { taints: [foreign, ...unreachable] }), false, ['example.com/x:NoExecute']],
     [
       'from unknown to not ready',
       node('n', 'False', { taints: unreachable }),
@@ -88,11 +88,15 @@ void t.test('planEvictions: one node at a time, and none when everything looks d
     ['a', 'b'],
     'those that have the taint keep it',
   );
-  test.strictSame(names([a, b]), [], 'a blackout');
-  test.strictSame(names([node('a', 'Unknown', { taints: unreachable })]), [], 'a blackout withdraws');
+  test.strictSame(names([a, b]), [], 'no evictions if all nodes are down');
+  test.strictSame(
+    names([node('a', 'Unknown', { taints: unreachable })]),
+    [],
+    'evictions are canceled if all nodes are down',
+  );
   test.strictSame(names([a, node('c', 'True', { zone: 'z2' })]), ['a'], 'one zone of two');
   test.equal(zoneState([a, b, node('c', 'Unknown'), ok]), 'partial');
-  test.strictSame(names([a, b, node('c', 'Unknown'), ok]), [], 'a small zone with much broken');
+  test.strictSame(names([a, b, node('c', 'Unknown'), ok]), [], 'no evictions in a small, mostly unhealthy zone');
   test.end();
 });
 
@@ -123,7 +127,15 @@ void t.test('tolerates and evictionTimeMs', (test) => {
   const spec = { tolerations: [{ operator: 'Exists', tolerationSeconds: 300 }], containers: [] };
   const metadata = { creationTimestamp: later(3_600_000) };
   const conditions = [{ type: 'PodScheduled', status: 'True', lastTransitionTime: later(3_700_000) }];
-  test.equal(evictionTimeMs({ metadata, spec }, [taint], 0), addedMs + 3_900_000, 'from the later pod on');
-  test.equal(evictionTimeMs({ metadata, spec, status: { conditions } }, [taint], 0), addedMs + 4_000_000, 'as it came');
+  test.equal(
+    evictionTimeMs({ metadata, spec }, [taint], 0),
+    addedMs + 3_900_000,
+    'counts from the creation of a pod that is newer than the taint',
+  );
+  test.equal(
+    evictionTimeMs({ metadata, spec, status: { conditions } }, [taint], 0),
+    addedMs + 4_000_000,
+    'counts from when the pod was scheduled',
+  );
   test.end();
 });

@@ -84,12 +84,12 @@ void t.test('planClaim chooses the volume', (t) => {
     ],
     ['that is free', claim(), [volume('released', { status: { phase: 'Released' } })], undefined],
     [
-      'that is kept for it',
+      'that is reserved for it',
       claim(),
       [volume('free'), volume('kept', { claimRef: ref(), capacity: { storage: '9Gi' } })],
       'kept',
     ],
-    ['not one kept for another', claim(), [volume('kept', { claimRef: ref(undefined, 'other') })], undefined],
+    ['not one reserved for another claim', claim(), [volume('kept', { claimRef: ref(undefined, 'other') })], undefined],
     ['not one of an earlier claim of its name', claim(), [volume('old', { claimRef: ref('u0') })], undefined],
     ['that it names', claim({ volumeName: 'b' }), [volume('a'), volume('b')], 'b'],
     [
@@ -189,21 +189,26 @@ void t.test('planVolume', (t) => {
   const elsewhere = claim({ volumeName: 'w', annotations: bound });
   const cases: [string, PersistentVolume, PersistentVolumeClaim[], phase: string | undefined, event?: string][] = [
     ['new', volume('v', { status: { phase: 'Pending' } }), [], 'Available'],
-    ['kept for a claim', volume('v', { claimRef: ref(), status: { phase: 'Pending' } }), [], 'Available'],
+    ['reserved for a claim', volume('v', { claimRef: ref(), status: { phase: 'Pending' } }), [], 'Available'],
     ['bound', held(), [claim({ volumeName: 'v', annotations: bound })], 'Bound'],
     ['about to be bound', held(), [claim()], undefined],
     ['its claim is gone: Retain', held(), [], 'Released'],
     ['its claim is gone: Delete, for its provisioner', held(dynamic), [], 'Released'],
     [
-      'its claim is gone: Delete, by nobody',
+      'its claim is gone: Delete, without a provisioner',
       held({ persistentVolumeReclaimPolicy: 'Delete' }),
       [],
       'Failed',
       'VolumeFailedDelete',
     ],
     ['its claim is gone, and another has its name', held(), [{ metadata: { name: 'c', uid: 'u2' } }], 'Released'],
-    ['its claim took another', held({ annotations: { [boundByController]: 'yes' } }), [elsewhere], 'Available'],
-    ['its claim took another, and it was made for it', held(dynamic), [elsewhere], 'Released'],
+    [
+      'its claim is bound to another volume',
+      held({ annotations: { [boundByController]: 'yes' } }),
+      [elsewhere],
+      'Available',
+    ],
+    ['provisioned for a claim that is bound to another volume', held(dynamic), [elsewhere], 'Released'],
   ];
   for (const [title, object, claims, phase, event] of cases) {
     const plan = planVolume(object, view([object], claims));

@@ -39,7 +39,7 @@ void t.test('a kind that cannot be listed does not delay other quotas', async (t
   create(resourceQuotas, { metadata: { name: 'other' }, spec: { hard: { pods: '1' } } });
   await eventually('the other is counted', () => used('other') !== undefined, 20_000);
   server.intercept = () => undefined;
-  await eventually('counted when the list is in', () => JSON.stringify(used('q1')) === '{"count/configmaps":"0"}');
+  await eventually('counted once the list succeeds', () => JSON.stringify(used('q1')) === '{"count/configmaps":"0"}');
 });
 
 void t.test('the quota usage of a deleted pod is released', async (test) => {

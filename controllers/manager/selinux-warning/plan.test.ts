@@ -27,7 +27,7 @@ void t.test('conflictsOf tells both pods why only one can use the volume', (t) =
       .map(({ pod, reason }) => `${pod} ${reason.replace('SELinux', '')}`)
       .join(', ');
   t.equal(reasons(':::s0:c1', ':::s0:c1'), '');
-  t.equal(reasons(':::s0:c1', 'u:r:t:s0:c1'), '', 'nodes may fill in the same');
+  t.equal(reasons(':::s0:c1', 'u:r:t:s0:c1'), '', 'empty fields may default to the same values');
   t.equal(reasons(':::s0:c1', ':::s0:c2'), 'n/a LabelConflict, n/b LabelConflict');
   t.match(reasons(':::s0:c1', ':::s0:c1', 'Recursive'), /^n\/a ChangePolicyConflict, n\/b ChangePolicyConflict/);
   t.equal(reasons('', ''), '');

@@ -19,12 +19,12 @@ void t.test('planToken', (t) => {
     needsToken: true,
     secret: { metadata: { annotations: full }, data: { namespace: data.namespace, 'ca.crt': data['ca.crt'] } },
   });
-  t.strictSame(planToken(secret(full, data), account, 'CA'), { action: 'none' }, 'it has all');
-  t.hasStrict(planToken(secret(full, data), account, 'CB'), { action: 'fill', needsToken: false }, 'another authority');
+  t.strictSame(planToken(secret(full, data), account, 'CA'), { action: 'none' }, 'already complete');
+  t.hasStrict(planToken(secret(full, data), account, 'CB'), { action: 'fill', needsToken: false }, 'another CA');
   t.strictSame(planToken(secret(full), undefined, 'CA'), { action: 'delete' }, 'its account is gone');
   t.strictSame(planToken(secret({ ...full, 'kubernetes.io/service-account.uid': 'old' }), account, 'CA'), {
     action: 'delete',
   });
-  t.strictSame(planToken(secret({}), account, 'CA'), { action: 'none' }, 'it names nobody');
+  t.strictSame(planToken(secret({}), account, 'CA'), { action: 'none' }, 'it names no service account');
   t.end();
 });

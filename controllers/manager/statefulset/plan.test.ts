@@ -40,7 +40,7 @@ void t.test('planPods', (test) => {
   const parallel = { podManagementPolicy: 'Parallel' };
   const rolling = (rollingUpdate: object) => ({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } });
   const cases: [string, Partial<StatefulSetSpec>, pods: string, steps: string][] = [
-    ['the first comes alone', {}, '', '+0new'],
+    ['only the first pod is created', {}, '', '+0new'],
     ['the next once it is ready', {}, '0', '+1new'],
     ['not before', {}, '0x', ''],
     ['nor before minReadySeconds have passed', { minReadySeconds: 11 }, '0', ''],
@@ -49,17 +49,17 @@ void t.test('planPods', (test) => {
     ['a failed pod is removed first', {}, '0 1f 2', '-1f'],
     ['too many: the last goes', { replicas: 1 }, '0 1 2', '-2'],
     ['one after the other', { replicas: 1 }, '0 1 2d', ''],
-    ['not while another is unwell', { replicas: 1 }, '0 1x 2', '-2'],
-    ['parallel: all that are too many', { ...parallel, replicas: 1 }, '0 1 2', '-2 -1'],
-    ['an update begins at the end', {}, '0o 1o 2o', '-2o'],
+    ['scale-down while another pod is not ready', { replicas: 1 }, '0 1x 2', '-2'],
+    ['parallel: all excess pods at once', { ...parallel, replicas: 1 }, '0 1 2', '-2 -1'],
+    ['an update begins at the highest ordinal', {}, '0o 1o 2o', '-2o'],
     ['and waits for each', {}, '0o 1o 2x', ''],
-    ['OnDelete waits for you', { updateStrategy: { type: 'OnDelete' } }, '0o 1o 2o', ''],
+    ['OnDelete replaces no pods', { updateStrategy: { type: 'OnDelete' } }, '0o 1o 2o', ''],
     ['a partition holds the lower ones back', rolling({ partition: 2 }), '0o 1o 2', ''],
-    ['what is below it comes back as it was', rolling({ partition: 2 }), '0o 2', '+1old'],
+    ['a pod below the partition is recreated at the old revision', rolling({ partition: 2 }), '0o 2', '+1old'],
     ['maxUnavailable takes several', rolling({ maxUnavailable: 2 }), '0o 1o 2o', '-2o -1o'],
-    ['a share is rounded down', rolling({ maxUnavailable: '50%' }), '0o 1o 2o', '-2o'],
+    ['a percentage is rounded down', rolling({ maxUnavailable: '50%' }), '0o 1o 2o', '-2o'],
     ['but not to 0', rolling({ maxUnavailable: '10%' }), '0o 1o 2o', '-2o'],
-    ['parallel: an unwell old pod goes at once', parallel, '0ox 1o 2o', '-0ox'],
+    ['parallel: an unready old pod is deleted at once', parallel, '0ox 1o 2o', '-0ox'],
   ];
   for (const [name, spec, pods, expected] of cases) {
     const steps = planPods(view(setOf(spec), pods)).map((step) =>
@@ -110,10 +110,10 @@ void t.test('claimOwners carries out the retention policy', (test) => {
   const bySet = owned(['StatefulSet', 'web', 'set']);
   const cases: [string, object, isScaledAway: boolean, PersistentVolumeClaim, string[] | undefined][] = [
     ['kept', {}, false, owned(), undefined],
-    ['goes with the set', { whenDeleted: 'Delete' }, false, owned(), ['set']],
-    ['does so already', { whenDeleted: 'Delete' }, false, bySet, undefined],
-    ['is to be kept now', {}, false, bySet, []],
-    ['goes with the pod', { whenDeleted: 'Delete', whenScaled: 'Delete' }, true, bySet, ['0']],
+    ['deleted with the set', { whenDeleted: 'Delete' }, false, owned(), ['set']],
+    ['already owned by the set', { whenDeleted: 'Delete' }, false, bySet, undefined],
+    ['the policy changed to Retain', {}, false, bySet, []],
+    ['deleted with the pod', { whenDeleted: 'Delete', whenScaled: 'Delete' }, true, bySet, ['0']],
     ['stays while the pod is wanted', { whenScaled: 'Delete' }, false, owned(), undefined],
     ['of an earlier set', { whenDeleted: 'Delete' }, false, owned(['StatefulSet', 'web', 'other']), undefined],
     [

@@ -13,7 +13,7 @@ void t.test('isGroupReady: a group is tried when it may become complete', (t) =>
     'too few pods': [gang(2), [pod()], 0, false],
     'enough pods': [gang(2), [pod(), pod()], 0, true],
     'enough with those that have a node': [gang(2), [pod()], 1, true],
-    'none waits': [gang(2), [], 2, false],
+    'no pending pods': [gang(2), [], 2, false],
     'one has a gate': [gang(1), [pod(), gated], 0, false],
     'no gang': [basic, [pod()], 0, true],
   };

@@ -74,7 +74,7 @@ const cases: Record<string, Case> = {
     claims: [constrained],
     expected: 'a=g0 a=g2',
   },
-  'parts of a card use up its memory': {
+  'partitions of a GPU use up its memory': {
     slices: [
       slice([], {
         pool: { name: 'card', generation: 1, resourceSliceCount: 2 },

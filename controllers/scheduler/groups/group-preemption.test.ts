@@ -55,7 +55,7 @@ const cases: Readonly<Record<string, Case>> = {
     room: 0,
     expected: 'no room',
   },
-  'there is nobody to evict': {
+  'there is no pod to evict': {
     placed: [['d', 20, 'n1']],
     room: 0,
     expected: 'No preemption victims found for incoming preemptor',

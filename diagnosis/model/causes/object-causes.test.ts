@@ -180,7 +180,7 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
     'wait web counts a pod as available only after 9000 s',
   ],
   'an optional Secret': [[deployment({}, { volumes: [{ secret: { secretName: 'keys', optional: true } }] })]],
-  'a schedule without a date': [
+  'a schedule with an impossible date': [
     [cronJob({ schedule: '0 0 30 2 *' })],
     'bad backup never runs: its schedule names no real date',
   ],

@@ -75,7 +75,7 @@ const cases: readonly Case[] = [
     field: 'spec.containers.1.image',
   },
   {
-    name: 'a registry that is not there',
+    name: 'an unreachable registry',
     state: waiting('ErrImagePull', 'dial tcp: lookup shop: no such host'),
     what: 'cannot start: its image is not on the node, and its registry does not answer',
   },
@@ -96,7 +96,12 @@ const cases: readonly Case[] = [
     field: 'spec.containers.1.env.1',
   },
   { name: 'a program that crashes', ...crashing, last: ended(3), what: 'keeps crashing with exit code 3' },
-  { name: 'a program that ends', ...crashing, last: ended(0, 'Completed'), what: 'ends right after its start' },
+  {
+    name: 'a program that exits with code 0',
+    ...crashing,
+    last: ended(0, 'Completed'),
+    what: 'ends right after its start',
+  },
   {
     name: 'a program that needs more memory than it may use',
     ...crashing,

@@ -31,7 +31,7 @@ const keys = group('auth, keys', [
     }),
   ],
   [
-    'reads over several permissions that touch',
+    'reads across adjacent permission ranges',
     secured(async (s) => {
       const grant = (key: string, rangeEnd: string): Promise<unknown> =>
         s.as('root', 'Auth/RoleGrantPermission', { name: 'r', perm: { key, rangeEnd, permType: 0 } });
@@ -60,7 +60,7 @@ const keys = group('auth, keys', [
     }),
   ],
   [
-    'bad requests are told before rights',
+    'validation errors come before permission errors',
     secured(async (s) => {
       await s.asAll('KV/Put', { key: '' });
       await s.asAll('KV/Range', { key: '' });
@@ -99,7 +99,7 @@ const keys = group('auth, keys', [
     { since: '3.6' },
   ],
   [
-    'transactions that read by what they write',
+    'transactions whose writes use prevKv or a lease',
     secured(async (s) => {
       await leases(s);
       await s.as('u', 'KV/Txn', { success: [op.put('w1', '', { prevKv: true })] });
@@ -151,7 +151,7 @@ const streams = group('auth, streams', [
 
 const watches = group('auth, watches', [
   [
-    'of what may be read, and of other keys',
+    'of readable keys, and of other keys',
     secured(async (s) => {
       const watch = s.session.watch(await s.token('u'));
       await watch.created({ key: 'r', rangeEnd: 's' });
@@ -163,7 +163,7 @@ const watches = group('auth, watches', [
     { since: '3.6' },
   ],
   [
-    'without a name, and with a wrong one',
+    'without a token, and with an invalid one',
     secured(async (s) => {
       await s.session.watch().created({ key: 'r' });
       await s.session.watch({ token: 'garbage.1' }).created({ key: 'r' });
@@ -172,7 +172,7 @@ const watches = group('auth, watches', [
     { since: '3.6' },
   ],
   [
-    'one that runs when the right is taken away',
+    'an open watch whose permission is revoked',
     secured(async (s) => {
       const watch = s.session.watch(await s.token('u'));
       await watch.created({ key: 'r1' });
@@ -202,7 +202,7 @@ const leaseCases = group('auth, leases', [
     { since: '3.6' },
   ],
   [
-    'put to use',
+    'attached to a key',
     secured(async (s) => {
       await leases(s);
       for (const lease of [1n, 2n, 3n]) await s.as('u', 'KV/Put', { key: 'w9', lease });
@@ -219,7 +219,7 @@ const leaseCases = group('auth, leases', [
     }),
   ],
   [
-    'revoked by nobody',
+    'revoked without a token',
     secured(async (s) => {
       await leases(s);
       for (const ID of [1n, 99n]) await s.session.call('Lease/LeaseRevoke', { ID });
@@ -244,7 +244,7 @@ const leaseCases = group('auth, leases', [
     { since: '3.6' },
   ],
   [
-    'looked at',
+    'time to live',
     secured(async (s) => {
       await leases(s);
       await s.quietly('root', 'Lease/LeaseGrant', { ID: 4n, TTL: 1000 });
@@ -273,7 +273,7 @@ const leaseCases = group('auth, leases', [
 
 const services = group('auth, administration', [
   [
-    'of users and roles is for root',
+    'managing users and roles requires root',
     secured(async (s) => {
       const calls: readonly [string, object][] = [
         ['AuthEnable', {}],
@@ -301,7 +301,7 @@ const services = group('auth, administration', [
     }),
   ],
   [
-    'of the members is for root',
+    'managing members requires root',
     secured(async (s) => {
       await s.asAll('Cluster/MemberAdd', { peerURLs: ['http://127.0.0.1:1'] });
       await s.asAll('Cluster/MemberRemove', { ID: 1n });
@@ -311,7 +311,7 @@ const services = group('auth, administration', [
     }),
   ],
   [
-    'maintenance is for root',
+    'maintenance requires root',
     secured(async (s) => {
       await s.asAll('Maintenance/Hash', {});
       await s.asAll('Maintenance/HashKV', {});
@@ -321,7 +321,7 @@ const services = group('auth, administration', [
     { since: '3.6' },
   ],
   [
-    'the members, the status and alarms are for all who say who they are',
+    'member list, status and alarms require authentication',
     secured(async (s) => {
       await s.session.call('Cluster/MemberList', {});
       await s.session.call('Maintenance/Status', {});

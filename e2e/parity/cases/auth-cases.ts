@@ -42,7 +42,7 @@ const users = group('auth, users', [
     { since: '3.6' },
   ],
   [
-    'roles given and taken',
+    'roles granted and revoked',
     unsecured(async (s) => {
       await s.quietly('Auth/UserAdd', { name: 'a', password: 'pw' });
       for (const name of ['y', 'x']) await s.quietly('Auth/RoleAdd', { name });
@@ -67,7 +67,7 @@ const users = group('auth, users', [
 
 const roles = group('auth, roles', [
   [
-    'root shows that it may everything',
+    'the root role lists full permissions',
     unsecured(async (s) => {
       await s.call('Auth/RoleAdd', { name: 'root' });
       await s.call('Auth/RoleGet', { role: 'root' });
@@ -101,7 +101,7 @@ const roles = group('auth, roles', [
     }),
   ],
   [
-    'taken from their users when they are deleted',
+    'revoked from their users when deleted',
     unsecured(async (s) => {
       await s.quietly('Auth/UserAdd', { name: 'a', password: 'pw' });
       for (const name of ['x', 'y']) {
@@ -113,7 +113,7 @@ const roles = group('auth, roles', [
     }),
   ],
   [
-    'permissions given, given anew, taken',
+    'permissions granted, granted again, revoked',
     unsecured(async (s) => {
       const grant = (perm: object): Promise<unknown> => s.call('Auth/RoleGrantPermission', { name: 'a', perm });
       await s.quietly('Auth/RoleAdd', { name: 'a' });
@@ -131,7 +131,7 @@ const roles = group('auth, roles', [
     }),
   ],
   [
-    'permissions that are none',
+    'invalid permissions',
     unsecured(async (s) => {
       const grant = (perm: object | undefined, name = 'a'): Promise<unknown> =>
         s.call('Auth/RoleGrantPermission', { name, perm });
@@ -173,7 +173,7 @@ const switching = group('auth, on and off', [
     }),
   ],
   [
-    'who one is',
+    'authentication with valid and invalid credentials',
     secured(async ({ session }) => {
       const authenticate = (name: string, password: string): Promise<unknown> =>
         session.call('Auth/Authenticate', { name, password });
@@ -217,7 +217,7 @@ const switching = group('auth, on and off', [
     { since: '3.6' },
   ],
   [
-    'the token of a user who is gone, and back',
+    'the token of a user who is deleted and added again',
     secured(async (s) => {
       await s.as('u', 'KV/Range', { key: 'k' });
       await s.as('root', 'Auth/UserDelete', { name: 'u' });
@@ -227,7 +227,7 @@ const switching = group('auth, on and off', [
     }),
   ],
   [
-    'the status, for all to see',
+    'any user may read the auth status',
     secured(async (s) => {
       for (const user of ['root', 'u', 'n']) {
         const status = (await s.session.quietly('Auth/AuthStatus', {}, await s.token(user))) as { enabled: boolean };

@@ -147,7 +147,7 @@ const maintenance = group('maintenance', [
     },
   ],
   [
-    'moving the leader to one that is not there',
+    'moving the leader to an unknown member',
     async (s) => {
       await s.call('Maintenance/MoveLeader', { targetID: unknown });
       await s.call('Maintenance/MoveLeader', {});
@@ -172,7 +172,7 @@ const alarms = group('alarm', [
     },
   ],
   [
-    'no space: what is refused, and that it ends',
+    'NOSPACE: requests are refused until it is deactivated',
     async (s) => {
       const memberID = s.identity.memberId;
       await s.put('a', '1');
@@ -205,7 +205,7 @@ const alarms = group('alarm', [
     },
   ],
   [
-    'of a member without id, ended without id',
+    'activated and deactivated without a member id',
     async (s) => {
       await s.call('Maintenance/Alarm', { action: action.activate, alarm: alarm.noSpace });
       await s.call('Maintenance/Alarm', { action: action.get });
@@ -214,7 +214,7 @@ const alarms = group('alarm', [
     },
   ],
   [
-    'corrupt: what is refused, and that it ends',
+    'CORRUPT: requests are refused until it is deactivated',
     async (s) => {
       const memberID = s.identity.memberId;
       await s.put('a', '1');
@@ -234,7 +234,7 @@ const alarms = group('alarm', [
     },
   ],
   [
-    'ended without id or kind',
+    'deactivated without a member id or type',
     async (s) => {
       const memberID = s.identity.memberId;
       await s.call('Maintenance/Alarm', { action: action.activate, memberID, alarm: alarm.noSpace });
@@ -250,7 +250,7 @@ const alarms = group('alarm', [
   ],
   [
     // an invalid action is not tested, because etcd crashes
-    'a kind that is none',
+    'alarm type NONE',
     async (s) => {
       await s.call('Maintenance/Alarm', { action: action.activate, memberID: s.identity.memberId, alarm: 0 });
       await s.call('Maintenance/Alarm', { action: action.get });

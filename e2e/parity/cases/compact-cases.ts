@@ -64,7 +64,7 @@ export const compactCases = group('compact', [
     },
   ],
   [
-    'physically, refused',
+    'physical, at a compacted or future revision',
     async (s) => {
       await s.put('a');
       await s.compact(1, true);
@@ -97,7 +97,7 @@ export const compactCases = group('compact', [
     },
   ],
   [
-    'keeps versions and creation',
+    'keeps versions and create revisions',
     async (s) => {
       for (const value of ['1', '2', '3']) await s.put('a', value);
       await s.compact(3, true);
@@ -106,7 +106,7 @@ export const compactCases = group('compact', [
     },
   ],
   [
-    'and a transaction that reads what is gone',
+    'and a transaction that reads a compacted revision',
     async (s) => {
       await s.putAll('a', 'b');
       await s.compact(2);
@@ -115,7 +115,7 @@ export const compactCases = group('compact', [
     },
   ],
   [
-    'counts and keys of what is gone',
+    'countOnly and keysOnly at a compacted revision',
     async (s) => {
       await s.putAll('a', 'b');
       await s.compact(2);

@@ -3,19 +3,19 @@ import type { Session } from '../session.ts';
 
 const grants = group('lease, grant', [
   [
-    'with an id of the server',
+    'with an id chosen by the server',
     async (s) => {
       await s.grant({ TTL: 1000 });
     },
   ],
   [
-    'with an id of the client',
+    'with an id chosen by the client',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
     },
   ],
   [
-    'of an id that is there',
+    'with an id that is in use',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.grant({ ID: 7n, TTL: 2000 });
@@ -39,13 +39,13 @@ const grants = group('lease, grant', [
     },
   ],
   [
-    'for no time',
+    'with a TTL of zero',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 0 });
     },
   ],
   [
-    'for a negative time',
+    'with a negative TTL',
     async (s) => {
       await s.grant({ ID: 7n, TTL: -5 });
     },
@@ -63,13 +63,13 @@ const grants = group('lease, grant', [
     },
   ],
   [
-    'for the longest time',
+    'with the maximum TTL',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 9_000_000_000 });
     },
   ],
   [
-    'for longer than that',
+    'with a TTL above the maximum',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 9_000_000_001 });
     },
@@ -128,7 +128,7 @@ const revocations = group('lease, revoke', [
 
 const timeToLive = group('lease, time to live', [
   [
-    'of what is not there',
+    'of an unknown lease',
     async (s) => {
       await s.call('Lease/LeaseTimeToLive', { ID: 99n });
       await s.call('Lease/LeaseTimeToLive', { ID: 99n, keys: true });
@@ -152,7 +152,7 @@ const timeToLive = group('lease, time to live', [
     },
   ],
   [
-    'of a key put again without it',
+    'after its key is put again without a lease',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.put('a', '1', { lease: 7n });

@@ -25,7 +25,7 @@ const numbers = group('limits, 64-bit numbers', [
     },
   ],
   [
-    'revisions of filters',
+    'extreme revisions in filters',
     async (s) => {
       await s.put('a', '1');
       await s.call('KV/Range', { key: 'a', rangeEnd: 'z', minModRevision: largest });

@@ -33,7 +33,7 @@ const put = group('put', [
     },
   ],
   [
-    'a key after its deletion begins anew',
+    'a deleted key starts again at version 1',
     async (s) => {
       await s.put('a', '1');
       await s.put('a', '2');
@@ -61,7 +61,7 @@ const ignoring = group('put, ignoring', [
     },
   ],
   [
-    'the value, and giving one',
+    'the value, but a value is given',
     async (s) => {
       await s.put('a', '1');
       await s.put('a', '2', { ignoreValue: true });
@@ -92,7 +92,7 @@ const ignoring = group('put, ignoring', [
     },
   ],
   [
-    'the lease, and giving one',
+    'the lease, but a lease is given',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.put('a', '1');
@@ -115,7 +115,7 @@ const ignoring = group('put, ignoring', [
     },
   ],
   [
-    'both, and giving both',
+    'value and lease, but both are given',
     async (s) => {
       await s.put('a', '1');
       await s.put('a', 'x', { ignoreLease: true, ignoreValue: true, lease: 7n });
@@ -141,7 +141,7 @@ const leased = group('put, lease', [
     },
   ],
   [
-    'then none: the key stays when the lease goes',
+    'put again without a lease: the key outlives the lease',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.put('a', '1', { lease: 7n });
@@ -151,7 +151,7 @@ const leased = group('put, lease', [
     },
   ],
   [
-    'then another: the key goes with the second',
+    'put again with another lease: the key is deleted with the second',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.grant({ ID: 8n, TTL: 1000 });
@@ -200,14 +200,14 @@ const del = group('delete', [
     },
   ],
   [
-    'a range, with what was there',
+    'a range, with prevKv',
     async (s) => {
       await s.putAll('a', 'b', 'c', 'd');
       await s.del('b', { rangeEnd: 'd', prevKv: true });
     },
   ],
   [
-    'one key, with what was there',
+    'one key, with prevKv',
     async (s) => {
       await s.put('a', '1');
       await s.del('a', { prevKv: true });

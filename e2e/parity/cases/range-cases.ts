@@ -60,7 +60,7 @@ const ends = onFiveKeys('range, ends', [
   ['of nothing: both ends equal', { key: 'b', rangeEnd: 'b' }],
   ['no key', { key: '' }],
   ['no key, with an end', { key: '', rangeEnd: 'c' }],
-  ['an end of two zeros is a key', { key: 'a', rangeEnd: '\0\0' }],
+  ['a range end of two zero bytes is an ordinary key', { key: 'a', rangeEnd: '\0\0' }],
 ]);
 
 const limits = onFiveKeys('range, limit', [
@@ -74,7 +74,10 @@ const limits = onFiveKeys('range, limit', [
   ['with a filter that leaves fewer', (s) => ({ key: 'a', rangeEnd: 'z', limit: 2, maxModRevision: s.at(2) })],
   ['with a filter that leaves more', (s) => ({ key: 'a', rangeEnd: 'z', limit: 2, minModRevision: s.at(2) })],
   ['at a revision before', (s) => ({ key: 'a', rangeEnd: 'z', limit: 2, revision: s.at(3) })],
-  ['as many as there were at a revision before', (s) => ({ key: 'a', rangeEnd: 'z', limit: 3, revision: s.at(3) })],
+  [
+    'equal to the number of keys at an earlier revision',
+    (s) => ({ key: 'a', rangeEnd: 'z', limit: 3, revision: s.at(3) }),
+  ],
   ['serializable', { key: 'a', rangeEnd: 'z', limit: 3, serializable: true }],
 ]);
 
@@ -85,8 +88,8 @@ const parts = onFiveKeys('range, parts', [
   ['count only of one key', { key: 'a', countOnly: true }],
   ['count only of a key that is not there', { key: 'q', countOnly: true }],
   ['count only of everything', { key: '\0', rangeEnd: '\0', countOnly: true }],
-  ['count only of from b on', { key: 'b', rangeEnd: '\0', countOnly: true }],
-  ['count only of nothing', { key: 'd', rangeEnd: 'b', countOnly: true }],
+  ['count only of all keys from b', { key: 'b', rangeEnd: '\0', countOnly: true }],
+  ['count only of a reversed range', { key: 'd', rangeEnd: 'b', countOnly: true }],
   ['count only at a revision before', (s) => ({ key: 'a', rangeEnd: 'z', countOnly: true, revision: s.at(3) })],
   ['count and keys only', { key: 'a', rangeEnd: 'z', countOnly: true, keysOnly: true }],
   ['keys only, sorted by value', { key: 'a', rangeEnd: 'z', keysOnly: true, sortTarget: 4, sortOrder: 2 }],
@@ -95,30 +98,30 @@ const parts = onFiveKeys('range, parts', [
 ]);
 
 const filters = onFiveKeys('range, filters', [
-  ['least mod revision', (s) => ({ key: 'a', rangeEnd: 'z', minModRevision: s.at(3) })],
-  ['most mod revision', (s) => ({ key: 'a', rangeEnd: 'z', maxModRevision: s.at(3) })],
+  ['min mod revision', (s) => ({ key: 'a', rangeEnd: 'z', minModRevision: s.at(3) })],
+  ['max mod revision', (s) => ({ key: 'a', rangeEnd: 'z', maxModRevision: s.at(3) })],
   ['mod revision between', (s) => ({ key: 'a', rangeEnd: 'z', minModRevision: s.at(2), maxModRevision: s.at(4) })],
   [
-    'mod revisions the wrong way round',
+    'min mod revision above the max',
     (s) => ({ key: 'a', rangeEnd: 'z', minModRevision: s.at(4), maxModRevision: s.at(2) }),
   ],
-  ['least create revision', (s) => ({ key: 'a', rangeEnd: 'z', minCreateRevision: s.at(3) })],
-  ['most create revision', (s) => ({ key: 'a', rangeEnd: 'z', maxCreateRevision: s.at(3) })],
+  ['min create revision', (s) => ({ key: 'a', rangeEnd: 'z', minCreateRevision: s.at(3) })],
+  ['max create revision', (s) => ({ key: 'a', rangeEnd: 'z', maxCreateRevision: s.at(3) })],
   ['both kinds', (s) => ({ key: 'a', rangeEnd: 'z', minModRevision: s.at(2), maxCreateRevision: s.at(3) })],
   ['that leave nothing', (s) => ({ key: 'a', rangeEnd: 'z', minModRevision: s.at(50) })],
   ['on one key', (s) => ({ key: 'a', maxModRevision: s.at(0) })],
-  ['negative least', { key: 'a', rangeEnd: 'z', minModRevision: -5 }],
-  ['negative most', { key: 'a', rangeEnd: 'z', maxModRevision: -5 }],
-  ['negative most create', { key: 'a', rangeEnd: 'z', maxCreateRevision: -5 }],
+  ['negative min mod revision', { key: 'a', rangeEnd: 'z', minModRevision: -5 }],
+  ['negative max mod revision', { key: 'a', rangeEnd: 'z', maxModRevision: -5 }],
+  ['negative max create revision', { key: 'a', rangeEnd: 'z', maxCreateRevision: -5 }],
 ]);
 
 const badOrders = onFiveKeys('range, sort options', [
-  ['an order that is none', { key: 'a', rangeEnd: 'z', sortOrder: 3 }, { since: '3.6' }],
+  ['an invalid order', { key: 'a', rangeEnd: 'z', sortOrder: 3 }, { since: '3.6' }],
   // etcd 3.4 crashes on these two
   ['a target that is none', { key: 'a', rangeEnd: 'z', sortTarget: 5 }, { since: '3.6' }],
   ['a negative order', { key: 'a', rangeEnd: 'z', sortOrder: -1 }, { since: '3.6' }],
   ['a negative target', { key: 'a', rangeEnd: 'z', sortTarget: -1 }, { since: '3.6' }],
-  ['an order that is none, and no key', { key: '', sortOrder: 3 }],
+  ['an invalid order, and no key', { key: '', sortOrder: 3 }],
   ['of one key', { key: 'a', sortOrder: 2, sortTarget: 3 }],
 ]);
 
@@ -190,14 +193,14 @@ const revisions = group('range, revision', [
     },
   ],
   [
-    'before a key was there, from everything',
+    'all keys, at a revision before the first put',
     async (s) => {
       await s.put('a', '1');
       await s.range({ key: '\0', rangeEnd: '\0', revision: s.at(0) });
     },
   ],
   [
-    'no key, and one of the future',
+    'no key, at a future revision',
     async (s) => {
       await s.range({ key: '', revision: s.at(5) });
     },
@@ -206,7 +209,7 @@ const revisions = group('range, revision', [
 
 const binary = group('range, bytes', [
   [
-    'keys of all kinds of bytes stand in the order of bytes',
+    'keys with arbitrary bytes are sorted bytewise',
     async (s) => {
       await s.putAll('\x00', '\x01', '\x7f', '\x80', '\xff', '\xff\xff', 'a\x00', 'a', 'a\xff', 'b');
       await s.range({ key: '\0', rangeEnd: '\0' });

@@ -23,7 +23,7 @@ async function leases(s: Session): Promise<void> {
 
 const locks = group('lock', [
   [
-    'taken, taken again by its holder, given back',
+    'acquired, acquired again by its holder, released',
     async (s) => {
       await leases(s);
       await lock(s, 7n);
@@ -35,7 +35,7 @@ const locks = group('lock', [
     },
   ],
   [
-    'by a second, who waits for the first',
+    'a second client waits for the first',
     async (s) => {
       await leases(s);
       await lock(s, 7n);
@@ -46,7 +46,7 @@ const locks = group('lock', [
     },
   ],
   [
-    'by a second, when the lease of the first is revoked',
+    'a second client acquires it when the lease of the first is revoked',
     async (s) => {
       await leases(s);
       await lock(s, 7n);
@@ -170,7 +170,7 @@ const streams = group('range stream', [
 
 const health = group('health', [
   [
-    'of the whole, and of a service that is not there',
+    'of the server, and of an unknown service',
     async (s) => {
       await s.call('/grpc.health.v1.Health/Check', {});
       await s.call('/grpc.health.v1.Health/Check', { service: 'nothing' });
@@ -180,7 +180,7 @@ const health = group('health', [
 
 const downgrades = group('downgrade', [
   [
-    'to what is no version',
+    'to an invalid version',
     async (s) => {
       await s.call('Maintenance/Downgrade', {});
       await s.call('Maintenance/Downgrade', { version: 'x' });

@@ -80,10 +80,7 @@ const comparing = group('txn, compares', [
     'a target that is none',
     (s) => s.txn({ compare: [{ key: 'a', target: 5, version: 0 }], success: yes, failure: no }),
   ],
-  [
-    'a result that is none',
-    (s) => s.txn({ compare: [{ key: 'a', result: 4, version: 0 }], success: yes, failure: no }),
-  ],
+  ['an invalid result', (s) => s.txn({ compare: [{ key: 'a', result: 4, version: 0 }], success: yes, failure: no })],
   [
     'an operand of another target',
     async (s) => {
@@ -196,7 +193,7 @@ const operations = group('txn, operations', [
     },
   ],
   [
-    'a delete of what is not there is no revision',
+    'deleting a missing key creates no revision',
     async (s) => {
       await s.txn({ success: [op.del('a')] });
       await s.txn({ success: [op.del('a'), op.range({ key: 'a' })] });
@@ -211,7 +208,7 @@ const operations = group('txn, operations', [
     },
   ],
   [
-    'a read at the revision it makes is of the future',
+    'a read at the transaction’s own revision is a future read',
     async (s) => {
       await s.txn({ success: [op.put('a', '1'), op.range({ key: 'a', revision: s.at(1) })] });
       await s.range({ key: 'a' });
@@ -255,7 +252,7 @@ const operations = group('txn, operations', [
     },
   ],
   [
-    'puts that ignore',
+    'puts with ignoreValue or ignoreLease',
     async (s) => {
       await s.put('a', '1');
       await s.txn({ success: [op.put('a', '', { ignoreValue: true, prevKv: true })] });
@@ -267,7 +264,7 @@ const operations = group('txn, operations', [
     },
   ],
   [
-    'one without content',
+    'an empty operation',
     async (s) => {
       await s.txn({ success: [{}] });
       await s.txn({ success: [op.put('a', '1'), {}] });
@@ -280,7 +277,7 @@ const refused = group('txn, refused', [
   ['no key in a put', (s) => s.txn({ success: [op.put('')] })],
   ['no key in a range', (s) => s.txn({ success: [op.range({ key: '' })] })],
   ['no key in a delete', (s) => s.txn({ failure: [op.del('')] })],
-  ['a sort option that is none', (s) => s.txn({ success: [op.range({ key: 'a', sortOrder: 9 })] }), { since: '3.6' }],
+  ['an invalid sort option', (s) => s.txn({ success: [op.range({ key: 'a', sortOrder: 9 })] }), { since: '3.6' }],
   ['a key put twice', (s) => s.txn({ success: [op.put('a', '1'), op.put('a', '2')] })],
   ['a key put twice in the branch that is not taken', (s) => s.txn({ failure: [op.put('a', '1'), op.put('a', '2')] })],
   ['a key put in each branch', (s) => s.txn({ success: [op.put('a', '1')], failure: [op.put('a', '2')] })],
@@ -297,7 +294,7 @@ const refused = group('txn, refused', [
     { differs: 'Transactions that put a key and delete it by a `range_end` of `\\0`' },
   ],
   [
-    'a key put, and a range deleted the wrong way round',
+    'a key put, and a reversed range deleted',
     (s) => s.txn({ success: [op.put('b', '1'), op.del('c', { rangeEnd: 'a' })] }),
   ],
 ]);
@@ -307,7 +304,7 @@ const manyCompares = (count: number): CompareIn[] =>
   Array.from({ length: count }, (_, i) => ({ key: `k${i}`, version: 0 }));
 
 const limits = group('txn, 128 operations', [
-  ['are taken', (s) => s.txn({ success: many(128) })],
+  ['are accepted', (s) => s.txn({ success: many(128) })],
   ['and one more are not', (s) => s.txn({ success: many(129) })],
   ['and one more are not, in the other branch', (s) => s.txn({ failure: many(129) })],
   ['compares', (s) => s.txn({ compare: manyCompares(128) })],

@@ -8,7 +8,7 @@ export const nestedTxnCases = group('txn, nested', [
   ['in the branch taken', (s) => s.txn({ success: [op.txn({ success: yes, failure: no })] })],
   ['in the branch not taken', (s) => s.txn({ success: yes, failure: [op.txn({ success: no })] })],
   [
-    'its compares see the state before the whole',
+    'its compares see the state before the outer transaction',
     (s) =>
       s.txn({
         success: [op.put('a', '1'), op.txn({ compare: [{ key: 'a', version: 1 }], success: yes, failure: no })],

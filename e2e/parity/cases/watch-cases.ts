@@ -25,7 +25,7 @@ const starts = group('watch, start', [
     },
   ],
   [
-    'from the middle of the past, and on',
+    'from the middle of the history, then live events',
     async (s) => {
       await s.put('a', '1');
       await s.put('a', '2');
@@ -97,7 +97,7 @@ const starts = group('watch, start', [
     { since: '3.6' },
   ],
   [
-    'from before the compaction, and another goes on',
+    'from before the compaction, while another watcher continues',
     async (s) => {
       for (const value of ['1', '2', '3']) await s.put('a', value);
       await s.compact(3);
@@ -220,7 +220,7 @@ const ranges = group('watch, range', [
 
 const options = group('watch, options', [
   [
-    'the value before',
+    'with prevKv',
     async (s) => {
       await s.put('a', '1');
       const w = s.watch();
@@ -232,7 +232,7 @@ const options = group('watch, options', [
     },
   ],
   [
-    'the value before, of the past',
+    'prevKv of past events',
     async (s) => {
       for (const value of ['1', '2', '3']) await s.put('a', value);
       const w = s.watch();
@@ -241,7 +241,7 @@ const options = group('watch, options', [
     },
   ],
   [
-    'the value before, which was compacted',
+    'prevKv that was compacted',
     async (s) => {
       for (const value of ['1', '2', '3']) await s.put('a', value);
       await s.compact(2, true);
@@ -282,7 +282,7 @@ const options = group('watch, options', [
     },
   ],
   [
-    'a filter that is none',
+    'an invalid filter',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'a', filters: [7] });

@@ -22,7 +22,7 @@ const ids = group('watch, ids', [
     },
   ],
   [
-    'twice the same',
+    'a duplicate id',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'a', watchId: 5 });
@@ -70,7 +70,7 @@ const ids = group('watch, ids', [
     },
   ],
   [
-    'of two streams are apart',
+    'of two streams are independent',
     async (s) => {
       const v = s.watch();
       const w = s.watch();
@@ -85,7 +85,7 @@ const ids = group('watch, ids', [
 
 const ends = group('watch, end', [
   [
-    'a watcher cancelled is told so, and gets no more',
+    'a cancelled watcher gets a confirmation, then no events',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'a' });
@@ -98,7 +98,7 @@ const ends = group('watch, end', [
     },
   ],
   [
-    'cancelling what is not there says nothing',
+    'cancelling an unknown watcher gets no response',
     async (s) => {
       const w = s.watch();
       w.cancel(3);
@@ -106,7 +106,7 @@ const ends = group('watch, end', [
     },
   ],
   [
-    'cancelling twice says it once',
+    'cancelling twice gets one response',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'a' });
@@ -127,7 +127,7 @@ const ends = group('watch, end', [
     },
   ],
   [
-    'with a leader asked for, there is one',
+    'a watch with hasleader works while there is a leader',
     async (s) => {
       const w = s.watch({ hasleader: 'true' });
       await w.created({ key: 'a' });

@@ -24,7 +24,7 @@ const odd = (
 
 const calls = group('wire, calls', [
   [
-    'as they should be',
+    'a well-formed call',
     async (s) => {
       await odd(s, 'a put', {});
       await s.range({ key: 'a' });
@@ -62,7 +62,7 @@ const oddCalls = group('wire, odd calls', [
   ['a path of one part', (s) => odd(s, '/Put', { path: '/Put' }), { since: '3.6' }],
   ['a path of three parts', (s) => odd(s, '/a/b/c', { path: '/a/b/c' })],
   ['without a message', (s) => odd(s, 'an empty body', { body: Buffer.alloc(0) })],
-  ['a message that breaks off', (s) => odd(s, 'half a message', { body: framed(putOf('a')).subarray(0, 7) })],
+  ['a truncated message', (s) => odd(s, 'half a message', { body: framed(putOf('a')).subarray(0, 7) })],
   [
     'two messages in a unary call',
     (s) => odd(s, 'two puts', { body: Buffer.concat([framed(putOf('a')), framed(putOf('b'))]) }),
@@ -71,7 +71,7 @@ const oddCalls = group('wire, odd calls', [
 
 const compressed = group('wire, compression', [
   [
-    'gzip is taken',
+    'gzip is accepted',
     async (s) => {
       await odd(s, 'gzip', { headers: { 'grpc-encoding': 'gzip' }, body: framed(gzipSync(putOf('a')), true) });
       await s.range({ key: 'a' });
@@ -87,7 +87,7 @@ const compressed = group('wire, compression', [
     { since: '3.6' },
   ],
   [
-    'what is no gzip',
+    'invalid gzip data',
     async (s) => {
       const gzip = { ...grpcHeaders, 'grpc-encoding': 'gzip' };
       const { headers } = await s.client.raw({
@@ -104,11 +104,11 @@ const compressed = group('wire, compression', [
 /** Malformed messages. Only the code is compared, because each library has its own messages. */
 const malformed: readonly (readonly [string, readonly number[], CaseOptions?])[] = [
   ['a length beyond the end', [0x0a, 0x50, 1]],
-  ['a tag that breaks off', [0x80]],
-  ['a number of eleven bytes', [0x18, ...Array.from({ length: 11 }, () => 0xff), 1]],
+  ['a truncated tag', [0x80]],
+  ['a varint of eleven bytes', [0x18, ...Array.from({ length: 11 }, () => 0xff), 1]],
   ['field number 0', [0x02, 1, 1]],
-  ['a wire type that is none', [0x0f, 1]],
-  ['a wire type of another kind', [0x08, 1], { since: '3.7' }],
+  ['an invalid wire type', [0x0f, 1]],
+  ['the wrong wire type for the field', [0x08, 1], { since: '3.7' }],
   ['an end of a group that never began', [0x7c]],
 ];
 const protobuf = group(
@@ -182,18 +182,18 @@ const beyondGrpc = group('wire, sizes that gRPC refuses', [
 
 const metadata = group('wire, metadata', [
   [
-    'a leader is asked for',
+    'hasleader is set',
     async (s) => {
       await s.call('KV/Put', { key: 'a', value: '1' }, { hasleader: 'true' });
       await s.call('KV/Range', { key: 'a' }, { hasleader: 'true' });
     },
   ],
   [
-    'others are of no account',
+    'other keys are ignored',
     async (s) => void (await s.call('KV/Range', { key: 'a' }, { 'client-api-version': '3.6.0', other: 'x' })),
   ],
   [
-    'a token where nobody asks for one',
+    'a token while authentication is disabled',
     async (s) => void (await s.call('KV/Range', { key: 'a' }, { token: 'none.1' })),
     { since: '3.6' },
   ],
@@ -201,7 +201,7 @@ const metadata = group('wire, metadata', [
 
 const deadlines = group('wire, deadlines', [
   [
-    'a watch ends with its own',
+    'a watch ends at its deadline',
     async (s) => {
       const { headers } = await s.client.raw({
         path: '/etcdserverpb.Watch/Watch',
@@ -213,7 +213,7 @@ const deadlines = group('wire, deadlines', [
     },
     { since: '3.6' },
   ],
-  ['a put with a long one', (s) => odd(s, '20 s', { headers: { 'grpc-timeout': '20S' } })],
+  ['a put with a long deadline', (s) => odd(s, '20 s', { headers: { 'grpc-timeout': '20S' } })],
 ]);
 
 /** Marks cases whose error messages come from the gRPC library. */

@@ -17,7 +17,7 @@ void t.test('kuorum.dev/hello is in every store, even after remove or prune', as
   t.strictSame(await store.prune({ all: true }), []);
   t.match((await machineFiles())[0], { source: process.execPath });
   t.strictSame((await store.pull('kuorum.dev/hello:v2')).names, ['kuorum.dev/hello:v2']);
-  t.hasStrict(await store.prune({ all: true }), [{ names: ['kuorum.dev/hello:v2'] }], 'other tags go, and come back');
+  t.hasStrict(await store.prune({ all: true }), [{ names: ['kuorum.dev/hello:v2'] }], 'prune removes other tags');
   t.equal(await store.resolve('kuorum.dev/other'), undefined);
   await t.rejects(store.pull('kuorum.dev/other'), { code: 'not-found', message: /the only image/ });
 });

@@ -19,7 +19,7 @@ void t.test('a pod is in the cgroup of its QoS class', (t) => {
   t.equal(
     systemdSliceOf(path),
     '/kubepods.slice/kubepods-besteffort.slice/kubepods-besteffort-poda_b.slice',
-    'a dash is a level to systemd',
+    'systemd treats a dash as a hierarchy separator',
   );
   t.end();
 });

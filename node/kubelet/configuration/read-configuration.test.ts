@@ -62,7 +62,7 @@ void t.test('readConfiguration names fields that it cannot use', (t) => {
     'an unknown nested field': ['authentication: { webhoook: {} }', /^unknown field "authentication.webhoook"/],
     'a wrong type': ['maxPods: many', /^maxPods: "many" is not a whole number/],
     'a duration without a unit': ['fileCheckFrequency: 20', /^fileCheckFrequency: 20 is not a duration/],
-    'a field that is said twice': ['maxPods: 3\nmaxPods: 4', /key "maxPods" already set/],
+    'a duplicate field': ['maxPods: 3\nmaxPods: 4', /key "maxPods" already set/],
     'thresholds in the wrong order': ['imageGCLowThresholdPercent: 90', /must be less than/],
     'broken YAML': ['a: [', /^yaml: /],
   };

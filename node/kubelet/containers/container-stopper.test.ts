@@ -59,7 +59,7 @@ function runtime() {
 void t.test('containers get SIGTERM in order, within the shared grace period', async (t) => {
   const { clock, calls, stop, end } = runtime();
   const all = [stop('c'), stop('side', { after: ['c'] }), stop('first', { after: ['c', 'side'] })];
-  await eventually('the hook of the sidecar is called beside the container', () => calls.length === 2);
+  await eventually('the sidecar’s hook runs while the container stops', () => calls.length === 2);
   t.strictSame(calls, ['c 10 s', 'hook side']);
   end('hook side');
   clock.pass(4000);
@@ -100,9 +100,9 @@ void t.test('a deleted pod gets SIGTERM when no Service routes to it, and other 
 void t.test('a container or a hook that uses up the grace period does not delay others', async (t) => {
   const { clock, calls, stop, end } = runtime();
   const all = [stop('c'), stop('side', { after: ['c'] })];
-  await eventually('both are told', () => calls.length === 2);
+  await eventually('both begin to stop', () => calls.length === 2);
   clock.pass(10_000);
-  await eventually('the sidecar has its turn', () => {
+  await eventually('the sidecar is stopped', () => {
     clock.pass(0);
     return calls.length === 3;
   });

@@ -12,7 +12,7 @@ const dnsConfig: PodDNSConfig = {
 };
 
 const cases: [name: string, spec: Partial<PodSpec>, servers: string[], searches: string[], options: string[]][] = [
-  ['the cluster answers by default', {}, cluster.servers, ofCluster, ['ndots:5']],
+  ['cluster DNS is the default', {}, cluster.servers, ofCluster, ['ndots:5']],
   [
     'own settings come on top',
     { dnsConfig },
@@ -30,7 +30,7 @@ const cases: [name: string, spec: Partial<PodSpec>, servers: string[], searches:
   ],
   ["a pod on the host's network", { hostNetwork: true }, host.servers, host.searches, host.options],
   [
-    'one that asks the cluster all the same',
+    'a host-network pod that uses cluster DNS',
     { hostNetwork: true, dnsPolicy: 'ClusterFirstWithHostNet' },
     cluster.servers,
     ofCluster,

@@ -50,7 +50,7 @@ void t.test('hooks and probes follow redirects to the same host', async (t) => {
   const probe = (path: string) => realProbeRunner({} as CriClient)({ httpGet: { port, path } }, target, 'liveness');
   t.match(await probe('/to//204'), { success: true });
   t.hasStrict(await probe('/to//503'), { success: false, output: 'HTTP probe failed with statuscode: 503' });
-  t.match(await probe('/to/http://other.example/503'), { success: true }, 'another host is not asked');
+  t.match(await probe('/to/http://other.example/503'), { success: true }, 'a redirect to another host is not followed');
   t.equal(requests.length, 5);
   t.equal(await run({ httpGet: { port, path: '/to//503' } }), undefined);
 });

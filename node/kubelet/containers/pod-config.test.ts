@@ -193,7 +193,7 @@ void t.test('pull policy follows the tag', (t) => {
 });
 
 void t.test('restarts back off from ten seconds to five minutes, and reset after ten minutes', (t) => {
-  t.equal(backoffLeftMs(undefined, 0, 0), 0, 'the first restart is free');
+  t.equal(backoffLeftMs(undefined, 0, 0), 0, 'the first restart has no delay');
   let entry = nextBackoff(undefined, 0);
   const delays = [entry.delayMs];
   for (let i = 0; i < 6; i++) delays.push((entry = nextBackoff(entry, 0)).delayMs);
@@ -202,7 +202,7 @@ void t.test('restarts back off from ten seconds to five minutes, and reset after
   t.equal(nextBackoff(entry, 600_001).delayMs, 10_000);
   const short = nextBackoff(nextBackoff(undefined, 0, 5000), 0, 5000);
   t.equal(short.delayMs, 5000, 'as configured');
-  t.equal(backoffLeftMs(short, 9000, 10_001), 0, 'and forgotten the sooner');
+  t.equal(backoffLeftMs(short, 9000, 10_001), 0, 'a shorter maximum also resets sooner');
   t.strictSame([10_000, 160_000, 300_000].map(durationText), ['10s', '2m40s', '5m0s']);
   t.end();
 });

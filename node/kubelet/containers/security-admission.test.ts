@@ -59,7 +59,7 @@ void t.test('securityFailure accepts settings that the node can enforce', async 
     ['no AppArmor wanted', { securityContext: appArmor('Unconfined') }],
     ['AppArmor on the host', { securityContext: appArmor('RuntimeDefault') }, { hasAppArmor: true }],
     [
-      'strict groups with a runtime that knows them',
+      'strict groups with a runtime that supports them',
       { securityContext: { supplementalGroupsPolicy: 'Strict' } },
       { features: { supplementalGroupsPolicy: true } },
     ],

@@ -83,7 +83,7 @@ void t.test('recursiveReadOnly is applied, skipped if allowed, or refused', (t) 
 void t.test('setHostnameAsFQDN sets the FQDN, or refuses one that is too long for the kernel', (t) => {
   const named = (subdomain: string, hostname = 'web') => podWith({ setHostnameAsFQDN: true, subdomain, hostname });
   t.equal(sandboxOf(named('front')).hostname, 'web.front.ns.svc.cluster.local');
-  t.equal(sandboxOf(named('')).hostname, 'web', 'there is no whole name without a subdomain');
+  t.equal(sandboxOf(named('')).hostname, 'web', 'there is no FQDN without a subdomain');
   t.throws(() => sandboxOf(named('front', 'w'.repeat(50))), { message: /is too long \(64 characters is the max, 77/ });
   t.end();
 });

@@ -82,7 +82,7 @@ else {
     t.match(log, /^ra/, 'its root reads files of all users');
     t.match(log, / 1000 +1000 .* ann$/m);
     t.match(log, / 0 +0 .* new$/m);
-    t.equal((await stat(join(folder, 'new'))).uid, 0, 'a file of its root belongs to root there');
+    t.equal((await stat(join(folder, 'new'))).uid, 0, 'a file created by the pod’s root belongs to root on the host');
     await node.end('own');
   });
 
@@ -105,7 +105,7 @@ else {
     const log = (await node.logOf('own')).replace(/^\S+ stdout F /gm, '');
     t.match(log, /^uid=0 gid=0/);
     const first = Number(/^ +0 +(\d+) +65536$/m.exec(log)?.[1]);
-    t.ok(first >= 65_536, 'its ids are others on the machine');
+    t.ok(first >= 65_536, 'its IDs map to different host IDs');
     t.match(log, /-rwxr-xr-x +1 0 +0 .*busybox/, "the image's files are its own");
     t.match(log, /secretwrote\nagain\n/, 'it reads its volumes, and writes');
     await node.end('own');

@@ -17,5 +17,5 @@ void t.test('each pod has its own range of ids, also after a restart of the kube
   t.equal(await hostIdOf('a'), 65_536, 'the same again');
   await t.rejects(hostIdOf('c'), { message: /could not find an empty slot/ });
   rmSync(join(dir, 'a'), { recursive: true });
-  t.equal(await hostIdOf('c'), 65_536, 'free with the folder of the pod');
+  t.equal(await hostIdOf('c'), 65_536, 'removing the pod’s folder frees its range');
 });

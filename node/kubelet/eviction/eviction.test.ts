@@ -46,13 +46,13 @@ void t.test('planEviction waits for the grace period of soft thresholds, and kee
   };
   const pressure = ['MemoryPressure'];
   t.strictSame(look(0, 500), [[], undefined]);
-  t.strictSame(look(10, 250), [pressure, undefined], 'the soft one is crossed');
-  t.strictSame(look(20, 90), [pressure, 'hard'], 'a hard one counts at once');
+  t.strictSame(look(10, 250), [pressure, undefined], 'the soft threshold is crossed');
+  t.strictSame(look(20, 90), [pressure, 'hard'], 'a hard threshold applies at once');
   t.strictSame(look(30, 120), [pressure, 'hard'], 'until the minimum is reclaimed, too');
-  t.strictSame(look(40, 160), [pressure, 'soft'], 'its grace is over');
+  t.strictSame(look(40, 160), [pressure, 'soft'], 'the soft threshold’s grace period has passed');
   t.strictSame(look(50, 400), [pressure, undefined], 'the condition stays');
   t.strictSame(look(99, 400), [pressure, undefined]);
-  t.strictSame(look(101, 400), [[], undefined], 'and goes a minute after it was last seen');
+  t.strictSame(look(101, 400), [[], undefined], 'the condition clears a minute after the pressure was last seen');
   t.end();
 });
 

@@ -34,7 +34,7 @@ void t.test('bytesToFree begins at the upper threshold, and ends below the lower
   t.equal(bytesToFree({ capacityBytes: 1000, availableBytes: 160 }, 85, 80), 0);
   t.equal(bytesToFree({ capacityBytes: 1000, availableBytes: 150 }, 85, 80), 50);
   t.equal(bytesToFree({ capacityBytes: 1000, availableBytes: 0 }, 85, 80), 200);
-  t.equal(bytesToFree({ capacityBytes: 0, availableBytes: 0 }, 85, 80), 0, 'a disk that tells nothing');
+  t.equal(bytesToFree({ capacityBytes: 0, availableBytes: 0 }, 85, 80), 0, 'a disk that reports no capacity');
   t.end();
 });
 

@@ -19,7 +19,7 @@ void t.test('a container starts as soon as its image arrives', async (t) => {
   const call = (_: string, { image }: { image: { image: string } }): Promise<object> =>
     Promise.resolve({ image: images.has(image.image) ? {} : undefined });
   const cri = { call } as unknown as CriClient;
-  t.equal(await checkArrivedImages(record, cri, clock), Infinity, 'nobody waits');
+  t.equal(await checkArrivedImages(record, cri, clock), Infinity, 'no container waits for an image');
   const waiting = { reason: 'ImagePullBackOff', message: '', retryAtMs: 300_000 };
   for (const name of ['late', 'refused']) record.waiting.set(name, waiting);
   const times = (): (number | undefined)[] => ['late', 'refused'].map((name) => record.waiting.get(name)?.retryAtMs);

@@ -17,6 +17,6 @@ void t.test('image references', (t) => {
     t.notOk(referencePattern.test(image), image);
   }
   const ms = cpuMs(() => t.notOk(referencePattern.test(`ghcr.io/${'paymentbackend'.repeat(1000)}Server`)));
-  t.ok(ms < 1000, 'a wrong letter at its end is found soon');
+  t.ok(ms < 1000, 'a long name with a late invalid character is rejected quickly');
   t.end();
 });

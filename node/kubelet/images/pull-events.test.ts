@@ -16,7 +16,7 @@ void t.test('a long pull reports its progress', async (t) => {
   report.add(12_300_000);
   const messages: string[] = [];
   const stop = reportPullProgress('nginx:1', (message) => messages.push(message), 20);
-  await eventually('it tells', () => messages.at(-1) === 'Pulling image "nginx:1": 12.3 MB of 60.0 MB');
+  await eventually('the progress is reported', () => messages.at(-1) === 'Pulling image "nginx:1": 12.3 MB of 60.0 MB');
   stop();
   await Promise.all([report.end(), other.end()]);
 });

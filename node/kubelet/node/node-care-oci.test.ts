@@ -20,7 +20,7 @@ const shell = (script: string, more: Partial<Container> = {}): Container[] => [
 ];
 const fill = (path: string, mebibytes: number): string =>
   `i=0; while [ $i -lt ${mebibytes} ]; do cat /bin/busybox; i=$((i+1)); done | head -c ${mebibytes << 20} >${path}`;
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const options = { skip: ociMissing() ?? false, timeout: 300_000 };
 
 if (!hasOwnNetwork) void t.test('a node of real containers under pressure', options, inOwnNetwork);
@@ -67,14 +67,14 @@ else {
       );
 
       create('greedy', { containers: shell(fill('/scratch/file', 80), { volumeMounts }), volumes });
-      await eventually('the node says that its disk is full', async () => (await pressure()) === 'True');
+      await eventually('the node reports disk pressure', async () => (await pressure()) === 'True');
       await eventually('the greedy pod failed', () => phase('greedy') === 'Failed');
       t.match(get('greedy')?.status, {
         reason: /^Evicted$/,
         message: /^The node was low on resource: ephemeral-storage\. Threshold quantity: 64Mi, available: \d+Ki\. $/,
       });
       t.ok(reasons().includes('EvictionThresholdMet'));
-      await eventually('the disk has room again', async () => (await pressure()) === 'False');
+      await eventually('the disk pressure clears', async () => (await pressure()) === 'False');
       t.equal(phase('modest'), 'Running', 'other pods stay');
       const cri = createCriClient(node.kubelet.runtimeEndpoint);
       const { images } = await cri.call('ListImages', {}).finally(() => cri.close());
@@ -105,7 +105,7 @@ else {
     });
     const evictedAt = (name: string): string | undefined =>
       node.get(name)?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget')?.lastTransitionTime;
-    t.ok((evictedAt('hungry') ?? '') < (evictedAt('modest') ?? 'never'), 'the other one goes later, if at all');
+    t.ok((evictedAt('hungry') ?? '') < (evictedAt('modest') ?? 'never'), 'the other pod is evicted later, if at all');
     const { status } = await node.client.resource(nodes).get('n1');
     t.hasStrict(
       status?.conditions?.find(({ type }) => type === 'MemoryPressure'),
@@ -115,7 +115,7 @@ else {
       },
     );
     node.create('late', { containers: shell('echo I come too late') });
-    await eventually('the node takes no pod without requests', () => node.phase('late') === 'Failed');
+    await eventually('the node rejects a pod without requests', () => node.phase('late') === 'Failed');
     t.hasStrict(node.get('late')?.status, {
       reason: 'Evicted',
       message: 'The node had condition: [MemoryPressure]. ',

@@ -14,16 +14,16 @@ void t.test('planEnd stops containers, then sidecars in reverse order, then the 
   const all = [found('c', running), found('side', running), found('side2', running)];
   const steps: [name: string, ObservedPod, string[], finished: boolean, PodRecord?][] = [
     [
-      'all are told at once, so that their hooks run side by side',
+      'all stops begin at once, so that the hooks run in parallel',
       observed(all),
       ['stop c-0', 'stop side2-0 after c-0', 'stop side-0 after c-0,side2-0'],
       false,
     ],
-    ['what has ended is not waited for', observed(all.slice(1, 2)), ['stop side-0'], false],
+    ['a sidecar does not wait for exited containers', observed(all.slice(1, 2)), ['stop side-0'], false],
     ['an init container', observed([found('i1', running), all[1]!]), ['stop i1-0', 'stop side-0'], false],
     ['the sandbox', observed([found('c', exited), found('side', exited)]), ['stop-sandbox s0'], false],
     [
-      'a sandbox that died has a network still',
+      'a dead sandbox is stopped to release its network',
       observed([found('c', exited)], [lost('s0')]),
       ['stop-sandbox s0'],
       false,

@@ -32,14 +32,14 @@ const failed = (name: string, exitCode: number) => found(name, exited, { exitCod
 
 const ends: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actions: string[], phase: string][] = [
   [
-    'a container may restart in a pod that restarts none',
+    'a container’s OnFailure overrides the pod’s Never',
     { restartPolicy: 'Never', containers: [container('c', { restartPolicy: 'OnFailure' })] },
     observed([failed('c', 1)]),
     ['start c/1'],
     'Running',
   ],
   [
-    'a container may stay down in a pod that restarts all',
+    'a container’s Never overrides the pod’s Always',
     { containers: [container('c', { restartPolicy: 'Never' }), container('d')] },
     observed([failed('c', 1), found('d', running)]),
     [],
@@ -63,14 +63,14 @@ const ends: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, action
     'Running',
   ],
   [
-    'an init container may be tried again in a pod that restarts none',
+    'an init container’s OnFailure overrides the pod’s Never',
     { restartPolicy: 'Never', initContainers: [container('i', { restartPolicy: 'OnFailure' })] },
     observed([failed('i', 1)]),
     ['start i/1'],
     'Pending',
   ],
   [
-    'an init container may fail a pod that restarts all',
+    'an init container with Never can fail a pod with Always',
     { initContainers: [container('i', { restartPolicy: 'Never' })] },
     observed([failed('i', 1)]),
     [],
@@ -84,7 +84,7 @@ const ends: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, action
     'Running',
   ],
   [
-    'nor do they start again when it is over',
+    'sidecars do not restart after the pod has finished',
     { restartPolicy: 'Never', initContainers: [side] },
     observed([found('c', exited), found('side', exited)]),
     [],
@@ -111,8 +111,8 @@ void t.test('an exit code can restart all containers, init containers first', (t
   const first = [found('i', exited), failed('c', 42)];
   const steps: [name: string, ObservedPod, actions: string[], phase: string, restarting: string][] = [
     ['before', observed([found('i', exited), found('c', running), found('d', running)]), [], 'Running', 'False'],
-    ['what runs still is stopped', observed([...first, found('d', running)]), ['stop d-0'], 'Pending', 'True'],
-    ['then it begins anew', observed([...first, failed('d', 137)]), ['start i/1'], 'Pending', 'True'],
+    ['running containers are stopped', observed([...first, found('d', running)]), ['stop d-0'], 'Pending', 'True'],
+    ['then the init container runs again', observed([...first, failed('d', 137)]), ['start i/1'], 'Pending', 'True'],
     [
       'the others wait for the init container',
       observed([round('i', running), ...first, failed('d', 137)]),
@@ -128,14 +128,14 @@ void t.test('an exit code can restart all containers, init containers first', (t
       'False',
     ],
     [
-      'the old exit code counts once',
+      'the old exit code triggers only one restart',
       observed([round('i', exited), round('c', exited, { exitCode: 1 }), round('d', running), ...first]),
       [],
       'Running',
       'False',
     ],
     [
-      'the new one counts again',
+      'a new exit code triggers another restart',
       observed([round('i', exited), round('c', exited, { exitCode: 42 }), round('d', running), ...first]),
       ['stop d-1'],
       'Pending',

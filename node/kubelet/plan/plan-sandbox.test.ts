@@ -19,19 +19,19 @@ const withoutAddress = { ...sandbox('s0'), network: { ip: '' } };
 
 const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actions: string[], isOver?: boolean][] = [
   [
-    'what runs in a sandbox that died ends first, sidecars last',
+    'containers in a dead sandbox are stopped first, sidecars last',
     { initContainers: [side] },
     observed([found('c', running), found('side', running)], [lost('s0')]),
     ['stop c-0', 'stop side-0 after c-0'],
   ],
-  ['then there is a new one', {}, observed([found('c', exited)], [lost('s0')]), ['sandbox 1']],
+  ['then a new sandbox is created', {}, observed([found('c', exited)], [lost('s0')]), ['sandbox 1']],
   [
-    'of two that are ready both go',
+    'if two sandboxes are ready, both are stopped',
     {},
     observed([found('c', exited, { sandboxId: 's1' })], [sandbox('s1', 1), sandbox('s0')]),
     ['stop-sandbox s1', 'stop-sandbox s0'],
   ],
-  ['one without an address goes', {}, observed([found('c', running)], [withoutAddress]), ['stop c-0']],
+  ['a sandbox without an address counts as lost', {}, observed([found('c', running)], [withoutAddress]), ['stop c-0']],
   [
     "a pod on the host's network needs none",
     { hostNetwork: true },
@@ -39,7 +39,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     [],
   ],
   [
-    'with Never, the end of its containers is the end of the pod',
+    'with Never, the pod finishes when its containers exit',
     { restartPolicy: 'Never' },
     observed([found('c', exited, { exitCode: 137 })], [lost('s0')]),
     [],
@@ -58,7 +58,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     ['start d/1'],
   ],
   [
-    'init containers run again before it',
+    'init containers run again in the new sandbox',
     { initContainers: [container('i'), side] },
     observed([found('i', exited), found('side', exited), found('c', exited)], [sandbox('s1', 1), lost('s0')]),
     ['start i/1'],
@@ -85,7 +85,7 @@ void t.test('with OnFailure, a container restarts if it exits on SIGTERM after i
   t.hasStrict(next.actions, [{ type: 'stop-container', id: 'c-0', replaced: true }]);
   const ended = observed([found('c', exited)], [lost('s0')]);
   t.strictSame(plan(inputOf(onFailure, ended, { replaced: new Set(['c-0']) })).actions.map(text), ['sandbox 1']);
-  t.ok(plan(inputOf(onFailure, ended)).isOver, 'one that ended by itself does not');
+  t.ok(plan(inputOf(onFailure, ended)).isOver, 'a container that exited on its own does not restart');
   t.end();
 });
 
@@ -100,8 +100,12 @@ void t.test('containers start only when their volumes are ready', (t) => {
   const isThere = { volumes: new Map([['cert', '/somewhere']]) };
   t.strictSame(next(observed([], [])).actions.map(text), ['mount']);
   t.strictSame(next(observed([], []), isThere).actions.map(text), ['sandbox 0']);
-  t.strictSame(next(observed([found('c', exited)])).actions.map(text), ['mount'], 'a new kubelet finds them first');
-  t.strictSame(next(observed([found('c', running)])).actions, [], 'what runs has them');
+  t.strictSame(
+    next(observed([found('c', exited)])).actions.map(text),
+    ['mount'],
+    'a restarted kubelet mounts the volumes first',
+  );
+  t.strictSame(next(observed([found('c', running)])).actions, [], 'a running container already has its volumes');
   const mountFailure = { retryAtMs: nowMs + 500, delayMs: 500 };
   t.match(next(observed([], []), { mountFailure }), { actions: { length: 0 }, wakeAtMs: nowMs + 500 });
   t.end();

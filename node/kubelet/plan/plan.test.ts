@@ -12,7 +12,7 @@ const debugged = { ephemeralContainers: [container('debug')] };
 const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actions: string[], more?: object][] = [
   ['a new pod gets a sandbox', {}, observed([], []), ['sandbox 0']],
   ['then its containers', { containers: [container('a'), container('b')] }, observed([]), ['start a/0', 'start b/0']],
-  ['what runs stays', {}, observed([found('c', running)]), []],
+  ['a running container is left alone', {}, observed([found('c', running)]), []],
   ['init containers go first, one at a time', inits, observed([]), ['start i1/0']],
   ['an init container that runs is waited for', inits, observed([found('i1', running)]), []],
   ['the next init container', inits, observed([found('i1', exited)]), ['start i2/0']],
@@ -43,7 +43,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     ['start c/1'],
   ],
   ['Never does not', { restartPolicy: 'Never' }, observed([found('c', exited, { exitCode: 1 })]), []],
-  ['a start that failed is cleared away', {}, observed([found('c', created)]), ['remove c-0', 'start c/1']],
+  ['a container that failed to start is replaced', {}, observed([found('c', created)]), ['remove c-0', 'start c/1']],
   ['a failed liveness probe', {}, observed([found('c', running)]), ['stop c-0'], { live: false }],
   [
     'another image',
@@ -68,7 +68,12 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     ]),
     ['remove c-1'],
   ],
-  ['an ephemeral container starts beside what runs', debugged, observed([found('c', running)]), ['start debug/0']],
+  [
+    'an ephemeral container starts next to running containers',
+    debugged,
+    observed([found('c', running)]),
+    ['start debug/0'],
+  ],
   [
     'and before the init containers are done',
     { ...inits, ...debugged },

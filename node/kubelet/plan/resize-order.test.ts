@@ -31,6 +31,10 @@ void t.test('deferred resizes are granted in order of priority, QoS class and wa
   t.strictSame(growing(waiting(2), waiting(1)), [false, true]);
   t.strictSame(growing(waiting(2, { isGuaranteed: true }), waiting(1)), [true, false]);
   t.strictSame(growing(waiting(2, { priority: 1 }), waiting(1, { isGuaranteed: true })), [true, false]);
-  t.strictSame(growing(waiting(2), waiting(1, { cpu: '950m' })), [true, false], 'one that cannot fit holds nobody up');
+  t.strictSame(
+    growing(waiting(2), waiting(1, { cpu: '950m' })),
+    [true, false],
+    'a resize that cannot fit does not block others',
+  );
   t.end();
 });

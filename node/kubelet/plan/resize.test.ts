@@ -15,7 +15,7 @@ void t.test('a container is resized in place, or restarted if the policy of a ch
   const record = had({ requests: { cpu: '100m', memory: '1Mi' } });
   const how = (container: Container) => resizeOf({ pod: podOf(container), record }, container, { id: 'id' });
   const restartsForMemory = { resizePolicy: [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }] };
-  t.equal(how(limited('0.1', '1024Ki')), undefined, 'the same amounts in other words');
+  t.equal(how(limited('0.1', '1024Ki')), undefined, 'the same quantities in another notation');
   t.equal(how(limited('200m')), 'update');
   t.equal(how(limited('200m', '1Mi', restartsForMemory)), 'update');
   t.equal(how(limited('100m', '2Mi', restartsForMemory)), 'restart');
@@ -26,7 +26,7 @@ void t.test('a restarted kubelet reads a container’s resources from the status
   const container = limited('200m');
   const pod = podOf(container);
   const input = { pod, record: newRecord('u') };
-  t.equal(resizeOf(input, container, { id: 'id' }), undefined, 'nothing is known: as the pod says');
+  t.equal(resizeOf(input, container, { id: 'id' }), undefined, 'without a status, the spec is assumed to be in effect');
   const status = { name: 'c', containerID: 'containerd://id', resources: { requests: { cpu: '100m' } } };
   pod.status = { containerStatuses: [{ ...status, image: '', imageID: '', ready: true, restartCount: 0 }] };
   t.equal(resizeOf(input, container, { id: 'id' }), 'update');

@@ -21,9 +21,9 @@ const brokenHeader = { port: 1, httpHeaders: [{ name: 'X', value: 'a\nb' }] };
 void t.test('realProbeRunner reports a probe that cannot run as a failure', async (t) => {
   const noPort = 'strconv.Atoi: parsing "http": invalid syntax';
   const cases: [name: string, probe: Probe, wanted: object][] = [
-    ['a name that no port has, TCP', { tcpSocket: { port: 'http' } }, { output: noPort, isError: true }],
-    ['a name that no port has, HTTP', { httpGet: { port: 'http' } }, { output: noPort, isError: true }],
-    ['a header of two lines', { httpGet: brokenHeader }, { output: /header/, isError: false }],
+    ['an unknown port name, TCP', { tcpSocket: { port: 'http' } }, { output: noPort, isError: true }],
+    ['an unknown port name, HTTP', { httpGet: { port: 'http' } }, { output: noPort, isError: true }],
+    ['a header that contains a newline', { httpGet: brokenHeader }, { output: /header/, isError: false }],
   ];
   for (const [name, probe, wanted] of cases) {
     t.match(await realProbeRunner(cri)(probe, target, 'liveness'), { success: false, ...wanted }, name);
@@ -119,7 +119,7 @@ void t.test('an HTTP probe accepts what Go accepts', async (t) => {
     'more body than announced': 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok\n',
     'a length and chunks': 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n',
     'two equal lengths': 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nX: y\r\ncontent-length:  2\r\n\r\nok',
-    'equal lengths after hints':
+    'equal lengths after 103 Early Hints':
       'HTTP/1.1 103 Early Hints\n\nHTTP/1.1 200 OK\nContent-Length: 0\nContent-Length: 0\n\n',
     'a long body that breaks off': `HTTP/1.1 200 OK\r\nContent-Length: 99999\r\n\r\n${'0'.repeat(20_000)}`,
     'a long body': `HTTP/1.1 200 OK\r\n\r\n${'0'.repeat(200_000)}`,
@@ -140,7 +140,12 @@ void t.test('an HTTP probe accepts what Go accepts', async (t) => {
 void t.test('an HTTP probe needs a complete response, and a hook does not', async (t) => {
   const head = 'HTTP/1.1 200 OK\r\n';
   const cases: [name: string, answer: string, ends: boolean, output: RegExp][] = [
-    ['stalls within its length', `${head}Content-Length: 5\r\n\r\nok`, false, /context deadline exceeded$/],
+    [
+      'stalls before Content-Length is reached',
+      `${head}Content-Length: 5\r\n\r\nok`,
+      false,
+      /context deadline exceeded$/,
+    ],
     [
       'stalls within its chunks',
       `${head}Transfer-Encoding: chunked\r\n\r\n2\r\nok\r\n`,

@@ -71,7 +71,7 @@ else {
     const registry = await startRegistry();
     t.teardown(() => registry.close());
     node.create('early', { containers: [container] });
-    await eventually('a pod runs before', () => node.phase('early') === 'Running');
+    await eventually('the earlier pod runs', () => node.phase('early') === 'Running');
     const waitsForImage = (name: string) => (): boolean =>
       /ImagePull/.test(node.statusOf(name)?.state?.waiting?.reason ?? '');
     node.create('web', { containers: [{ ...container, image: `${registry.host}/app:1` }] });

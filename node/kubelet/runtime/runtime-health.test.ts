@@ -6,7 +6,7 @@ import { runtimeHealth } from './runtime-health.ts';
 const condition = (type: string, status = true): RuntimeCondition => ({ type, status, reason: 'R', message: 'M' });
 const ready = [condition('RuntimeReady'), condition('NetworkReady')];
 const cases: [name: string, conditions: RuntimeCondition[], notReady: string | undefined][] = [
-  ['both are well', ready, undefined],
+  ['runtime and network are ready', ready, undefined],
   ['a warning', [...ready, condition('ContainerdHasNoDeprecationWarnings', false)], undefined],
   [
     'no network',
@@ -14,12 +14,12 @@ const cases: [name: string, conditions: RuntimeCondition[], notReady: string | u
     'container runtime network not ready: NetworkReady=false reason:R message:M',
   ],
   [
-    'nothing said of the network',
+    'no NetworkReady condition',
     ready.slice(0, 1),
     'container runtime network not ready: the runtime does not report NetworkReady',
   ],
   [
-    'nothing said of the runtime',
+    'no RuntimeReady condition',
     ready.slice(1),
     'container runtime not ready: the runtime does not report RuntimeReady',
   ],

@@ -29,14 +29,14 @@ async function read(path: string, options: Partial<LogOptions>, isRunning = asyn
 void t.test('readLog returns the requested lines', async (t) => {
   const path = await fileWith(t, text);
   const cases: [name: string, options: Partial<LogOptions>, out: string][] = [
-    ['all; parts are joined, and what is not a log line is left out', {}, 'one\ntwo\nthree\n'],
+    ['all; partial lines are joined, and malformed lines are skipped', {}, 'one\ntwo\nthree\n'],
     ['the last', { tailLines: 1 }, 'three\n'],
     ['none', { tailLines: 0 }, ''],
     ['more than there are', { tailLines: 99 }, 'one\ntwo\nthree\n'],
     ['bytes', { limitBytes: 5 }, 'one\nt'],
     ['since a time', { sinceMs: Date.parse('2026-01-02T03:04:03Z') }, 'three\n'],
     [
-      'times, at the start of a line only',
+      'timestamps, at the start of a line only',
       { timestamps: true, tailLines: 4 },
       '2026-01-02T03:04:02.000000000Z two\n2026-01-02T03:04:03.000000000Z three\n',
     ],

@@ -29,25 +29,25 @@ void t.test('TokenCache renews a token after four fifths of its life', async (t)
   nowMs = 0.9 * hourMs;
   t.equal(await get(), 'token 1', 'an old one is better than none');
   nowMs = 1.1 * hourMs;
-  await t.rejects(get(), { message: 'down' }, 'one that has ended is not');
+  await t.rejects(get(), { message: 'down' }, 'an expired token is not returned');
   isDown = false;
   t.equal(await get(), 'token 3');
   t.equal(await get('u', 1_000_000), 'token 4');
   nowMs += 25 * hourMs;
-  t.equal(await get('u', 1_000_000), 'token 5', 'after a day in any case');
+  t.equal(await get('u', 1_000_000), 'token 5', 'a token is renewed after a day at the latest');
   setByMs = -3 * hourMs;
-  t.equal(await get('u', 1_000_000), 'token 6', 'after the clock was set back to before its time');
+  t.equal(await get('u', 1_000_000), 'token 6', 'renewed if the clock is set back to before it was issued');
   nowMs += 25 * hourMs;
   setByMs -= 20 * hourMs;
-  t.equal(await get('u', 1_000_000), 'token 7', 'a clock that is set back does not make it younger');
+  t.equal(await get('u', 1_000_000), 'token 7', 'setting the clock back does not delay the renewal');
 });
 
 void t.test('a token is renewed according to the server’s lifetime, not the requested one', async (t) => {
   const cases: [name: string, answer: (nowMs: number) => object, lifeHours: number][] = [
     ['shorter', (nowMs) => ({ status: { expirationTimestamp: rfc3339(nowMs + hourMs / 2) } }), 0.5],
     ['longer', (nowMs) => ({ status: { expirationTimestamp: rfc3339(nowMs + 4 * hourMs) } }), 4],
-    ['without a time of its end', () => ({ spec: { expirationSeconds: 7200 } }), 2],
-    ['without a word', () => ({}), 1],
+    ['only expirationSeconds in the response', () => ({ spec: { expirationSeconds: 7200 } }), 2],
+    ['no lifetime in the response', () => ({}), 1],
   ];
   for (const [name, answerAt, lifeHours] of cases) {
     const beginsMs = Date.UTC(2026, 0, 1);

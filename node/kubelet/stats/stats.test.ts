@@ -12,7 +12,7 @@ void t.test('the machine’s usage is read from /proc', (t) => {
   t.equal(
     cpuNanosecondsIn('cpu  100 20 30 9999 8888 4 5 6 77 88\ncpu0 1 1 1\n'),
     165 * 1e7,
-    'neither idle nor waiting',
+    'idle and iowait time are excluded',
   );
   const meminfo =
     'MemTotal: 1000 kB\nMemFree: 400 kB\nInactive(file): 100 kB\nAnonPages: 50 kB\nSwapTotal: 8 kB\nSwapFree: 3 kB\n';
@@ -30,10 +30,14 @@ void t.test('the machine’s usage is read from /proc', (t) => {
 
 void t.test('UsageRates divides the usage by the time between two readings', (t) => {
   const rates = new UsageRates();
-  t.equal(rates.nanoCores('a', 0, 5 * second), undefined, 'the first reading tells nothing');
+  t.equal(rates.nanoCores('a', 0, 5 * second), undefined, 'the first reading gives no rate');
   t.equal(rates.nanoCores('a', 10 * second, 10 * second), 0.5 * second);
-  t.equal(rates.nanoCores('a', 10.2 * second, 20 * second), 0.5 * second, 'too soon: the last one');
-  t.equal(rates.nanoCores('a', 20 * second, 1 * second), undefined, 'the counter began again');
+  t.equal(
+    rates.nanoCores('a', 10.2 * second, 20 * second),
+    0.5 * second,
+    'a reading that comes too soon gives the previous rate',
+  );
+  t.equal(rates.nanoCores('a', 20 * second, 1 * second), undefined, 'the counter was reset');
   t.end();
 });
 
@@ -76,7 +80,7 @@ void t.test('podsOf uses the runtime’s figures for a pod, or the sum of its co
   const [summed] = podsOf(usage, new UsageRates());
   t.hasStrict(summed, { podRef: { name: 'web', namespace: 'shop', uid: 'u' }, memory: { workingSetBytes: 150 } });
   t.equal(summed?.cpu?.usageCoreNanoSeconds, 4 * second);
-  t.notOk('availableBytes' in (summed?.containers[0]?.memory ?? {}), 'without a limit nothing is said of the rest');
+  t.notOk('availableBytes' in (summed?.containers[0]?.memory ?? {}), 'availableBytes is omitted without a limit');
   const attributes = { id: 's', metadata, labels, annotations: {} };
   const eth0 = { name: 'eth0', rxBytes: { value: 7 } };
   const linux = { cpu: cpu(5 * second), memory: memory(200), network: { timestamp: startNs, defaultInterface: eth0 } };

@@ -36,10 +36,10 @@ const phases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, endi
     false,
     'Failed',
   ],
-  ['ending, still running', {}, observed([found('c', running)]), true, 'Running'],
-  ['ended well', {}, observed([found('c', exited)]), true, 'Succeeded'],
-  ['ended badly', {}, observed([found('c', exited, { exitCode: 143 })]), true, 'Failed'],
-  ['ended before it began', {}, observed([], []), true, 'Failed'],
+  ['terminating, still running', {}, observed([found('c', running)]), true, 'Running'],
+  ['terminated with exit code 0', {}, observed([found('c', exited)]), true, 'Succeeded'],
+  ['terminated with a non-zero exit code', {}, observed([found('c', exited, { exitCode: 143 })]), true, 'Failed'],
+  ['terminated before any container started', {}, observed([], []), true, 'Failed'],
 ];
 for (const [name, spec, state, ending, phase] of phases) {
   void t.test(`phase: ${name}`, (t) => {

@@ -21,9 +21,9 @@ const others: PodCondition = { type: 'example.com/gate', status: 'True', reason:
 const ips = (...all: string[]): PodStatus => ({ podIP: all[0], podIPs: all.map((ip) => ({ ip })) });
 
 const cases: [name: string, before: PodStatus, wanted: PodStatus, after: unknown][] = [
-  ['the reason why it was not ready goes when it is', { conditions: [unready] }, { conditions: [ready] }, [ready]],
+  ['the reason is cleared when the pod becomes ready', { conditions: [unready] }, { conditions: [ready] }, [ready]],
   ['conditions of others stay', { conditions: [others, unready] }, { conditions: [ready, others] }, [ready, others]],
-  ['nothing to say', { conditions: [others, ready] }, { conditions: [ready, others] }, 'unchanged'],
+  ['no change', { conditions: [others, ready] }, { conditions: [ready, others] }, 'unchanged'],
 ];
 for (const [name, before, wanted, after] of cases) {
   void t.test(`statusPatch: ${name}`, async (t) => {

@@ -94,7 +94,10 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
       await killSandbox?.(id);
       await eventually('it starts again', async () => (await lines()).length === 3);
       t.strictSame(await lines(), ['c starts', 'c ends', 'c starts']);
-      await eventually('the status says so', () => get('lost')?.status?.containerStatuses?.[0]?.restartCount === 1);
+      await eventually(
+        'the status shows the restart',
+        () => get('lost')?.status?.containerStatuses?.[0]?.restartCount === 1,
+      );
       t.ok(events().some(({ reason }) => reason === 'SandboxChanged'));
       await remove('lost', 5);
     },

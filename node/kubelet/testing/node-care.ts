@@ -51,7 +51,7 @@ export async function testNodeCare(t: Test, endpoint: `unix://${string}`): Promi
     await remove('limited');
   });
 
-  await t.test('a long log begins anew; old parts are compressed, and some kept', async (t) => {
+  await t.test('a long log is rotated; old files are compressed, and some are kept', async (t) => {
     create('talker', { containers: [shell('i=0; while true; do echo "line $i"; i=$((i+1)); done')] });
     const folder = () => join(dataDir, 'logs', 'pods', `default_talker_${get('talker')?.metadata?.uid}`, 'c');
     const names = (): Promise<string[]> => readdir(folder()).catch(() => []);

@@ -104,51 +104,57 @@ export async function testRealContainers(t: Test, runtime: RealRuntime): Promise
     t.equal(get('image')?.status?.phase, 'Succeeded');
   });
 
-  await t.test('a volume in memory is a tmpfs; the log speaks for a container that leaves no message', async (t) => {
-    const mounts = [{ name: 'fast', mountPath: '/fast' }];
-    create('memory', {
-      restartPolicy: 'Never',
-      containers: [
-        shell('cat /proc/mounts; exit 1', {
-          volumeMounts: mounts,
-          terminationMessagePolicy: 'FallbackToLogsOnError',
-        }),
-      ],
-      volumes: [{ name: 'fast', emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } }],
-    });
-    await eventually('the pod failed', () => get('memory')?.status?.phase === 'Failed');
-    const message = get('memory')?.status?.containerStatuses?.[0]?.state?.terminated?.message;
-    t.match(message, /^tmpfs \/fast tmpfs rw,\S*size=1024k/m);
-    await client.resource(pods).delete('memory', 'default', { gracePeriodSeconds: 0 });
-    await eventually('the pod is gone', () => get('memory') === undefined);
-    await eventually(
-      'its volume is unmounted',
-      async () => !(await readFile('/proc/mounts', 'utf8')).includes(dataDir),
-    );
-  });
+  await t.test(
+    'a volume in memory is a tmpfs; the log is the fallback for a missing termination message',
+    async (t) => {
+      const mounts = [{ name: 'fast', mountPath: '/fast' }];
+      create('memory', {
+        restartPolicy: 'Never',
+        containers: [
+          shell('cat /proc/mounts; exit 1', {
+            volumeMounts: mounts,
+            terminationMessagePolicy: 'FallbackToLogsOnError',
+          }),
+        ],
+        volumes: [{ name: 'fast', emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } }],
+      });
+      await eventually('the pod failed', () => get('memory')?.status?.phase === 'Failed');
+      const message = get('memory')?.status?.containerStatuses?.[0]?.state?.terminated?.message;
+      t.match(message, /^tmpfs \/fast tmpfs rw,\S*size=1024k/m);
+      await client.resource(pods).delete('memory', 'default', { gracePeriodSeconds: 0 });
+      await eventually('the pod is gone', () => get('memory') === undefined);
+      await eventually(
+        'its volume is unmounted',
+        async () => !(await readFile('/proc/mounts', 'utf8')).includes(dataDir),
+      );
+    },
+  );
 
-  await t.test('probes reach a server in the pod; SIGTERM ends it within its grace; nothing is left', async (t) => {
-    create('web', {
-      containers: [
-        shell(
-          "mkdir -p /tmp/w; echo ok > /tmp/w/index.html; trap 'exit 0' TERM; httpd -p 8080 -h /tmp/w; while true; do sleep 0.1; done",
-          {
-            readinessProbe: { httpGet: { path: '/', port: 8080 }, periodSeconds: 1 },
-            livenessProbe: { exec: { command: ['cat', '/tmp/w/index.html'] } },
-          },
-        ),
-      ],
-    });
-    const isReady = (): boolean =>
-      get('web')?.status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True';
-    await eventually('the pod is ready', isReady);
-    t.match(get('web')?.status?.podIP, runtime.podIp);
-    await client.resource(pods).delete('web', 'default', { gracePeriodSeconds: 10 });
-    await eventually('the pod is gone', () => get('web') === undefined);
-    const cri = createCriClient(runtime.endpoint);
-    t.teardown(() => cri.close());
-    const names = async (): Promise<string[]> =>
-      (await cri.call('ListPodSandbox', {})).items.map(({ metadata }) => metadata.name);
-    await eventually('its sandbox is gone', async () => !(await names()).includes('web'));
-  });
+  await t.test(
+    'probes reach a server in the pod; SIGTERM ends it within its grace period; nothing is left',
+    async (t) => {
+      create('web', {
+        containers: [
+          shell(
+            "mkdir -p /tmp/w; echo ok > /tmp/w/index.html; trap 'exit 0' TERM; httpd -p 8080 -h /tmp/w; while true; do sleep 0.1; done",
+            {
+              readinessProbe: { httpGet: { path: '/', port: 8080 }, periodSeconds: 1 },
+              livenessProbe: { exec: { command: ['cat', '/tmp/w/index.html'] } },
+            },
+          ),
+        ],
+      });
+      const isReady = (): boolean =>
+        get('web')?.status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True';
+      await eventually('the pod is ready', isReady);
+      t.match(get('web')?.status?.podIP, runtime.podIp);
+      await client.resource(pods).delete('web', 'default', { gracePeriodSeconds: 10 });
+      await eventually('the pod is gone', () => get('web') === undefined);
+      const cri = createCriClient(runtime.endpoint);
+      t.teardown(() => cri.close());
+      const names = async (): Promise<string[]> =>
+        (await cri.call('ListPodSandbox', {})).items.map(({ metadata }) => metadata.name);
+      await eventually('its sandbox is gone', async () => !(await names()).includes('web'));
+    },
+  );
 }

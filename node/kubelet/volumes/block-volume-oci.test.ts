@@ -12,7 +12,7 @@ import { hasOwnNetwork, inOwnNetwork } from '../testing/own-network.ts';
 
 const image = 'kuorum.test/busybox:1';
 const options = { skip: ociMissing() ?? (!hasLoopDevices() && 'no loop devices here'), timeout: 300_000 };
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 if (!hasOwnNetwork) void t.test('block volumes of the default class', options, inOwnNetwork);
 else {

@@ -58,7 +58,7 @@ void t.test('a claim is mounted from its volume’s path', async (t) => {
     groups: new Set<number>(),
   };
   t.equal(await claimedPath(sources, pod, 'v', 'new', place), made);
-  t.equal((await stat(made)).mode & 0o777, 0o777, 'whoever the container runs as may write');
+  t.equal((await stat(made)).mode & 0o777, 0o777, 'the folder is writable by any user');
   t.equal(await claimedPath(sources, pod, 'v', 'local', place), folder);
   t.strictSame([...place.groups], [1234], 'the containers get the group of the annotation');
   if (process.getuid?.() === 0) {
@@ -85,7 +85,7 @@ void t.test('a volume is found by its name, and made only once', async (t) => {
   t.teardown(() => rm(top, { recursive: true }));
   const open = (cluster: string) => LocalVolumes.open(join(top, cluster, 'node'), join(top, cluster, 'shared'));
   const [first, second] = await Promise.all([open('first'), open('first')]);
-  t.equal(first.id, second.id, 'nodes that share the folder agree');
+  t.equal(first.id, second.id, 'nodes that share the folder get the same ID');
   const path = join(first.folder, 'of-db');
   const db = volume('db', { hostPath: { path } }, { [volumesIdAnnotation]: first.id });
   t.equal(await first.folderOf(db), path);
@@ -96,7 +96,11 @@ void t.test('a volume is found by its name, and made only once', async (t) => {
   t.equal(await restored.folderOf(db, true), join(restored.folder, 'of-db'), 'a simulated pod needs no data');
   await t.rejects(restored.folderOf(db), { message: /is missing/ }, 'and leaves no empty folder');
   await mkdir(join(top, 'restored/node/volumes/of-db'), { recursive: true });
-  t.equal(await restored.folderOf(db), join(top, 'restored/node/volumes/of-db'), 'older versions kept it in the node');
+  t.equal(
+    await restored.folderOf(db),
+    join(top, 'restored/node/volumes/of-db'),
+    'a volume of an older version is found in the node’s folder',
+  );
   await rm(path, { recursive: true });
   await t.rejects(second.folderOf(db), { message: /is missing. Copy it to/ });
 });

@@ -19,13 +19,13 @@ void t.test('pods share a file’s device, which disappears with the last one', 
   const [first, second] = pods;
 
   const device = await attach(first);
-  t.equal(await attach(first), device, 'a kubelet that starts again finds it');
+  t.equal(await attach(first), device, 'a restarted kubelet finds the device');
   t.equal(await attach(second, 2 * mib), device);
   t.equal(execFileSync('blockdev', ['--getsize64', device], { encoding: 'utf8' }), `${2 * mib}\n`, 'it has grown');
   await writeFile(device, 'kept');
 
   await releaseDevices(first ?? '');
-  t.ok(isAttached(), 'the other pod has it');
+  t.ok(isAttached(), 'the other pod still uses the device');
   await releaseDevices(second ?? '');
   await eventually('it is detached', () => !isAttached());
   t.match(await readFile(file, 'utf8'), /^kept/);

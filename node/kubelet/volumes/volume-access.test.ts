@@ -48,7 +48,7 @@ void t.test("an fsGroup owns the pod's volumes", { skip: needsRoot }, async (t) 
   ]);
   await writeAtomically(volume, files, { mode: 0o400, group: 1234, folderMode: 0o777 });
   t.equal(await accessOf(volume), '0:1234 2777', 'the folder belongs to the group, too');
-  t.equal(await accessOf(join(volume, '..data', 'key')), '0:1234 440', 'it reads what it does not own');
+  t.equal(await accessOf(join(volume, '..data', 'key')), '0:1234 440', 'the group can read a file that root owns');
   t.equal(await accessOf(join(volume, '..data', 'token')), '77:1234 640');
 });
 

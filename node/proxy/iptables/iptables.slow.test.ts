@@ -4,7 +4,7 @@ import { expected } from '../testing/expected-answers.ts';
 import { expected as reach } from '../testing/expected-reach.ts';
 import { play, namespacesMissing } from '../testing/play-in-namespaces.ts';
 
-t.setTimeout(400_000); // for a file that hangs; busy machines are slow
+t.setTimeout(400_000); // only catches a hang; busy machines are slow
 
 /**
  * The results that differ from nft, whose rules track a UDP flow's endpoint and detect pods without a route.

@@ -18,7 +18,7 @@ void t.test('RuleBook writes chains before their references, and deletes the ref
     ['add rule ip t one accept'],
     ['add element ip t ips { 10.96.0.9 : goto one }'],
   ]);
-  t.strictSame(change('a', part({ one: ['accept'] }, lead('goto one'))), [], 'what stays is not written');
+  t.strictSame(change('a', part({ one: ['accept'] }, lead('goto one'))), [], 'unchanged rules are not rewritten');
   t.strictSame(change('a', part({ one: ['drop'] }, lead('goto one'))), [
     ['flush chain ip t one', 'add rule ip t one drop'],
   ]);

@@ -22,7 +22,7 @@ void t.test('policies treat the built-in nameserver like the pods of CoreDNS, at
   const cases: [name: string, rule: NetworkPolicyEgressRule, open: string[]][] = [
     ['its label', { to: [{ ...system, podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } } }] }, both],
     ['another label', { to: [{ ...system, podSelector: { matchLabels: { app: 'x' } } }] }, []],
-    ['the pods of the own namespace', { to: [{ podSelector: {} }] }, []],
+    ['the pods in the policy’s namespace', { to: [{ podSelector: {} }] }, []],
     [
       'all namespaces, by UDP',
       { to: [{ namespaceSelector: {} }], ports: [{ protocol: 'UDP', port: 53 }] },
@@ -30,8 +30,8 @@ void t.test('policies treat the built-in nameserver like the pods of CoreDNS, at
     ],
     ['another port', { to: [system], ports: [{ port: 443 }] }, []],
     ['a range of ports', { to: [system], ports: [{ port: 1, endPort: 9000 }] }, ['tcp 53,53']],
-    ['names of ports', { ports: [{ protocol: 'UDP', port: 'dns' }, { port: 'dns-tcp' }] }, both],
-    ['the range of pods', { to: [{ ipBlock: { cidr: '10.244.0.0/16' } }] }, both],
+    ['named ports', { ports: [{ protocol: 'UDP', port: 'dns' }, { port: 'dns-tcp' }] }, both],
+    ['the pod CIDR', { to: [{ ipBlock: { cidr: '10.244.0.0/16' } }] }, both],
     ['all but the cluster', { to: [{ ipBlock: { cidr: '0.0.0.0/0', except: ['10.0.0.0/8'] } }] }, []],
   ];
   for (const [name, rule, open] of cases) {

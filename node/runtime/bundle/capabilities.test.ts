@@ -17,7 +17,11 @@ void t.test('capabilities are the defaults, plus those added, minus those droppe
   t.notMatch(given([], ['NET_RAW']), 'NET_RAW');
   t.equal(given(['ALL'], ['SYS_ADMIN']).split(' ').length, 40);
   t.equal(given([], [], { isPrivileged: true }).split(' ').length, 41);
-  t.equal(given(['SYS_ADMIN'], ['ALL'], { available: ['CAP_CHOWN'] }), '', 'the runtime has none to give');
+  t.equal(
+    given(['SYS_ADMIN'], ['ALL'], { available: ['CAP_CHOWN'] }),
+    '',
+    'a capability that the runtime lacks is not granted',
+  );
   t.throws(() => given(['FLY'], []), { message: 'unknown capability "CAP_FLY"' });
   t.end();
 });

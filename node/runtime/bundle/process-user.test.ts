@@ -9,11 +9,16 @@ const files = {
 
 void t.test('the user comes from the pod or else from the image, with its groups', (t) => {
   const cases: [string, Parameters<typeof processUser>[0], string, object][] = [
-    ['nobody says', {}, '', { uid: 0, gid: 0, additionalGids: [0, 60] }],
+    ['no user is specified', {}, '', { uid: 0, gid: 0, additionalGids: [0, 60] }],
     ['a name in the image', {}, 'app', { uid: 100, gid: 101, additionalGids: [101, 50] }],
     ['a name and a group', {}, 'app:staff', { uid: 100, gid: 50, additionalGids: [50] }],
-    ['an unknown number', {}, '4000:4001', { uid: 4000, gid: 4001, additionalGids: [4001] }],
-    ['the pod goes first', { runAsUser: { value: 100 } }, '0', { uid: 100, gid: 101, additionalGids: [101, 50] }],
+    ['an unknown UID and GID', {}, '4000:4001', { uid: 4000, gid: 4001, additionalGids: [4001] }],
+    [
+      'the pod’s user overrides the image’s',
+      { runAsUser: { value: 100 } },
+      '0',
+      { uid: 100, gid: 101, additionalGids: [101, 50] },
+    ],
     ['a group alone', { runAsGroup: { value: 9 } }, 'app', { uid: 100, gid: 9, additionalGids: [9, 50] }],
     [
       'only the groups of the pod',

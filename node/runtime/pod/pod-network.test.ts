@@ -111,7 +111,7 @@ void t.test('pods reach each other by IPv6, but cannot bypass the node', { skip:
   await eventually('IPv6 is answered', async () => (await ask('fd00:99:7::3')) === 'hello');
   t.equal(await ask('10.99.7.3'), 'hello', 'and IPv4');
   const link = /inet6 (fe80:[^/]*)/.exec((await inPod('bbbb', 'ip', '-6', 'address', 'show', 'dev', 'eth0')).stdout);
-  t.equal(await ask(`${link?.[1]}%eth0`), '', 'link-local addresses would lead past the rules of the node');
+  t.equal(await ask(`${link?.[1]}%eth0`), '', 'link-local addresses would bypass the node’s rules');
 });
 
 void t.test(
@@ -143,10 +143,10 @@ void t.test(
     t.match(
       await routeOf('10.99.7.2 from 127.25.43.51 iif eth0'),
       /^local 10\.99\.7\.2 from 127\.25\.43\.51/,
-      'answers come in',
+      'replies are accepted',
     );
     t.match(await routeOf('127.0.0.1'), /^local 127\.0\.0\.1 dev lo/);
-    t.equal(await routeOf('127.0.0.1 from 10.99.7.1 iif eth0'), 'dropped', 'nobody outside reaches localhost');
+    t.equal(await routeOf('127.0.0.1 from 10.99.7.1 iif eth0'), 'dropped', 'localhost is unreachable from outside');
     t.equal(await routeOf('10.99.7.2 from 127.0.0.1 iif eth0'), 'dropped');
   },
 );

@@ -16,8 +16,8 @@ const cases: Readonly<Record<string, readonly [ExistingIds, readonly number[]]>>
   'an ordinary user without subordinate ids': [ids(1), []],
   'one with 65,536 ids': [ids(1, 65_535), []],
   'one with twice as many': [ids(1, 131_071), [65_536]],
-  'one with two lines': [ids(1, 65_535, 65_536), [65_536]],
-  'one whose second line begins elsewhere': [ids(1, 99_999, 100_000), [131_072]],
+  'one with two ranges': [ids(1, 65_535, 65_536), [65_536]],
+  'one whose second range is not aligned': [ids(1, 99_999, 100_000), [131_072]],
 };
 for (const [name, [existing, wanted]] of Object.entries(cases)) {
   void t.test(`podRanges of ${name}`, (t) => {

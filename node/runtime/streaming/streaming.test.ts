@@ -79,7 +79,7 @@ void t.test('clients connect to processes and ports of containers', { skip, time
       reason: 'NonZeroExitCode',
       details: { causes: [{ message: '3' }] },
     });
-    await t.rejects(connect(url, command), { message: 'HTTP 404' }, 'an address works once');
+    await t.rejects(connect(url, command), { message: 'HTTP 404' }, 'a streaming URL works only once');
   });
 
   await t.test('exec has a terminal with the client’s size, also after changes', async (t) => {
@@ -177,7 +177,7 @@ void t.test('clients connect to processes and ports of containers', { skip, time
     t.match(client.heard['data'], 'staff:x:50:app');
     client.open('error', { port: '1', requestid: '1' });
     client.open('data', { port: '1', requestid: '1' });
-    await eventually('the error is told', () => (client.heard['error'] ?? '') !== '');
+    await eventually('the error is reported', () => (client.heard['error'] ?? '') !== '');
     t.match(client.heard['error'], /error forwarding port 1 .*ECONNREFUSED/);
   });
 

@@ -46,7 +46,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
     );
   });
 
-  await t.test('a pod gets users of its own where there are ids for them', async (t) => {
+  await t.test('a pod gets its own user namespace if enough IDs are available', async (t) => {
     const mapping = [{ hostId: idsPerPod, containerId: 0, length: idsPerPod }];
     const usernsOptions = { mode: namespaceMode.pod, uids: mapping, gids: mapping };
     const namespaceOptions = { network: 0, pid: namespaceMode.container, ipc: 0, usernsOptions };
@@ -59,7 +59,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
     t.match(await run(), /^ +0 +65536 +65536\n-rwxr-xr-x +1 0 +0 .*\n0\n$/);
   });
 
-  await t.test('security settings hold', async (t) => {
+  await t.test('security settings are enforced', async (t) => {
     t.match(await output('touch /x 2>&1; echo $?', security({ readonlyRootfs: true })), /Read-only file system\n1\n$/);
     t.match(
       await output(
@@ -89,7 +89,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
     );
   });
 
-  await t.test('containers of a pod share its network, and its processes where they are asked to', async (t) => {
+  await t.test('containers of a pod share its network, and its PID namespace if requested', async (t) => {
     const namespaceOptions = { network: namespaceMode.pod, ipc: namespaceMode.pod, pid: namespaceMode.pod };
     const pod = podNamed('shares', logs, { securityContext: { namespaceOptions } });
     const shared = { linux: { securityContext: { namespaceOptions } } };
@@ -112,7 +112,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
   });
 
   await t.test(
-    'the stop signal of the image ends a container; one that ignores it is killed after its grace',
+    'the stop signal of the image ends a container; one that ignores it is killed after its grace period',
     async (t) => {
       const loop = (traps: string) =>
         containerOf(`${traps}; echo up; while true; do sleep 0.05; done`, { image: { image: 'obeys-int:1' } });
@@ -136,7 +136,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
     const { containerId, podSandboxId } = await startContainer(node.client, podNamed('greedy', logs), greedy);
     await ended(containerId);
     t.match(await statusOf(containerId), { reason: limitsMemory ? 'OOMKilled' : 'Error' });
-    t.equal(node.runtime.shortcomings.all.has('memory'), !limitsMemory, 'a limit that does not hold is reported');
+    t.equal(node.runtime.shortcomings.all.has('memory'), !limitsMemory, 'a limit that is not enforced is reported');
     const config = containerOf('', { command: ['/nothing'] });
     const made = await node.client.call('CreateContainer', { podSandboxId, config });
     await t.rejects(node.client.call('StartContainer', made), { message: /\/nothing.*no such file/i });
@@ -148,7 +148,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
     await node.client.call('RemovePodSandbox', { podSandboxId });
   });
 
-  await t.test('ExecSync answers with output and exit code, and kills what takes too long', async (t) => {
+  await t.test('ExecSync answers with output and exit code, and kills a command that times out', async (t) => {
     const { containerId, podSandboxId } = await startContainer(
       node.client,
       podNamed('exec', logs),
@@ -174,7 +174,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
     await t.rejects(exec('true'), { code: 5 });
   });
 
-  await t.test('containers and their logs continue while the runtime is away', async (t) => {
+  await t.test('containers and their logs continue while the runtime is down', async (t) => {
     const script = 'echo one; while [ ! -e /mnt/go ]; do sleep 0.05; done; echo two; exit 6';
     const mounts = [{ containerPath: '/mnt', hostPath: join(node.folder, 'shared') }];
     const { podSandboxId, containerId } = await startContainer(
@@ -229,7 +229,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
     await rm(logs, { recursive: true });
   });
 
-  await t.test('events tell the life of a pod', async (t) => {
+  await t.test('events report a pod’s lifecycle', async (t) => {
     const seen: ContainerEvent[] = [];
     const over = new AbortController();
     const watching = (async () => {

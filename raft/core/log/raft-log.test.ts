@@ -47,7 +47,7 @@ void t.test(
       committed: number;
     };
     const cases: Case[] = [
-      { name: 'no match at the place before', prev: [3, 2], sent: [4], commit: 3, terms: [1, 2, 3], committed: 1 },
+      { name: 'the previous entry does not match', prev: [3, 2], sent: [4], commit: 3, terms: [1, 2, 3], committed: 1 },
       { name: 'beyond the end', prev: [4, 3], sent: [4], commit: 4, terms: [1, 2, 3], committed: 1 },
       { name: 'nothing new', prev: [3, 3], sent: [], commit: 3, last: 3, terms: [1, 2, 3], committed: 3 },
       { name: 'an old, shorter append', prev: [1, 1], sent: [2], commit: 1, last: 2, terms: [1, 2, 3], committed: 1 },
@@ -90,9 +90,9 @@ void t.test(
 void t.test('findConflictByTerm skips entries with a greater term', (t) => {
   const cases: [name: string, terms: number[], index: number, term: number, found: number][] = [
     ['equal term', [1, 1, 3, 3], 4, 3, 4],
-    ['a whole term too much', [1, 1, 3, 3], 4, 2, 2],
+    ['skips all entries of a greater term', [1, 1, 3, 3], 4, 2, 2],
     ['beyond the end', [1, 1, 3, 3], 9, 3, 4],
-    ['nothing small enough', [3, 3], 2, 2, 0],
+    ['all terms are greater', [3, 3], 2, 2, 0],
   ];
   for (const [name, terms, index, term, found] of cases) {
     t.equal(logOf(terms).findConflictByTerm(index, term).index, found, name);

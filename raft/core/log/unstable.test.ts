@@ -8,7 +8,7 @@ const held = (unstable: Unstable): string => unstable.entries.map((e) => `${e.in
 
 void t.test('truncateAndAppend replaces from the first new entry on', (t) => {
   const cases: { name: string; before: Entry[]; appended: Entry[]; offset: number; held: string }[] = [
-    { name: 'behind the end', before: entries([5, 1]), appended: entries([6, 1]), offset: 5, held: '5@1 6@1' },
+    { name: 'after the last entry', before: entries([5, 1]), appended: entries([6, 1]), offset: 5, held: '5@1 6@1' },
     {
       name: 'in the middle',
       before: entries([5, 1], [6, 1], [7, 1]),
@@ -24,7 +24,7 @@ void t.test('truncateAndAppend replaces from the first new entry on', (t) => {
       offset: 4,
       held: '4@2 5@2',
     },
-    { name: 'into nothing', before: [], appended: entries([5, 1]), offset: 5, held: '5@1' },
+    { name: 'into an empty log', before: [], appended: entries([5, 1]), offset: 5, held: '5@1' },
   ];
   for (const { name, before, appended, offset, held: expected } of cases) {
     const unstable = new Unstable(5);
@@ -60,7 +60,7 @@ void t.test('acknowledge ignores entries that were replaced in the meantime', (t
         [6, 1, 7],
       ],
     },
-    { name: 'one for several', writes: [entries([5, 1]), entries([6, 1])], acks: [[6, 1, 7]] },
+    { name: 'one for several writes', writes: [entries([5, 1]), entries([6, 1])], acks: [[6, 1, 7]] },
     {
       name: 'twice',
       writes: [entries([5, 1]), entries([6, 1])],

@@ -26,11 +26,11 @@ void t.test('probe pauses after each append until an answer or a heartbeat', (t)
   const p = progress(5);
   p.sentEntries(1, 10);
   t.ok(p.isPaused);
-  t.equal(p.next, 5, 'a probe is not optimistic');
+  t.equal(p.next, 5, 'a probe does not advance next');
   p.resume();
   t.notOk(p.isPaused);
   p.sentEntries(0, 0);
-  t.ok(p.isPaused, 'an empty one too');
+  t.ok(p.isPaused, 'an empty probe also pauses');
   t.ok(p.maybeUpdate(5));
   t.notOk(p.isPaused);
   t.strictSame([p.match, p.next], [5, 6]);
@@ -62,11 +62,11 @@ void t.test('maybeDecreaseTo follows the hint, and ignores old answers', (t) => 
   ];
   const cases: Case[] = [
     ['replicate, old answer', 'replicate', 5, 10, 5, 5, false, 10],
-    ['replicate goes back to what is known', 'replicate', 5, 10, 9, 7, true, 6],
+    ['replicate falls back to the match index', 'replicate', 5, 10, 9, 7, true, 6],
     ['probe, another append refused', 'probe', 0, 10, 8, 3, false, 10],
     ['probe to the hint', 'probe', 0, 10, 9, 3, true, 4],
-    ['a hint beyond what was refused', 'probe', 0, 10, 9, 20, true, 9],
-    ['never behind the match', 'probe', 5, 10, 9, 2, true, 6],
+    ['a hint beyond the rejected index', 'probe', 0, 10, 9, 20, true, 9],
+    ['never below the match index', 'probe', 5, 10, 9, 2, true, 6],
     ['to the beginning', 'probe', 0, 2, 1, 0, true, 1],
   ];
   for (const [name, state, match, next, rejected, hint, ok, next2] of cases) {
@@ -92,7 +92,7 @@ void t.test('the probe continues after a snapshot, or at the match if it failed'
     p.snapshotReported(outcome);
     t.equal(p.state, 'probe');
     t.equal(p.next, next, outcome);
-    t.ok(p.isPaused, 'until a sign of life');
+    t.ok(p.isPaused, 'paused until the follower responds');
   }
   t.end();
 });

@@ -91,7 +91,7 @@ const broken: [name: string, invariant: Invariant, act: (g: ReturnType<typeof gr
     },
   ],
   [
-    'two votes in a term, over a restart',
+    'two votes in a term, across a restart',
     'one vote a term',
     ({ checks }) => {
       checks.sent(vote('3', '1', 2));
@@ -146,7 +146,7 @@ const broken: [name: string, invariant: Invariant, act: (g: ReturnType<typeof gr
     },
   ],
   [
-    'a vote forgotten over a restart',
+    'a vote lost in a restart',
     'one vote a term',
     ({ checks, two, three }) => {
       Object.assign(two, { term: 2, vote: '2', role: 'candidate' });
@@ -158,7 +158,7 @@ const broken: [name: string, invariant: Invariant, act: (g: ReturnType<typeof gr
     },
   ],
   [
-    'a candidacy forgotten over a restart',
+    'a candidacy lost in a restart',
     'one vote a term',
     ({ checks, two }) => {
       Object.assign(two, { term: 2, vote: '2', role: 'candidate' });
@@ -186,7 +186,7 @@ const broken: [name: string, invariant: Invariant, act: (g: ReturnType<typeof gr
     },
   ],
   [
-    'another content under the same name',
+    'different data at the same index and term',
     'log matching',
     ({ checks, two }) => {
       two.log = [...two.log, entry(2, 1, 'x')];
@@ -194,7 +194,7 @@ const broken: [name: string, invariant: Invariant, act: (g: ReturnType<typeof gr
     },
   ],
   [
-    'another predecessor under the same name',
+    'different predecessors of the same index and term',
     'log matching',
     ({ checks, three }) => {
       three.log = [entry(1, 0), entry(2, 1, 'b')];
@@ -210,7 +210,7 @@ const broken: [name: string, invariant: Invariant, act: (g: ReturnType<typeof gr
     },
   ],
   [
-    'a leader without what was committed',
+    'a leader that lacks a committed entry',
     'leader completeness',
     ({ checks, three }) => {
       three.role = 'leader';
@@ -219,7 +219,7 @@ const broken: [name: string, invariant: Invariant, act: (g: ReturnType<typeof gr
     },
   ],
   [
-    'a commit of an old term by counting',
+    'an entry of an old term committed by counting replicas',
     'leader completeness',
     ({ checks, one, two }) => {
       two.log = [...one.log];
@@ -272,7 +272,7 @@ const broken: [name: string, invariant: Invariant, act: (g: ReturnType<typeof gr
   ],
   ['an entry applied that is not committed', 'state-machine safety', ({ checks }) => checks.applied('2', entry(2, 1))],
   [
-    'an entry applied that the own disk does not have',
+    'an entry applied that is not on the member’s disk',
     'state-machine safety',
     ({ checks, one, two }) => {
       two.log = [...one.log];

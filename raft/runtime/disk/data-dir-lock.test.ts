@@ -59,7 +59,7 @@ void t.test('stale locks are recognized and removed', async (t) => {
   const cases = {
     'no such process': `lock.${noSuchPid}.1.${nonce}`,
     'the pid belongs to another process now': `lock.${process.ppid}.1.${nonce}`,
-    'our own pid, of an earlier process': `lock.${process.pid}.1.${nonce}`,
+    'an earlier process that had our pid': `lock.${process.pid}.1.${nonce}`,
   };
   for (const [name, file] of Object.entries(cases)) {
     const dir = await tempDir(t);

@@ -15,8 +15,8 @@ void t.test('a leader knows how long a peer has been silent', (t) => {
   links.heard('b');
   tick(10);
   t.equal(links.silentTicks('b'), 10);
-  t.equal(links.silentTicks('c'), 14, 'never heard: as long as this member leads');
+  t.equal(links.silentTicks('c'), 14, 'a peer that never answered is silent since this member became leader');
   tick(1, false);
-  t.equal(links.silentTicks('b'), undefined, 'it leads no more');
+  t.equal(links.silentTicks('b'), undefined, 'this member is no longer the leader');
   t.end();
 });

@@ -55,7 +55,7 @@ void t.test('nothing is cut while a snapshot is restored', (t) => {
   cutter.stateDurable(80);
   cutter.resume();
   cutter.stateDurable(80);
-  t.equal(window.firstIndex(), 1, 'of two snapshots one is left');
+  t.equal(window.firstIndex(), 1, 'one of two restores is still running');
   cutter.resume();
   cutter.stateDurable(80);
   t.equal(window.firstIndex(), 76);

@@ -9,13 +9,13 @@ void t.test('AddressBook contains listed members and callers, but not this membe
   const book = new AddressBook('a');
   book.list([at('a', 'http://a'), at('b', 'http://b')]);
   t.strictSame(shown(book), ['b=http://b']);
-  t.equal(book.called('c', ['http://c']), true, 'one that is not listed yet');
+  t.equal(book.called('c', ['http://c']), true, 'a caller that is not listed yet');
   t.equal(book.called('c', ['http://c']), false, 'nothing new');
-  t.equal(book.called('b', ['http://b']), false, 'nothing new of one that is listed');
-  t.equal(book.called('b', []), false, 'an older member says nothing');
-  t.equal(book.called('a', ['http://x']), false, 'this member knows better');
+  t.equal(book.called('b', ['http://b']), false, 'a listed caller with the same URL');
+  t.equal(book.called('b', []), false, 'an older member sends no URLs');
+  t.equal(book.called('a', ['http://x']), false, 'a caller with this member’s ID is ignored');
   t.strictSame(shown(book), ['b=http://b', 'c=http://c']);
-  t.equal(book.called('b', ['http://b2']), true, 'it has moved: both are tried');
+  t.equal(book.called('b', ['http://b2']), true, 'a caller has a new URL: both are tried');
   t.strictSame(shown(book), ['b=http://b+http://b2', 'c=http://c']);
   book.list([at('b', 'http://b2'), at('c', 'http://c')]);
   t.strictSame(shown(book), ['b=http://b2', 'c=http://c'], 'the list has caught up');

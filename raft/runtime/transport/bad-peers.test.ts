@@ -24,7 +24,7 @@ const wire = (change: Record<number, unknown> = {}): unknown[] => {
 const cases: Readonly<Record<string, { bytes: Uint8Array; says: RegExp }>> = {
   'random bytes': { bytes: Buffer.from('c1ff00d9a7', 'hex'), says: /no msgpack|something else than a batch/ },
   nothing: { bytes: new Uint8Array(0), says: /no msgpack|something else than a batch/ },
-  'a text': { bytes: pack('hello'), says: /something else than a batch of messages/ },
+  'a string': { bytes: pack('hello'), says: /something else than a batch of messages/ },
   'a batch of numbers': { bytes: pack([1, 2]), says: /something else than a message/ },
   'a type of a future version': { bytes: pack([wire({ 0: 99 })]), says: /unknown type 99/ },
   'an entry of a future version': {
@@ -95,7 +95,7 @@ void t.test('impossible messages of a peer are refused with the reason, and neve
   }
   t.strictSame(messages, []);
   await speak(url, identityMetadata(stranger, 'b', 'urgent'), [encodeMessages([good])], true);
-  t.strictSame(messages.map(definedFields), [good], 'a peer that makes sense is heard as before');
+  t.strictSame(messages.map(definedFields), [good], 'valid messages are still delivered');
 });
 
 void t.test('a peer with another protocol or cluster, or without a name, is refused at once', async (t) => {
@@ -108,7 +108,7 @@ void t.test('a peer with another protocol or cluster, or without a name, is refu
   const strangers: Record<string, [grpc.Metadata, RegExp]> = {
     'a future protocol': [changed('kuorum-protocol', '2'), /peer protocol 2 is not ours, which is 1/],
     'another cluster': [changed('kuorum-cluster-id', 'x'), /cluster ID mismatch/],
-    'another member meant': [changed('kuorum-to', 'x'), /member ID mismatch/],
+    'addressed to another member': [changed('kuorum-to', 'x'), /member ID mismatch/],
     ourselves: [changed('kuorum-from', 'b'), /cannot be a peer/],
     'no metadata': [new grpc.Metadata(), /peer protocol unknown/],
   };

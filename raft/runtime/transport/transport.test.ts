@@ -101,7 +101,7 @@ void t.test('unknown callers get answers', async (t) => {
   b.transport.send(heartbeat('b', 'a', 7));
   await eventually('an answer', () => a.seen.messages.find(({ commit }) => commit === 7));
   b.transport.setPeers([{ id: 'x', urls: ['http://127.0.0.1:9'] }]);
-  t.equal(b.transport.isUp('a'), true, 'a list that does not have it yet changes nothing');
+  t.equal(b.transport.isUp('a'), true, 'the peer stays up if a new list does not include it yet');
 });
 
 void t.test('messages survive encoding, field by field', (t) => {
@@ -134,7 +134,7 @@ void t.test(
     await b.transport.close();
     await eventually('told', () => a.seen.closed.includes('b') || undefined);
     a.transport.send(heartbeat('a', 'b'));
-    t.ok(a.seen.unreachable.includes('b'), 'a message to a peer that is away is dropped, and told');
+    t.ok(a.seen.unreachable.includes('b'), 'a message to a peer that is down is dropped and reported');
     const again = await start(t, 'b', { listenUrls });
     await eventually('reconnection', () => a.transport.isUp('b') || undefined);
     a.transport.send(heartbeat('a', 'b'));
@@ -258,7 +258,7 @@ void t.test(
       const before = made;
       const stall = watchStalls();
       cut();
-      await eventually('both lanes made again', () => made >= before + 2 || undefined);
+      await eventually('both lanes reconnect', () => made >= before + 2 || undefined);
       await eventually('connection', () => a.transport.isUp('b') || undefined);
       // if this process was stalled, the peer may have seemed too slow
       if (stall.end() < 100) {
@@ -267,7 +267,7 @@ void t.test(
       }
       a.seen.closed.length = 0;
     }
-    t.equal(calm, 2, 'this process ran on often enough to tell');
+    t.equal(calm, 2, 'enough rounds ran without a stall of this process');
     between.close();
     cut();
     await eventually('told', () => a.seen.closed.length > 0 || undefined);

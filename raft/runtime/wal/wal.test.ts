@@ -265,7 +265,7 @@ void t.test('a flipped bit is refused even in a last record with sectors of zero
   const torn = Buffer.from(bytes).fill(0, last - (last % 512));
   await writeFile(file, torn);
   const { wal, state } = await openWal(optionsFor(dir));
-  t.strictSame(state.entries, [], 'one whose last sector was not written is cut off');
+  t.strictSame(state.entries, [], 'a record whose last sector was not written is truncated');
   await wal.close();
 });
 

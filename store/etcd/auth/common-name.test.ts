@@ -6,7 +6,7 @@ import { TestCluster } from '../testing/test-cluster.ts';
 import { refusal } from '../testing/test-membership.ts';
 import { addUser, enableAuth, tokenOf } from '../testing/test-auth.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const denied = '7 etcdserver: permission denied';
 
 for (const grpcServer of ['lean', 'grpc-js'] as const) {
@@ -54,11 +54,23 @@ for (const grpcServer of ['lean', 'grpc-js'] as const) {
         'a certificate without a name',
       );
       const token = await tokenOf(stranger, 'u', 'pw');
-      t.equal(await refusal(stranger.call('KV/Put', put('mine/a'), token)), 'accepted', 'a token goes before the name');
-      t.equal(await refusal(root.call('KV/Put', put('x'), token)), denied, 'also where the name could more');
+      t.equal(
+        await refusal(stranger.call('KV/Put', put('mine/a'), token)),
+        'accepted',
+        'a token takes precedence over the common name',
+      );
+      t.equal(
+        await refusal(root.call('KV/Put', put('x'), token)),
+        denied,
+        'even if the common name has more permissions',
+      );
       t.equal(await refusal(root.call('KV/Put', put('x'), { token: 'abc.1' })), '16 etcdserver: invalid auth token');
       const gateway = { 'grpcgateway-accept': '*/*' };
-      t.equal(await refusal(root.call('KV/Put', put('x'), gateway)), '3 etcdserver: user name is empty', 'not its own');
+      t.equal(
+        await refusal(root.call('KV/Put', put('x'), gateway)),
+        '3 etcdserver: user name is empty',
+        'the common name is ignored for gateway requests',
+      );
     },
   );
 }

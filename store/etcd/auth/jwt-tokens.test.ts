@@ -13,7 +13,7 @@ import { openTokens } from './open-tokens.ts';
 import type { TokenProvider } from './token-provider.ts';
 import { addUser, enableAuth, tokenOf } from '../testing/test-auth.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const dir = mkdtempSync(join(tmpdir(), 'kuorum-jwt-'));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
 const file = (name: string): string => join(dir, name);
@@ -65,12 +65,12 @@ for (const [name, option] of methods) {
     t.equal(await tokens.owner(`${head}.${forged}.${signature}`, 7), undefined, 'with another name');
     t.equal(await tokens.owner(`${head}.${body}.`, 7), undefined, 'without a signature');
     const none = Buffer.from(JSON.stringify({ alg: 'none' })).toString('base64url');
-    t.equal(await tokens.owner(`${none}.${forged}.`, 7), undefined, 'by no method');
+    t.equal(await tokens.owner(`${none}.${forged}.`, 7), undefined, 'with alg none');
     fixture.nowMs += 89_000;
     t.hasStrict(await other.owner(token, 7), { user: 'ü' });
     fixture.nowMs += 2000;
     t.equal(await tokens.owner(token, 7), undefined, 'over');
-    t.equal(await other.owner(token, 7), undefined, 'over, though it was remembered');
+    t.equal(await other.owner(token, 7), undefined, 'expired, even though it was cached');
   });
 }
 

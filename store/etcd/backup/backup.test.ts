@@ -12,7 +12,7 @@ import { reserveOptions, TestCluster } from '../testing/test-cluster.ts';
 import { contentOf, fill, rangeAt, zero } from '../testing/test-content.ts';
 import { snapshotResponses, takeSnapshot } from '../testing/test-snapshot.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 async function saveTo(file: string, url: string): Promise<string> {
   writeFileSync(file, await takeSnapshot(url));
@@ -62,7 +62,7 @@ void t.test(
     const watch = clients[1]!.watch();
     watch.send({ createRequest: { key: zero, rangeEnd: zero, startRevision: 22 } });
     t.match(await watch.next(), { created: true });
-    t.match((await watch.next()).events[0], { type: 1, kv: { modRevision: 22 } }, 'also the past is there');
+    t.match((await watch.next()).events[0], { type: 1, kv: { modRevision: 22 } }, 'the history is restored too');
     watch.cancel();
   },
 );

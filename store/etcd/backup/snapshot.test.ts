@@ -23,11 +23,11 @@ void t.test('a member catches up by a snapshot, and its watchers continue', asyn
   const left = cluster.running;
   for (let i = 0; i < 300; i++) await writer.call('KV/Put', { key: bytes(`k${i % 20}`), value: bytes(String(i)) });
   await writer.call('KV/Compact', { revision: 100 });
-  await eventually('both logs are cut', () => left.every((member) => member.status().snapshotIndex > 250));
+  await eventually('both logs are compacted', () => left.every((member) => member.status().snapshotIndex > 250));
   const term = left[0]!.status().term;
   // the last entry is now a new leader's empty one, which the store never receives
   await left.find((member) => member.status().role === 'leader')!.transferLeadership();
-  await eventually('another leads', () =>
+  await eventually('another member is the leader', () =>
     left.some((member) => {
       const { role, term: now, applied, lastIndex } = member.status();
       return role === 'leader' && now > term && applied === lastIndex;
@@ -37,7 +37,7 @@ void t.test('a member catches up by a snapshot, and its watchers continue', asyn
   const failed = { error: undefined as Error | undefined };
   void member.failed.then((error) => (failed.error = error));
   await eventually(
-    'the snapshot is taken',
+    'the snapshot is restored',
     () => told.includes('restored the store from a snapshot') || !!failed.error,
   );
   t.equal(failed.error, undefined);

@@ -69,7 +69,11 @@ void t.test('the client port also serves HTTP: health, probes, version and metri
   t.match(await get(`${url}/health`, 'POST'), { status: 405 });
 
   for (const other of [0, 1, 2].filter((place) => place !== leader)) await cluster.stopMember(other);
-  t.match(await get(`${url}/health?serializable=true`), healthy, 'alone it still answers for itself');
+  t.match(
+    await get(`${url}/health?serializable=true`),
+    healthy,
+    'the serializable health check passes without a quorum',
+  );
   // each responds only after its read has waited the full request timeout for a leader
   const [alone, notReady] = await Promise.all([get(`${url}/health`), get(`${url}/readyz`)]);
   t.equal(alone.status, 503);

@@ -21,7 +21,7 @@ const refusal = (host: string): HttpAnswer => ({
   status: misdirected,
   headers: { 'content-type': 'text/plain; charset=utf-8' },
   body: Buffer.from(
-    `the host name ${JSON.stringify(host)} is not one that may be asked for here (CVE-2018-5702, "DNS rebinding"): ` +
+    `the host name ${JSON.stringify(host)} is not allowed (CVE-2018-5702, "DNS rebinding"): ` +
       `use https, or add it to --host-whitelist\n`,
   ),
 });

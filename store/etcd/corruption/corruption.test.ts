@@ -7,7 +7,7 @@ import { parseRecord, recordValue } from '../state-machine/records.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 type Teardown = { teardown(fn: () => unknown): unknown };
 const quiet = { initial: false, everyMs: 0, afterCompactionEveryMs: 0 };
@@ -141,7 +141,7 @@ void t.test(
     await put('later', 'x');
     await cluster.settled();
     const at = await hashes(header.revision);
-    t.equal(new Set(at).size, 1, 'asked at once, at a revision that is past');
+    t.equal(new Set(at).size, 1, 'the hashes match right away, at a past revision');
     t.not(at[0], before[0]);
     t.strictSame(await hashes(header.revision), at, 'and again');
     // after a restart, a member has only the compacted data from its disk
@@ -151,6 +151,6 @@ void t.test(
     t.strictSame(await hashes(header.revision), at);
     await t.rejects(hashes(header.revision - 3), { message: /required revision has been compacted/ });
     await t.rejects(hashes(header.revision + 99), { message: /required revision is a future revision/ });
-    t.strictSame(await alarmsOf(client), [], 'and they have compared themselves all the while');
+    t.strictSame(await alarmsOf(client), [], 'the members’ own hash checks raised no alarm');
   },
 );

@@ -73,20 +73,20 @@ void t.test('a follower, or a leader without a quorum, revokes nothing (etcd PR 
   const checking = lessor.check();
   fixture.term = 4;
   await checking;
-  t.strictSame(fixture.revoked, [], 'nor one whose term ended while it asked');
+  t.strictSame(fixture.revoked, [], 'a leader whose term ended during the check revokes nothing');
 });
 
 void t.test('a leader that a quorum confirms renews a lease without the log', async (t) => {
   const { lessor, fixture, leases, grant, pass } = make();
   grant(1n, 5);
   pass(3000);
-  t.equal(await lessor.renew(1n), undefined, 'a follower leaves it to the log');
+  t.equal(await lessor.renew(1n), undefined, 'a follower must renew through the log');
   fixture.term = 3;
   t.equal(await lessor.renew(1n), 5);
   t.equal(lessor.remainingS(1n), 5);
   const renewing = lessor.renew(1n);
   fixture.term = 4;
-  t.equal(await renewing, undefined, 'deposed while it asked');
+  t.equal(await renewing, undefined, 'deposed while confirming its leadership');
   const late = lessor.renew(1n);
   leases.delete(1n);
   t.equal(await late, 0, 'revoked before it was confirmed (etcd 20271)');
@@ -100,14 +100,14 @@ void t.test('a lease expires or is renewed, never both', async (t) => {
   grant(1n, 5);
   pass(5000);
   const [renewed] = await Promise.all([lessor.renew(1n), lessor.check()]);
-  t.strictSame([renewed, fixture.revoked], [5, []], 'renewed while the leader asked whether it may end it');
+  t.strictSame([renewed, fixture.revoked], [5, []], 'a renewal during the leadership check prevents the revocation');
   pass(5000);
   fixture.outcome = Promise.reject(new Error('timed out'));
   await lessor.check();
   t.equal(fixture.revoked.length, 1);
-  t.equal(await lessor.renew(1n), undefined, 'its end may be in the log: the log has to say');
+  t.equal(await lessor.renew(1n), undefined, 'a revocation may be in the log, so the renewal must go through the log');
   lessor.started({ ...leases.get(1n)!, renewals: 1 });
-  t.equal(await lessor.renew(1n), 5, 'a renewal in the log came before it');
+  t.equal(await lessor.renew(1n), 5, 'a renewal in the log preceded the revocation');
 });
 
 void t.test('a new leader resets the TTL of every lease', async (t) => {

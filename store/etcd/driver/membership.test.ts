@@ -6,7 +6,7 @@ import { bytes, text } from '../testing/test-client.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { type Changed, start, refusal, idOf, peerUrlOf, grow, zero } from '../testing/test-membership.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 void t.test('a cluster of one grows to three, member by member, through learners', async (t) => {
   const { cluster, client } = await start(t, 1);
@@ -50,7 +50,7 @@ void t.test('a cluster of one grows to three, member by member, through learners
     watch.send({ createRequest: { key: bytes('a') } });
     await t.rejects(watch.next(), /rpc not supported for learner/);
     await client(0).call('Cluster/MemberPromote', { ID: added.member.ID });
-    await eventually('it is a voter in its own eyes', () => member.status().confState.voters.includes(member.id));
+    await eventually('it sees itself as a voter', () => member.status().confState.voters.includes(member.id));
     t.equal(await refusal(learner.call('KV/Put', { key: bytes('b'), value: bytes('2') })), 'accepted');
   });
 
@@ -82,13 +82,18 @@ void t.test('invalid changes are refused with etcd’s codes and messages', asyn
     ['no port', 'Add', { peerURLs: ['http://127.0.0.1'] }, '3 etcdserver: given member URLs are invalid'],
     ['a path', 'Add', { peerURLs: ['http://127.0.0.1:1/x'] }, '3 etcdserver: given member URLs are invalid'],
     ['another scheme', 'Add', { peerURLs: ['ftp://127.0.0.1:1'] }, '3 etcdserver: given member URLs are invalid'],
-    ['a URL of another', 'Add', { peerURLs: [peerUrlOf(cluster, 1)] }, '9 etcdserver: Peer URLs already exists'],
-    ['removal of nobody', 'Remove', { ID: 7n }, '5 etcdserver: member not found'],
-    ['promotion of nobody', 'Promote', { ID: 7n }, '5 etcdserver: member not found'],
+    ['another member’s URL', 'Add', { peerURLs: [peerUrlOf(cluster, 1)] }, '9 etcdserver: Peer URLs already exists'],
+    ['removal of an unknown member', 'Remove', { ID: 7n }, '5 etcdserver: member not found'],
+    ['promotion of an unknown member', 'Promote', { ID: 7n }, '5 etcdserver: member not found'],
     ['promotion of a voter', 'Promote', { ID: idOf(cluster, 1) }, '9 etcdserver: can only promote a learner member'],
-    ['new URLs of nobody', 'Update', { ID: 7n, peerURLs: ['http://h:1'] }, '5 etcdserver: member not found'],
     [
-      'URLs of another',
+      'new URLs for an unknown member',
+      'Update',
+      { ID: 7n, peerURLs: ['http://h:1'] },
+      '5 etcdserver: member not found',
+    ],
+    [
+      'an update to another member’s URLs',
       'Update',
       { ID: idOf(cluster, 0), peerURLs: [peerUrlOf(cluster, 1)] },
       '9 etcdserver: Peer URLs already exists',
@@ -115,7 +120,11 @@ void t.test('strict check: one of three is down', async (t) => {
     await refusal(client(a).call('Cluster/MemberRemove', { ID: idOf(cluster, b) })),
     '14 etcdserver: unhealthy cluster',
   );
-  t.equal(await refusal(client(a).call('Cluster/MemberRemove', { ID: dead })), 'accepted', 'the dead one may go');
+  t.equal(
+    await refusal(client(a).call('Cluster/MemberRemove', { ID: dead })),
+    'accepted',
+    'the dead member can be removed',
+  );
 });
 
 void t.test('two simultaneous changes through different members both succeed', async (t) => {
@@ -139,7 +148,11 @@ void t.test('two simultaneous changes through different members both succeed', a
   const twice = await Promise.all(
     [0, 1].map((i) => refusal(client(i).call('Cluster/MemberRemove', { ID: added!.ID }))),
   );
-  t.strictSame(twice.sort(), ['5 etcdserver: member not found', 'accepted'], 'of two equal removals one is too late');
+  t.strictSame(
+    twice.sort(),
+    ['5 etcdserver: member not found', 'accepted'],
+    'only one of two identical removals succeeds',
+  );
 });
 
 void t.test('a change is applied once if the leader stops during it', async (t) => {
@@ -182,7 +195,7 @@ void t.test('a learner is promoted during a change of the leader', async (t) => 
     const again = await refusal(asked.call('Cluster/MemberPromote', { ID: member.ID }));
     return again === 'accepted' || again === '9 etcdserver: can only promote a learner member';
   });
-  await eventually('all know it', () =>
+  await eventually('all members see the promotion', () =>
     cluster.running.every((one) => {
       const { voters, learners } = one.status().confState;
       return voters.length === 4 && learners.length === 0;

@@ -16,7 +16,7 @@ import { bytes, TestClient } from '../testing/test-client.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { gatewayRoutes } from './routes.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const maxRequestBytes = 100_000;
 const cluster = await TestCluster.start(1, { maxRequestBytes });
 const url = cluster.clientUrl(0);
@@ -114,7 +114,7 @@ void t.test('a watch stream answers requests between events', async (t) => {
   t.match(await conversation.next(), { result: { canceled: true } });
   t.equal(cluster.running[0]!.describe().watchers, 1);
   conversation.close();
-  await eventually('the watch goes with its client', () => cluster.running[0]!.describe().watchers === 0);
+  await eventually('the watch ends when its client disconnects', () => cluster.running[0]!.describe().watchers === 0);
 });
 
 void t.test('a stream reports a failed request in its status or in a line', async (t) => {
@@ -141,7 +141,7 @@ void t.test('a disconnect and grpc-timeout end a call', async (t) => {
   request.end(JSON.stringify({ name: base64('g') }));
   await eventually('it waits', async () => (await inLine('g')) === 2);
   request.destroy();
-  await eventually('it has left the line', async () => (await inLine('g')) === 1);
+  await eventually('it has left the queue', async () => (await inLine('g')) === 1);
 
   const late = await fetch(`${url}/v3/lock/lock`, {
     method: 'POST',
@@ -150,7 +150,7 @@ void t.test('a disconnect and grpc-timeout end a call', async (t) => {
   });
   t.equal(late.status, 504);
   t.strictSame(await late.json(), { code: 4, message: 'context deadline exceeded' });
-  await eventually('so has this', async () => (await inLine('g')) === 1);
+  await eventually('the timed-out request has left the queue too', async () => (await inLine('g')) === 1);
 });
 
 setFlagsFromString('--expose-gc');

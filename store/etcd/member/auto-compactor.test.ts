@@ -36,7 +36,7 @@ function setUp(t: { teardown(fn: () => void): unknown }, mode: AutoCompaction) {
 void t.test('periodic compaction below an hour runs every period', async (t) => {
   const { state, pass } = setUp(t, { mode: 'periodic', periodMs: 30 * minuteMs });
   await pass(35);
-  t.strictSame(state.compacted, [], 'nothing is so old');
+  t.strictSame(state.compacted, [], 'no revision is old enough');
   await pass(85);
   t.strictSame(state.compacted, ['36:3', '66:33', '96:63']);
 });
@@ -81,5 +81,5 @@ void t.test('a failed compaction is retried soon, and a compaction by another cl
   state.fails = undefined;
   const before = state.compacted.length;
   await pass(3);
-  t.equal(state.compacted.length, before, 'not again before its time');
+  t.equal(state.compacted.length, before, 'no compaction before the next one is due');
 });

@@ -91,7 +91,7 @@ void t.test('each member renews leases, and returns their remaining time', async
     (await clients[other]!.call<LeaseTimeToLiveResponse>('Lease/LeaseTimeToLive', { ID })).TTL;
   const leases = [await grant(), await grant()] as const;
   // the TTL must drop so far that a pause between the renewal and the query cannot hide the renewal
-  await eventually('some of their time is over', async () => (await left(leases[1])) < 95);
+  await eventually('part of the TTL has elapsed', async () => (await left(leases[1])) < 95);
   for (const [ID, keeper] of [
     [leases[0], leader],
     [leases[1], follower],

@@ -38,7 +38,7 @@ void t.test('keepDiskTidy rewrites wasteful files, but not repeatedly without an
   t.equal(await pass(60_000), 0, 'not while a compaction cleans up');
   state.mvcc.compactPending = false;
   t.equal(await pass(10_000), 1);
-  t.equal(await pass(3_600_000), 1, 'it did not get less: no use');
+  t.equal(await pass(3_600_000), 1, 'not repeated if disk usage did not drop');
   disk += 200 * mib;
   t.equal(await pass(600_000), 2, 'it grew again');
   stop();

@@ -12,7 +12,7 @@ import { bytes, text } from '../testing/test-client.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { type Changed, grow, idOf, refusal, start } from '../testing/test-membership.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 const none = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 
@@ -31,7 +31,7 @@ const steps = (of: Survivor): string[] =>
 
 void t.test('entriesForNewCluster leaves one member', (t) => {
   t.strictSame(steps(survivor('a', { voters: ['a', 'b', 'c'] }, [5, 2])), ['6@9 remove b', '7@9 remove c']);
-  t.strictSame(steps(survivor('a', { voters: ['a'] }, [5, 2])), [], 'nothing where it is alone');
+  t.strictSame(steps(survivor('a', { voters: ['a'] }, [5, 2])), [], 'no entries if it is the only member');
   t.strictSame(steps(survivor('l', { voters: ['a', 'b'], learners: ['l'] }, [5, 2])), [
     '6@9 add-voter l',
     '7@9 remove a',
@@ -77,7 +77,7 @@ void t.test('after the loss of a quorum, one survivor continues alone, and other
   t.strictSame(after.confState.voters, [found.memberId]);
   t.equal(after.commit, after.log.lastIndex, 'all of the log counts as committed');
   await forceNewCluster(dataDir, silentLog);
-  t.equal((await readSurvivor(dataDir, silentLog)).log.lastIndex, after.log.lastIndex, 'once is enough');
+  t.equal((await readSurvivor(dataDir, silentLog)).log.lastIndex, after.log.lastIndex, 'a second run appends nothing');
 
   const member = await cluster.startMember(left);
   t.equal(member.id, found.memberId);

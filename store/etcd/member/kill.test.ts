@@ -47,7 +47,7 @@ async function leaderOf(clients: readonly TestClient[], except = -1): Promise<nu
   throw new Error('no leader after a minute');
 }
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 void t.test('after kill -9 of the leader and then of all, each acknowledged write exists exactly once', async (t) => {
   const { options, remove } = await reserveOptions(3);

@@ -5,7 +5,7 @@ import { bytes, text } from '../testing/test-client.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { start, refusal, idOf, peerUrlOf, grow, zero } from '../testing/test-membership.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 void t.test('a dead member is replaced while others write, and no write fails', async (t) => {
   const { cluster, client } = await start(t, 3);
@@ -35,7 +35,7 @@ void t.test('a dead member is replaced while others write, and no write fails', 
   const asked = client(survivors[0]!);
   await asked.call('Cluster/MemberRemove', { ID: id });
   const place = await grow(cluster, asked);
-  await eventually('the new one takes writes', async () => {
+  await eventually('the new member accepts writes', async () => {
     return (await refusal(client(place).call('KV/Put', { key: bytes('new'), value: bytes('1') }))) === 'accepted';
   });
   writing.on = false;
@@ -96,8 +96,8 @@ void t.test('a member that was removed while down learns it from its peers', asy
   const member = await cluster.startMember(gone);
   t.match((await member.failed).message, /permanently removed/);
   await cluster.stopMember(gone);
-  await t.rejects(cluster.startMember(gone), /permanently removed/, 'it remembers');
-  t.equal(await cluster.leader(), leader, 'it disturbed nobody');
+  await t.rejects(cluster.startMember(gone), /permanently removed/, 'a removed member refuses to restart');
+  t.equal(await cluster.leader(), leader, 'the leader is unchanged');
 });
 
 void t.test('a member moves to another peer URL', async (t) => {

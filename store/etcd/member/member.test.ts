@@ -146,7 +146,7 @@ void t.test('watch: fragments keep a large revision under the message size limit
 void t.test('an expired lease deletes its keys', async (t) => {
   const { client, cluster } = await single(t, { electionMs: 300, heartbeatMs: 30 });
   const shortest = await client.call<LeaseGrantResponse>('Lease/LeaseGrant', { TTL: 0 });
-  t.equal(shortest.TTL, 1, 'no shorter than an election');
+  t.equal(shortest.TTL, 1, 'the TTL is at least an election timeout');
   // long enough for the next steps, even on a busy machine
   const { ID } = await client.call<LeaseGrantResponse>('Lease/LeaseGrant', { TTL: 5 });
   await client.call('KV/Put', { key: bytes('k'), lease: ID });
@@ -164,7 +164,7 @@ void t.test('above the quota, writes are refused until space is free and the ala
   await put(4700); // above 90% of the quota, because the alarm clears itself below that
   const noSpace = '8 etcdserver: mvcc: database space exceeded';
   t.equal(await refused(put(3000)), noSpace);
-  t.equal(await refused(put(1)), noSpace, 'the alarm holds');
+  t.equal(await refused(put(1)), noSpace, 'the alarm stays active');
   t.match(await client.call('Maintenance/Status', {}), { errors: [/NOSPACE/] });
   await client.call('KV/DeleteRange', { key: bytes('k') });
   await client.call('KV/Compact', { revision: 3, physical: true });

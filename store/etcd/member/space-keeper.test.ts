@@ -3,7 +3,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 const kib = 1024;
 const mib = kib * kib;

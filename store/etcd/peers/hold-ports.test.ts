@@ -14,7 +14,7 @@ void t.test('a new member closes connections to its peer port while it waits for
   const silent = createServer((socket) => asked.push(socket)).listen(portOf(other!.listenPeerUrls), '127.0.0.1');
   await once(silent, 'listening');
   const starting = startEtcdMember(own!);
-  await eventually('a question to the peer', () => asked.length > 0);
+  await eventually('the peer gets a request', () => asked.length > 0);
 
   const caller = connect(portOf(own!.listenPeerUrls), '127.0.0.1').resume();
   t.strictSame(await once(caller, 'close'), [false], 'the connection is accepted and closed, without an error');

@@ -11,7 +11,7 @@ import { startEtcdMember, type EtcdMember, type EtcdMemberOptions } from '../mem
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { reserveOptions } from '../testing/test-cluster.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 const secure = (urls: readonly string[]): string[] => urls.map((url) => url.replace('http:', 'https:'));
 
@@ -64,7 +64,7 @@ void t.test('running and starting members connect with certificates from a new C
   // the old CA is removed completely: open connections stay open, and new ones use the new CA
   await write(next, 'two');
   await start(2);
-  await eventually('another write is through', () => put('2'));
+  await eventually('another write succeeds', () => put('2'));
   // do not write while waiting, because followers would always be one revision behind
   await eventually('it has joined again', () => revisionOf(2) === revisionOf(0));
   t.ok(revisionOf(2)! > 2);
@@ -79,7 +79,7 @@ void t.test('a peer with another common name in its certificate is refused', asy
   await write(authority, 'stranger');
   await start(2);
   await new Promise((resolve) => setTimeout(resolve, 1500));
-  t.equal(revisionOf(2), 1, 'it hears nothing');
+  t.equal(revisionOf(2), 1, 'the member receives no updates');
   await write(authority, 'peer');
-  await eventually('with the right one it does', () => revisionOf(2) === 2);
+  await eventually('it catches up with the right certificate', () => revisionOf(2) === 2);
 });

@@ -3,7 +3,7 @@ import type { RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { bytes, TestClient, text } from '../testing/test-client.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const keys = 12_032;
 const opsMax = 128;
 

@@ -15,7 +15,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { refusal, start } from '../testing/test-membership.ts';
 import { addUser, enableAuth, prefixOf, tokenOf } from '../testing/test-auth.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const auth = { bcryptCost: 4 };
 const failed = '3 etcdserver: authentication failed, invalid user ID or password';
 const denied = '7 etcdserver: permission denied';
@@ -49,7 +49,11 @@ void t.test('tokens and permissions are valid on all members', async (t) => {
   await client(1).call('Auth/UserDelete', { name: 'u' }, root);
   for (const i of [0, 1, 2]) {
     await cluster.settled();
-    t.equal(await refusal(client(i).call('KV/Range', { key: bytes('mine/a') }, u)), badToken, 'its token went with it');
+    t.equal(
+      await refusal(client(i).call('KV/Range', { key: bytes('mine/a') }, u)),
+      badToken,
+      'the user’s token is invalidated too',
+    );
   }
 });
 
@@ -69,18 +73,18 @@ void t.test('only the current password is accepted', async (t) => {
   t.equal(await as('root', 'guess'), failed);
   t.equal(await as('nobody', 'guess'), failed);
   t.equal(await as('', ''), failed);
-  t.equal(await as('empty', ''), 'accepted', 'an empty password is one');
+  t.equal(await as('empty', ''), 'accepted', 'an empty password is valid');
   const none = '2 auth: authentication failed, password was given for no password user';
   t.equal(await as('cert', ''), none);
   await client(0).call('Auth/UserChangePassword', { name: 'cert', password: 'x' }, root);
-  t.equal(await as('cert', 'x'), none, 'it stays without one');
+  t.equal(await as('cert', 'x'), none, 'the user still has no password');
   const old = await tokenOf(client(0), 'empty', '');
   await client(0).call('Auth/UserChangePassword', { name: 'empty', password: 'new' }, root);
   t.equal(await as('empty', ''), failed);
   t.equal(await as('empty', 'new'), 'accepted');
   t.equal(await refusal(client(0).call('KV/Range', { key: bytes('k') }, old)), badToken);
   await client(0).call('Auth/UserChangePassword', { name: 'empty', password: '' }, root);
-  t.equal(await as('empty', ''), failed, 'as in etcd: setting none leaves none that fits');
+  t.equal(await as('empty', ''), failed, 'as in etcd: after a change to an empty password, no password matches');
   const long = { name: 'long', password: 'x'.repeat(73) };
   t.equal(await refusal(client(0).call('Auth/UserAdd', long, root)), '2 bcrypt: password length exceeds 72 bytes');
   const { users } = await client(0).call<AuthUserListResponse>('Auth/UserList', {}, root);
@@ -144,7 +148,7 @@ void t.test('a watch needs read permission only when it starts', async (t) => {
   const { events } = await watch.next();
   t.equal(text(events[0]?.kv?.key), 'mine/a');
   watch.send({ createRequest: prefixOf('mine/') });
-  t.match(await watch.next(), { canceled: true, cancelReason }, 'another one asks anew');
+  t.match(await watch.next(), { canceled: true, cancelReason }, 'a new watch is authorized again');
   t.equal(cluster.running[0]!.describe().watchers, 1);
 });
 
@@ -161,9 +165,11 @@ void t.test('users and roles survive a snapshot and a restart of all members', a
   await addUser(client(other), 'u', 'mine/', 2, root);
   await client(other).call('Auth/UserDelete', { name: 'early' }, root);
   for (let i = 0; i < 150; i++) await client(other).call('KV/Put', put(`mine/${i % 10}`), root);
-  await eventually('both logs are cut', () => cluster.running.every((member) => member.status().snapshotIndex > 100));
+  await eventually('both logs are compacted', () =>
+    cluster.running.every((member) => member.status().snapshotIndex > 100),
+  );
   await cluster.startMember(away);
-  await eventually('the snapshot is taken', () => told.includes('restored the store from a snapshot'));
+  await eventually('the snapshot is restored', () => told.includes('restored the store from a snapshot'));
   const described = await cluster.settled();
   t.equal(new Set(described.map((d) => d.auth.hash)).size, 1);
   const u = await tokenOf(client(away), 'u', 'pw');

@@ -53,11 +53,11 @@ void t.test(
     const { clients: [a, b, c] } = await threeMembers(t); // prettier-ignore
     const lease = await grant(a!, 60);
     const first = await lock(a!, 'm', lease).answer;
-    t.equal(text(first.key), `m/${lease.toString(16)}`, 'etcd names keys so');
+    t.equal(text(first.key), `m/${lease.toString(16)}`, 'the key has etcd’s format');
     t.strictSame(
       (await lock(a!, 'm', lease).answer).key,
       first.key,
-      'locking again with the same lease is no more than once',
+      'locking again with the same lease returns the same key',
     );
 
     const order: string[] = [];
@@ -82,7 +82,7 @@ void t.test(
     t.match(
       await unlock(c!, { key: bytes('m/nobody') }),
       { header: Object },
-      'unlocking what is not there is no error',
+      'unlocking a missing key is not an error',
     );
     await t.rejects(unlock(c!, { key: bytes('') }), { code: 3, details: 'etcdserver: key is not provided' });
     await t.rejects(lock(a!, 'm', 12345n).answer, { code: 5, details: 'etcdserver: requested lease not found' });
@@ -138,7 +138,7 @@ void t.test('Election: campaign, leader, proclaim, observe and resign', async (t
   await a!.call('/v3electionpb.Election/Proclaim', { leader: held, value: bytes('one again') });
   t.equal(await next(), 'one again');
   const again = await campaign(a!, 'same lease', held.lease).answer;
-  t.equal(again.leader?.rev, held.rev, 'who campaigns again with the lease that leads, leads');
+  t.equal(again.leader?.rev, held.rev, 'a new campaign with the leader’s lease keeps the leadership');
   t.equal(await next(), 'same lease');
   await a!.call('/v3electionpb.Election/Resign', { leader: held });
   const successor = (await waiting.answer).leader as LeaderKey;

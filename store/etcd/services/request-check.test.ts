@@ -29,7 +29,7 @@ void t.test('checkTxn checks operations, keys and overlaps like etcd', (t) => {
     'put and delete': [[put('a'), del('a')], duplicate],
     'put in a deleted range': [[del('a', 'c'), put('b')], duplicate],
     'put at the end of a deleted range': [[del('a', 'c'), put('c')], 'ok'],
-    'put behind a delete of all from a key on': [[del('a', '\0'), put('z')], duplicate],
+    'put in an open-ended deleted range': [[del('a', '\0'), put('z')], duplicate],
     'two deletes of one key': [[del('a'), del('a')], 'ok'],
     'nested: in one branch and outside': [[txn([put('a')]), put('a')], duplicate],
     'nested: in both branches': [[txn([put('a')], [put('a')])], 'ok'],

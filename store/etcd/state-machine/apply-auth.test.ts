@@ -76,15 +76,15 @@ void t.test('revoking a permission also affects a command that is in flight', as
   const { revision } = machine.state.auth;
   t.equal(apply(put('k'), 'u', revision), 'done');
   t.equal(apply({ auth: { userRevokeRole: { name: 'u', role: 'role' } } }, 'root'), 'done');
-  t.equal(apply(put('k'), 'u', revision), old, 'it asks again');
-  t.equal(apply(put('k'), 'u'), denied, 'and is told');
+  t.equal(apply(put('k'), 'u', revision), old, 'an old auth revision is rejected');
+  t.equal(apply(put('k'), 'u'), denied, 'the retry is denied');
   t.equal(apply({ auth: { userGrantRole: { user: 'u', role: 'role' } } }, 'root'), 'done');
   t.equal(apply({ txn: { success: [{ requestTxn: { success: [{ requestPut: { key: b('x') } }] } }] } }, 'u'), denied);
   t.equal(apply({ txn: { compare: [{ key: b('x') }], success: [] } }, 'u'), denied);
   t.equal(apply({ deleteRange: { key: b('k'), rangeEnd: b('l') } }, 'u'), denied);
   t.equal(apply({ auth: { userDelete: { name: 'u' } } }, 'root'), 'done');
-  t.equal(apply(put('k'), 'u'), denied, 'who is gone');
-  t.equal(apply(put('k')), 'etcdserver: user name is empty', 'proposed when nobody had to say who he is');
+  t.equal(apply(put('k'), 'u'), denied, 'a deleted user');
+  t.equal(apply(put('k')), 'etcdserver: user name is empty', 'proposed without a user while authentication was off');
   t.equal(machine.state.mvcc.revision, 2);
   await machine.stop();
 });
@@ -103,7 +103,7 @@ void t.test('administration, compaction and alarms check for root when they are 
   ];
   for (const command of commands) t.equal(apply(command, 'u'), denied, JSON.stringify(Object.keys(command)));
   t.equal(apply({ auth: { disable: {} } }), 'etcdserver: user name is empty');
-  t.equal(apply({ alarm: { action: 1, memberID: 1n, alarm: 1 } }), 'done', 'a member says by itself that it is full');
+  t.equal(apply({ alarm: { action: 1, memberID: 1n, alarm: 1 } }), 'done', 'a member raises NOSPACE without a user');
   t.ok(machine.state.auth.enabled);
   await machine.stop();
 });
@@ -157,7 +157,7 @@ void t.test('a wrong password is refused, and changes nothing', async (t) => {
   t.equal(
     apply({ auth: { userChangePassword: { name: 'x', hashedPassword: '' } } }),
     'done',
-    'as etcd: then none fits',
+    'as in etcd: an empty hash is accepted, and no password matches it',
   );
   t.strictSame(machine.state.auth.users.get('x')?.password, noBytes);
   await machine.stop();

@@ -20,20 +20,20 @@ const state = () => ({
 
 const cases: readonly [string, MemberChange, string | undefined][] = [
   ['a new voter', { kind: 'add', id: 'c', peerUrls: ['http://c:1'] }, undefined],
-  ['an id that is there', { kind: 'add', id: 'a', peerUrls: ['http://c:1'] }, 'member-exists'],
+  ['an existing id', { kind: 'add', id: 'a', peerUrls: ['http://c:1'] }, 'member-exists'],
   ['an id that was removed', { kind: 'add', id: 'gone', peerUrls: ['http://c:1'] }, 'member-not-found'],
-  ['a URL of another', { kind: 'add', id: 'c', peerUrls: ['http://c:1', 'http://b:1'] }, 'peer-urls-exist'],
+  ['another member’s URL', { kind: 'add', id: 'c', peerUrls: ['http://c:1', 'http://b:1'] }, 'peer-urls-exist'],
   ['a second learner', { kind: 'add', id: 'c', peerUrls: ['http://c:1'], learner: true }, 'too-many-learners'],
   ['promotion of the learner', { kind: 'promote', id: 'l' }, undefined],
   ['promotion of a voter', { kind: 'promote', id: 'a' }, 'member-not-learner'],
-  ['promotion of nobody', { kind: 'promote', id: 'x' }, 'member-not-found'],
+  ['promotion of an unknown member', { kind: 'promote', id: 'x' }, 'member-not-found'],
   ['removal', { kind: 'remove', id: 'a' }, undefined],
-  ['removal of nobody', { kind: 'remove', id: 'x' }, 'member-not-found'],
+  ['removal of an unknown member', { kind: 'remove', id: 'x' }, 'member-not-found'],
   ['removal of one that was removed', { kind: 'remove', id: 'gone' }, 'member-not-found'],
   ['new URLs', { kind: 'update', id: 'a', peerUrls: ['http://a:2'] }, undefined],
   ['the same URLs again', { kind: 'update', id: 'a', peerUrls: ['http://a:1'] }, undefined],
-  ['URLs of another', { kind: 'update', id: 'a', peerUrls: ['http://b:1'] }, 'peer-urls-exist'],
-  ['new URLs of nobody', { kind: 'update', id: 'x', peerUrls: ['http://x:1'] }, 'member-not-found'],
+  ['an update to another member’s URLs', { kind: 'update', id: 'a', peerUrls: ['http://b:1'] }, 'peer-urls-exist'],
+  ['new URLs for an unknown member', { kind: 'update', id: 'x', peerUrls: ['http://x:1'] }, 'member-not-found'],
 ];
 
 for (const [name, change, expected] of cases) {

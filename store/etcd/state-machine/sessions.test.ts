@@ -7,7 +7,7 @@ void t.test('admit accepts each entry once, in any order', (t) => {
   const taken = [1, 3, 2, 3, 1, 5, 4, 5].map((sequence) => sessions.admit('a', sequence, 10));
   t.strictSame(taken, [true, true, true, false, false, true, true, false]);
   t.strictSame(sessions.record('a'), { low: 5, above: [], last: 10 });
-  t.ok(sessions.admit('b', 1, 11), 'each session for itself');
+  t.ok(sessions.admit('b', 1, 11), 'sessions are independent');
   t.end();
 });
 

@@ -58,7 +58,7 @@ void t.test('applied entries survive a restart and are not applied twice (etcd 1
   t.strictSame(again.machine.state.mvcc.hash(), hash);
   t.match(again.machine.state.mvcc.leases.get(7n), { ttl: 60, renewals: 1, keys: new Set(['b']) });
   t.hasStrict(again.machine.state.members.get('00000000000000a1'), { clientUrls: ['http://c'] });
-  t.equal(again.apply(4, put('z')), undefined, 'an old index is passed over');
+  t.equal(again.apply(4, put('z')), undefined, 'an old index is skipped');
   t.match(again.apply(6, put('c')), { result: { header: { revision: 4 } } });
   t.equal(keys(again.machine), 'abc');
   await again.machine.stop();
@@ -78,7 +78,7 @@ void t.test('if a batch of entries fails midway, none of it is written, and the 
   t.equal(again.machine.durableIndex, 0);
   again.apply(1, put('a'));
   again.apply(2, { leaseGrant: { ID: 7n, TTL: 60 } });
-  t.ok(again.machine.state.mvcc.leases.has(7n), 'and is not taken for a repetition');
+  t.ok(again.machine.state.mvcc.leases.has(7n), 'the replayed entry is not treated as a duplicate');
   await again.machine.stop();
 });
 

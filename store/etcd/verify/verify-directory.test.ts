@@ -26,7 +26,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { takeSnapshot } from '../testing/test-snapshot.ts';
 import { verifyDirectory } from './verify-directory.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 /** Lists all files recursively with their sizes and modification times, which a check must not change. */
 function listing(directory: string): string[] {
@@ -46,7 +46,7 @@ async function stoppedMember(t: Test, more = {}, cutAt?: number): Promise<string
   for (let i = 0; i < 60; i++) await client.call('KV/Put', { key: bytes(`p${i % 10}`), value: bytes(`value ${i}`) });
   if (cutAt !== undefined) {
     // every few seconds, the store is synced and the log is truncated
-    await eventually('the log is cut', () => cluster.running[0]!.status().snapshotIndex > cutAt);
+    await eventually('the log is truncated', () => cluster.running[0]!.status().snapshotIndex > cutAt);
   }
   client.close();
   await cluster.stopMember(0);
@@ -160,7 +160,7 @@ void t.test('verify finds intact records that contradict each other', async (t) 
       /the record of revision 61 says that it is of 60/,
     ],
     [
-      'no record at all',
+      'a value that is not a record',
       (b) => b.write([{ key: recordKey({ modRevision: 70, sub: 0 }), value: new Uint8Array([1, 2, 3]) }]),
       /the record of revision 70 cannot be read/,
     ],

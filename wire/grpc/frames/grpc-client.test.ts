@@ -296,7 +296,7 @@ void t.test(
     t.ok(connections >= 2, `${connections} connections`);
     const before = connections;
     for (const { session } of waiting) session?.goaway(0, 2 ** 31 - 1);
-    await eventually('the word', async () => {
+    await eventually('the client has received GOAWAY', async () => {
       const call = client.unary(echo, Buffer.of(5), timeoutMs);
       await eventually('another', () => waiting.length > 4);
       for (const stream of waiting.splice(4)) echoByNode(stream);

@@ -16,7 +16,7 @@ import { HpackDecoder, literalField } from '../../http2/hpack.ts';
 import { codeLengths, decodeHuffman } from '../../http2/huffman.ts';
 import { serveGrpc } from './grpc-server.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 type Teardown = { teardown(fn: () => unknown): unknown };
 
@@ -60,9 +60,9 @@ void t.test('HPACK: invalid blocks end the connection with a reason', (t) => {
     'an index beyond the table': ['ff00', /no field 127/],
     'a cut-off string': ['400a6375', /cut off/],
     'a cut-off integer': ['7f', /cut off/],
-    'an integer without end': ['7fffffffffffffff', /too large/],
+    'an unterminated integer': ['7fffffffffffffff', /too large/],
     'a table larger than allowed': ['3fe13f', /8192 bytes: more than/],
-    'a table size update behind a field': ['8220', /before the first field/],
+    'a table size update after a field': ['8220', /before the first field/],
     'a Huffman string with the end symbol': ['0085ffffffff0100', /not a valid Huffman code/],
   };
   for (const [name, [block, message]] of Object.entries(cases)) {
@@ -78,7 +78,7 @@ void t.test('Huffman: the code is complete, and 400 strings that node:http2 enco
   t.equal(
     codeLengths.reduce((sum, bits) => sum + 2 ** -bits, 0),
     1,
-    'no code is left over (Kraft)',
+    'the Huffman code is complete (Kraft sum)',
   );
   t.equal(decodeHuffman(Buffer.of(0xff)), undefined, 'padding of a whole byte');
   const random = seededRandom(7);
@@ -182,7 +182,7 @@ void t.test('floods end the connection with ENHANCE_YOUR_CALM, while others are 
     'settings': many(1000, () => frame(frameType.settings, 0, 0)),
     'rapid resets': many(3000, (i) => Buffer.concat([openCall(2 * i + 1), reset(2 * i + 1)])),
     'empty data': Buffer.concat([many(0, () => preface), openCall(1), ...Array<Buffer>(50_000).fill(frame(frameType.data, 0, 1))]),
-    'a header block without end': Buffer.concat([hello, frame(frameType.headers, 0, 1, Buffer.alloc(10)), ...Array<Buffer>(100).fill(frame(frameType.continuation, 0, 1, Buffer.alloc(10)))]),
+    'an endless header block': Buffer.concat([hello, frame(frameType.headers, 0, 1, Buffer.alloc(10)), ...Array<Buffer>(100).fill(frame(frameType.continuation, 0, 1, Buffer.alloc(10)))]),
   }; // prettier-ignore
   for (const [name, bytes] of Object.entries(cases)) {
     t.equal(await goAwayAfter(port, bytes), errorCode.enhanceYourCalm, name);

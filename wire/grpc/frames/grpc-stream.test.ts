@@ -43,8 +43,8 @@ void t.test('messages of all sizes pass in both directions, in order and within 
   const { stream, seen } = open(t, url);
   const sizes = [0, 1, 100, 16_379, 16_380, 70_000, 3_000_000, 5];
   const taken = sizes.map((size, i) => stream.send(Buffer.alloc(size, i + 1)));
-  t.notOk(taken[6], 'three megabytes are more than the server has room for');
-  await eventually('all back', () => seen.messages.length === sizes.length);
+  t.notOk(taken[6], 'sending three megabytes causes backpressure');
+  await eventually('all messages are echoed', () => seen.messages.length === sizes.length);
   t.strictSame(
     seen.messages.map((message) => [message.length, message[0]]),
     sizes.map((size, i) => [size, size === 0 ? undefined : i + 1]),
@@ -82,6 +82,6 @@ void t.test('refused, closed and invalid connections each end the call once', as
   closed.stream.send(Buffer.from('y'));
   await eventually('answer', () => closed.seen.messages.length > 0);
   closed.stream.close();
-  t.ok(closed.stream.send(Buffer.from('z')), 'what is sent after the end goes nowhere');
+  t.ok(closed.stream.send(Buffer.from('z')), 'messages sent after close are dropped');
   t.strictSame([nonsense.seen.ends.length, refused.seen.ends.length, closed.seen.ends.length], [1, 1, 0]);
 });

@@ -118,7 +118,7 @@ for (const [name, open] of Object.entries({ 'HTTP/1.1': overHttp1, 'HTTP/2': ove
     });
     t.ok(seen < 1000, `${seen} parts of 64 KiB were made for somebody who reads nothing`);
     exchange.destroy();
-    await eventually('it is told', () => ended && signal?.aborted === true);
+    await eventually('the handler is aborted', () => ended && signal?.aborted === true);
   });
 
   void t.test(`${name}: an answer that fails in the middle does not look complete`, async (t) => {
@@ -171,7 +171,7 @@ void t.test('an interrupted body does not count as complete', async (t) => {
   for (const [i, open] of [overHttp1, overHttp2].entries()) {
     const exchange = open(url);
     exchange.write('half');
-    await eventually('it is asked', () => started === i + 1);
+    await eventually('the handler is called', () => started === i + 1);
     exchange.destroy();
   }
   await eventually('both are seen', () => outcomes.length === 2);

@@ -161,10 +161,10 @@ void t.test('each new socket is registered, with any name and in any subfolder',
   await writeFile(join(dirname(first), 'file.sock'), '');
   await plug('registrar', 'replaced');
   const deep = await plug('a/b/reg.socket', 'deep');
-  t.strictSame(nodeIds(), ['deep'], 'the newest socket of a driver counts');
+  t.strictSame(nodeIds(), ['deep'], 'a driver’s newest socket is used');
   t.equal(drivers.socketOf(driver), deep);
   await rm(deep);
-  await eventually('the older socket counts again', () => nodeIds().includes('replaced'));
+  await eventually('the older socket is used again', () => nodeIds().includes('replaced'));
   await rm(first);
   await eventually('the driver is gone', () => nodeIds().length === 0);
 });

@@ -29,7 +29,7 @@ import { testImage } from '../../testing/containerd.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../testing/own-network.ts';
 import { startFolderDriver } from './testing/folder-driver.ts';
 
-t.setTimeout(300_000); // for a file that hangs; busy machines are slow
+t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 const kinds = [pods, nodes, services, configMaps, secrets, events, leases].concat([
   persistentVolumeClaims,
@@ -137,30 +137,32 @@ void t.test('pods use volumes of a CSI driver', { skip: ociMissing() ?? false },
   t.ok(driver.calls.includes('stage vol-1 sdx') && driver.calls.includes('publish vol-1 one'), driver.calls.join());
 
   const published = (): string[] => driver.calls.filter((call) => call === 'publish vol-1 two');
-  await eventually('the driver is called again, as it asks for', () => published().length > 1);
+  await eventually('the volume is republished, as the driver requires', () => published().length > 1);
 
   await client.resource(persistentVolumes).patch('pv-1', 'merge', { spec: { capacity: { storage: '2Mi' } } });
   await eventually('a volume that has grown is expanded', () => driver.calls.includes('expand vol-1 2097152'));
   const claimed = async () => (await client.resource(persistentVolumeClaims).get('data', 'default')).status;
-  await eventually('its claim tells', async () => (await claimed())?.capacity?.['storage'] === '2Mi');
-  t.strictSame((await claimed())?.conditions, [], 'and waits no longer');
+  await eventually('the claim shows the new capacity', async () => (await claimed())?.capacity?.['storage'] === '2Mi');
+  t.strictSame((await claimed())?.conditions, [], 'the claim has no pending resize condition');
 
   provide('disk', 'pv-2', { csi: { ...csi, volumeHandle: 'vol-2' }, volumeMode: 'Block' });
   attach('vol-2', 'pv-2');
   run('raw', 'disk', 'test -b /dev/xvda', { volumeDevices: [{ name: 'v', devicePath: '/dev/xvda' }] });
   await eventually('a container gets a block volume as a device', () => phase('raw') === 'Succeeded');
   const inUse = async () => (await client.resource(nodes).get('n1')).status?.volumesInUse ?? [];
-  await eventually('the node gives it back when the pod has ended', async () => (await inUse()).length === 1);
+  await eventually('the node releases the volume when the pod has ended', async () => (await inUse()).length === 1);
   t.ok(driver.calls.includes('unstage vol-2'));
 
   await client.resource(pods).delete('one', 'default', { gracePeriodSeconds: 0 });
-  await eventually('its volume is taken down', () => driver.calls.includes('unpublish vol-1'));
+  await eventually('its volume is unpublished', () => driver.calls.includes('unpublish vol-1'));
   t.notOk(driver.calls.includes('unstage vol-1'), 'the other pod uses it');
   await kubelet.stop();
   kubelet = await start();
   t.strictSame(await inUse(), [`kubernetes.io/csi/${driver.name}^vol-1`]);
   await client.resource(pods).delete('two', 'default', { gracePeriodSeconds: 0 });
-  await eventually('the last pod gives it back, also to a new kubelet', () => driver.calls.includes('unstage vol-1'));
+  await eventually('the volume is unstaged after its last pod, even by a restarted kubelet', () =>
+    driver.calls.includes('unstage vol-1'),
+  );
   await eventually('the pod is gone', () => phase('two') === undefined);
   // a pod deleted without a grace period is gone from the API before the kubelet has cleaned up
   const mounts = (): Promise<string> => readFile('/proc/self/mounts', 'utf8');
