@@ -260,10 +260,10 @@ void t.test('load explains why a file is not an image archive', async (t) => {
   const cases = {
     absent: { code: 'not-found', message: /no such file/ },
     text: { code: 'invalid', message: /not a tar archive/ },
-    empty: { code: 'invalid', message: /no image archive/ },
-    folder: { code: 'invalid', message: /no image archive/ },
-    'files.tar': { code: 'invalid', message: /no image archive/ },
-    'link.tar': { code: 'invalid', message: /no image archive/ },
+    empty: { code: 'invalid', message: /not an image archive/ },
+    folder: { code: 'invalid', message: /not an image archive/ },
+    'files.tar': { code: 'invalid', message: /not an image archive/ },
+    'link.tar': { code: 'invalid', message: /not an image archive/ },
     'wrong.tar': { code: 'invalid', message: /malformed manifest.json/ },
   };
   for (const [name, expected] of Object.entries(cases)) await t.rejects(store.load(join(root, name)), expected, name);

@@ -165,7 +165,7 @@ void t.test('an incomplete file, or one of another format, is refused with the o
   writeFileSync(cut, sound.subarray(0, sound.length - 100));
   t.throws(() => readAll(cut), { name: 'BoltFileError', offset: sound.length - 100, message: /cut off here/ });
   writeFileSync(cut, Buffer.alloc(20_000, 'no database'));
-  t.throws(() => readAll(cut), { name: 'BoltFileError', message: /no bbolt database/ });
+  t.throws(() => readAll(cut), { name: 'BoltFileError', message: /not a bbolt database/ });
   writeFileSync(cut, '');
   t.throws(() => readAll(cut), { name: 'BoltFileError', message: /ends within its first page/ });
 });

@@ -22,8 +22,8 @@ const wire = (change: Record<number, unknown> = {}): unknown[] => {
 };
 
 const cases: Readonly<Record<string, { bytes: Uint8Array; says: RegExp }>> = {
-  'random bytes': { bytes: Buffer.from('c1ff00d9a7', 'hex'), says: /no msgpack|something else than a batch/ },
-  nothing: { bytes: new Uint8Array(0), says: /no msgpack|something else than a batch/ },
+  'random bytes': { bytes: Buffer.from('c1ff00d9a7', 'hex'), says: /not msgpack|something else than a batch/ },
+  nothing: { bytes: new Uint8Array(0), says: /not msgpack|something else than a batch/ },
   'a string': { bytes: pack('hello'), says: /something else than a batch of messages/ },
   'a batch of numbers': { bytes: pack([1, 2]), says: /something else than a message/ },
   'a type of a future version': { bytes: pack([wire({ 0: 99 })]), says: /unknown type 99/ },

@@ -166,7 +166,7 @@ void t.test('a damaged backup is refused with its name and offset, and leaves no
   });
   await t.rejects(restore(sound.subarray(0, -100)), { message: /has no SHA-256 at its end/ });
   await t.rejects(restore(sound.subarray(0, -32)), { message: /--skip-hash-check/ });
-  await t.rejects(restore(Buffer.alloc(5000 + 152, 'x'), {}), { message: /no bbolt database/ });
+  await t.rejects(restore(Buffer.alloc(5000 + 152, 'x'), {}), { message: /not a bbolt database/ });
   t.strictSame(await readdir(directory), ['backup.db']);
   await restore(sound.subarray(0, -32), { skipHashCheck: true });
   t.strictSame((await readdir(directory)).sort(), ['backup.db', 'm0']);
