@@ -77,6 +77,8 @@ export class RestClient {
       path,
       headers: {
         'accept-encoding': 'gzip',
+        // the API server takes the field manager from it, if the request names none
+        'user-agent': 'undici',
         ...(body !== undefined && { 'content-type': contentType }),
         ...request.headers,
       },
