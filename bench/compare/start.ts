@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- [NAME] [FLAGS]` runs a benchmark, by default that of the store.
- * The top of each file lists its flags.
+ * The top of each file lists its flags. Those that `npm run figures` uses also take `--out FILE`, to save all rounds.
  */
 
 const benchmarks: Readonly<Record<string, string>> = {
@@ -19,7 +19,8 @@ const benchmarks: Readonly<Record<string, string>> = {
   machines: 'cluster/between-machines.ts',
 };
 
-process.env['KUORUM_BENCH'] = ['npm run bench --', ...process.argv.slice(2)].join(' ');
+const outAt = process.argv.indexOf('--out');
+if (outAt > 0) process.env['KUORUM_BENCH_OUT'] = process.argv.splice(outAt, 2)[1];
 const isNamed = process.argv[2]?.startsWith('-') === false;
 const [name = 'store'] = isNamed ? process.argv.splice(2, 1) : [];
 const file = benchmarks[name];

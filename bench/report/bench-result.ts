@@ -38,8 +38,10 @@ export interface BenchResult {
   readonly leftovers: readonly string[];
 }
 
-export const thisMachine = (): string =>
-  `${cpus().length} x ${cpus()[0]?.model ?? ''}, ${Math.round(totalmem() / 2 ** 30)} GiB, Node.js ${process.version}`;
+export const thisHardware = (): string =>
+  `${cpus().length} x ${cpus()[0]?.model ?? ''}, ${Math.round(totalmem() / 2 ** 30)} GiB`;
+
+export const thisMachine = (): string => `${thisHardware()}, Node.js ${process.version}`;
 
 export const sideName = ({ target, replicas }: Side): string =>
   replicas === undefined ? target : `${target}, ${replicas} ${replicas === 1 ? 'replica' : 'replicas'}`;

@@ -1,5 +1,5 @@
 import type { Measured } from '../load/measure.ts';
-import { median } from './summary.ts';
+import { median } from './median.ts';
 
 /** The lowest and the highest value of the rounds. */
 export interface Range {

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { systemClock } from '../../base/clock.ts';
 import { numbered, repeat } from '../../bench/load/generate.ts';
-import { median } from '../../bench/report/summary.ts';
+import { median } from '../../bench/report/median.ts';
 import { StoreProcesses } from '../../bench/targets/store-processes.ts';
 import { failLeader } from '../../bench/workloads/kill-leader.ts';
 import { buildOnce } from '../../testing/local-cluster.ts';

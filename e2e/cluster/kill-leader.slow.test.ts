@@ -3,7 +3,7 @@ import type { ClusterStatus } from '../../cluster/cluster.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
 import { converged, faultLeader, usualWriteMs } from '../testing/outage.ts';
 import { countingWriter, creatingWriter } from '../testing/writers.ts';
-import { median } from '../../bench/report/summary.ts';
+import { median } from '../../bench/report/median.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const kills = 3;

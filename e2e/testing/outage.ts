@@ -4,7 +4,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { pause } from '../../testing/local-cluster.ts';
 import type { LocalCluster } from '../../testing/local-cluster.ts';
 import type { Writer } from './writers.ts';
-import { median } from '../../bench/report/summary.ts';
+import { median } from '../../bench/report/median.ts';
 
 export interface Outage {
   readonly replica: string;

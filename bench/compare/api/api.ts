@@ -3,8 +3,6 @@
  * with default settings. It uses the generator and the workloads of `kuorum bench`, and some more.
  *
  *     npm run bench -- api [--rounds 3] [--seconds 2] [--only PART-OF-NAME ...]
- *
- * Prints a table and writes bench/results/api.json.
  */
 import { setMaxListeners } from 'node:events';
 import { parseArgs } from 'node:util';
@@ -51,7 +49,6 @@ async function measureReplicas(plane: ControlPlane): Promise<void> {
   const added = await Promise.all([plane.addServer(), plane.addServer()]);
   await sleep(settleMs);
   results.add('replicas', plane.store.peer, {
-    'ms until the first is ready': plane.servers[0]!.readyMs,
     'ms until two more are ready': Math.max(...added.map(({ readyMs }) => readyMs)),
     'resident MB of three with their store': plane.residentMB(),
   });
@@ -70,14 +67,12 @@ async function compare(planes: readonly ControlPlane[]): Promise<void> {
       for (const round of rounds) results.add(name, peer, figuresOf(round));
     }
   }
-  for (const plane of isWanted('replicas') ? planes : []) await measureReplicas(plane);
+  for (let round = 1; isWanted('replicas') && round <= phases.rounds; round++)
+    for (const plane of planes) await measureReplicas(plane);
 }
 
-const versions = { kubernetes: versionOf(realProgram('kube-apiserver')), etcd: versionOf(realEtcd()) };
+const versions = [realProgram('kube-apiserver'), realEtcd()].map(versionOf);
 await ControlPlane.with('kuorum', members, (ours) =>
   ControlPlane.with('etcd', members, (theirs) => compare([ours, theirs])),
 );
-results.report('api', 'kube-apiserver', {
-  ...versions,
-  unit: 'medians of the rounds; one API server on three members, fsync on, JSON over HTTP/2; CPU of all servers',
-});
+results.report(versions);

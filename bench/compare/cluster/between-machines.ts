@@ -3,7 +3,7 @@
  * writes stop when the leader's machine goes silent. The three machines are namespaces of this one, and share its
  * cores.
  *
- *   npm run bench -- machines [--vxlan] [--seconds 5] [--turns 5] [--save]
+ *   npm run bench -- machines [--vxlan] [--seconds 5] [--turns 5]
  */
 import { parseArgs } from 'node:util';
 import { sleep } from '../../../base/clock.ts';
@@ -11,14 +11,12 @@ import { shellQuote } from '../../../base/text/shell-quote.ts';
 import type { ClusterStatus } from '../../../cluster/cluster.ts';
 import { joinBy } from '../../../e2e/testing/machine-session.ts';
 import { startMachines } from '../../../e2e/testing/test-machines.ts';
-import { saveResult } from '../report/save-result.ts';
 
 const { values: flags } = parseArgs({
   options: {
     vxlan: { type: 'boolean', default: false },
     seconds: { type: 'string', default: '5' },
     turns: { type: 'string', default: '5' },
-    save: { type: 'boolean', default: false },
   },
 });
 const durationMs = Number(flags.seconds) * 1000;
@@ -113,7 +111,6 @@ try {
   const pausesMs: number[] = [];
   for (let turn = 0; turn < Number(flags.turns); turn++) pausesMs.push(await pauseOfSilence());
   console.log(`writes stop when the leader's machine goes silent, ms: ${pausesMs.join(', ')}`);
-  if (flags.save) saveResult(flags.vxlan ? 'machines-vxlan' : 'machines', { ways, elections, pausesMs });
 } finally {
   await stop();
 }

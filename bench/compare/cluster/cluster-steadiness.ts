@@ -3,11 +3,10 @@
  * after another.
  * Then our scheduler, and after it the real kube-scheduler in the same cluster, schedules pods with anti-affinity. Run:
  *
- *   npm run bench -- event-loop [--definitions 100] [--nodes 1000] [--pods 900] [--save]
+ *   npm run bench -- event-loop [--definitions 100] [--nodes 1000] [--pods 900]
  *
  * "own lateness" is the part of the delay that the event loop's own CPU time causes, so it does not depend on other
- * work on the machine. It needs kubectl, and skips kube-scheduler if it is not installed. --save writes
- * bench/results/event-loop.json.
+ * work on the machine. It needs kubectl, and skips kube-scheduler if it is not installed.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,14 +18,12 @@ import { largeDefinition } from './large-definition.ts';
 import { latenessMetrics, latenessOf, worstMs } from './loop-lateness.ts';
 import type { Buckets } from './loop-lateness.ts';
 import { PodsToSchedule, podKinds } from '../controllers/pods-to-schedule.ts';
-import { saveResult } from '../report/save-result.ts';
 
 const { values: flags } = parseArgs({
   options: {
     definitions: { type: 'string', default: '100' },
     nodes: { type: 'string', default: '1000' },
     pods: { type: 'string', default: '900' },
-    save: { type: 'boolean', default: false },
   },
 });
 const replicas = 3;
@@ -98,6 +95,3 @@ try {
 console.table(rows);
 const [ours, theirs] = ['our scheduler', realName].map((name) => Number(rows[name]?.['pods/s']));
 if (ours && theirs) console.log(`our scheduler is ${(ours / theirs).toFixed(1)} times as fast as kube-scheduler`);
-if (flags.save) {
-  saveResult('event-loop', { rows });
-}

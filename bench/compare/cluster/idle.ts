@@ -3,7 +3,6 @@
  * some time after its start:
  *
  *   npm run bench -- idle [--starts 1] [--seconds 60] [--settle 30] [--replicas 3] [--nodes 2] [--runtime auto]
- *   [--save]
  *
  * Percentages refer to one core. A wake-up is a voluntary context switch of a thread, which had nothing to
  * do and was then woken.
@@ -12,7 +11,7 @@ import { parseArgs } from 'node:util';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { startCluster } from '../../../testing/local-cluster.ts';
 import { componentPids, cpuSeconds, wakeUps } from '../../load/process-usage.ts';
-import { saveResult } from '../report/save-result.ts';
+import { Results } from '../report/comparison.ts';
 
 const { values: flags } = parseArgs({
   options: {
@@ -24,7 +23,6 @@ const { values: flags } = parseArgs({
     runtime: { type: 'string', default: 'auto' },
     // V8 compiles and collects garbage at different times in each start
     starts: { type: 'string', default: '1' },
-    save: { type: 'boolean', default: false },
   },
 });
 
@@ -39,45 +37,34 @@ const usageOf = (pid: number): Usage => ({
   wakes: wakeUps(pid),
 });
 
-const round = (value: number, digits: number): number => Number(value.toFixed(digits));
-
-type Row = { 'CPU %': number; 'wake-ups/s': number };
+const results = new Results();
 
 /** Starts a cluster, and measures each of its processes. */
-async function measure(): Promise<Record<string, Row>> {
+async function measure(): Promise<void> {
   const cluster = await startCluster({
     replicas: Number(flags.replicas),
     nodes: Number(flags.nodes),
     runtime: flags.runtime,
   });
-  const table: Record<string, Row> = {};
   try {
     await sleep(Number(flags.settle) * 1000);
     const pids = componentPids(cluster.dataDir);
     const before = new Map([...pids].map(([name, pid]) => [name, usageOf(pid)]));
     await sleep(Number(flags.seconds) * 1000);
+    const all = { 'CPU %': 0, 'wake-ups/s': 0 };
     for (const [name, { atMs, cpu, wakes }] of before) {
       const after = usageOf(pids.get(name) ?? 0);
       const seconds = (after.atMs - atMs) / 1000;
-      table[name] = {
-        'CPU %': round(((after.cpu - cpu) / seconds) * 100, 2),
-        'wake-ups/s': round((after.wakes - wakes) / seconds, 1),
-      };
+      const own = { 'CPU %': ((after.cpu - cpu) / seconds) * 100, 'wake-ups/s': (after.wakes - wakes) / seconds };
+      results.add(name, 'kuorum', own);
+      all['CPU %'] += own['CPU %'];
+      all['wake-ups/s'] += own['wake-ups/s'];
     }
+    results.add('all', 'kuorum', all);
   } finally {
     await cluster.destroy();
   }
-  const sum = (of: keyof Row): number => Object.values(table).reduce((total, row) => total + row[of], 0);
-  table['all'] = { 'CPU %': round(sum('CPU %'), 2), 'wake-ups/s': round(sum('wake-ups/s'), 1) };
-  return table;
 }
 
-const starts: Record<string, Row>[] = [];
-for (let start = 1; start <= Number(flags.starts); start++) {
-  const table = await measure();
-  starts.push(table);
-  console.table(table);
-}
-if (flags.save) {
-  saveResult('idle', { starts });
-}
+for (let start = 1; start <= Number(flags.starts); start++) await measure();
+results.report();

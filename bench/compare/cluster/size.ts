@@ -2,7 +2,7 @@
  * Measures a cluster of three replicas at two sizes, to see whether time and memory grow faster than the number of
  * objects:
  *
- *   npm run bench -- size [--nodes 500] [--times 10] [--save]
+ *   npm run bench -- size [--nodes 500] [--times 10]
  *
  * For each simulated node there are six pods and eighteen ConfigMaps.
  * Prints the figures of both sizes, and the second divided by the first.
@@ -19,13 +19,11 @@ import { fillWithConfigMaps } from './fill.ts';
 import { latenessMetrics, latenessOf, worstMs } from './loop-lateness.ts';
 import type { Buckets } from './loop-lateness.ts';
 import { componentPids, cpuSeconds, shareBytes } from '../../load/process-usage.ts';
-import { saveResult } from '../report/save-result.ts';
 
 const { values: flags } = parseArgs({
   options: {
     nodes: { type: 'string', default: '500' },
     times: { type: 'string', default: '10' },
-    save: { type: 'boolean', default: false },
   },
 });
 const replicas = 3;
@@ -130,4 +128,3 @@ const table = Object.fromEntries(
   }),
 );
 console.table(table);
-if (flags.save) saveResult('size', { table });

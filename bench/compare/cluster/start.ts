@@ -3,9 +3,9 @@
  * certificates and first objects) and then with the existing data, and the memory some seconds later. --objects adds a
  * start with that many ConfigMaps:
  *
- *   npm run bench -- start [--rounds 3] [--objects 12000] [--runtime simulated|auto] [--save]
+ *   npm run bench -- start [--rounds 3] [--objects 12000] [--runtime simulated|auto]
  *
- * Prints medians of the rounds. --save writes bench/results/start.json.
+ * Prints medians of the rounds.
  * Other work on the machine changes the elapsed time, but hardly the CPU time.
  */
 import { parseArgs } from 'node:util';
@@ -16,8 +16,7 @@ import { placeCluster } from '../../../testing/local-cluster.ts';
 import type { LocalCluster } from '../../../testing/local-cluster.ts';
 import { fillWithConfigMaps } from './fill.ts';
 import { componentPids, cpuSeconds, residentBytes, shareBytes } from '../../load/process-usage.ts';
-import { median } from '../../report/summary.ts';
-import { saveResult } from '../report/save-result.ts';
+import { Results } from '../report/comparison.ts';
 
 const replicas = 3;
 /** A pause that lets the remaining startup work finish and buffers flush. */
@@ -28,19 +27,18 @@ const { values: flags } = parseArgs({
     rounds: { type: 'string', default: '3' },
     objects: { type: 'string', default: '0' },
     runtime: { type: 'string', default: 'simulated' },
-    save: { type: 'boolean', default: false },
   },
 });
 
-/** A figure for each component, with the sum under `all`. */
-type ByComponent = Record<string, number>;
-const measured = new Map<string, ByComponent[]>();
+const results = new Results();
 
+/** Records a figure for each component, and their sum as `all`. */
 function record(what: string, cluster: LocalCluster, of: (pid: number) => number): void {
-  const values: ByComponent = {};
-  for (const [name, pid] of componentPids(cluster.dataDir)) values[name] = of(pid);
-  values['all'] = Object.values(values).reduce((sum, value) => sum + value, 0);
-  measured.set(what, [...(measured.get(what) ?? []), values]);
+  const values = [...componentPids(cluster.dataDir)].map(([name, pid]) => [name, of(pid)] as const);
+  results.add(what, 'kuorum', {
+    ...Object.fromEntries(values),
+    all: values.reduce((sum, [, value]) => sum + value, 0),
+  });
 }
 
 function recordMemory(when: string, cluster: LocalCluster): void {
@@ -62,7 +60,7 @@ async function start(cluster: LocalCluster, when: string): Promise<void> {
   );
   const seconds = (systemClock.monotonicMs() - beginMs) / 1000;
   record(`CPU s until ready, ${when}`, cluster, cpuSeconds);
-  measured.set(`s to ready, ${when}`, [...(measured.get(`s to ready, ${when}`) ?? []), { all: seconds }]);
+  results.add(`s to ready, ${when}`, 'kuorum', { all: seconds });
   await sleep(settleMs);
   record(`CPU s ${settleMs / 1000} s later, ${when}`, cluster, cpuSeconds);
   recordMemory(when, cluster);
@@ -94,15 +92,4 @@ async function round(objects: number): Promise<void> {
 }
 
 for (let number = 1; number <= Number(flags.rounds); number++) await round(Number(flags.objects));
-const table = Object.fromEntries(
-  [...measured].map(([what, rounds]) => {
-    const components = Object.keys(rounds[0]!);
-    const digits = what.includes('MB') ? 0 : 2;
-    const of = (name: string): number => Number(median(rounds.map((values) => values[name]!)).toFixed(digits));
-    return [what, Object.fromEntries(components.map((name) => [name, of(name)]))];
-  }),
-);
-console.table(table);
-if (flags.save) {
-  saveResult('start', { medians: table });
-}
+results.report();

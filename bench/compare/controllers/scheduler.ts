@@ -2,7 +2,7 @@
  * Measures how many pods per second get a node, first from our scheduler and then from the real kube-scheduler, with
  * the same Kuorum API server.
  *
- *   npm run bench -- scheduler [--nodes 1000] [--pods 900] [--kinds plain,spread,anti] [--save]
+ *   npm run bench -- scheduler [--nodes 1000] [--pods 900] [--kinds plain,spread,anti]
  *
  * The real one sends only 50 requests per second by default, so it also runs without that limit. kube-scheduler must be
  * in PATH.
@@ -13,14 +13,12 @@ import { findPeer } from '../../../testing/peers.ts';
 import { ControlPlane } from '../api/control-plane.ts';
 import { PodsToSchedule, podKinds } from './pods-to-schedule.ts';
 import { cpuSeconds } from '../../load/process-usage.ts';
-import { saveResult } from '../report/save-result.ts';
 
 const { values: flags } = parseArgs({
   options: {
     nodes: { type: 'string', default: '1000' },
     pods: { type: 'string', default: '900' },
     kinds: { type: 'string', default: 'plain,spread,anti' },
-    save: { type: 'boolean', default: false },
   },
 });
 const real = findPeer('kube-scheduler');
@@ -59,6 +57,3 @@ await ControlPlane.with('kuorum', 3, async ({ kubeconfig }) => {
   await load.close();
 });
 console.table(table);
-if (flags.save) {
-  saveResult('scheduler', { schedulers: table });
-}

@@ -1,28 +1,49 @@
+import { writeFileSync } from 'node:fs';
 import { type Measured, rounded } from '../../load/measure.ts';
-import { median } from '../../report/summary.ts';
-import { saveResult } from './save-result.ts';
+import { median } from '../../report/median.ts';
 
 /** The results of one run of a workload, by name. The names of rates end with `/s`. */
 export type Figures = Readonly<Record<string, number | undefined>>;
 
-type Rounds = Record<'kuorum' | 'real' | 'floor', number[]>;
+/** One figure in each round: of Kuorum, of the real program, and of a minimal program, the floor. */
+export interface Row {
+  readonly workload: string;
+  readonly figure: string;
+  kuorum: number[];
+  real?: number[];
+  floor?: number[];
+}
+
+/** The content of the file that `--out` names. */
+export interface Comparison {
+  /** the real programs with their versions */
+  readonly peers: readonly string[];
+  readonly rows: readonly Row[];
+}
 
 export function figuresOf({ perSecond, latencyAtPerSecond, p50Ms, p99Ms, cpuUs }: Partial<Measured>): Figures {
   const at = latencyAtPerSecond === undefined ? 'the highest rate' : `${latencyAtPerSecond} a second`;
   return { 'calls/s': perSecond, 'CPU µs': cpuUs, [`p50 ms at ${at}`]: p50Ms, [`p99 ms at ${at}`]: p99Ms };
 }
 
-/** Collects the figures of all rounds for Kuorum, the real program and a minimal one, the floor. */
+/** Writes JSON with one line for each row. */
+export function saveComparison(file: string, { rows, ...facts }: Comparison): void {
+  const head = JSON.stringify(facts, undefined, 1).slice(0, -'\n}'.length);
+  writeFileSync(file, `${head},\n "rows": [\n${rows.map((row) => `  ${JSON.stringify(row)}`).join(',\n')}\n ]\n}\n`);
+}
+
+/** Collects the figures of all rounds. */
 export class Results {
-  readonly #rounds: Record<string, Record<string, Rounds>> = {};
+  readonly #rows: Row[] = [];
   readonly #failures: string[] = [];
 
   add(workload: string, target: string, figures: Figures): void {
     const side = target === 'kuorum' || target === 'floor' ? target : 'real';
     for (const [figure, value] of Object.entries(figures)) {
       if (value === undefined) continue;
-      const rounds = ((this.#rounds[workload] ??= {})[figure] ??= { kuorum: [], real: [], floor: [] });
-      rounds[side].push(rounded(value));
+      let row = this.#rows.find((each) => each.workload === workload && each.figure === figure);
+      if (row === undefined) this.#rows.push((row = { workload, figure, kuorum: [] }));
+      (row[side] ??= []).push(rounded(value));
     }
   }
 
@@ -31,21 +52,19 @@ export class Results {
     process.exitCode = 1;
   }
 
-  /** Prints the medians with the ratio of ours to the real program's, and saves them with their rounds. */
-  report(name: string, realName: string, facts: Readonly<Record<string, string>>): void {
-    const rows = Object.entries(this.#rounds).flatMap(([workload, figures]) =>
-      Object.entries(figures).map(([figure, { kuorum, real, floor }]) => ({
+  /** Prints the medians with the ratio of ours to the real program's. With `--out`, it also saves all rounds. */
+  report(peers: readonly string[] = []): void {
+    console.table(
+      this.#rows.map(({ workload, figure, kuorum, real, floor }) => ({
         workload,
         figure,
         kuorum: median(kuorum),
-        [realName]: median(real),
-        ratio: rounded(median(kuorum) / median(real)),
-        ...(floor.length > 0 && { floor: median(floor) }),
-        rounds: [kuorum, real, floor].flatMap((values) => (values.length > 0 ? values.join(' ') : [])).join(' | '),
+        ...(real && { real: median(real), ratio: rounded(median(kuorum) / median(real)) }),
+        ...(floor && { floor: median(floor) }),
       })),
     );
-    console.table(rows, ['workload', 'figure', 'kuorum', realName, 'ratio', 'floor']);
-    for (const failure of this.#failures) console.log(failure);
-    saveResult(name, { ...facts, failures: this.#failures, rows });
+    for (const line of [...peers.map((peer) => `real: ${peer}`), ...this.#failures]) console.log(line);
+    const file = process.env['KUORUM_BENCH_OUT'];
+    if (file !== undefined) saveComparison(file, { peers, rows: this.#rows });
   }
 }

@@ -6,10 +6,9 @@
  *   npm run bench -- [--rounds 5] [--minutes 18] [--only PART-OF-NAME ...] [--quick] [--etcd PATH] [--no-big]
  *                    [--tls both|on|off] [--seconds 2]
  *
- * It first measures stores with a million keys, and then as many rounds as `--rounds` and `--minutes` allow, at least
- * one. Each round has new processes. `--seconds` is the length of each phase. `--quick` runs one round of the main
- * workloads with phases of 1.5 s, and big stores only if `--only` names them. Prints a table and writes
- * bench/results/store.json.
+ * It first measures stores with a million keys, and then the workloads. Each round has new processes, and no round of
+ * the workloads begins that would end after `--minutes`. `--seconds` is the length of each phase. `--quick` runs one
+ * round of the main workloads with phases of 1.5 s, and stores of 100,000 keys only if `--only` names the big ones.
  */
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../../base/clock.ts';
@@ -49,7 +48,6 @@ const { values: flags } = parseArgs({
 });
 const rounds = Number(flags.rounds ?? (flags.quick ? 1 : 5));
 const durationMs = Number(flags.seconds ?? (flags.quick ? 1.5 : 2)) * 1000;
-const endMs = systemClock.monotonicMs() + Number(flags.minutes) * 60_000;
 const withTls = { both: [false, true], on: [true], off: [false] }[flags.tls];
 if (withTls === undefined) throw new Error('--tls both|on|off');
 const etcd = flags.etcd ?? realEtcd();
@@ -75,6 +73,7 @@ async function compareWorkloads(): Promise<Measurement[]> {
   const onFloor = withTls!.includes(false) ? workloads.filter(({ name }) => name.endsWith('puts')) : [];
   const total = rounds * (withTls!.length * 2 * workloads.length + onFloor.length);
   const run = new BenchRun({ durationMs, rounds: 1, signal: abort.signal, progress: console.log }, total);
+  const endMs = systemClock.monotonicMs() + Number(flags.minutes) * 60_000;
   await warmGenerator();
   for (let round = 1, tookMs = 0; round <= rounds; round++) {
     const startedMs = systemClock.monotonicMs();
@@ -89,15 +88,18 @@ async function compareWorkloads(): Promise<Measurement[]> {
   return run.measurements;
 }
 
-for (const peer of hasBig ? (['kuorum', 'etcd'] as const) : []) {
-  const group = await StoreProcesses.start(peer, replicas, { etcd });
-  try {
-    const figures = await measureBigStore(group, flags.quick ? bigKeysQuick : bigKeys);
-    results.add(bigName, peer, figures);
-  } finally {
-    await group.stop();
+async function compareBigStores(): Promise<void> {
+  for (const peer of ['kuorum', 'etcd'] as const) {
+    const group = await StoreProcesses.start(peer, replicas, { etcd });
+    try {
+      results.add(bigName, peer, await measureBigStore(group, flags.quick ? bigKeysQuick : bigKeys));
+    } finally {
+      await group.stop();
+    }
   }
 }
+
+for (let round = 1; hasBig && round <= rounds; round++) await compareBigStores();
 const measurements = workloads.length === 0 ? [] : await compareWorkloads();
 for (const one of measurements) {
   const name = `${workloadName(one)}${one.hasTls === true ? ', TLS' : ''}`;
@@ -106,7 +108,4 @@ for (const one of measurements) {
   if (one.isGeneratorLimit === true) console.log(`the generator was the limit: ${name}, ${one.target}`);
   if (one.error !== undefined) results.fail(name, one.target, one.error);
 }
-results.report('store', 'etcd', {
-  etcd: versionOf(etcd),
-  unit: 'medians of the rounds, through the leader of three members, fsync on; CPU of the three members together',
-});
+results.report([versionOf(etcd)]);

@@ -7,7 +7,6 @@
 import { parseArgs } from 'node:util';
 import { numbered, repeat } from '../../load/generate.ts';
 import { cpuSeconds, residentBytes } from '../../load/process-usage.ts';
-import { saveResult } from '../report/save-result.ts';
 import { StoreClient } from '../../targets/store-client.ts';
 import { type StoreMember, StoreProcesses } from '../../targets/store-processes.ts';
 import { puts, watches } from '../../workloads/store-calls.ts';
@@ -72,4 +71,3 @@ for (const [name, growth] of Object.entries(growths).filter(([each]) => each ===
   }
 }
 console.table(rows);
-if (flags.only === undefined && flags.etcd === undefined) saveResult('store-size', { rows });

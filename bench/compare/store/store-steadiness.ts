@@ -3,8 +3,7 @@
  * take 500 ms for an fsync. Counts changes of the leader, and finds gaps between the heartbeats that followers get.
  * Run: npm run bench -- steadiness [--minutes 10] [--fault '0.2%sleep("500ms")'] [--connections 8] [--streams 16]
  *
- * The fault point walBeforeSync of each member (GOFAIL_HTTP) simulates the slow disk. Writes
- * bench/results/steadiness.json.
+ * The fault point walBeforeSync of each member (GOFAIL_HTTP) simulates the slow disk.
  */
 import { parseArgs } from 'node:util';
 import { sleep, systemClock } from '../../../base/clock.ts';
@@ -12,7 +11,6 @@ import { generate } from '../../load/generate.ts';
 import { connect, targetOf } from '../../targets/store-target.ts';
 import { puts } from '../../workloads/store-calls.ts';
 import { StoreProcesses } from '../../targets/store-processes.ts';
-import { saveResult } from '../report/save-result.ts';
 
 const members = 3;
 const { values: flags } = parseArgs({
@@ -91,9 +89,6 @@ try {
   console.table(rows);
   for (const line of lines.flat().filter(({ msg }) => /leader now|leads term|campaigning|handing/.test(msg)))
     console.log(line);
-  saveResult('steadiness', {
-    rows,
-  });
 } finally {
   await group.stop();
 }

@@ -1,0 +1,21 @@
+import { readFileSync } from 'node:fs';
+import t from 'tap';
+import { measurements, names, readRaw } from './measurements.ts';
+import { pages, withFigures } from './pages.ts';
+
+/** The formatter pads the cells of tables. */
+const unpadded = (text: string) => text.replaceAll(/ +/g, ' ').replaceAll(/-+/g, '-');
+
+void t.test('the pages show the figures of the raw files', (t) => {
+  for (const page of pages) {
+    const text = readFileSync(page, 'utf8');
+    t.match(text, '<!-- figures: ', `${page} has figures`);
+    t.equal(unpadded(text), unpadded(withFigures(text)), `${page} is current`);
+  }
+  t.end();
+});
+
+void t.test("each raw file comes from today's command", (t) => {
+  for (const name of names) t.equal(readRaw(name)?.command, `npm run bench -- ${measurements[name].args}`, name);
+  t.end();
+});
