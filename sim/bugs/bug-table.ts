@@ -18,11 +18,8 @@ export interface HuntRecord {
 
 const intro = `# Deliberate bugs
 
-A simulator that finds no bugs may simply be blind. So we plant bugs, one at a time, and count how many seeds the
-[simulator](simulation.md) needs to find each of them.
-
-A bug is a piece of the product's source and its replacement ([sim/bugs](../../sim/bugs)). Only test builds contain it. Each build
-runs seeds 1, 2, 3, … until a check fails.
+Planted bugs show that the checks of the [simulator](simulation.md) can fail. A bug is a piece of the product's source and its replacement
+(\`sim/bugs\`). Only test builds contain it. Each build runs seeds 1, 2, 3, … until a check fails.
 
 | column   | meaning                                                                                                  |
 | -------- | -------------------------------------------------------------------------------------------------------- |
@@ -31,12 +28,12 @@ runs seeds 1, 2, 3, … until a check fails.
 | found by | the check that failed                                                                                    |
 | seeds    | how many seeds it took                                                                                   |
 
-\`npm run sim:bugs -- --write\` repeats the hunt and writes this page. [The record](../../bench/results/simulation-bugs.json) also has the
-times and the messages of the checks. One known bug of etcd is not in the table: nested transactions that bypass permissions (CVE-2026-33343) have
+\`npm run sim:bugs -- --write\` repeats the hunt and writes this page. The counts come from earlier builds;
+\`bench/results/simulation-bugs.json\` has their dates and the messages of the checks.
+One known bug of etcd is not in the table: nested transactions that bypass permissions (CVE-2026-33343) have
 a test of their own in \`store/etcd/auth\`.
 `;
 
-const seconds = (ms: number): string => `${ms < 99_500 ? (ms / 1000).toFixed(1) : Math.round(ms / 1000)} s`;
 const cell = (text: string): string => text.replaceAll('|', '\\|');
 
 function row(bug: Bug, found: HuntRecord | undefined): string {
@@ -59,10 +56,7 @@ function summary(bugs: readonly Bug[], record: Readonly<Record<string, HuntRecor
     const clean = record[cleanName(simulation)];
     if (clean === undefined) continue;
     const verdict = clean.foundBy === undefined ? 'clean' : `**not clean** (${clean.foundBy})`;
-    const simulated = simulation === 'core' ? '' : `${seconds(clean.simMs)} simulated, `;
-    lines.push(
-      `Without a bug, seeds 1 to ${clean.seeds} of the ${simulation} runs are ${verdict} (${simulated}${seconds(clean.realMs)}).`,
-    );
+    lines.push(`Without a bug, seeds 1 to ${clean.seeds} of the ${simulation} runs are ${verdict}.`);
   }
   return `${lines.join('\n\n')}\n`;
 }
