@@ -2,7 +2,7 @@
  * Checks that the code in docs/internals/api-machinery.md matches the source, and that its requests get the documented
  * responses.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { startTestServer } from './testing/test-server.ts';
 
@@ -40,10 +40,4 @@ void t.test('the requests in docs/internals/api-machinery.md have the documented
     t.equal(answer.status, Number(code), request);
     if (message !== '') t.equal(answer.json['message'], message, request);
   }
-});
-
-void t.test('every folder in the links of docs/internals/api-machinery.md exists', (t) => {
-  for (const [, path = ''] of page.matchAll(/\]\(\.\.\/\.\.\/([\w./-]+)\)/g))
-    t.ok(existsSync(new URL(path, root)), path);
-  t.end();
 });

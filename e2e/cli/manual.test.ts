@@ -1,4 +1,4 @@
-/** The pages of the manual: their links resolve, the index lists them, and guides are short. */
+/** The pages of the manual: links and paths resolve, the index lists each page, and guides are short. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import t from 'tap';
@@ -33,6 +33,31 @@ void t.test('each link names a file and a heading that exist', (t) => {
       .map(({ link }) => `${page}: ${link}`),
   );
   t.strictSame(broken, []);
+  t.end();
+});
+
+void t.test('pages of the package link only to files of the package', (t) => {
+  const { files } = JSON.parse(readFileSync('package.json', 'utf8')) as { files: string[] };
+  const isShipped = (file: string): boolean =>
+    [...files, 'README.md', 'LICENSE'].some((entry) => `${file}/`.startsWith(join(entry, '/')));
+  const outside = pages.filter(isShipped).flatMap((page) =>
+    linksOf(page)
+      .filter(({ file }) => !isShipped(file))
+      .map(({ link }) => `${page}: ${link}`),
+  );
+  t.strictSame(outside, []);
+  t.end();
+});
+
+void t.test('each path of the repository in backticks exists', (t) => {
+  // generated files, placeholders in capitals, and a value of --runtime-config
+  const exempt = /^(dist|node_modules|bench\/runs|\.kuorum)\/|\/[A-Z]+(\/|$)|^api\/all$/;
+  const missing = pages.flatMap((page) =>
+    [...proseOf(page).matchAll(/`((\.?\w[\w-]*)\/[\w./-]+)`/g)]
+      .filter(([, path = '', top = '']) => existsSync(top) && !exempt.test(path) && !existsSync(path))
+      .map(([path]) => `${page}: ${path}`),
+  );
+  t.strictSame(missing, []);
   t.end();
 });
 
