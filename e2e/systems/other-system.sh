@@ -30,7 +30,7 @@ cd "$homes"
 chmod 755 .
 mkdir -p newcomer/{bin,.nvm,.checkout,.tmp}
 cp -L "$(command -v busybox)" "$(command -v kubectl)" newcomer/bin/
-cp "${FLOW:-$checkout/e2e/machines/first-minutes.sh}" flow.sh
+cp "${FLOW:-$checkout/e2e/systems/first-minutes.sh}" flow.sh
 ln -s "$home/.nvm/bin/node" newcomer/bin/node
 chown -hR $id:$id newcomer
 mount --bind "$checkout" newcomer/.checkout
