@@ -75,11 +75,28 @@ export const longUnits = [
   'wire/grpc/frames/grpc-server',
 ];
 
+/** Other systems skip these files. They unpack images with GNU tar, or read the mounts from /proc. */
+export const linuxOnly = [
+  'cli/images/image-actions',
+  'cluster/balancer/sockets/pull-socket',
+  'node/images/hello/hello-image',
+  'node/images/image-pull',
+  'node/images/image-store',
+  'node/images/lower-links',
+  'node/images/registry/proxy',
+  'node/images/registry/registry-client',
+  'node/images/unpack',
+  'node/runtime/container/image-folders',
+  'node/runtime/hiding/guard-mounts',
+];
+
 /** These start whole clusters from `dist/`. */
 export const isEndToEnd = (file) => file.startsWith('e2e/') || file.endsWith('.e2e.test.ts');
 
 /** Whether an entry of the lists above names `file` or one of its folders. */
 export const names = (entry, file) => (entry.endsWith('/') ? file.startsWith(entry) : file === `${entry}.test.ts`);
+
+export const needsLinux = (file) => linuxOnly.some((entry) => names(entry, file));
 
 /** @param file a path from the project's root */
 export function suiteOf(file) {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import t from 'tap';
 // @ts-expect-error the build's scripts have no types
-import { longUnits, quickEndToEnd, suiteOf } from './test-suites.mjs';
+import { linuxOnly, longUnits, quickEndToEnd, suiteOf } from './test-suites.mjs';
 
 void t.test('a new end-to-end test is long, and a new unit test is quick', async (t) => {
   const suites = {
@@ -17,7 +17,7 @@ void t.test('a new end-to-end test is long, and a new unit test is quick', async
 });
 
 void t.test('the lists name only files and folders that exist', async (t) => {
-  const entries = [...quickEndToEnd, ...longUnits] as string[];
+  const entries = [...quickEndToEnd, ...longUnits, ...linuxOnly] as string[];
   t.strictSame(
     entries.filter((entry) => !existsSync(entry.endsWith('/') ? entry : `${entry}.test.ts`)),
     [],

@@ -1,6 +1,6 @@
 // Runs test files, short ones several to a process:
 //
-//     node tools/test.mjs [--suite NAME] [--jobs N] [--repeat N] [path ...]
+//     node tools/test.mjs [--suite NAME] [--jobs N] [--repeat N] [--like-macos] [path ...]
 //
 // test-suites.mjs defines the suites. Without `--suite`, a folder stands for its quick and its long tests. Many files
 // mostly wait for a cluster, an election or a timeout, so another file starts as long as a CPU is idle.
@@ -13,10 +13,11 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build } from './build.mjs';
 import { compileTests } from './compile-tests.mjs';
+import { likeMacos } from './like-macos.mjs';
 import { processGroup } from './process-group.mjs';
 import { countsOf } from './test-counts.mjs';
 import { groupTests, nameOf, programOf } from './test-groups.mjs';
-import { isEndToEnd, suiteOf } from './test-suites.mjs';
+import { isEndToEnd, needsLinux, suiteOf } from './test-suites.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const skippedFolders = new Set(['node_modules', 'dist', '.git', '.tap', '.kuorum']);
@@ -151,15 +152,20 @@ const { values: options, positionals: paths } = parseArgs({
     suite: { type: 'string', multiple: true, default: ['quick', 'long'] },
     jobs: { type: 'string' },
     repeat: { type: 'string', default: '1' },
+    'like-macos': { type: 'boolean' },
   },
 });
 const filesOf = (path) => (statSync(path).isFile() ? [path] : [...testFiles(path, options.suite)]);
 // slow tests, clusters and kubelets take longest: they run first, and the short files fill the gaps
 const rankOf = (file) => (isSlow(file) ? -1 : isEndToEnd(file) ? 0 : file.startsWith('node/kubelet/') ? 1 : 2);
-const files = [...new Set((paths.length > 0 ? paths : [root]).flatMap(filesOf))]
+const wanted = [...new Set((paths.length > 0 ? paths : [root]).flatMap(filesOf))]
   .map((file) => relative(root, file))
   .sort((a, b) => rankOf(a) - rankOf(b) || (a < b ? -1 : 1));
-const total = { passed: 0, failed: 0, skipped: 0, cpuMs: 0 };
+if (options['like-macos']) Object.assign(environment, likeMacos());
+const leftOut = process.platform === 'linux' && !options['like-macos'] ? [] : wanted.filter(needsLinux);
+for (const file of leftOut) console.log(`     skipped: ${file} needs Linux`);
+const files = wanted.filter((file) => !leftOut.includes(file));
+const total = { passed: 0, failed: 0, skipped: leftOut.length, cpuMs: 0 };
 
 function report(result) {
   total.passed += result.passed;

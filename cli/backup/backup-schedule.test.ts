@@ -1,4 +1,5 @@
 import {
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -117,7 +118,8 @@ void t.test('without a leader, saving a snapshot works but backUp fails', async 
   t.ok(statSync(file).size > 4096);
 });
 
-void t.test('a full disk or missing folder is reported, and no partial file stays', async (t) => {
+const skip = !existsSync('/dev/full') && 'no /dev/full on this machine';
+void t.test('a full disk or missing folder is reported, and no partial file stays', { skip }, async (t) => {
   const cluster = await oneMember(t);
   const address = addressOf(cluster.clientUrl(0));
   const file = join(directory, 'full.db');

@@ -1,8 +1,9 @@
 import { createSocket } from 'node:dgram';
 import type { Socket as UdpSocket } from 'node:dgram';
-import { mkdirSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { hasIpv6Loopback } from '../../../base/testing/ipv6.ts';
@@ -14,6 +15,10 @@ import { dial, dialThrough } from '../../../node/router/dial.ts';
 import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
 import { PortRequests } from '../../../node/ports/port-requests.ts';
 import { servePorts } from './port-socket.ts';
+
+// the path of t.testdir() is too long for a socket on macOS
+const runDir = mkdtempSync(join(tmpdir(), 'kuorum-ports-'));
+t.teardown(() => rmSync(runDir, { recursive: true, force: true }));
 
 const listening = (server: Server, port = 0): Promise<number> =>
   new Promise((resolve) => server.listen(port, '127.0.0.1', () => resolve((server.address() as AddressInfo).port)));
@@ -31,9 +36,7 @@ const responseAt = (port: number, host = '127.0.0.1'): Promise<string | undefine
 void t.test(
   'the balancer opens and closes ports on request, reports ports that are in use, and keeps them between clients',
   async (t) => {
-    const runDir = join(t.testdir(), 'run');
-    mkdirSync(runDir);
-    const service = createServer({ allowHalfOpen: true }, (client) => client.end('hello'));
+    const service = createServer({ allowHalfOpen: true }, (client) => client.on('error', () => {}).end('hello'));
     const inside = await listening(service);
     const other = createServer();
     const taken = await listening(other);
@@ -92,8 +95,6 @@ const echoed = (client: UdpSocket, port: number, text: string): Promise<string> 
   });
 
 void t.test('the balancer forwards datagrams to a node, and replies back to their client', async (t) => {
-  const runDir = join(t.testdir(), 'run');
-  mkdirSync(runDir);
   const service = createSocket('udp4');
   service.on('message', (text, from) => service.send(`${String(text)} from ${from.port}`, from.port, from.address));
   await new Promise<void>((resolve) => service.bind(0, '127.0.0.1', resolve));

@@ -15,6 +15,7 @@ const folders = ['/usr/bin', '/usr/sbin', '/bin', '/sbin', '/usr/local/bin', '/u
 
 /** Returns why no containerd can start here, or undefined. */
 export function containerdMissing(): string | undefined {
+  if (process.platform !== 'linux') return 'needs Linux';
   if (process.getuid?.() !== 0) return 'needs root';
   // `ip netns exec` hides them; `nsenter --net=…` does not
   if (!/ - cgroup2? /.test(readFileSync('/proc/self/mountinfo', 'utf8'))) return 'no cgroups are mounted here';

@@ -1,4 +1,4 @@
-import { chmod, lstat, mkdir, mkdtemp, readdir, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { chmod, lstat, mkdir, mkdtemp, readdir, realpath, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -75,7 +75,7 @@ void t.test('a subPath gets its volume’s mode, and never escapes the volume', 
   const volume = await folderOf(t);
   await chmod(volume, 0o777);
   const made = await placeSubPath(volume, 'a/b');
-  t.equal(made, join(volume, 'a', 'b'));
+  t.equal(made, join(await realpath(volume), 'a', 'b'));
   t.equal((await stat(made)).mode & 0o777, 0o777);
   await symlink('/etc', join(volume, 'out'));
   await t.rejects(placeSubPath(volume, 'out/passwd'), /leads out of the volume/);
@@ -128,7 +128,7 @@ void t.test('mount points are created inside a volume of API objects, and surviv
 
 void t.test(
   'a hostPath that the node cannot create lives among its own files',
-  { skip: process.platform !== 'linux' },
+  { skip: process.platform !== 'linux' && 'needs Linux' },
   async (t) => {
     const notes: string[] = [];
     const place = { standIns: await folderOf(t), isReadOnly: false, note: (text: string) => notes.push(text) };

@@ -3,6 +3,7 @@ import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
+import { hasProc } from '../../../base/system/process-table.ts';
 import { lockDataDir } from './data-dir-lock.ts';
 
 async function tempDir(t: { teardown(fn: () => unknown): unknown }): Promise<string> {
@@ -55,10 +56,20 @@ void t.test('a running process keeps its lock, and kill -9 releases it', async (
   await (await lockDataDir(dir)).release();
 });
 
+void t.test(
+  'a lock whose pid belongs to another process now is stale',
+  { skip: !hasProc && 'needs /proc' },
+  async (t) => {
+    const dir = await tempDir(t);
+    await writeFile(join(dir, `lock.${process.ppid}.1.${nonce}`), '');
+    await (await lockDataDir(dir)).release();
+    t.strictSame(await readdir(dir), []);
+  },
+);
+
 void t.test('stale locks are recognized and removed', async (t) => {
   const cases = {
     'no such process': `lock.${noSuchPid}.1.${nonce}`,
-    'the pid belongs to another process now': `lock.${process.ppid}.1.${nonce}`,
     'an earlier process that had our pid': `lock.${process.pid}.1.${nonce}`,
   };
   for (const [name, file] of Object.entries(cases)) {
