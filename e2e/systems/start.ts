@@ -18,7 +18,7 @@ import { onOtherSystem } from './other-system.ts';
 const { values } = parseArgs({
   options: {
     system: { type: 'string', multiple: true, default: ['bookworm', 'trixie', 'unstable'] },
-    node: { type: 'string', multiple: true, default: ['node-22', 'node-24'] },
+    node: { type: 'string', multiple: true, default: ['node-22', 'node-24', 'node-26'] },
     accel: { type: 'string', default: 'tcg' },
     folder: { type: 'string', default: join(homedir(), '.cache', 'kuorum', 'machines') },
     'keep-disk': { type: 'boolean', default: false },
