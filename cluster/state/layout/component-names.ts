@@ -1,6 +1,6 @@
 /**
  * The balancer and the router keep their older names in files and in JSON.
- * Commands print the current names, and accept both.
+ * Commands print the current names, and accept both. Only `logs` does not, because there they may name pods.
  */
 const plainNames = new Map([
   ['front', 'balancer'],
