@@ -17,7 +17,9 @@ export function holdConnections(load: (name: string) => unknown, host: string): 
   const waitsFrom: number[] = [];
   const hold = (at: number): void => {
     waitsFrom[at] = now();
-    const socket = net.connect(80, host);
+    // If a pod acknowledges a request and is cut off before it answers, the client has nothing to send again. Only
+    // keep-alives can end that connection, in any cluster.
+    const socket = net.connect({ host, port: 80, keepAlive: true, keepAliveInitialDelay: 1000 });
     const ask = (): void => {
       if (socket.destroyed) return;
       waitsFrom[at] = now();
