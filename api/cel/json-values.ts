@@ -1,4 +1,4 @@
-/** Converts JSON to CEL values, lazily where an expression reads it, and back. */
+/** Converts between JSON and CEL values. JSON is converted lazily, as an expression reads it. */
 import { bytesToBase64 } from '../meta/base64.ts';
 import { integerValue, largeIntegerOf } from '../meta/large-integer.ts';
 import { formatDuration, formatTimestamp } from './display.ts';

@@ -1,4 +1,4 @@
-/** The resources of the server with the data for discovery, routing and tables. */
+/** The API server's resources, and their metadata for discovery, routing and tables. */
 import { unstableVersions } from './unstable-versions.ts';
 import { apiVersionOf, typeOf } from './schema.ts';
 import { resourceFacts } from './table.generated.ts';

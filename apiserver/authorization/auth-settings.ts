@@ -27,13 +27,13 @@ export interface AuthSettings {
   readonly serviceAccounts?: ServiceAccountKeys;
   /** the audiences of this server; default: the issuer of service account tokens */
   readonly audiences?: readonly string[];
-  /** returns the issuers of other JSON Web Tokens: a new array after a change */
+  /** returns the external JWT issuers; it must return a new array whenever they change */
   readonly jwt?: () => readonly JwtSettings[];
   /** another server that checks tokens */
   readonly tokenWebhook?: TokenWebhookSettings;
   /** accepts bootstrap tokens from Secrets in kube-system */
   readonly bootstrapTokens?: boolean;
-  /** returns the authorizers in order: a new array after a change; default Node, RBAC */
+  /** returns the authorizers in order (default: Node, RBAC); it must return a new array whenever they change */
   readonly authorizers?: () => readonly AuthorizerSetting[];
   /** the audit policy and its sink; without it, there is no audit log */
   readonly audit?: { readonly policy: AuditPolicy; readonly sink: AuditSink };

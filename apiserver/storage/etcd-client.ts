@@ -65,7 +65,7 @@ export interface GuardedWrite {
   readonly guards: readonly Guard[];
   /** has no entry in `current` */
   readonly rangeGuard?: RangeGuard;
-  /** their number has no limit, unlike that of the guards */
+  /** unlike guards, these are not limited in number */
   readonly operations: readonly Operation[];
   /** leaves out the values in `current` */
   readonly keysOnly?: boolean;
@@ -122,7 +122,7 @@ export interface EtcdClient {
   /** false if we cannot rely on progress requests; see etcd-version.ts */
   progressIsOrdered(): Promise<boolean>;
   close(): Promise<void>;
-  /** the encryption key for a new value of this key; absent if the store does not encrypt */
+  /** identifies the encryption key that a write to this key would use; absent if the store does not encrypt */
   formOf?(key: string): string;
 }
 

@@ -76,7 +76,7 @@ export class ListReader {
   }
 
   async list(query: ListQuery): Promise<ListResult> {
-    // A custom resource's cache may still be new.
+    // A custom resource's cache may not be filled yet.
     // Wait for it, because a watch must be able to continue from the list's version.
     if (this.#codec !== undefined && !this.#cache.ready) await this.#cache.waitFor(0, fillingTimeoutMs);
     if (query.continue !== '') return this.#nextPage(query);

@@ -156,7 +156,11 @@ const auditing: readonly TableFlag[] = [
 ];
 
 const authentication: readonly TableFlag[] = [
-  toggle('anonymous-auth', 'accept requests without credentials, as the user system:anonymous', true),
+  toggle(
+    'anonymous-auth',
+    'accept requests without credentials, as the user system:anonymous. Unless you give this flag, they get only health and version',
+    true,
+  ),
   file('client-ca-file', 'CA for client certificates, whose common name is the user name'),
   list('api-audiences', 'accepted audiences of service account tokens (default the issuer)'),
   file(

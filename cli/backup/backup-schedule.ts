@@ -105,7 +105,7 @@ export async function backUp(options: Omit<BackupOptions, 'everyMs' | 'once'>): 
     status = await verified(whole);
   };
   await saveSnapshot({ address, file, part, upToDate: true, check, signal });
-  if (status === undefined) throw new Error(`${file} was not looked at`);
+  if (status === undefined) throw new Error(`${file} was not verified`);
   return { file, status, ...prune(directory, name, keep) };
 }
 

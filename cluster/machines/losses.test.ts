@@ -41,14 +41,17 @@ void t.test('a recovery is refused unless the other machines were asked, and hav
     const table = tableOf(text);
     return checkOthersAreLost({ ...table, own: 'a' }, reportsOf(table, answers), { votes: 1, lastIndex }).join('\n');
   };
-  t.throws(() => recover('A B C', serve('bc')), /has a majority, and serves on b and c/);
-  t.throws(() => recover('A B C', serve('b')), /has a majority, and serves on b\./);
-  t.throws(() => recover('A B C', 'b:waits'), /majority of the replicas has its data\. Run `kuorum up` here and on b/);
-  t.throws(() => recover('A B C', 'b:stopped'), /majority of the replicas has its data/);
-  t.throws(() => recover('A B C', 'b:refused'), /b runs, and says: refused/);
+  t.throws(() => recover('A B C', serve('bc')), /still has a majority and is serving on b and c/);
+  t.throws(() => recover('A B C', serve('b')), /still has a majority and is serving on b\./);
+  t.throws(
+    () => recover('A B C', 'b:waits'),
+    /majority of the replicas still have intact data\. Run `kuorum up` here and on b/,
+  );
+  t.throws(() => recover('A B C', 'b:stopped'), /majority of the replicas still have intact data/);
+  t.throws(() => recover('A B C', 'b:refused'), /b is running but refused the request: refused/);
   t.throws(() => recover('A B C', 'c:unasked'), /c could not be asked/);
   t.throws(() => recover('A B C D E', 'b:waits', 9), /b has writes that this machine lacks\. Recover there/);
   t.match(recover('A B C D E', 'b:waits'), /^This removes the machines b, c, d, e\./);
-  t.match(recover('A B C -w', 'b:damaged'), /b answers, and has no majority\n {2}c does not answer \(timeout\)/);
+  t.match(recover('A B C -w', 'b:damaged'), /b is reachable but has no majority\n {2}c does not answer \(timeout\)/);
   t.end();
 });

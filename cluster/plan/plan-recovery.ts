@@ -31,23 +31,25 @@ export function checkOthersAreLost(table: Machines, reports: Reports, own: OwnDa
   );
   if (serving.length > 0) {
     throw refusal(
-      `the cluster has a majority, and serves on ${namesOf(serving)}. Start this machine with \`kuorum up\``,
+      `the cluster still has a majority and is serving on ${namesOf(serving)}. Start this machine with \`kuorum up\``,
     );
   }
   const lost = others.filter(({ replicas }) => replicas.length > 0);
   const fates = lost.map((machine) => {
     const asked = reports.get(machine.key);
-    if (asked?.state === 'answered') return `${machine.name} answers, and has no majority`;
+    if (asked?.state === 'answered') return `${machine.name} is reachable but has no majority`;
     if (asked?.state === 'no answer') return `${machine.name} does not answer (${asked.why})`;
-    if (asked?.state === 'refused') throw refusal(`${machine.name} runs, and says: ${asked.why}`);
-    throw refusal(`${machine.name} could not be asked: ${asked?.why ?? 'it is unknown'}`);
+    if (asked?.state === 'refused') throw refusal(`${machine.name} is running but refused the request: ${asked.why}`);
+    throw refusal(`${machine.name} could not be asked: ${asked?.why ?? 'the reason is unknown'}`);
   });
   const voting = table.machines.filter(isVoting);
   const votesOf = (machine: Machine): number => replicasOf(machine).filter(({ damage }) => !damage).length;
   const helping = others.filter((machine) => isVoting(machine) && votesOf(machine) > 0);
   const votes = helping.reduce((sum, machine) => sum + votesOf(machine), own.votes);
   if (helping.length > 0 && votes > voting.flatMap(({ replicas }) => replicas).length / 2) {
-    throw refusal(`a majority of the replicas has its data. Run \`kuorum up\` here and on ${namesOf(helping)}`);
+    throw refusal(
+      `a majority of the replicas still have intact data. Run \`kuorum up\` here and on ${namesOf(helping)}`,
+    );
   }
   const ahead = lost.find((machine) => replicasOf(machine).some((each) => (each.appliedIndex ?? 0) > own.lastIndex));
   if (ahead !== undefined) throw refusal(`${ahead.name} has writes that this machine lacks. Recover there`);
@@ -57,7 +59,7 @@ export function checkOthersAreLost(table: Machines, reports: Reports, own: OwnDa
     `This removes the machines ${names}. Writes that only their replicas have are lost.`,
     ...fates.map((fate) => `  ${fate}`),
     '  If they are only stopped or out of reach, bring them back instead.',
-    '  Recover on one machine only. Two that recover become two clusters.',
+    '  Recover on one machine only. If you recover on two, you get two separate clusters.',
     '',
   ];
 }
@@ -79,7 +81,7 @@ export interface ObservedForRecovery {
 
 /**
  * Returns the lines for the user, and the step.
- * There is no step if the data allows or needs no recovery; the lines say why.
+ * There is no step if recovery is impossible or unnecessary; the lines say why.
  */
 export function planRecovery(observed: ObservedForRecovery): {
   readonly report: readonly string[];

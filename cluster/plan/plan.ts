@@ -19,7 +19,7 @@ export interface Plan {
   readonly steps: readonly Step[];
   /** tells the user about requested changes that the steps do not make */
   readonly notes: readonly string[];
-  /** the components that do not run yet. A failed run stops them again */
+  /** the components that are not running yet; they are stopped again if the plan fails */
   readonly stopped: readonly string[];
   /** true if the cluster runs already, except for the components that the plan adds */
   readonly ranBefore: boolean;
@@ -82,7 +82,7 @@ function surplusOf(layout: Layout, observed: Observed): string[] {
   return runningIn(observed).filter((name) => !stays(name));
 }
 
-/** The replicas and the balancer connect with the nodes' own network only if there were nodes at their start. */
+/** The replicas and the balancer join the nodes' network only if nodes exist when they start. */
 function restartsForFirstNode(observed: Observed): Step[] {
   if (!observed.mayNeedRouter || observed.stored?.nodes.count !== 0) return [];
   return runningIn(observed)
@@ -98,11 +98,11 @@ function hasMajority(layout: Layout, observed: Observed): boolean {
 function notesOn(observed: Observed, changed: readonly string[], undrained: readonly string[]): string[] {
   const unapplied = runningIn(observed).length === 0 ? [] : changed.filter((key) => !keysWithoutRestart.includes(key));
   const settings = `Running components keep their old settings (${unapplied.join(', ')}). To apply the new ones, run \`kuorum down\` and \`kuorum up\``;
-  const drain = `${nodesText(undrained)} will stop without a drain, because no majority of the replicas runs`;
+  const drain = `${nodesText(undrained)} will stop without a drain, because too few replicas are running`;
   return [...(unapplied.length > 0 ? [settings] : []), ...(undrained.length > 0 ? [drain] : [])];
 }
 
-/** Older balancers do not follow the replicas, and older members accept only one learner. */
+/** In older versions, the balancer does not notice new replicas, and members accept only one learner. */
 function checkCanResize({ older }: Observed): void {
   const behind = older.filter((name) => name === 'front' || name.startsWith('replica-'));
   if (behind.length === 0) return;

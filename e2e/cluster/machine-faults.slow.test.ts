@@ -131,7 +131,7 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
     await c.ok('kuorum down');
     await write(a);
     t.match(await c.ok('kuorum status'), /^a +connected[^]*Bring back the replicas of c /m);
-    t.match((await c.run('kuorum recover --yes')).stderr, /the cluster has a majority, and serves on a/);
+    t.match((await c.run('kuorum recover --yes')).stderr, /the cluster still has a majority and is serving on a/);
     t.match(
       (await b.run('kuorum leave --yes')).stderr,
       /would be no majority. First start replica-5 with `kuorum up` on c/,

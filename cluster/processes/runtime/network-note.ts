@@ -4,7 +4,7 @@ import type { Lack } from './machine-advice.ts';
 
 /**
  * Returns the features that real pods lack if this machine has neither nft nor iptables.
- * Running nodes notice an installation within seconds.
+ * If either is installed later, running nodes detect it within seconds.
  */
 export function networkLack(has = isInstalled): Lack | undefined {
   if (has('nft') || has('iptables')) return undefined;

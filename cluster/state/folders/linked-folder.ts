@@ -12,7 +12,7 @@ export function linkTarget(folder: string): string | undefined {
   }
 }
 
-/** Returns where the data is: behind the links of a project's `.kuorum`, or else in the folder itself. */
+/** Returns the data folder: the one that a project's `.kuorum` links to, or else the folder itself. */
 export function dataBehind(folder: string): string {
   const target = linkTarget(folder);
   return target !== undefined && statSync(target, { throwIfNoEntry: false }) !== undefined ? target : folder;

@@ -5,7 +5,7 @@ import { parseClusterConfig } from '../config/cluster-config.ts';
 import { prefersOci } from './node-network.ts';
 import { autoRuntimeOf, loadState, saveState } from './state.ts';
 
-void t.test('a new cluster prefers real containers; one of an earlier version keeps the meaning of auto', (t) => {
+void t.test('a new cluster prefers real containers; in an older one, auto keeps its old meaning', (t) => {
   const dataDir = t.testdir();
   const config = { ...parseClusterConfig('', 'c'), dataDir };
   t.ok(prefersOci(saveState(config)));

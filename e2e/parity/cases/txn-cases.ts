@@ -19,7 +19,7 @@ const operands: Readonly<Record<Target, readonly ((s: Session) => CompareIn)[]>>
   lease: [0n, 6n, 7n, 8n].map((lease) => () => ({ lease })),
 };
 
-/** Puts a at +1 and, with lease 7, at +3, b at +2, and c at +4. */
+/** Puts `a` (revision +1), `b` (+2), `a` again with lease 7 (+3), and `c` (+4). */
 async function threeKeys(s: Session): Promise<void> {
   await s.quietly('Lease/LeaseGrant', { ID: 7n, TTL: 1000 });
   await s.quietly('KV/Put', { key: 'a', value: '1' });

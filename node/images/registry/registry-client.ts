@@ -157,7 +157,7 @@ export class RegistryClient {
   async document(digest: string): Promise<Buffer> {
     const bytes = await readBounded(await this.blob(digest), documentBytesMax, 'the image config');
     if (digestOf(bytes) !== digest)
-      throw new ImageError('invalid', `${this.#endpoint.base.host} sends other content for ${digest}`);
+      throw new ImageError('invalid', `${this.#endpoint.base.host} returned content that does not match ${digest}`);
     return bytes;
   }
 }

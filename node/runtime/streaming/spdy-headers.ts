@@ -62,7 +62,7 @@ function headersIn(block: Buffer): Map<string, string> {
   let offset = 4;
   const text = (): string => {
     const end = offset + 4 + block.readUInt32BE(offset);
-    if (end > block.length) throw new Error('a SPDY header is cut');
+    if (end > block.length) throw new Error('a SPDY header is truncated');
     const value = block.toString('latin1', offset + 4, end);
     offset = end;
     return value;

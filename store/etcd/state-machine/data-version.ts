@@ -14,7 +14,7 @@ import { walFormatVersion } from '../../../raft/runtime/wal/record.ts';
  * A directory without the file was written by the first version. `store` is the format of the store's records and the
  * log's commands. Increase it if an older program would fail on new data, or silently ignore it:
  *
- *     1   0.1.0
+ *     1   early builds of 0.1.0
  *     2   users and roles
  */
 export interface DataVersion {
