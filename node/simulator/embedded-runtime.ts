@@ -314,13 +314,15 @@ export class EmbeddedRuntime {
     this.#timers.delete(container.id);
     if (container.state !== containerState.running) return;
     const { lines } = this.#process(container);
-    const untilMs = Math.min(this.nowMs, container.ending?.atMs ?? Infinity) - container.startedAtMs;
+    // with a second reading of the clock, the container could exit before its last line is due
+    const { nowMs } = this;
+    const untilMs = Math.min(nowMs, container.ending?.atMs ?? Infinity) - container.startedAtMs;
     const due = lines.slice(container.linesLogged).filter((line) => line.atMs <= untilMs);
     if (due.length > 0) {
       container.linesLogged += due.length;
       this.#print(container, due);
     }
-    if (container.ending && container.ending.atMs <= this.nowMs) {
+    if (container.ending && container.ending.atMs <= nowMs) {
       this.#exit(container, container.ending.code);
       return;
     }
@@ -330,7 +332,7 @@ export class EmbeddedRuntime {
       nextLine ? container.startedAtMs + nextLine.atMs : Infinity,
     );
     if (nextAtMs === Infinity) return;
-    const delayMs = Math.max(0, nextAtMs - this.nowMs);
+    const delayMs = Math.max(0, nextAtMs - nowMs);
     this.#timers.set(
       container.id,
       this.#clock.after(delayMs, () => this.#schedule(container)),

@@ -1,0 +1,42 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import { systemClock } from '../../base/clock.ts';
+import { silentLog } from '../../base/log.ts';
+import { containerState } from '../cri/types.ts';
+import { EmbeddedRuntime } from './embedded-runtime.ts';
+
+void t.test('a container prints its last line, however the clock ticks around its exit', async (t) => {
+  const folder = t.testdir();
+  for (let sleepMs = 1; sleepMs <= 40; sleepMs++) {
+    let timeMs = 1_000_000;
+    const timers = new Set<() => void>();
+    // each reading takes a millisecond, and each timer fires early
+    const after = (_: number, action: () => void) => {
+      timers.add(action);
+      return () => void timers.delete(action);
+    };
+    const clock = { ...systemClock, nowMs: () => timeMs++, monotonicMs: () => timeMs, after };
+    const statePath = join(folder, `${sleepMs}.json`);
+    const runtime = await EmbeddedRuntime.open({ statePath, podCidr: '10.1.2.0/24', clock, log: silentLog });
+    const metadata = { name: 'p', uid: 'p', namespace: 'default', attempt: 0 };
+    const sandbox = runtime.runSandbox({ metadata, logDirectory: folder, labels: {}, annotations: {} }, '');
+    runtime.pullImage('busybox', {});
+    const id = runtime.createContainer(sandbox, {
+      metadata,
+      image: { image: 'busybox' },
+      command: ['sh', '-c', `sleep ${sleepMs / 1000}; echo last`],
+      labels: {},
+      annotations: {},
+      logPath: `${sleepMs}.log`,
+    });
+    runtime.startContainer(id);
+    while (runtime.container(id).state === containerState.running) {
+      const due = [...timers];
+      timers.clear();
+      for (const action of due) action();
+    }
+    await runtime.close();
+    t.match(readFileSync(join(folder, `${sleepMs}.log`), 'utf8'), /last\n$/, `after ${sleepMs} ms`);
+  }
+});
