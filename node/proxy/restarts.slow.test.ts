@@ -95,11 +95,11 @@ else {
       await kill(proxy);
       execFileSync('nft', ['flush', 'ruleset']);
       proxy = start();
-      // its hooks are written last
-      await eventually(
-        'the new one has written its rules',
-        () => rulesNow()['ip kuorum-proxy chain dnat-in'] !== undefined,
-      );
+      // the hooks of each family are written last
+      await eventually('the new one has written its rules', () => {
+        const rules = rulesNow();
+        return ['ip', 'ip6'].every((family) => `${family} kuorum-proxy chain dnat-in` in rules);
+      });
       t.strictSame(after, rulesNow());
     },
   );
