@@ -10,13 +10,14 @@ void t.test('a container prints its last line, however the clock ticks around it
   const folder = t.testdir();
   for (let sleepMs = 1; sleepMs <= 40; sleepMs++) {
     let timeMs = 1_000_000;
+    let tickMs = 0;
     const timers = new Set<() => void>();
-    // each reading takes a millisecond, and each timer fires early
+    // each timer fires early
     const after = (_: number, action: () => void) => {
       timers.add(action);
       return () => void timers.delete(action);
     };
-    const clock = { ...systemClock, nowMs: () => timeMs++, monotonicMs: () => timeMs, after };
+    const clock = { ...systemClock, nowMs: () => (timeMs += tickMs), monotonicMs: () => timeMs, after };
     const statePath = join(folder, `${sleepMs}.json`);
     const runtime = await EmbeddedRuntime.open({ statePath, podCidr: '10.1.2.0/24', clock, log: silentLog });
     const metadata = { name: 'p', uid: 'p', namespace: 'default', attempt: 0 };
@@ -31,6 +32,7 @@ void t.test('a container prints its last line, however the clock ticks around it
       logPath: `${sleepMs}.log`,
     });
     runtime.startContainer(id);
+    tickMs = 1;
     while (runtime.container(id).state === containerState.running) {
       const due = [...timers];
       timers.clear();
