@@ -139,7 +139,9 @@ export function applyConfig(step: ApplyStep, known: Managers): Applied {
   const last = managers.get(own);
   const set = filtered(versions, fieldsOfObject(config, schema), apiVersion);
   managers.set(own, { set, apiVersion, applied: true });
-  const after = prune({ versions, managers, own }, merged, last);
+  // a shortcut for controllers, which apply the same fields again and again
+  const dropsNothing = last?.apiVersion === apiVersion && isEmptySet(difference(last.set, set));
+  const after = dropsNothing ? merged : prune({ versions, managers, own }, merged, last);
   takeOver({ versions, before: live, after, apiVersion, own }, managers, force);
   return { object: deepEqual(live, after) ? undefined : after, managers };
 }
