@@ -74,11 +74,7 @@ export class GrpcClient {
     return new Promise((resolve, reject) => {
       const connection = this.#connected();
       const deadlineMs = systemClock.monotonicMs() + timeoutMs;
-      const timeout = grpcTimeout(timeoutMs);
-      const block =
-        metadata === undefined
-          ? this.#timedBlock(path, timeout)
-          : callBlock(this.#url, path, { 'grpc-timeout': timeout, ...metadata });
+      const block = this.#blockOf(path, metadata, grpcTimeout(timeoutMs));
       const call = connection.begin(block, new UnaryAnswer(resolve, reject), deadlineMs);
       connection.send(call, request, true);
       this.#deadlines.expect(deadlineMs);
@@ -87,7 +83,7 @@ export class GrpcClient {
 
   stream(path: string, metadata: Readonly<Record<string, string>>, listener: StreamListener): CallerStream {
     const connection = this.#connected();
-    const call = connection.begin(callBlock(this.#url, path, metadata), listener, Infinity);
+    const call = connection.begin(this.#blockOf(path, metadata), listener, Infinity);
     return {
       write: (request) => connection.send(call, request, false),
       end: () => connection.endRequests(call),
@@ -108,7 +104,7 @@ export class GrpcClient {
     const queue = new MessageQueue<Uint8Array>(() => connection.taken(call));
     let failure: GrpcError | undefined;
     const call = connection.begin(
-      callBlock(this.#url, path, metadata),
+      this.#blockOf(path, metadata),
       {
         message: (bytes) => queue.push(bytes, bytes.length),
         ended(error) {
@@ -151,15 +147,14 @@ export class GrpcClient {
     return connection;
   }
 
-  /**
-   * Returns the header block for a call with a timeout.
-   * The client caches the blocks, because there are few different ones.
-   */
-  #timedBlock(path: string, timeout: string): Buffer {
+  /** Returns a call's header block. Those without metadata are cached, because there are few different ones. */
+  #blockOf(path: string, metadata: Readonly<Record<string, string>> = {}, timeout = ''): Buffer {
+    const make = (): Buffer => callBlock(this.#url, path, { ...(timeout && { 'grpc-timeout': timeout }), ...metadata });
+    if (Object.keys(metadata).length > 0) return make();
     const key = `${timeout}${path}`;
     const known = this.#blocks.get(key);
     if (known !== undefined) return known;
-    const block = callBlock(this.#url, path, { 'grpc-timeout': timeout });
+    const block = make();
     if (this.#blocks.size >= blocksMax) this.#blocks.clear();
     this.#blocks.set(key, block);
     return block;
