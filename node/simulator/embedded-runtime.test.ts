@@ -21,7 +21,8 @@ void t.test('a container prints its last line, however the clock ticks around it
     const statePath = join(folder, `${sleepMs}.json`);
     const runtime = await EmbeddedRuntime.open({ statePath, podCidr: '10.1.2.0/24', clock, log: silentLog });
     const metadata = { name: 'p', uid: 'p', namespace: 'default', attempt: 0 };
-    const sandbox = runtime.runSandbox({ metadata, logDirectory: folder, labels: {}, annotations: {} }, '');
+    const config = { metadata, hostname: 'p', logDirectory: folder, labels: {}, annotations: {} };
+    const sandbox = runtime.runSandbox(config, '');
     runtime.pullImage('busybox', {});
     const id = runtime.createContainer(sandbox, {
       metadata,

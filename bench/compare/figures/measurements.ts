@@ -1,20 +1,18 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { Comparison } from '../report/comparison.ts';
 
-const store = 'store --quick --tls off --rounds 5';
-
 /** The benchmarks behind the manual's figures, by the name of their raw file. */
 export const measurements = {
-  store: { node: 24, args: store },
-  'store-node-20': { node: 20, args: store },
-  'big-store': { node: 24, args: 'store --only 1,000,000 --rounds 3' },
+  api: { node: 24, args: 'api --rounds 3' },
+  controllers: { node: 24, args: 'controllers --whole --rounds 3 --nodes 200 --pods 1000 --objects 3000' },
   'failover-kill': { node: 24, args: 'failover --fault kill --tries 9' },
   'failover-pause': { node: 24, args: 'failover --fault pause --tries 5' },
   'failover-cluster': { node: 24, args: 'failover --cluster --tries 9' },
-  api: { node: 24, args: 'api --rounds 3' },
-  controllers: { node: 24, args: 'controllers --whole --rounds 3 --nodes 200 --pods 1000 --objects 3000' },
   start: { node: 24, args: 'start --rounds 3 --runtime auto' },
   idle: { node: 24, args: 'idle --starts 3 --seconds 20' },
+  'big-store': { node: 24, args: 'store --only 1,000,000 --rounds 3' },
+  store: { node: 24, args: 'store --quick --tls off --rounds 5' },
+  'store-node-20': { node: 20, args: 'store --quick --tls off --rounds 3' },
 } as const;
 export type Name = keyof typeof measurements;
 export const names = Object.keys(measurements) as Name[];

@@ -99,7 +99,7 @@ async function compareBigStores(): Promise<void> {
   }
 }
 
-for (let round = 1; hasBig && round <= rounds; round++) await compareBigStores();
+if (hasBig) for (let round = 1; round <= rounds; round++) await compareBigStores();
 const measurements = workloads.length === 0 ? [] : await compareWorkloads();
 for (const one of measurements) {
   const name = `${workloadName(one)}${one.hasTls === true ? ', TLS' : ''}`;
