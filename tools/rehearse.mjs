@@ -12,7 +12,8 @@ const timeout = 120_000;
  * (bin/run-bundle.cjs). If that fails, clusters only start more slowly. A rebuild removes this code.
  */
 export function rehearse() {
-  if (readdirSync(join(root, 'dist')).some((name) => name.endsWith('.component-replica.cache'))) return;
+  const rehearsed = `.${process.versions.v8}.component-replica.cache`;
+  if (readdirSync(join(root, 'dist')).some((name) => name.endsWith(rehearsed))) return;
   const home = mkdtempSync(join(tmpdir(), 'kuorum-rehearsal-'));
   // none of the user's files and settings
   const env = { PATH: process.env.PATH, HOME: home, KUORUM_REHEARSAL: '1' };
