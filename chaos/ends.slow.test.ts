@@ -13,9 +13,10 @@ t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const light = ['--replicas', '1', '--period', '60s'];
 
 void t.test('kuorum chaos exits with 2 if a run is too short for a fault', async (t) => {
-  const { code, stderr, stdout } = await kuorum(['chaos', '--duration', '3s', '--seed', '1', ...light], 400_000);
+  // the first fault of this seed lasts 5.6 s
+  const { code, stderr, stdout } = await kuorum(['chaos', '--duration', '5s', '--seed', '4', ...light], 400_000);
   t.equal(code, 2, stdout);
-  t.match(stderr, /no fault could be carried out in 3 s, so nothing was tested: give it more time/);
+  t.match(stderr, /no fault could be carried out in 5 s, so nothing was tested: give it more time/);
   t.notMatch(stdout, /No violations/);
 });
 
