@@ -1,6 +1,9 @@
 /** A leader steps down when a majority has received none of its appends for this many election timeouts. */
 const stalledTimeouts = 2;
-/** It then does not campaign for this many election timeouts. */
+/**
+ * It then does not campaign for this many election timeouts, times the number of its recent stalls. With slow disks,
+ * the others need longer to elect a leader.
+ */
 const abstainedTimeouts = 5;
 /**
  * The links may just be slow.
@@ -32,7 +35,7 @@ export class StallGuard {
   }
 
   get abstains(): boolean {
-    return this.#ticksSinceStall < abstainedTimeouts * this.#electionTicks;
+    return this.#ticksSinceStall < abstainedTimeouts * this.#electionTicks * this.#doublings;
   }
 
   steppedDown(): void {

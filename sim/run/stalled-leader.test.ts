@@ -11,9 +11,13 @@ const seeds = Array.from({ length: 10 }, (_, i) => i + 1);
 
 /**
  * Begins the fault, and writes 3 kB through a follower.
- * Returns how long that took, and how often the term changed within 20 s.
+ * Returns how long that took, and how often the term changed within `forMs`.
  */
-const writeDuring = (seed: number, fault: (sim: Simulator, leader: SimMember, others: SimMember[]) => void) =>
+const writeDuring = (
+  seed: number,
+  fault: (sim: Simulator, leader: SimMember, others: SimMember[]) => void,
+  forMs = 20_000,
+) =>
   inMacroTask(() => {
     const members = seed % 2 === 0 ? 3 : 5;
     const sim = createSimulator({ seed, members, member: { electionMs: 1000 } });
@@ -32,7 +36,7 @@ const writeDuring = (seed: number, fault: (sim: Simulator, leader: SimMember, ot
       .call(others.at(-1)!.place, 'KV/Put', { key: Buffer.from('a'), value: Buffer.alloc(3000) })
       .then(() => (tookMs = sim.nowMs - startMs))
       .catch(() => {});
-    sim.runFor(20_000);
+    sim.runFor(forMs);
     return { tookMs, isReplaced: cluster.leader() !== leader, terms: cluster.leader()!.status!.term - term };
   });
 
@@ -44,6 +48,17 @@ void t.test('a leader whose large messages vanish is replaced, and the write is 
   for (const seed of seeds) {
     const { tookMs, isReplaced } = await writeDuring(seed, loseLarge);
     t.ok(isReplaced && tookMs < 5000, `seed ${seed}: ${tookMs} ms`);
+  }
+});
+
+void t.test('such a leader does not keep winning elections against members with slow disks', async (t) => {
+  const fault = (sim: Simulator, leader: SimMember, others: SimMember[]) => {
+    loseLarge(sim, leader, others);
+    for (const { disk } of others) disk.slowSyncs(3000, Infinity);
+  };
+  for (const seed of seeds) {
+    const { terms } = await writeDuring(seed, fault, 120_000);
+    t.ok(terms <= 4, `seed ${seed}: ${terms} terms`);
   }
 });
 
