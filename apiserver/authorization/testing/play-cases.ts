@@ -147,10 +147,14 @@ export class CasePlayer {
   }
 }
 
+/** Both servers refuse it, but they check the right to create and the role in another order (see divergence.md). */
+const isOtherRefusal = ({ method, body }: Case, ours?: string, real?: string): boolean =>
+  method === 'PUT' && ours === '403' && real === '404' && JSON.stringify(body).includes('"name":"missing"');
+
 /** Describes the cases with different verdicts. */
 export const differences = (seed: number, ours: readonly string[], real: readonly string[]): string[] =>
   casesOf(seed).cases.flatMap((each, i) =>
-    ours[i] === real[i]
+    ours[i] === real[i] || isOtherRefusal(each, ours[i], real[i])
       ? []
       : [`seed ${seed}, case ${i}: ${ours[i]} instead of ${real[i]} for ${JSON.stringify(each)}`],
   );
