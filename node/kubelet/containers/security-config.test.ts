@@ -52,7 +52,9 @@ void t.test(
   },
 );
 
-void t.test('all mounts of a pod in a user namespace are mapped to it', async (t) => {
+const skip = process.platform !== 'linux' && 'needs Linux';
+
+void t.test('all mounts of a pod in a user namespace are mapped to it', { skip }, async (t) => {
   const userNamespace = new UserNamespaces('/nowhere', 0);
   await t.rejects(userNamespace.of('u'), { message: /empty slot/ });
   const mapping = { hostId: 65_536, containerId: 0, length: 65_536 };
