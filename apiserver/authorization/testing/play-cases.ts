@@ -4,6 +4,7 @@ import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from 'node
 import { text } from 'node:stream/consumers';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { UserInfo } from '../../../api/types/authentication-v1.ts';
+import type { RoleBinding } from '../../../api/types/rbac-v1.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import {
@@ -149,7 +150,7 @@ export class CasePlayer {
 
 /** Both servers refuse it, but they check the right to create and the role in another order (see divergence.md). */
 const isOtherRefusal = ({ method, body }: Case, ours?: string, real?: string): boolean =>
-  method === 'PUT' && ours === '403' && real === '404' && JSON.stringify(body).includes('"name":"missing"');
+  method === 'PUT' && ours === '403' && real === '404' && (body as Partial<RoleBinding>).roleRef?.name === 'missing';
 
 /** Describes the cases with different verdicts. */
 export const differences = (seed: number, ours: readonly string[], real: readonly string[]): string[] =>
