@@ -83,26 +83,17 @@ void t.test('clients connect to processes and ports of containers', { skip, time
   });
 
   await t.test('exec has a terminal with the client’s size, also after changes', async (t) => {
-    const { url } = await exec(['sh', '-c', 'read -r _; stty size; read -r _; stty size'], {
-      tty: true,
-      stderr: false,
-    });
+    // the command watches its own terminal: another process that opened it early would become its owner
+    const script = 'for size; do until [ "$(stty size 2>/dev/null)" = "$size" ]; do sleep 0.05; done; echo $size; done';
+    const { url } = await exec(['sh', '-c', script, 'sh', '33 101', '24 80'], { tty: true, stderr: false });
     const client = await connect(url, command);
-    client.open('error');
-    const stdin = client.open('stdin');
-    client.open('stdout');
+    for (const name of ['error', 'stdin', 'stdout']) client.open(name);
     const resize = client.open('resize');
     for (const [Width, Height] of [
       [101, 33],
       [80, 24],
     ]) {
       resize.write(Buffer.from(`${JSON.stringify({ Width, Height })}\n`));
-      await eventually('the size has changed', async () => {
-        const cmd = ['sh', '-c', 'for t in /dev/pts/[0-9]*; do stty size <$t; done'];
-        const { stdout } = await node.client.call('ExecSync', { containerId, cmd, timeout: 20 });
-        return Buffer.from(stdout).toString().includes(`${Height} ${Width}`);
-      });
-      stdin.write(Buffer.from('\n'));
       const isHeard = (): boolean => client.heard['stdout']?.endsWith(`${Height} ${Width}\r\n`) ?? false;
       await eventually('the command has read the size', isHeard);
     }
