@@ -15,3 +15,7 @@ export function countsOf(output, exitCode) {
     measured: [...output.matchAll(/^ *# (measured: .*)$/gm)].map((m) => m[1]),
   };
 }
+
+/** Removes the tests and assertions that passed, so that the cause of a failure is near the file's name. */
+export const withoutPassed = (output) =>
+  output.replace(/^( *)# Subtest.*\n(?:\1 .*\n|\n)*\1ok \d.*\n/gm, '').replace(/^ *(ok \d.*)?\n/gm, '');

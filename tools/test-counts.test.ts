@@ -1,6 +1,6 @@
 import t from 'tap';
 // @ts-expect-error the build's scripts have no types
-import { countsOf } from './test-counts.mjs';
+import { countsOf, withoutPassed } from './test-counts.mjs';
 
 const output = `# Subtest: outer
     ok 1 - an assertion
@@ -29,4 +29,9 @@ void t.test('countsOf counts tests, not their assertions', async (t) => {
 
 void t.test('countsOf counts a crash as a failure', async (t) => {
   t.strictSame(countsOf('ok 1 - first # time=1ms\n', 1), { passed: 1, failed: 1, skipped: [], measured: [] });
+});
+
+void t.test('withoutPassed keeps only what failed', async (t) => {
+  t.equal(withoutPassed(output), output.slice(output.indexOf('# Subtest: broken')));
+  t.equal(withoutPassed('# Subtest: hangs\n    ok 1 - an assertion\n'), '# Subtest: hangs\n');
 });

@@ -15,7 +15,7 @@ import { build } from './build.mjs';
 import { compileTests } from './compile-tests.mjs';
 import { likeMacos } from './like-macos.mjs';
 import { processGroup } from './process-group.mjs';
-import { countsOf } from './test-counts.mjs';
+import { countsOf, withoutPassed } from './test-counts.mjs';
 import { groupTests, nameOf, programOf } from './test-groups.mjs';
 import { isEndToEnd, needsLinux, suiteOf } from './test-suites.mjs';
 
@@ -177,8 +177,7 @@ function report(result) {
   console.log(`${mark} ${result.name}  ${result.passed} passed, ${result.failed} failed  ${result.ms} ms${cpu}`);
   for (const name of result.skipped) console.log(`     skipped: ${name}`);
   for (const text of result.measured) console.log(`     ${text}`);
-  // without what has passed, so that the cause is near the file's name
-  if (result.failed > 0) console.log(result.output.replace(/^ *(ok \d.*)?\n/gm, '').replace(/^/gm, '     '));
+  if (result.failed > 0) console.log(withoutPassed(result.output).replace(/^/gm, '     '));
 }
 
 if (files.some(startsClusters)) {
