@@ -1,11 +1,18 @@
 import type { Random } from '../../base/random.ts';
+import { smallSegmentBytes } from '../simulator/sim-member.ts';
 import type { SimMember } from '../simulator/types.ts';
 import type { FaultEnv } from './fault-env.ts';
 import { eachAnswers } from './liveness.ts';
 import type { LivenessParts } from './liveness.ts';
+import type { RunConfig } from './run-config.ts';
 
 /** The time of one sync on the disks of the majority. Half of them are fast. */
 const syncTimesMs = [0, 0, 0, 0, 0, 0, 30, 150, 400, 400, 1000, 2000];
+/**
+ * With small segments, almost every write begins a new one and takes three syncs. A request may wait for two writes,
+ * and a member gives up on it after a little more than 5 s.
+ */
+const syncMsMaxWithSmallSegments = 800;
 const slowSyncMs = 8000;
 const rounds = 2;
 
@@ -44,11 +51,12 @@ function divide({ sim, env }: LivenessParts, random: Random): { minority: SimMem
  * Gives each disk a different speed and takes a minority out for as long as the check lasts. Each member of the
  * majority must answer reads and writes within the bound, in each of two rounds. Returns false at a violation.
  */
-export function checkLastingFaults(parts: LivenessParts, electionMs: number): boolean {
+export function checkLastingFaults(parts: LivenessParts, { electionMs, segmentBytes }: RunConfig): boolean {
   const { sim, env } = parts;
   const random = sim.random('lasting faults');
   const { minority, majority } = divide(parts, random);
-  const syncsMs = majority.map(() => pick(random, syncTimesMs));
+  const syncMsMax = segmentBytes === smallSegmentBytes ? syncMsMaxWithSmallSegments : Infinity;
+  const syncsMs = majority.map(() => Math.min(syncMsMax, pick(random, syncTimesMs)));
   const faults = majority.map(({ name, disk }, i) => {
     disk.slowSyncs(syncsMs[i]!, Infinity);
     return `${name} syncs in ${syncsMs[i]} ms`;

@@ -1,5 +1,7 @@
 import { seededRandom } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
+import { defaultSegmentBytes } from '../../raft/runtime/wal/wal.ts';
+import { smallSegmentBytes } from '../simulator/sim-member.ts';
 import { defaultWeights } from './requests.ts';
 import type { Weights } from './requests.ts';
 import { drawSchedule, faultGroups, faultNames, faultPlans, sparing } from './schedule.ts';
@@ -19,6 +21,7 @@ export interface RunConfig {
   readonly snapshotCount: number;
   readonly catchUpEntries: number;
   readonly storeSyncMs: number;
+  readonly segmentBytes: number;
   /** false if the membership may change even while members are down */
   readonly strictReconfigCheck: boolean;
   /** faults and load end at this time; then everything heals */
@@ -46,6 +49,7 @@ const safetyShare = 0.75;
 const firstFaultMs = 1500;
 /** The share of seeds in which a majority works most of the time. */
 const sparingShare = 0.8;
+const smallSegmentsShare = 0.7;
 
 const between = (random: Random, least: number, most: number): number => least + random.below(most - least + 1);
 const pick = <T>(random: Random, from: readonly T[]): T => from[random.below(from.length)]!;
@@ -86,7 +90,8 @@ export function drawConfig(seed: number, options: RunOptions = {}): RunConfig {
   const drawn = random.next() < sparingShare ? sparing(all, spareable) : all;
   const schedule = drawn.filter(({ id, atMs }) => atMs < safetyMs && (options.only?.includes(id) ?? true));
   const strictReconfigCheck = random.next() < 0.6;
-  return { ...shared, strictReconfigCheck, safetyMs, schedule };
+  const segmentBytes = random.next() < smallSegmentsShare ? smallSegmentBytes : defaultSegmentBytes;
+  return { ...shared, strictReconfigCheck, segmentBytes, safetyMs, schedule };
 }
 
 function drawFaults(random: Random): FaultName[] {

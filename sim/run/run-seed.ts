@@ -76,6 +76,7 @@ class Run {
       seed,
       members,
       member: memberOptions(config),
+      segmentBytes: config.segmentBytes,
       ...(trace && { trace }),
       decorate: {
         platform: (platform, place) => this.#recorder.tap(platform, place),
@@ -149,7 +150,7 @@ class Run {
     const parts = { sim, env: this.#env, clients: this.#clients, watchers: this.#watchers, bounds, since };
     for (const client of this.#clients) client.probe();
     for (const watcher of this.#watchers) watcher.steady();
-    if (!checkLiveness(parts) || !checkLastingFaults(parts, this.#config.electionMs)) return;
+    if (!checkLiveness(parts) || !checkLastingFaults(parts, this.#config)) return;
     const leftMs = this.#config.totalMs - sim.nowMs;
     if (leftMs > 0 && !sim.runFor(leftMs)) return;
     if (!checkLiveness(parts)) return;

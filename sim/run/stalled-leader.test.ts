@@ -77,3 +77,12 @@ void t.test('a leader stays while the disks of all followers are slow', async (t
     t.hasStrict(outcome, { isReplaced: false, terms: 0 }, `seed ${seed}`);
   }
 });
+
+void t.test('a leader with a slow disk stays if no majority is faster', async (t) => {
+  for (const seed of seeds) {
+    const outcome = await writeDuring(seed, (_sim, leader, others) => {
+      for (const { disk } of [leader, ...others.slice(others.length / 2)]) disk.slowSyncs(2000, Infinity);
+    });
+    t.hasStrict(outcome, { isReplaced: false, terms: 0 }, `seed ${seed}`);
+  }
+});

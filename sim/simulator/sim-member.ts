@@ -32,8 +32,8 @@ const simPasswords: PasswordHasher = {
   matches: (password, hash) => Promise.resolve(Buffer.from(hash).toString().split(':').slice(1).join(':') === password),
 };
 
-/** The size of the log's segments. It is small, so that new ones begin often. */
-const segmentBytes = 4 * 1024;
+/** The default size of the log's segments. It is small, so that new ones begin often. */
+export const smallSegmentBytes = 4 * 1024;
 /** The chance that a machine without power disappears from the network silently. */
 const silentChance = 0.5;
 
@@ -225,7 +225,7 @@ export class ClusterMember implements SimMember {
       clock,
       random,
       disk: this.#sim.options.decorate?.disk?.(disk, this.place) ?? disk,
-      segmentBytes,
+      segmentBytes: this.#sim.options.segmentBytes ?? smallSegmentBytes,
       startTransport: (transportOptions) => {
         const { network } = this.#sim;
         const transport = new SimTransport(network, this.place, process, transportOptions, (m) => this.#sent(m));

@@ -35,6 +35,8 @@ export interface SimulatorOptions {
   readonly members?: number;
   /** replaces the simulation's defaults (snapshotCount 200, catchUpEntries 50, otherwise etcd's) */
   readonly member?: Partial<EtcdMemberOptions>;
+  /** the size of the log's segments; by default 4 KiB */
+  readonly segmentBytes?: number;
   /** checks Raft's invariants after every call into a core; default true */
   readonly invariants?: boolean;
   /** passes peer messages through the wire's codec, which is slower; by default in one seed of 8 */

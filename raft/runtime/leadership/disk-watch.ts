@@ -12,14 +12,14 @@ const stuckTimeoutsForSameSuccessor = 4;
 
 /**
  * A leader with a stuck disk can still commit through the other members' disks, but it applies only entries that are on
- * its own disk. So its clients wait. After an election timeout it hands over leadership, if another member has had more
- * on disk for half of that time. If all disks are slow, a new leader would not help.
+ * its own disk. So its clients wait. After an election timeout it hands over leadership, if a majority has had more on
+ * disk for half of that time. If each majority includes a slow disk, a new leader would not help.
  */
 export class DiskWatch {
   readonly #host: Host;
   readonly #handOver: (to: NodeId, reason: string) => void;
   #notBeforeMs = 0;
-  /** when another member began to have more entries on disk */
+  /** when a majority began to have more entries on disk */
   #behindSinceMs: number | undefined;
   #hasWarned = false;
   /** the last member that was asked to take over */
@@ -60,12 +60,10 @@ export class DiskWatch {
     this.#handOver(to, `disk stuck for ${stuckMs} ms`);
   }
 
-  /** the member that could take over and has more on disk; '' if there is none, or if we do not lead */
+  /** the member that could take over, if a majority has more on disk; '' otherwise, or if we do not lead */
   #ahead(): NodeId {
     const { raw } = this.#host;
-    const to = raw.bestSuccessor();
-    if (to === '') return '';
-    const { progress, durable } = raw.status();
-    return (progress[to]?.match ?? 0) > durable ? to : '';
+    const { commit, durable } = raw.status();
+    return commit > durable ? raw.bestSuccessor() : '';
   }
 }
