@@ -58,7 +58,7 @@ export interface Diagnosis {
   readonly notes: readonly Finding[];
   /** the number of objects in the namespace, or in the cluster */
   readonly objects: number;
-  /** the number of problems there that do not concern the object in question */
+  /** the number of problems in the namespace or cluster that do not concern the requested object */
   readonly otherProblems: number;
 }
 
@@ -133,7 +133,7 @@ async function findingOf(
 }
 
 /**
- * True for the object with `uid`, for those that it owns, for a Service of its pods, and for an object with the same
+ * True if `link` is the object with `uid`, an object that it owns, a Service of its pods, or an object with the same
  * name, such as its autoscaler.
  */
 function concerns(record: ClusterRecord, uid: string, link: ObjectLink): boolean {

@@ -1,5 +1,6 @@
 /**
- * Set-ups that work as their owners intend. None may have a problem, which would make the exit code of `kuorum why` 1.
+ * Set-ups that work as their owners intend.
+ * None may be reported as a problem, because `kuorum why` would then exit with 1.
  */
 import t from 'tap';
 import { seededRandom } from '../base/random.ts';

@@ -7,14 +7,17 @@ import type { ClusterRecord, Recorded } from './record/cluster-record.ts';
 import { RecordView } from './record/record-view.ts';
 import type { Knows, Unpacked } from './record/record-view.ts';
 
-/** Some causes begin only because time passes: mostly within two minutes after a change. */
-const youngMs = 120_000;
+/**
+ * An object that changed within this time is checked more often.
+ * Some problems appear only after a timeout, mostly within two minutes of a change.
+ */
+const recentChangeMs = 120_000;
 const verdictMsMax = { young: 5000, old: 60_000 } as const;
 
 interface Verdict {
   /** undefined: it works */
   readonly broken: Broken | undefined;
-  /** the kinds, and the uids with events, on which it depends */
+  /** the kinds that the verdict depends on, and the uids whose events it depends on */
   readonly read: readonly string[];
   readonly stamp: string;
   readonly atMs: number;
@@ -40,7 +43,10 @@ export class ProblemFinder {
     this.#knows = knows;
   }
 
-  /** `namespace` is '' for all. For a moment of the past, each object that has changed since has to be read. */
+  /**
+   * `namespace` is '' for all.
+   * A past `atMs` is slower, because each object that has changed since then must be unpacked.
+   */
   async find(namespace: string, nowMs: number, atMs = Infinity): Promise<Findings> {
     const broken: Broken[] = [];
     const slices = new Slices();
@@ -65,7 +71,7 @@ export class ProblemFinder {
 
   #now(recorded: Recorded, nowMs: number, view: () => RecordView): Verdict {
     const kept = this.#kept.get(recorded);
-    const isYoung = nowMs - (recorded.lastChange?.atMs ?? recorded.createdMs) < youngMs;
+    const isYoung = nowMs - (recorded.lastChange?.atMs ?? recorded.createdMs) < recentChangeMs;
     const isFresh = kept !== undefined && Math.abs(nowMs - kept.atMs) < verdictMsMax[isYoung ? 'young' : 'old'];
     if (isFresh && kept.stamp === this.#stampOf(recorded, kept.read)) return kept;
     const verdict = this.#judge(recorded, view(), Infinity);

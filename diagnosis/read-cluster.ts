@@ -15,9 +15,10 @@ import type { Knows } from './record/record-view.ts';
 const pageItems = 500;
 const listsAtOnceMax = 8;
 /**
- * Causes need only their names and finalizers. Only the Secrets of a failing container are read whole, with its log.
+ * Kinds of which only the metadata is listed, because the checks need just names and finalizers.
+ * The Secrets of a failing container are read in full later, together with its log.
  */
-const namesOnly = new Set(['secrets', 'controllerrevisions.apps']);
+const metadataOnlyKinds = new Set(['secrets', 'controllerrevisions.apps']);
 
 /** A cluster, read once. */
 export interface Reading {
@@ -34,7 +35,7 @@ async function readKind(
   record: ClusterRecord,
 ): Promise<void> {
   const id = kindId(ref.resource, ref.group);
-  const resource = client.resource<AnyObject>(ref, { metadataOnly: namesOnly.has(id) });
+  const resource = client.resource<AnyObject>(ref, { metadataOnly: metadataOnlyKinds.has(id) });
   let token: string | undefined;
   do {
     const { items, metadata } = await resource.list({

@@ -8,7 +8,8 @@ import type { CloudProvider, ProviderFactory } from './provider.ts';
 type ImportFile = (file: string) => Promise<{ default?: unknown }>;
 
 /**
- * The bundle cannot import files by itself: a module in `bin` does it. Threads run from `dist`, which is next to `bin`.
+ * Returns the function that imports a provider's file. The bundle cannot import files by itself, so a module in `bin`
+ * does that. The path also works for threads, which run from `dist`, next to `bin`.
  */
 function importer(program = process.argv[1] ?? ''): ImportFile {
   const path = join(dirname(program), '..', 'bin', 'import-provider.cjs');

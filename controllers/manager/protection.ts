@@ -9,10 +9,10 @@ export interface Protection<T extends KubeObject> {
   readonly name: string;
   readonly for: ResourceRef<T>;
   readonly finalizer: string;
-  /** the API server may not serve this resource, and users may remove the finalizer */
+  /** true if the API server may not serve this resource. A finalizer that a user has removed is then not added again */
   readonly isOptional?: boolean;
   readonly isUsed: (object: T) => boolean | Promise<boolean>;
-  /** Receives a function that returns the keys of the objects that need a check. */
+  /** Returns further sources of changes. `due` returns the keys of the objects that need a check. */
   readonly watches?: (due: (namespace?: string) => string[]) => Source[];
 }
 

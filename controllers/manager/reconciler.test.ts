@@ -43,7 +43,7 @@ function start(test: Test, options: Partial<ReconcilerOptions<Deployment>> = {})
   const runs = async (cause: () => void): Promise<string[]> => {
     reconciled.length = 0;
     cause();
-    // Keys are handled in their order, so this one comes last.
+    // Keys are handled in order, so once this marker is handled, all earlier keys are too.
     informers.set(deployments, web({ metadata: { name: 'last', uid: 'l1' } }));
     await eventually('handled', () => reconciled.includes('last'));
     informers.delete(deployments, web({ metadata: { name: 'last', uid: 'l1' } }));
@@ -129,7 +129,7 @@ void t.test('watch reports only the chosen events, and updates only of the chose
   test.strictSame(await runs(() => informers.delete(nodes, node({}))), []);
 });
 
-void t.test('reconciler forgets a deleted object once more if it was deleted during a run', async (test) => {
+void t.test('reconciler calls `forget` again if the object was deleted during a run', async (test) => {
   const calls: string[] = [];
   const { informers } = start(test, {
     reconcile: async (deployment) => {

@@ -19,7 +19,8 @@ export interface AffinityTerm {
 function selectorOf(term: PodAffinityTerm, owner: Pod): LabelMatcher {
   const labels = owner.metadata?.labels ?? {};
   const selector = matcherOfSelector(term.labelSelector);
-  // the API server has merged the keys into the pod's selector, but the pod's labels may have changed since
+  // skip the matchLabelKeys that the API server has already merged into the selector, because the pod's labels may have
+  // changed since
   const merged = new Set(selector.requirements.map(({ key }) => key));
   const extra = (keys: readonly string[] | undefined, operator: 'in' | 'notin'): Requirement[] =>
     (keys ?? [])

@@ -7,7 +7,7 @@ export class BackgroundWork {
     this.#running.add(tracked);
   }
 
-  /** Resolves when fewer than `max` are left. */
+  /** Resolves when fewer than `max` tasks are still running. */
   async below(max: number): Promise<void> {
     while (this.#running.size >= max) await Promise.race(this.#running);
   }

@@ -9,7 +9,7 @@ import type { PodQuery, PodTraits } from './pod-query.ts';
 import type { StorageListers } from './pod-volumes.ts';
 import type { TopologyCounts } from './cache/topology-counts.ts';
 
-/** A term with the locations of the pods that have it. */
+/** An affinity term, with the number of pods that have it on each node and in each domain. */
 export interface StatedTerm extends AffinityTerm {
   readonly counts: TopologyCounts;
 }
@@ -24,7 +24,7 @@ export interface PodInfo {
   readonly assumedRequests: Amounts;
   readonly hostPorts: readonly HostPort[];
   readonly traits: PodTraits;
-  /** its terms about other pods */
+  /** the pod's affinity and anti-affinity terms */
   readonly terms: readonly AffinityTerm[];
 }
 
@@ -47,7 +47,7 @@ export interface ClusterView {
   nodeNamed(name: string): NodeInfo | undefined;
   /** counts the matching pods by node and domain */
   count(query: PodQuery): TopologyCounts;
-  /** the terms of other pods that select this one */
+  /** the affinity terms of other pods that select this pod */
   termsAbout(pod: PodInfo): readonly StatedTerm[];
   /** the selector of the pod's services and owner, for default spreading; undefined if there are none */
   spreadSelector(pod: Pod): LabelMatcher | undefined;

@@ -21,7 +21,7 @@ const keys = ['zone', 'rack', host];
 const namespaceNames = ['one', 'two', 'three'];
 
 /** Generates random objects such that most selectors match something. */
-class Maker {
+class RandomObjects {
   readonly random: Random;
   #uids = 0;
 
@@ -118,15 +118,15 @@ class Maker {
 }
 
 /** The scheduler's cache beside plain lists of the same objects. */
-class Both {
-  readonly maker: Maker;
+class CacheWithLists {
+  readonly maker: RandomObjects;
   readonly nodes = new Map<string, Node>();
   readonly pods = new Map<string, Pod>();
   readonly #stored = new StoredObjects();
   readonly cache = new ClusterCache(this.#stored.listers);
 
   constructor(seed: number) {
-    this.maker = new Maker(seed);
+    this.maker = new RandomObjects(seed);
   }
 
   get plain(): PlainCluster {
@@ -200,7 +200,7 @@ const steps = 30;
 void t.test('indexed decisions equal those from all objects after random changes', (t) => {
   const seen = new Set<string | undefined>();
   for (let seed = 1; seed <= seeds; seed++) {
-    const both = new Both(seed);
+    const both = new CacheWithLists(seed);
     for (let step = 0; step < steps; step++) {
       both.step();
       const { cache, plain, maker } = both;
@@ -240,9 +240,9 @@ void t.test('indexed decisions equal those from all objects after random changes
   t.end();
 });
 
-void t.test('a filter with added and removed pods equals a new one', (t) => {
+void t.test('a PodFilter that is updated with added and removed pods decides like a newly built one', (t) => {
   for (let seed = 1; seed <= seeds; seed++) {
-    const both = new Both(seed);
+    const both = new CacheWithLists(seed);
     for (let step = 0; step < steps; step++) both.step();
     const { cache, maker, pods } = both;
     const info = podInfoOf(maker.pod());
@@ -272,7 +272,7 @@ void t.test('an event that makes a refused pod fit wakes it', (t) => {
   let fitted = 0;
   let slept = 0;
   for (let seed = 1; seed <= seeds; seed++) {
-    const both = new Both(seed);
+    const both = new CacheWithLists(seed);
     const { cache, maker } = both;
     const options = { random: seededRandom(seed) };
     for (let step = 0; step < steps; step++) {

@@ -55,15 +55,15 @@ function equivalenceKeyOf({ pod: { spec }, traits, requests, hostPorts }: PodInf
 }
 
 /**
- * Remembers pods that fit nowhere until something changes.
- * So of 900 equal pods, only one is tried on each node, and the others get the same result.
+ * Caches the result for pods that fit on no node, until the cluster changes.
+ * Of 900 equivalent pods, only one is checked against the nodes, and the others reuse its result.
  */
 export class KnownRefusals {
   #state = '';
   /** at most one per waiting pod */
   readonly #byEquivalenceKey = new Map<string, KnownRefusal>();
 
-  /** `state` is equal if nothing has changed */
+  /** `state` identifies the state of the cluster. Results from another state are ignored. */
   find(pod: PodInfo, state: string): KnownRefusal | undefined {
     if (state !== this.#state || this.#byEquivalenceKey.size === 0) return undefined;
     const equivalenceKey = equivalenceKeyOf(pod);

@@ -13,12 +13,14 @@ interface Judge {
   readonly state: unknown;
 }
 
-/** Runs the filter plugins for one pod on each node, with the cluster's pods or with an assumed set. */
+/**
+ * Runs the filter plugins for one pod on each node, against the cluster's pods or against hypothetical changes to them.
+ */
 export class PodFilter {
   readonly #prepared: readonly Judge[];
   /** why no node at all is possible */
   readonly general: Refusal | undefined;
-  /** nodes with assumed changes of their pods, by name */
+  /** copies of the nodes whose pods were hypothetically changed, by name */
   readonly #changed = new Map<string, NodePods>();
 
   /** `expected` pods count on their nominated nodes */
@@ -38,7 +40,7 @@ export class PodFilter {
     }
   }
 
-  /** Returns the node with its assumed pods. */
+  /** Returns the node with the hypothetical changes to its pods. */
   changed(node: NodeInfo): NodeInfo {
     return this.#changed.size === 0 ? node : (this.#changed.get(node.name) ?? node);
   }

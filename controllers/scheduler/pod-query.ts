@@ -59,7 +59,8 @@ const valued = new Set<Requirement['operator']>(['=', '==', 'in']);
 const keyed = new Set<Requirement['operator']>(['exists', 'gt', 'lt']);
 
 /**
- * Returns labels of which a matching pod must have one, from the most selective requirement; '' without a requirement.
+ * Returns the labels to index a selector by, from its most selective requirement.
+ * Each matching pod has one of them. Returns [''] if no requirement demands a label.
  */
 function labelsAskedFor({ requirements }: LabelMatcher): readonly string[] {
   const byValue = requirements.find(({ operator }) => valued.has(operator));

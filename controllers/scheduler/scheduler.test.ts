@@ -139,7 +139,7 @@ void t.test('a pod of higher priority preempts others, and the freed resources a
   );
 });
 
-void t.test('changes that may help wake an unschedulable pod', async (t) => {
+void t.test('an unschedulable pod is tried again after each change that may help it', async (t) => {
   const { server, get, isBound } = await cluster(t, ['n1', 'n2']);
   const { store } = server;
   const zone = (name: string, value: string, spec = {}): void =>
@@ -152,8 +152,8 @@ void t.test('changes that may help wake an unschedulable pod', async (t) => {
   const isRefused = (name: string): boolean =>
     get(name).status?.conditions?.some(({ reason }) => reason === 'Unschedulable') ?? false;
   /**
-   * Pods and nodes arrive on separate watches, so a pod may be bound before the scheduler sees a change.
-   * Then we try another pod.
+   * Creates a pod that the scheduler refuses, and returns its name. Pods and nodes arrive on separate watches, so the
+   * pod may be bound before the scheduler sees the last change. In that case it tries another pod.
    */
   const refused = async (why: string, labels: object, spec: object): Promise<string> => {
     for (let i = 0; ; i++) {

@@ -204,7 +204,7 @@ function podHandlers({ cache, waiting, nominations, loop, isOurs }: PodFollower)
   };
 }
 
-/** Bound claims let waiting pods continue; other changes may help refused pods. */
+/** Watches the storage objects. A change may complete the binding of a waiting pod's claims, or help a refused pod. */
 function followStorage(factory: InformerFactory, volumeBinder: VolumeBinder, loop: SchedulingLoop): void {
   const changed = (): void => {
     volumeBinder.changed();

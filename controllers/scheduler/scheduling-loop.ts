@@ -163,7 +163,10 @@ export class SchedulingLoop {
     }
   }
 
-  /** Returns a function for the outcome: true if the pod gets a node, or an error. */
+  /**
+   * Starts timing a decision. Returns a function to call with the outcome: true if the pod gets a node, false if it is
+   * unschedulable, or the error.
+   */
   #measure(pod: Pod): (outcome: unknown) => void {
     const { clock } = this.#options;
     const startedMs = clock.monotonicMs();
@@ -195,7 +198,7 @@ export class SchedulingLoop {
     const { cache, random, nominations, preemptor } = this.#options;
     const info = podInfoOf(pod);
     const profile = this.#profileOf(pod);
-    // a nominated pod is not equal to others
+    // a nominated pod cannot reuse the cached result of equivalent pods
     const isKnown = nominations.nodeOf(pod) === undefined;
     const state = `${cache.version} ${nominations.version} ${this.#changes}`;
     const known = isKnown ? this.#refusals.find(info, state) : undefined;
@@ -254,7 +257,10 @@ export class SchedulingLoop {
     return refusal;
   }
 
-  /** The pod stays in flight during the evictions, so that it does not cause more. */
+  /**
+   * Reports the pod as unschedulable, and evicts the victims, if any.
+   * The pod stays in flight meanwhile, so that it is not tried again and causes no further evictions.
+   */
   async #refuse(
     pod: Pod,
     { message, wakenBy }: KnownRefusal,

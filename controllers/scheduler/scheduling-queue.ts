@@ -21,9 +21,9 @@ export type Waiting = Pod | PodGroup;
 
 /** Says how a change affects an object that is already in the queue. */
 export interface QueueNews {
-  /** something other than its spec has changed, so it is tried again */
+  /** true to try the object again although its own spec has not changed */
   readonly hasNews?: boolean;
-  /** its last attempt has just failed: it waits for its backoff */
+  /** true if the object's last attempt has just failed, so that it waits for its backoff */
   readonly hasFailed?: boolean;
 }
 
@@ -35,7 +35,7 @@ interface Entry {
   place: 'active' | 'backoff' | 'unschedulable' | 'in-flight' | 'gone';
   /** the start of its unschedulable time, or the end of its backoff */
   atMs: number;
-  /** it has changed while it was in flight */
+  /** true if the object has changed while it was in flight */
   hasNews: boolean;
   /** undefined if every event may help */
   wakenBy: WakenBy | undefined;

@@ -19,7 +19,9 @@ interface Metric {
   readonly current?: Value;
 }
 
-/** The number of replicas stays if the ratio is this close to 1. The default, which an autoscaler may change. */
+/**
+ * The replica count stays if the ratio of usage to target is this close to 1. An autoscaler may override this default.
+ */
 const toleranceDefault = 0.1;
 
 const partOf = (metric: MetricSpec | MetricStatus | undefined): Metric =>

@@ -39,7 +39,7 @@ export interface ContainerView {
 
 export interface RelatedRow {
   readonly level: Level;
-  /** '' if the link names the row */
+  /** '' if the name in `link` serves as the title */
   readonly title: string;
   readonly link?: Omit<ObjectLink, 'uid'>;
   readonly texts: readonly string[];
@@ -54,7 +54,7 @@ export interface RelatedTable {
 }
 
 export interface ObjectView {
-  /** undefined: it does not exist, or not at that moment */
+  /** undefined if the object does not exist, or did not exist at the requested moment */
   readonly link?: ObjectLink;
   readonly brief: Brief;
   readonly createdAt: string;

@@ -53,7 +53,9 @@ export const namespaces = signal<readonly string[]>([]);
 const byId = computed(() => new Map(kinds.value.map((kind) => [kind.id, kind])));
 export const kindNamed = (id: string): KindInfo | undefined => byId.value.get(id);
 
-/** Users who may not list namespaces usually have one. */
+/**
+ * Selects the kubeconfig's namespace, for users who may not list namespaces. They usually have access to just that one.
+ */
 function onlyOwnNamespace(): void {
   const own = welcome.value?.namespace ?? 'default';
   namespaces.value = [own];

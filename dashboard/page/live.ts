@@ -67,7 +67,10 @@ function connect(secret: string): void {
   });
 }
 
-/** Connects with the secret of the link, or with the key of this tab before its reload, or with that of another tab. */
+/**
+ * Connects with the first credential available: the secret in the link, this tab's key from before a reload, or the key
+ * of another tab.
+ */
 export async function begin(): Promise<void> {
   keepForReload(() => key);
   shareKey(() => key);

@@ -4,7 +4,7 @@ const looks = ['', 'light', 'dark'] as const;
 type Look = (typeof looks)[number];
 const storageName = 'kuorum-look';
 
-/** '' follows the system. */
+/** The chosen theme; '' follows the system's setting. */
 export const look = signal<Look>(looks.find((each) => each === localStorage.getItem(storageName)) ?? '');
 look.subscribe((chosen) => {
   document.documentElement.dataset['look'] = chosen;

@@ -1,7 +1,7 @@
 /**
- * The key that admits a tab lives in its memory. Cookies would go to every program on this machine's ports. So a
- * reload, or a link opened in a new tab, needs help: a reload keeps the key in sessionStorage until the page has loaded
- * again, and a new tab asks the other tabs.
+ * A tab keeps its session key in memory, because a cookie would be sent to every program on this machine's ports. To
+ * survive a reload, the key stays in sessionStorage until the page has loaded again. A new tab asks the other tabs for
+ * the key.
  */
 const storageName = 'kuorum-key';
 const channelName = 'kuorum';

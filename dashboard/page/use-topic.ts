@@ -12,8 +12,8 @@ export interface Live<T extends TopicName> {
 }
 
 /**
- * Subscribes while the component is shown.
- * A new input changes the exchange; a new `id` opens another and forgets the values.
+ * Subscribes to a topic while the component is shown.
+ * A new input updates the open subscription. A new `id` opens another subscription, and drops the values so far.
  */
 export function useTopic<T extends TopicName>(topic: T, input: InputOf<T>, id = ''): Live<T> {
   const value = useSignal<ValueOf<T> | undefined>(undefined);

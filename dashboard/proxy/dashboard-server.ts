@@ -49,7 +49,7 @@ const headersFor = (port: number, nonce: string): Record<string, string> => ({
   'referrer-policy': 'no-referrer',
   'x-content-type-options': 'nosniff',
   'x-frame-options': 'DENY',
-  // the browser keeps nothing after the dashboard exits
+  // so that the browser keeps no files after the dashboard exits
   'cache-control': 'no-store',
 });
 
@@ -108,7 +108,7 @@ export class DashboardServer {
   }
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    // the terminal adds styles of its own
+    // a nonce for the styles that the terminal library adds
     const nonce = randomBytes(16).toString('base64');
     const headers = headersFor(this.#port, nonce);
     const refusal = fileRefusal(request.headers, this.#port);

@@ -39,7 +39,7 @@ export interface Verdicts {
 
 /**
  * Runs the scheduler's own filters on each node.
- * The message of a pending pod only counts the reasons, so it does not say which node lacks what.
+ * A pending pod's message only counts the nodes for each reason, and does not say which node has which.
  */
 export async function nodeVerdicts(record: ClusterRecord, pod: Pod, atMs: number): Promise<Verdicts> {
   const cluster = await clusterOf(record, atMs);

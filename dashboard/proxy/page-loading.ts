@@ -1,8 +1,8 @@
 import { sleep, systemClock } from '../../base/clock.ts';
 
-/** On a busy machine, a browser needs this long. */
+/** The longest time that background work pauses for a page load. A browser needs this long on a busy machine. */
 const loadMsMax = 2000;
-/** The initial wait, because the dashboard opens a browser when it starts. */
+/** How long background work pauses at the start, when the dashboard opens a browser. */
 const startMsMax = 1000;
 const pollMs = 10;
 
@@ -20,7 +20,7 @@ export class PageLoading {
     this.#endMs = -Infinity;
   }
 
-  /** Resolves when no page loads, after a turn of the event loop. */
+  /** Yields to the event loop, and then resolves as soon as no page is loading. */
   async over(): Promise<void> {
     await new Promise<void>((resolve) => void setImmediate(resolve));
     while (systemClock.monotonicMs() < this.#endMs) await sleep(pollMs);

@@ -12,13 +12,15 @@ const quietMsMax = 3000;
 
 export interface View<T extends TopicName> {
   readonly read: (request: InputOf<T>) => ValueOf<T> | Promise<ValueOf<T>>;
-  /** the part of the value whose changes are sent to the page; by default the whole value */
+  /** selects the part of the value that is compared to decide whether to send it again; by default the whole value */
   readonly essence?: (value: ValueOf<T>) => unknown;
-  /** reads again after this time, because some things change without the record */
+  /** the polling interval, because some values change without a change of the record */
   readonly againMs: number;
 }
 
-/** Sends what `read` returns, and again when the record or the page's request has changed it. */
+/**
+ * Sends the result of `read`, and sends it again whenever a change of the record or of the page's request alters it.
+ */
 export const sendChanges =
   <T extends TopicName>(record: ClusterRecord, { read, essence = (all) => all, againMs }: View<T>): Handler<T> =>
   async (first, { signal, send, onMore }) => {

@@ -12,7 +12,8 @@ const sourcesMax = 50;
 const tailLines = 500;
 const quietMs = 150;
 /**
- * The maximum number of lines buffered for the page. A full reader pauses, which applies backpressure to the server.
+ * The maximum number of lines buffered for the page.
+ * Beyond it, reading pauses, which applies backpressure to the server.
  */
 const waitingLinesMax = 5000;
 const lineCharactersMax = 20_000;

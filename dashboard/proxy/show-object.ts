@@ -66,7 +66,7 @@ const missing: ObjectView = {
   hasLogs: false,
 };
 
-/** The part of a view that only the object itself changes. */
+/** Returns the part of the view that depends only on the object itself. */
 function ownView(object: AnyObject, { kind, namespace, name, reveals }: ObjectRequest): ObjectView {
   const { uid = '', creationTimestamp = '', labels = {} } = object.metadata ?? {};
   const conditions = object.status?.conditions;
@@ -122,8 +122,8 @@ function pastView(others: Others, request: ObjectRequest, atMs: number): ObjectV
 }
 
 /**
- * Follows the EndpointSlices of a Service, which the record leaves out.
- * The result returns undefined while they are unknown.
+ * Watches the EndpointSlices of a Service, which the record leaves out.
+ * Returns a getter for them, which returns undefined while they are unknown.
  */
 function followSlices(
   api: ApiAccess,

@@ -14,7 +14,10 @@ const quietMsMin = 100;
 const quietFactor = 8;
 const windowRowsMax = 1000;
 
-/** The part of a query that selects rows. The rest selects those that the page shows. */
+/**
+ * Identifies the list that a request needs from the API server.
+ * The request's other fields only choose which of its rows the page shows.
+ */
 const listIdOf = ({ kind, namespace, at, filter }: TableRequest): string =>
   JSON.stringify([kind, namespace, at, isSelector(filter) ? filter : '']);
 const orderIdOf = ({ filter, sortBy, isDescending }: TableRequest): string =>

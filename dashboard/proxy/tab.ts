@@ -5,7 +5,7 @@ import { ApiError } from '../../client/types.ts';
 import type { FromPage, FromProxy, TopicName, Welcome } from '../model/messages.ts';
 import type { Handler, Handlers } from './exchange.ts';
 
-/** A view has about five exchanges. */
+/** The maximum number of open exchanges per tab. A view needs about five. */
 const exchangesMax = 64;
 /** Above this, handlers wait until the page has read what it got. */
 const unreadBytesMax = 1024 * 1024;

@@ -48,7 +48,7 @@ export interface TableSource {
 export class TableList implements Follower<ApiTable>, TableSource {
   readonly #changed: () => void;
   #rows = new Map<string, TableRow>();
-  /** the rows of a second list, which replace the first ones when they are complete */
+  /** the rows of a relist, which replace the current rows once the relist is complete */
   #next = this.#rows;
   #columns: readonly TableColumn[] = [];
   #ageColumn = -1;

@@ -29,7 +29,7 @@ export function linesOfField(
   const lineAt = (offset: number): number => yaml.slice(0, offset).split('\n').length;
   const first = lineAt(node.range[0]);
   const last = lineAt(Math.max(node.range[0], node.range[1] - 1));
-  // a map begins below its key
+  // a block map or list starts on the line below its key, so include the key's line
   const isBelowKey = isCollection(node) && typeof steps.at(-1) === 'string' && !node.flow;
   return { first: isBelowKey ? first - 1 : first, last };
 }

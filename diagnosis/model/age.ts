@@ -6,7 +6,7 @@ const units = [
 ] as const;
 
 /**
- * Returns `5s`, `3m`, `2h`, `2h10m` or `12d`: two units below ten hours or days.
+ * Formats an age as `5s`, `3m`, `2h10m` or `12d`. Ages of 1 to 9 hours or days also show the next smaller unit.
  * After the first minute there are no seconds, so an idle page is redrawn only once a minute.
  */
 export function ageText(ms: number): string {

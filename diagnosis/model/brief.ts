@@ -27,7 +27,7 @@ function podBrief(object: AnyObject): Brief {
 
 const numberOf = (value: unknown): number => (typeof value === 'number' ? value : 0);
 
-/** `3/3`, and `bad` if the controller has given up. */
+/** Returns ready and wanted replicas, such as `3/3`. The level is `bad` if the controller has given up. */
 function workloadBrief(object: AnyObject): Brief {
   const { spec = {}, status = {} } = object;
   const wanted = numberOf(status['desiredNumberScheduled'] ?? spec['replicas'] ?? 1);

@@ -16,7 +16,7 @@ export interface ChangeView {
   readonly type: 'created' | 'changed' | 'deleted';
   readonly link: ObjectLink;
   readonly differences: readonly Difference[];
-  /** the object in this version still exists, or did until its deletion */
+  /** the object's health in this version */
   readonly level: 'good' | 'wait' | 'bad';
 }
 
@@ -37,7 +37,7 @@ export interface ChangeList {
   readonly isComplete: boolean;
 }
 
-/** Programs of the cluster itself. Their writes follow from what others have changed. */
+/** The field managers of the cluster's own components. Their writes are reactions to other changes. */
 const ownPrograms = /^(kube-(controller-manager|scheduler)|kubelet|cloud-controller-manager|kuorum-.+)$/;
 
 /** True if a user or an external program made the change, rather than the cluster reacting to another change. */

@@ -32,10 +32,10 @@ export const conditionOf = (object: AnyObject, type: string): Condition | undefi
     : undefined;
 };
 
-/** '' for the core group */
+/** Returns the object's API group; '' for the core group. */
 export const groupOf = ({ apiVersion = '' }: AnyObject): string =>
   apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')));
 
-/** A Namespace counts as a part of itself. The namespace '' has all objects. */
+/** True if the object is in the namespace, or is that Namespace itself. '' matches all objects. */
 export const isInNamespace = (link: ObjectLink, namespace: string): boolean =>
   namespace === '' || link.namespace === namespace || (link.kind === 'namespaces' && link.name === namespace);

@@ -19,7 +19,9 @@ export interface Problem {
   /** the top owner of the first broken object */
   readonly subject: ObjectLink;
   readonly cause: Cause;
-  /** The first one has the cause. The others have the same, or fail because of it. */
+  /**
+   * The affected objects. The cause is that of the first. The others have the same cause, or fail because of the first.
+   */
   readonly broken: readonly ObjectLink[];
   /** how many objects are broken, and how many of them are pods. `broken` may be cut short */
   readonly count: number;
@@ -36,7 +38,7 @@ const isSymptom = ({ cause }: Broken): boolean => cause.follows !== undefined;
 /** True unless it is only a note. */
 export const isFault = ({ cause }: { readonly cause: Cause }): boolean => cause.level !== 'good';
 
-/** Returns a function that finds the object whose cause explains another one; that object itself if there is none. */
+/** Returns a function that maps a broken object to the object with the root cause, which may be the same object. */
 function originFinder(all: readonly Broken[]): (broken: Broken) => Broken {
   // known causes before symptoms, and then the worst first
   const faults = all
@@ -49,7 +51,7 @@ function originFinder(all: readonly Broken[]): (broken: Broken) => Broken {
     const { link, cause } = broken;
     const isNew = (each: Broken | undefined): boolean => each !== undefined && !seen.has(each);
     const places = cause.follows === undefined || !isFault(broken) ? [] : [link.uid, ...cause.follows];
-    // a pod that is just starting joins its failed predecessors
+    // a pod that is just starting counts as part of the problem of its failed predecessors
     const isStarting = cause.id === unknownId && cause.level === 'wait';
     const siblings = isStarting
       ? (within.get(rootOf(broken).uid) ?? []).slice(0, 1).filter((each) => !isSymptom(each))

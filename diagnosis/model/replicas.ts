@@ -9,7 +9,7 @@ export interface ReplicaView {
   readonly lag: number | null;
   readonly memoryBytes: number;
   readonly storeBytes: number | null;
-  /** it gets no messages from the others */
+  /** true if the replica gets no messages from the other replicas */
   readonly isCutOff: boolean;
   /** set if it is on another machine */
   readonly machine?: string | undefined;
@@ -35,7 +35,7 @@ export interface ReplicasView {
   readonly elections: readonly Election[];
   /** the replicas that run the controllers and the scheduler */
   readonly holders: Readonly<Record<string, string>>;
-  /** the actions that a course's buttons offer; empty without --teach */
+  /** the actions that the page offers as buttons in teaching mode; empty without --teach */
   readonly actions: readonly ReplicaAction[];
 }
 

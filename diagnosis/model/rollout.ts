@@ -30,7 +30,7 @@ export interface RolloutGroup {
 }
 
 export interface RolloutFrame {
-  /** since the beginning */
+  /** the time since the start of the rollout */
   readonly afterMs: number;
   /** the latest event */
   readonly event: string;
@@ -46,7 +46,10 @@ export interface Rollout {
 const framesMax = 400;
 
 /** Returns when the workload's spec changed last, and how. Changes before `knownMs` are unknown. */
-function beginOf({ versions }: Life, knownMs: number): { readonly atMs: number; readonly event: string } | undefined {
+function lastSpecChange(
+  { versions }: Life,
+  knownMs: number,
+): { readonly atMs: number; readonly event: string } | undefined {
   for (let i = versions.length - 1; i >= 0; i--) {
     const before = versions[i - 1]?.object;
     const after = versions[i];
@@ -109,7 +112,7 @@ function groupsOf(shown: Iterable<Shown>): RolloutGroup[] {
  * unknown.
  */
 export function rolloutOf(workload: Life, owners: readonly Life[], pods: readonly Life[], knownMs: number): Rollout {
-  const begin = beginOf(workload, knownMs);
+  const begin = lastSpecChange(workload, knownMs);
   if (begin === undefined) return { since: '', frames: [] };
   const shown = new Map<string, Shown>();
   const steps: { readonly life: Life; readonly version: Version }[] = [];

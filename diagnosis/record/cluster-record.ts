@@ -59,7 +59,10 @@ export interface Recorded {
 let lastChangeId = 0;
 const bytesOf = ({ before }: Change): number => changeBytesEach + (before?.length ?? 0);
 
-/** Puts the changes of `past` before those that `object` has. The newest version there is the first one here. */
+/**
+ * Prepends the changes of `past` to the history of `object`.
+ * The newest version of `past` is the oldest version of `object`.
+ */
 function joinPast(object: Recorded, past: Recorded): void {
   let text = unpack(object.newest);
   let oldest = object.lastChange;
@@ -75,7 +78,7 @@ function joinPast(object: Recorded, past: Recorded): void {
   if (last !== undefined) last.newer = oldest;
   for (let change = last; change !== undefined; change = change.older) {
     change.object = object;
-    // clocks may differ
+    // the clocks of the two records may differ, so keep the changes in order
     change.atMs = Math.min(change.atMs, oldest?.atMs ?? Infinity);
   }
 }
@@ -109,7 +112,7 @@ export class ClusterRecord {
   get beginMs(): number {
     return this.#beginMs;
   }
-  /** The newest first. */
+  /** Yields the changes, the newest first. */
   *changes(): Generator<Change, void, void> {
     for (let i = this.#changes.length - 1; i >= this.#dropped; i--) {
       const change = this.#changes[i];
@@ -312,7 +315,8 @@ export class ClusterRecord {
       this.#note(known, 'changed', packBeside(old, text), isIntended(differences), atMs);
       return;
     }
-    // a heartbeat is not a change, but the last change must be recompressed against the new text
+    // a heartbeat is not recorded as a change.
+    // But the last change uses the newest text as its dictionary, so it must be compressed again
     const last = known.lastChange;
     if (last?.before !== undefined) last.before = packBeside(unpackBeside(last.before, old), text);
   }

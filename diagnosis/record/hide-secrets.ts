@@ -20,7 +20,7 @@ export function hideSecrets(object: AnyObject): AnyObject {
   if (object.kind !== 'Secret' || object.apiVersion !== 'v1') return object;
   const { data, stringData: _, ...rest } = object as AnyObject & { data?: unknown; stringData?: unknown };
   const annotations = { ...rest.metadata?.annotations };
-  // kubectl apply copies the values there
+  // kubectl apply copies the Secret's values into this annotation
   delete annotations[lastAppliedAnnotation];
   return {
     ...rest,

@@ -11,8 +11,8 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 export type Packed = string;
 
 /**
- * One of several strings that are compressed together.
- * Pods of a Deployment are alike, so each takes about 200 bytes, and a tenth of the time.
+ * One of several strings that are compressed together. Pods of a Deployment are alike, so each takes about 200 bytes,
+ * and a tenth of the time that compressing it alone would take.
  */
 export interface PackedTogether {
   readonly texts: Packed;
@@ -22,7 +22,7 @@ export interface PackedTogether {
 /** zlib looks back this far. */
 const windowBytes = 32 * 1024;
 const level = 4;
-/** No JSON text contains it. */
+/** Separates the strings that are compressed together. Compact JSON never contains a line break. */
 const separator = '\n';
 
 const dictionaryOf = (text: string): Buffer => Buffer.from(text).subarray(-windowBytes);
@@ -36,7 +36,7 @@ export function packTogether(all: readonly string[]): PackedTogether[] {
   return all.map((_, index) => ({ texts, index }));
 }
 
-/** Neighbours are often read one after the other. */
+/** Caches the last unpacked batch, because its strings are often read one after the other. */
 let last: { readonly packed: Packed; readonly texts: readonly string[] } = { packed: '', texts: [] };
 
 export function unpack(packed: Packed | PackedTogether): string {

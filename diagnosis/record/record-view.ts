@@ -12,7 +12,7 @@ export type Knows = (kind: string, namespace: string) => boolean;
 /** Views of the same moment can share the objects that they have read: each pending pod reads all nodes. */
 export type Unpacked = Map<string, unknown>;
 
-/** The record at one moment, as causes read it. */
+/** A read-only view of the record at one moment, for the functions that find causes. */
 export class RecordView implements ClusterView {
   /** the kinds that were read through this view, and the uids whose events were read */
   readonly read = new Set<string>();

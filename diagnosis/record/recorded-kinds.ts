@@ -2,7 +2,7 @@ import { sliceKind } from '../model/causes/service-causes.ts';
 import type { KindInfo } from '../model/kinds.ts';
 
 /** Kinds that only repeat others, or change all the time. */
-const leftOut = new Set([
+const ignoredKinds = new Set([
   'leases.coordination.k8s.io',
   'endpoints',
   'componentstatuses',
@@ -12,9 +12,12 @@ const leftOut = new Set([
 ]);
 
 export const isFollowed = ({ id, verbs }: Pick<KindInfo, 'id' | 'verbs'>): boolean =>
-  verbs.includes('watch') && !leftOut.has(id);
+  verbs.includes('watch') && !ignoredKinds.has(id);
 
-/** The EndpointSlices of a Service with a selector only repeat its pods. */
+/**
+ * Returns the selector for listing a kind.
+ * It excludes the EndpointSlices that the controller manages, because they only repeat the Service's pods.
+ */
 export const selectorOf = (kind: string): { readonly labelSelector?: string } =>
   kind === sliceKind
     ? { labelSelector: 'endpointslice.kubernetes.io/managed-by!=endpointslice-controller.k8s.io' }

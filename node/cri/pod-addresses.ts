@@ -6,7 +6,7 @@ const hostBitsMin = 2;
 /** The maximum number of addresses to use from an IPv6 range, which has more than any node needs. */
 const countMax = 2 ** 30;
 
-/** Allocates the addresses of one range: always the next free one after the last. */
+/** Allocates the addresses of one range in turn: each allocation takes the next free address after the previous one. */
 class RangeAddresses {
   readonly #block: IpBlock;
   readonly #count: number;

@@ -5,8 +5,8 @@ const answersMax = 10_000;
 const recordBytes: Readonly<Record<number, number>> = { 1: 16, 28: 28 };
 
 /**
- * Moves the first address to the end, because most clients take the first one.
- * CoreDNS shuffles them for the same reason.
+ * Moves the first address to the end, because most clients take the first address.
+ * CoreDNS shuffles addresses for the same reason.
  */
 function rotate(answer: Buffer): void {
   const count = answer.readUInt16BE(6);

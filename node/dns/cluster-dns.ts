@@ -71,7 +71,7 @@ export function clusterDns({ domain, source, ready, outside, machineAddresses }:
     const [question] = query.questions ?? [];
     if (question === undefined) return failureOf(message);
     const isOurs = `.${question.name}`.toLowerCase().endsWith(`.${domain}`);
-    // names outside the cluster need not wait for the API
+    // only names inside the cluster wait until the Services are loaded
     if (isOurs && !(await ready())) return failureOf(message);
     const ofMachine = machineAddresses && !isOurs ? findMachine(question.name, machineAddresses) : undefined;
     const found = ofMachine ?? findName(question.name, domain, source);

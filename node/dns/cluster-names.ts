@@ -75,7 +75,10 @@ function readyEndpointsOf(slices: readonly EndpointSlice[]): Place[] {
     );
 }
 
-/** A pod can be in several slices, each with different ports. */
+/**
+ * Returns one record per distinct address.
+ * Duplicates occur because a pod can be in several slices, each with different ports.
+ */
 const addressRecords = (name: string, addresses: readonly string[]): NameRecord[] =>
   [...new Set(addresses)].map((address) => addressRecord(name, address));
 
@@ -110,7 +113,7 @@ function portRecords(
   const targets = readyEndpoints.flatMap(({ host, ports }) =>
     (ports ?? []).flatMap((port) => (port.port !== undefined && matches(port) ? [{ host, port: port.port }] : [])),
   );
-  // CoreDNS counts a pod with two addresses twice
+  // as in CoreDNS, a pod with two addresses counts twice when the weight is divided
   const records = targets.map(({ host, port }) => srv(asked, `${host}.${own}`, port, targets.length));
   return [...new Map(records.map((record) => [`${record.data.target} ${record.data.port}`, record])).values()];
 }
@@ -211,8 +214,8 @@ export function findName(name: string, domain: string, source: NameSource): Foun
 const machineNames = ['host.kuorum.internal', 'host.docker.internal'];
 
 /**
- * Answers this machine's names.
- * With a search domain appended they are `missing`, so that a lookup needs no external resolver.
+ * Resolves the names by which pods reach this machine.
+ * Such a name with a search domain appended is reported as `missing`, so that the lookup needs no external resolver.
  */
 export function findMachine(name: string, addresses: readonly string[]): FoundName | undefined {
   const lower = name.toLowerCase();
@@ -220,7 +223,7 @@ export function findMachine(name: string, addresses: readonly string[]): FoundNa
   return machineNames.some((each) => lower.startsWith(`${each}.`)) ? 'missing' : undefined;
 }
 
-/** The addresses of more targets would not fit into an answer. */
+/** The maximum number of SRV targets whose addresses are added to an answer. More would not fit. */
 const targetsMax = 32;
 
 /**

@@ -9,7 +9,7 @@ import { answerBytesMax, emptyAnswer, headerBytes, questionEnd, typeOpt } from '
 
 interface PlacedRecord {
   readonly start: number;
-  /** the position after its name */
+  /** the offset of the record's type field, which follows its name */
   readonly type: number;
   readonly end: number;
 }
@@ -61,7 +61,7 @@ class NamePointers {
     }
   }
 
-  /** Returns the name's first labels, and a pointer if the rest is known. */
+  /** Compresses a name: replaces its longest suffix that the new message already contains with a pointer. */
   short(message: Buffer, from: number, end: number): Buffer {
     for (let label = from; message[label] !== 0; label += (message[label] ?? 0) + 1) {
       const offset = this.#offsets.get(message.toString('latin1', label, end));
@@ -86,7 +86,8 @@ export function withShortNames(message: Buffer): Buffer {
     const isWhole = name.length === record.type - record.start;
     names.note(message, record.start, at, isWhole ? name.length : name.length - pointerBytes);
     const data = record.type + fixedBytes;
-    // additional records repeat the targets of SRV records; the targets themselves must not be compressed
+    // remember where each SRV target is, so that additional records can point to it.
+    // The target itself must stay uncompressed
     if (message.readUInt16BE(record.type) === typeSrv) {
       names.note(message, data + 6, at + name.length + fixedBytes + 6);
     }

@@ -11,7 +11,7 @@ import type { NameSource } from './cluster-names.ts';
 const serviceLabel = 'kubernetes.io/service-name';
 const byService = 'service';
 const byAddress = 'address';
-/** Resolvers repeat their query after 5 s. */
+/** How long a query waits for the names to load. It is less than the 5 s after which resolvers retry. */
 const readyWithinMs = 3000;
 
 const sharedMax = 1000;

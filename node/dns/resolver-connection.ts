@@ -3,9 +3,9 @@ import { systemClock } from '../../base/clock.ts';
 import { connectUnix } from '../../base/net/unix-socket.ts';
 import { failureOf, framed, idOf, messageReader, withId } from './dns-message.ts';
 
-/** Clients repeat their query after 5 s. */
+/** How long an unanswered query stays pending. Clients retry after 5 s anyway. */
 const timeoutMs = 10_000;
-/** Query ids have 16 bits. */
+/** The maximum number of pending queries. It must stay below the 65,536 possible query ids. */
 const queriesMax = 10_000;
 
 interface Pending {

@@ -63,7 +63,7 @@ export class FleetPods {
   readonly #options: FleetPodsOptions;
   readonly #informer: Informer<Pod>;
   readonly #queue: WorkQueue;
-  /** by the uid of a pod that has not settled */
+  /** corrects the timestamps of unsettled pods for wall clock jumps, by the pod's uid */
   readonly #times: StoredTimes;
   readonly #addresses = new Map<string, PodAddresses>();
   /** addresses that we gave to pods, which the API server may not show yet */
@@ -185,7 +185,7 @@ export class FleetPods {
     });
     const patch = statusPatch(pod.status, status);
     if (patch === undefined) return;
-    // the uid protects a later pod of the same name
+    // with the uid, the patch cannot change a later pod of the same name
     const body = { metadata: { uid }, status: patch };
     await ifFound(client.resource(pods).patch(name, 'strategic', body, namespace, 'status'));
   }

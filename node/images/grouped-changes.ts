@@ -7,9 +7,9 @@ interface Change {
 }
 
 /**
- * Lets simultaneous changes of one process share a lease. Otherwise a hundred containers that start at once would wait
- * for it one by one. A change may return items to delete. `takeAway` receives those of the whole group, and its
- * deletions run after the lease is released.
+ * Batches concurrent changes of one process, so that they acquire the lease only once. Otherwise a hundred containers
+ * that start together would wait for the lease one by one. A change may return items to delete. `takeAway` receives the
+ * items of the whole batch, and returns deletions that run after the lease is released.
  */
 export class GroupedChanges {
   readonly #lease: string;

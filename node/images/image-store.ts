@@ -53,7 +53,10 @@ export interface ImageStoreOptions {
   readonly hostsFolders?: readonly string[];
   readonly platform?: Platform;
   readonly layerRules?: Partial<LayerRules>;
-  /** The folder of a node. When it is gone, its containers no longer use their images. */
+  /**
+   * The folder of the node that opens the store.
+   * Once that folder is deleted, the node's containers no longer count as users of their images.
+   */
   readonly holder?: string;
   /** the name that the built-in image shows; the default is this machine's name */
   readonly nodeName?: string;
@@ -119,7 +122,7 @@ export class ImageStore {
     for (const name of await abandonedIn(incoming)) await rm(join(incoming, name), { recursive: true, force: true });
     const store = new ImageStore(folder, await findRights(), options);
     await store.#layers.removeAbandoned();
-    // a node does not see all folders of the machine
+    // skip this inside a node: it does not see all folders of the machine, so other nodes would look deleted
     if (options.pullsThrough === undefined) await store.#releaseAbandoned();
     return store;
   }

@@ -129,7 +129,7 @@ export class LayerEntries {
     if (++this.#entries > entriesMax) throw new ImageError('too-large', `the layer has more than ${entriesMax} files`);
   }
 
-  /** Follows the layer's own links in a path's folders, with the layer as the root. */
+  /** Resolves the symlinks of this layer among a path's parent folders, with the layer as the root. */
   #resolved(text: string): string {
     const ahead = insideLayer(text).split('/');
     let parts: string[] = [];
@@ -250,7 +250,7 @@ export class LayerEntries {
   #makeOpaque(path: string, out: Buffer[]): void {
     if (this.#opaque.has(path)) return;
     this.#opaque.add(path);
-    // only the layer's own folder can be unknown
+    // only the layer's root folder can be missing from `#seen`
     this.#folder(path, this.#seen.get(path) ?? undeclaredFolder, out);
   }
 

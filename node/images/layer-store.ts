@@ -131,7 +131,7 @@ export class LayerStore {
         () => false,
       );
       if (hasWorked) return;
-      // the first call's source may be damaged, so try our own
+      // the concurrent call failed, perhaps because its source is damaged, so unpack from our own source
     }
     const work = this.#ensure(diffId, (files) => this.#unpack(diffId, open, files)).finally(() =>
       this.#underWay.delete(diffId),

@@ -19,7 +19,7 @@ import type { LayerRules, LowerLink } from './layer-entries.ts';
 
 const run = promisify(execFile);
 
-/** For each layer, returns the id for the layer of copies above it, whether or not it needs one. */
+/** Returns, for each layer, the id that the layer of copies above it has. Layers that need no copies get an id too. */
 export function copiesIdsOf(diffIds: readonly string[]): string[] {
   let below = '';
   return diffIds.map((diffId) => (below = digestOf(Buffer.from(`copies ${below} ${diffId}`))));

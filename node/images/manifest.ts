@@ -108,8 +108,8 @@ export function choosePlatform(manifests: readonly Descriptor[], wanted: Platfor
   const images = manifests.filter(isOfImage);
   const exact = images.filter(({ platform }) => platform !== undefined && isSame(platform, wanted));
   const variant = ({ platform }: Descriptor): number => Number(platform?.variant?.slice(1) ?? 0) || 0;
-  // amd64's variants above v1 need instructions that this processor may lack. 32-bit ARM has variants up to v7, and
-  // 64-bit ARM v8
+  // prefer the lowest variant on amd64, because those above v1 need instructions that this CPU may lack.
+  // Elsewhere prefer the highest: up to v7 on 32-bit ARM, and v8 on 64-bit ARM
   const direction = wanted.architecture === 'amd64' ? 1 : -1;
   exact.sort((a, b) => direction * (variant(a) - variant(b)));
   const suitable = [

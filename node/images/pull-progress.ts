@@ -43,7 +43,7 @@ export class ProgressReport {
       await mkdir(join(this.#path, '..'), { recursive: true });
       await writeWhole(this.#path, JSON.stringify(progress), { mode: 0o644, isDurable: false });
     } catch {
-      // the progress stays invisible; the pull reports its own errors
+      // ignore the error: other processes then see no progress, and the pull reports its own errors
     }
   }
 

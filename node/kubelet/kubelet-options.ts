@@ -25,8 +25,8 @@ export interface KubeletOptions {
    */
   readonly podNetwork?: 'own' | 'current';
   /**
-   * For `oci`: simulates pods with missing images until a registry has answered since this time. If absent, pods
-   * wait for their images like in Kubernetes.
+   * For `oci`: pods with missing images are simulated as long as no registry has answered a pull after this time.
+   * If absent, pods wait for their images, as in Kubernetes.
    */
   readonly simulatesOfflineSinceMs?: number;
   /** for `oci`: this node's options for the common image store */
@@ -46,7 +46,10 @@ export interface KubeletOptions {
    * If absent, they are in `dataDir`, and only this node can use them
    */
   readonly sharedVolumesFolder?: string;
-  /** names the nodes that share that folder, if other nodes of the cluster share another one */
+  /**
+   * a name for the group of nodes that share `sharedVolumesFolder`; set if other nodes of the cluster share a different
+   * folder
+   */
   readonly sharedVolumesGroup?: string | undefined;
   /** the IP range of this node's pods; by default the node's spec.podCIDR */
   readonly podCidr?: string;

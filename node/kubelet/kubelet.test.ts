@@ -303,7 +303,7 @@ void t.test('a restart of the kubelet keeps running pods, and ends those deleted
   t.equal(cluster.get('kept')?.status?.containerStatuses?.[0]?.restartCount, 0);
 });
 
-void t.test('on simulated nodes, unknown programs end if others wait for them', async (t) => {
+void t.test('an unknown simulated program exits in an init container, a Job or a Helm hook', async (t) => {
   const { create, phase, server, condition } = await startNode(t);
   create('has-init', { initContainers: [container(['app', 'migrate'], { name: 'migrate' })] });
   const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'Job', name: 'j', uid: 'j', controller: true }];

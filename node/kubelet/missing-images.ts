@@ -118,7 +118,7 @@ export class MissingImages {
   async #failureOf(pod: Pod, container: Container): Promise<string | undefined> {
     const { cri, sources, clock } = this.#options;
     const { image = '' } = container;
-    // the pod's status reports these errors, for which no registry is needed
+    // an invalid name and a built-in image need no registry; the pod's status reports any error about them
     if (!referencePattern.test(image) || image.startsWith(`${builtInRegistry}/`)) return undefined;
     if ((await cri.call('ImageStatus', { image: { image } })).image) return undefined;
     const known = this.#failures.get(image);
@@ -141,7 +141,7 @@ export class MissingImages {
         message = isPull ? messageOf(error) : undefined;
       },
     );
-    // if a registry answers, do not wait here for a large image
+    // stop waiting as soon as a registry answers, because pulling a large image can take long
     let answered = (): void => {};
     const answer = new Promise<void>((done) => (answered = done));
     const cancel = clock.every(answerPollMs, () => this.isOffline || answered());

@@ -21,7 +21,7 @@ const exitMessageBytesMax = 2048;
 export class PodFiles {
   readonly deletedLogs: DeletedLogs;
   readonly logLinks: LogLinks | undefined;
-  /** the folder for host paths that the node cannot create */
+  /** the folder with substitutes for hostPath volumes that the node cannot create on the machine */
   readonly standIns: string;
   /** the folder of seccomp profiles of the type Localhost */
   readonly seccompFolder: string;
@@ -61,7 +61,8 @@ export class PodFiles {
     await writeFile(message, '');
     await chmod(message, 0o666); // every user of the container must be able to write it
     const containerPath = container.terminationMessagePath || '/dev/termination-log';
-    // only root can add a file to the machine's /dev, which storage drivers mount
+    // some containers, such as storage drivers, mount the machine's /dev, where only root can create the mount point
+    // for the termination message
     const mountsDev = container.volumeMounts?.some(
       ({ name, mountPath }) =>
         resolve('/', mountPath) === '/dev' &&

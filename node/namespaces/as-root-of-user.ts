@@ -16,7 +16,10 @@ export type AsRoot = (command: readonly string[]) => readonly string[];
 
 const byUnshare: AsRoot = (command) => ['unshare', '--user', '--map-root-user', '--map-auto', '--', ...command];
 
-/** Maps the ids from outside. The program inside starts once its user is mapped, so the groups are mapped first. */
+/**
+ * The script that writes the id maps of a user namespace from outside it.
+ * It maps the groups first, because the program inside starts as soon as its user is mapped.
+ */
 const mapFromOutside = readFileSync(new URL('./map-from-outside.sh', import.meta.url), 'utf8');
 
 /** `unshare` can do this itself since util-linux 2.38. */
@@ -44,7 +47,7 @@ const byOciRuntime =
     return ['sh', '-c', runAndRemove, 'sh', program, bundle];
   };
 
-/** `unshare` maps only the first range. */
+/** True if the user has more than one range of subordinate ids. `unshare` maps only the first range. */
 const hasMoreRanges = ({ uids = [], gids = [] }: OwnIds): boolean => uids.length > 1 || gids.length > 1;
 
 /** Returns all methods of becoming root, in the order in which to try them. */

@@ -162,7 +162,10 @@ export class ClusterNamespaces {
     return join(this.#options.folder, 'log');
   }
 
-  /** Returns several lines, because programs such as mount print the cause before their last line. */
+  /**
+   * Returns the last few lines of the log.
+   * One is not enough, because programs such as mount print the cause before their last line.
+   */
   #logEnd(): string {
     const lines = existsSync(this.#logFile) ? readFileSync(this.#logFile, 'utf8').split('\n') : [];
     const relevant = lines.map((line) => line.trim()).filter((line) => line !== '' && !line.startsWith('dmesg(1)'));

@@ -17,7 +17,7 @@ const capabilities =
 
 const ownNamespaces = ['pid', 'mount', 'ipc', 'uts', 'network', 'user'];
 /** Folders that only root can mount, or that the user cannot enter. */
-const leftOut = ['proc', 'lost+found'];
+const skippedFolders = ['proc', 'lost+found'];
 
 /** Returns an OCI container that sees this machine's files, and runs `sh ./first.sh` in `folder`. */
 export function containerOfMachine(entries: readonly MachineEntry[], ids: OwnIds, folder: string) {
@@ -27,7 +27,7 @@ export function containerOfMachine(entries: readonly MachineEntry[], ids: OwnIds
       ? [[0, own, 1] as const]
       : idMap(own, ranges)
     ).map(([containerID, hostID, size]) => ({ containerID, hostID, size }));
-  const folders = entries.filter(({ name, isFolder }) => isFolder === true && !leftOut.includes(name));
+  const folders = entries.filter(({ name, isFolder }) => isFolder === true && !skippedFolders.includes(name));
   return {
     links: entries.flatMap(({ name, link }) => (link === undefined ? [] : [{ name, link }])),
     config: {

@@ -72,7 +72,10 @@ const userNamespaceOf = (pid: number): string => {
   }
 };
 
-/** The shell waits until its namespace has id mappings, and becomes root when it starts another program. */
+/**
+ * The launcher for ordinary users.
+ * Its shell waits until the new user namespace has id mappings, and then becomes root there through `exec`.
+ */
 const asUser = (prefix: readonly string[]): Launcher => ({
   name: 'unshare',
   mountsEach: false,

@@ -75,7 +75,7 @@ function linksOf({ name, addresses, podCidr, simulatedPodCidr, machineRange }: N
       `route add default via ${gatewayFor(address)} dev eth0 src ${address}`,
       // otherwise packets would loop between the node and its gateway
       `route add unreachable ${simulated[i]} metric 4294967295`,
-      // the rules for Services see only packets that leave through other interfaces than loopback
+      // route the range through eth0, because the rules for Services do not see packets that leave through loopback
       ...(machineRange !== undefined && !address.includes(':')
         ? [`route add ${machineRange} via ${gatewayFor(address)} dev eth0 src ${address} table local`]
         : []),
@@ -110,7 +110,7 @@ export function nodeInitScript({ name, cgroup, folder, files, kept, nameserver }
     disableIcmpRateLimit,
     `cd ${shellQuote(folder)}`,
     'set +e',
-    // log collectors read there
+    // log collectors expect the pods' logs in /var/log/pods
     'mkdir -p /var/lib/kubelet/logs/pods /var/log/pods && mount --bind /var/lib/kubelet/logs/pods /var/log/pods',
     ownCgroups(cgroup, name), // this moves a mount, so it must come before mounts are shared
     // each mount gets its own peer group, so a container's mounts (mountPropagation: Bidirectional) propagate only to

@@ -35,7 +35,7 @@ const checkSeconds = 5;
  */
 export function outerScript(options: OuterNamespaces): string {
   const { folder, stateFile, cgroup, writable, addMissing, toProtect, apiAddresses, secondsMax } = options;
-  // the last mount hides the folder that holds the others
+  // mount the folder that contains `folder` last, because that mount hides the temporary mounts of the others
   const kept = outermost(writable).sort((a, b) => Number(isBelow(folder, a)) - Number(isBelow(folder, b)));
   return [
     begin(),
@@ -56,10 +56,10 @@ export function outerScript(options: OuterNamespaces): string {
     `cd ${shellQuote(folder)}`,
     'export XTABLES_LOCKFILE="$PWD/iptables.lock"', // /run is read-only here
     'set +e',
-    // after an interrupted start, these namespaces can be left without an owner.
-    // The next start replaces the folder, which ends them
+    // end the namespaces when the state file or `commands` disappears. After an interrupted start they can be left
+    // without an owner, and the next start ends them by replacing the folder
     `(while [ -e ${shellQuote(stateFile)} ] && [ -e commands ]; do sleep ${checkSeconds}; done`,
-    // no other process is left to clean up
+    // this loop also removes the cgroups, because no other process is left to do it
     `kill -KILL -1; ${removeCgroups(cgroup)}; kill -TERM 1) &`,
     serve,
   ].join('\n');

@@ -21,9 +21,9 @@ export function subordinateIds(text: string, names: readonly string[]): readonly
 }
 
 /**
- * Maps root inside to the user outside, and all other ids to the user's subordinate ones, like `unshare --map-root-user
- * --map-auto`. The first range loses one id. So an additional range of 65,536 starts at a multiple of that number, and
- * a pod can get all of it.
+ * Maps root inside the namespace to the user outside, and all other ids to the user's subordinate ids, like
+ * `unshare --map-root-user --map-auto`. The first range is shortened by one id to make up for root. That way each
+ * further range of 65,536 ids starts at a multiple of 65,536, and a pod can get the whole range.
  */
 export function idMap(own: number, ranges: readonly IdRange[]): [inside: number, outside: number, count: number][] {
   let inside = 1;

@@ -23,7 +23,10 @@ export interface HostPortsOptions {
   readonly services: Informer<Service>;
   /** the unix socket of the process that listens on this machine */
   readonly socket: string;
-  /** returns true if the controllers may run on another machine, and then open no ports of load balancers here */
+  /**
+   * returns true if this class must also open the ports of load balancers, because the controllers, which usually do
+   * that, may run on another machine
+   */
   readonly opensBalancers?: () => boolean;
   readonly log: Log;
 }

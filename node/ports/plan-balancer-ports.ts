@@ -9,9 +9,9 @@ export const isNodePort = (port: number): boolean => port >= 30_000 && port <= 3
 export const ownerAtLocalhost = (service: string): string => `${service} at localhost`;
 
 /**
- * Returns the ports of local load balancers as their status shows them, by owner.
- * The controllers open them only on their own machine.
- * This plan uses the same owner names as they do, so both can request the same port.
+ * Returns the ports in the status of local load balancers, by owner. The controllers open these ports only on the
+ * machine where they run. This plan uses the same owner names as the controllers, so that both can request the same
+ * port without a conflict.
  */
 export function planBalancerPorts(services: readonly Service[]): Map<string, HostPort[]> {
   const owned = new Map<string, HostPort[]>();

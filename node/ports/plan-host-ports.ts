@@ -124,7 +124,9 @@ export const portsOfNodes = (listen: readonly HostPort[], entrances: readonly No
     }),
   );
 
-/** `refusedAtNodes` are refused ports at the nodes' addresses. */
+/**
+ * `refused` are the ports that could not be opened at 127.0.0.1, and `refusedAtNodes` those at the nodes' addresses.
+ */
 export function planHostPorts(
   services: readonly Service[],
   refused: RefusedPorts,

@@ -37,7 +37,7 @@ function nodeAddressOf({ hostIP = '' }: ContainerPort, { node }: NodeEntrance): 
   return node.find((address) => address === hostIP || (hostIP === '::' && address.includes(':')));
 }
 
-/** `refusedAtNodes` are refused ports at the nodes' addresses. */
+/** `refusedAtNodes` are the ports that could not be opened at the nodes' addresses. */
 export function planPodPorts(
   pods: readonly Pod[],
   entrances: readonly NodeEntrance[],

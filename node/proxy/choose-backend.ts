@@ -18,13 +18,13 @@ export type ProxyMode = 'nftables' | 'iptables';
 
 interface Attempt {
   readonly backend: ServiceBackend;
-  /** removes the rules that a proxy with another mode has left, once those of this one are in effect */
+  /** removes the rules that an earlier proxy in another mode has left. Called once the new rules are in effect */
   readonly cleanUp: () => Promise<void>;
   /** used if the kernel refuses the first rules */
   readonly fallback?: (() => ServiceBackend) | undefined;
 }
 
-/** Prepares and checks a backend with the first rules. */
+/** Wraps a backend, and switches to the fallback if the backend's first write fails. */
 class CheckedBackend implements ServiceBackend {
   readonly #attempt: Attempt;
   readonly #log: Log;

@@ -45,7 +45,7 @@ const cases: Readonly<Record<string, [places: EndpointPlace[], cluster: string, 
   ],
 };
 
-void t.test('chooseEndpoints uses', (t) => {
+void t.test('chooseEndpoints picks the endpoints for the traffic policies Cluster and Local', (t) => {
   for (const [name, [places, cluster, local]] of Object.entries(cases)) {
     const chosen = chooseEndpoints(places, { nodeName: 'n', zone: 'z' });
     const names = (list: readonly EndpointPlace[]): string => list.map(({ ip }) => ip).join();

@@ -27,7 +27,7 @@ const cases: Readonly<Record<string, [slices: EndpointSlice[], places: string]>>
   'no endpoints for lists that Go encodes as null': [[slice([], { ports: null }), slice([], { endpoints: null })], ''],
 };
 
-void t.test('endpointPlaces finds', (t) => {
+void t.test('endpointPlaces finds the addresses and ports of a Service port in its slices', (t) => {
   for (const [name, [slices, wanted]] of Object.entries(cases)) {
     const places = endpointPlaces(slices, { name: 'http' }, 'IPv4', view);
     t.equal(places.map(({ ip, port }) => `${ip}:${port}`).join(), wanted, name);

@@ -76,7 +76,7 @@ export class KernelServices implements ServiceBackend {
   }
 
   async #probeHashes(): Promise<boolean> {
-    // without the necessary rights, the first rules fail with the reason
+    // run a trivial command first, so that missing privileges throw here and are not mistaken for a missing nft_hash
     await this.#run('list tables\n');
     return this.#run(hashProbe).then(
       () => true,

@@ -102,7 +102,7 @@ function anyRules(random: Random): Map<string, RulePart> {
   return policyParts(policies, { nodeName: 'n', family: 'IPv4', pods, namespaces: [] });
 }
 
-void t.test('the same for NetworkPolicies', (t) => {
+void t.test('after random changes of NetworkPolicies, the rules equal those computed from scratch', (t) => {
   for (let seed = 1; seed <= 20; seed++) {
     const random = seededRandom(seed);
     const book = new RuleBook('ip t');

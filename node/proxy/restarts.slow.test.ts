@@ -71,7 +71,7 @@ else {
           { endpoints: hosts.map((host) => ({ addresses: [`10.244.1.${host}`] })) },
           'application/merge-patch+json',
         );
-      /** A new proxy writes into a second table, and then deletes the one before. */
+      /** Waits until the new proxy has written its own table and deleted the table of the previous proxy. */
       const untilSettled = (): Promise<void> =>
         eventually('the rules of each family are in one table', () => {
           const tables = execFileSync('nft', ['list', 'tables'], { encoding: 'utf8' }).trim().split('\n');

@@ -57,8 +57,8 @@ const bySlice = 'service';
 const byAddress = 'address';
 const unusedWithinMs = 5000;
 const checkMs = 50;
-/** The additional time for the proxies of other nodes. */
-const othersMs = 200;
+/** An extra delay after this node has stopped using an address, so that the proxies of other nodes catch up. */
+const otherNodesDelayMs = 200;
 
 class Proxy implements ServiceProxy {
   readonly #options: ServiceProxyOptions;
@@ -79,8 +79,11 @@ class Proxy implements ServiceProxy {
     this.#backend = chooseBackend({ ...options, families });
     this.#health = new HealthServers(log);
     this.#factory = new InformerFactory(client, { log });
-    this.#services = this.#factory.informer(services, { transform: withoutManagers });
-    this.#slices = this.#factory.informer(endpointSlices, { labelSelector: notHeadless, transform: withoutManagers });
+    this.#services = this.#factory.informer(services, { transform: withoutManagedFields });
+    this.#slices = this.#factory.informer(endpointSlices, {
+      labelSelector: notHeadless,
+      transform: withoutManagedFields,
+    });
     this.#nodes = this.#factory.informer(nodes);
     this.#slices.addIndex(bySlice, (slice) => [serviceOf(slice)]);
     this.#slices.addIndex(byAddress, ({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }) => addresses));
@@ -133,7 +136,7 @@ class Proxy implements ServiceProxy {
       this.#isWriting || this.#dirty.size > 0 || slices().some(({ endpoints }) => endpoints?.some(isWanted));
     const endMs = systemClock.monotonicMs() + unusedWithinMs;
     while (isUsed() && systemClock.monotonicMs() < endMs) await sleep(checkMs);
-    await sleep(othersMs);
+    await sleep(otherNodesDelayMs);
   }
 
   async #sync(): Promise<void> {
@@ -200,7 +203,7 @@ class Proxy implements ServiceProxy {
 }
 
 /** Drops the managed fields, which take more memory than the fields that they describe. */
-function withoutManagers<T extends KubeObject>(object: T): T {
+function withoutManagedFields<T extends KubeObject>(object: T): T {
   const { managedFields: _managedFields, ...metadata } = object.metadata ?? {};
   return { ...object, metadata };
 }

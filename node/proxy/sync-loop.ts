@@ -13,7 +13,7 @@ export interface SyncLoopOptions {
   readonly ready: () => Promise<void>;
   /** updates the kernel's rules */
   readonly sync: () => Promise<void>;
-  /** the subject for log messages: `Services answer` */
+  /** the log messages for a failed sync, and for the first success after a failure */
   readonly texts: { readonly fails: string; readonly works: string };
   readonly log: Log;
 }

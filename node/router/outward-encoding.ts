@@ -128,9 +128,9 @@ export function iptablesRules(family: IpFamily, inside: readonly string[]): stri
 }
 
 /**
- * For `ip -4 -batch` or `ip -6 -batch`. TCP connections to outside networks stay in the node. The kernel answers only
- * from addresses in the table `local`, so their route has to be there. The node's routes to pods come first, and those
- * to other nodes (the default route) are left to the table `main`.
+ * Returns the input for `ip -4 -batch` or `ip -6 -batch` that delivers TCP connections to outside addresses locally.
+ * The kernel replies only from addresses in the routing table `local`, so the catch-all route has to be in that table.
+ * The node's routes to pods take precedence, and traffic to other nodes uses the default route of the table `main`.
  */
 export const routesToListener = (inside: readonly string[]): string[] => [
   'rule add pref 1 lookup local suppress_prefixlength 0',

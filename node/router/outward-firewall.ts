@@ -35,14 +35,14 @@ async function must(program: string, args: readonly string[], input: string): Pr
 }
 
 const programs = {
-  IPv4: { iptables: 'iptables', ipOption: '-4', stranger: '192.0.2.1' },
-  IPv6: { iptables: 'ip6tables', ipOption: '-6', stranger: '2001:db8::1' },
+  IPv4: { iptables: 'iptables', ipOption: '-4', unusedAddress: '192.0.2.1' },
+  IPv6: { iptables: 'ip6tables', ipOption: '-6', unusedAddress: '2001:db8::1' },
 } as const;
 
 async function hasRoutes(family: IpFamily): Promise<boolean> {
-  const { ipOption, stranger } = programs[family];
-  // no machine has this address. If it is routed as local, so are all outside addresses
-  const ended = await run('sh', ['-c', `ip ${ipOption} route get ${stranger} ipproto 6 | grep -q "^local"`], '');
+  const { ipOption, unusedAddress } = programs[family];
+  // probe an address that no machine has. If the kernel routes it as local, it routes all outside addresses that way
+  const ended = await run('sh', ['-c', `ip ${ipOption} route get ${unusedAddress} ipproto 6 | grep -q "^local"`], '');
   return ended?.code === 0;
 }
 

@@ -205,7 +205,8 @@ function imageMessage({ id, names, digests, sizeBytes, config, isBuiltIn, isInUs
     repoTags: [...names],
     repoDigests: [...digests],
     size: sizeBytes,
-    // a kubelet knows only its own containers, and other nodes share the image store
+    // pin images in use, or a kubelet would remove those of other nodes: they share the store, and it knows only its
+    // own containers
     pinned: isBuiltIn || isInUse,
     ...(isNumber && { uid: { value: Number(user) } }),
     ...(!isNumber && user !== '' && { username: user }),

@@ -16,7 +16,7 @@ export async function machineLimits(): Promise<MachineLimits> {
     hasSeccomp: /^Seccomp:/m.test(status),
     hasAppArmor: (await textOf('/sys/module/apparmor/parameters/enabled')).startsWith('Y'),
     hasQueues: existsSync('/dev/mqueue'),
-    // the kernel treats root of a user namespace as an ordinary user here
+    // only the machine's real root may lower the OOM score; root of a user namespace may not
     oomScoreAdjMin:
       isInitialUserNamespace(ids.uids) && capabilities.includes('CAP_SYS_RESOURCE')
         ? -1000

@@ -170,7 +170,10 @@ export class OciContainerRuntime {
     return this.containers.of(sandbox).map((container) => this.statusOf(container));
   }
 
-  /** `sandbox` is needed when its record is gone: the kubelet finds the pod by its labels. */
+  /**
+   * Sends an event to the subscribers.
+   * Pass `sandbox` if its record is already deleted, because the kubelet finds the pod by the sandbox's labels.
+   */
   emit(type: number, sandboxId: string, containerId: string, sandbox = this.sandboxes.records.get(sandboxId)): void {
     const event: ContainerEvent = {
       containerId,

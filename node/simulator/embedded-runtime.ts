@@ -46,7 +46,10 @@ export interface EmbeddedRuntimeOptions {
   readonly log: Log;
 }
 
-/** The delay before the end of input, so that a client that tries a second protocol gets the same answer. */
+/**
+ * How long a simulated program runs on after its input ends, so that a client that retries with a second protocol gets
+ * the same answer.
+ */
 const inputEndsAfterMs = 1000;
 export const containersMax = 10_000;
 
@@ -302,7 +305,10 @@ export class EmbeddedRuntime {
     return { ...process, lines: loggedLines(process, configuredArgv, image, annotations[simulatedBecauseAnnotation]) };
   }
 
-  /** Releases a stopped sandbox's addresses, unless a resumed pod has got its old one back. */
+  /**
+   * Releases a stopped sandbox's addresses, except those that a ready sandbox uses, as after a pod was resumed with its
+   * old address.
+   */
   #release(sandbox: SandboxRecord): void {
     const used = [...this.sandboxes.values()].filter(({ state }) => state === sandboxState.ready).flatMap(addressesOf);
     this.#addresses?.release(addressesOf(sandbox).filter((address) => !used.includes(address)));
@@ -314,7 +320,7 @@ export class EmbeddedRuntime {
     this.#timers.delete(container.id);
     if (container.state !== containerState.running) return;
     const { lines } = this.#process(container);
-    // with a second reading of the clock, the container could exit before its last line is due
+    // read the clock only once. Otherwise the container could exit before its last line is logged
     const { nowMs } = this;
     const untilMs = Math.min(nowMs, container.ending?.atMs ?? Infinity) - container.startedAtMs;
     const due = lines.slice(container.linesLogged).filter((line) => line.atMs <= untilMs);

@@ -30,7 +30,7 @@ export function nodeAddress({ metadata, status }: Node, apiPort: number): string
   return isReal && number >= 1 && number <= lastNode ? `${netOf(apiPort)}${number}` : undefined;
 }
 
-const givenTo = ({ status }: Service, net: string): string | undefined =>
+const assignedAddress = ({ status }: Service, net: string): string | undefined =>
   status?.loadBalancer?.ingress?.find(({ ip }) => ip?.startsWith(net))?.ip;
 
 /** True if another implementation serves the Service, although it names no class. */
@@ -42,8 +42,8 @@ const portsOf = ({ spec }: Service): string[] =>
 
 /**
  * Returns a Service's current address, or else one that no other Service uses. With more than 200 load balancers,
- * those without a common port share one. `chosen` maps Service keys to assigned addresses that their status may not
- * show yet.
+ * Services that have no port in common share an address. `chosen` maps Service keys to assigned addresses that their
+ * status may not show yet.
  */
 export function balancerAddress(
   service: Service,
@@ -52,11 +52,11 @@ export function balancerAddress(
   apiPort: number,
 ): string {
   const net = netOf(apiPort);
-  const own = chosen.get(keyOf(service)) ?? givenTo(service, net);
+  const own = chosen.get(keyOf(service)) ?? assignedAddress(service, net);
   if (own !== undefined) return own;
   const users = new Map<string, Service[]>();
   for (const other of all) {
-    const address = chosen.get(keyOf(other)) ?? givenTo(other, net);
+    const address = chosen.get(keyOf(other)) ?? assignedAddress(other, net);
     if (address !== undefined && keyOf(other) !== keyOf(service)) addToGroup(users, address, other);
   }
   const addresses = Array.from({ length: lastBalancer - firstBalancer + 1 }, (_, i) => `${net}${firstBalancer + i}`);

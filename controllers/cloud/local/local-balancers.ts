@@ -72,7 +72,7 @@ export class LocalBalancers implements LoadBalancers {
     return balancerStatus(service, address, open);
   }
 
-  /** Each node routes to all pods. */
+  /** A change of the nodes needs no work, because each node routes to all pods. */
   update(): Promise<void> {
     return Promise.resolve();
   }
@@ -115,7 +115,10 @@ export class LocalBalancers implements LoadBalancers {
     return open;
   }
 
-  /** Programs that expect a port at localhost find it there as well, unless another Service or program has it. */
+  /**
+   * Opens the ports at the Service's address.
+   * It also opens them at localhost, for programs that expect them there, unless another Service or program uses them.
+   */
   async #listen(key: string, open: readonly OpenPort[]): Promise<RefusedPorts> {
     if (this.#opener === undefined) return {};
     const ports = open.map(({ listen }) => listen);
@@ -128,7 +131,7 @@ export class LocalBalancers implements LoadBalancers {
     return refused;
   }
 
-  /** A new balancer has no open ports, so ask it for all of them. */
+  /** Requests all ports again after the balancer has restarted, because a new balancer has no open ports. */
   async #reopen(): Promise<void> {
     const { signal } = this.#abort;
     while (!signal.aborted) {

@@ -47,7 +47,7 @@ export function balancerStatus({ spec }: Service, address: string, open: readonl
     return { port, protocol, ...(at !== port && { error }) };
   });
   const hasErrors = ports.some(({ error }) => error !== undefined);
-  // Proxy: a program of this machine listens at the address, so proxies in this machine's own network must leave it
-  // alone
+  // ipMode Proxy: a program of this machine listens at the address, so Service proxies in this machine's network must
+  // not intercept its traffic
   return { ingress: [{ ip: address, ipMode: 'Proxy', ...(hasErrors && { ports }) }] };
 }

@@ -52,7 +52,7 @@ class ServiceBalancers {
     this.#known.delete(key);
   }
 
-  /** Returns the Services whose load balancers route to other nodes than they should. */
+  /** Returns the Services whose load balancers have an outdated set of nodes. */
   outdated(): string[] {
     const all = this.#nodes.list();
     return [...this.#known].flatMap(([key, known]) => {

@@ -110,7 +110,7 @@ export function planStart(cronJob: CronJob, status: CronJobStatus, nowMs: number
   const zone = timeZone ?? processZone;
   const fromMs = Date.parse(status.lastScheduleTime ?? metadata?.creationTimestamp ?? '') || nowMs;
   if (nextTimeMs(schedule, fromMs, zone) === undefined) {
-    // Kubernetes' message for a schedule whose next time never changes
+    // the schedule never fires. The wording is Kubernetes' message for that case
     const message = `invalid schedule: ${text} : time difference between two schedules is less than 1 second`;
     return { notes: [warning('InvalidSchedule', message)] };
   }

@@ -63,7 +63,7 @@ const cases: [title: string, signer: string, asked: RequestedCertificate, usages
   ['anything', signers.legacy, asked({ organizations: [] }), ['cert sign'], ''],
 ];
 
-void t.test('signerProblem', (t) => {
+void t.test('signerProblem returns why a signer refuses a request', (t) => {
   for (const [title, signer, own, usages, problem] of cases)
     t.equal(signerProblem(signer, own, usages), problem, title);
   t.end();
@@ -113,7 +113,7 @@ const ages: [title: string, request: CertificateSigningRequest, keptMs: number][
   ['signed', request([approved], { certificate: 'x' }), hourMs],
 ];
 
-void t.test('isOutdated', (t) => {
+void t.test('isOutdated tells which certificate requests can be deleted', (t) => {
   for (const [title, own, keptMs] of ages) {
     t.notOk(isOutdated(own, undefined, keptMs), title);
     t.ok(isOutdated(own, undefined, keptMs + 1), title);

@@ -19,7 +19,10 @@ export interface SigningOrder {
 
 /** certificates start this much earlier, because clocks differ */
 const backdateMs = 5 * 60_000;
-/** for lifetimes below this, the five backdated minutes are not subtracted from the expiry */
+/**
+ * a certificate with a shorter lifetime gets all of it from now on; a longer one expires five minutes early, to make up
+ * for the backdating
+ */
 const shortMs = 8 * 3_600_000;
 const san = '2.5.29.17';
 

@@ -41,7 +41,7 @@ function view(pods: string, nodes: Node[] = three, spec: Partial<DaemonSetSpec> 
   return { set, pods: pods.split(' ').filter(Boolean).map(podOf), nodes, hash: 'new', nowMs };
 }
 
-void t.test('planDaemons', (test) => {
+void t.test('planDaemons creates and deletes pods so that each selected node has one', (test) => {
   const rolling = (rollingUpdate: object) => ({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } });
   const surge = rolling({ maxSurge: 1, maxUnavailable: 0 });
   const selects = { template: { spec: { containers: [], nodeSelector: { disk: 'ssd' } } } };

@@ -78,7 +78,7 @@ export function planDaemons(view: DaemonView): DaemonPlan {
   const perNode = podsByNode(view);
   const desired = perNode.filter(({ mayRun }) => mayRun).length;
   const limits = limitsOf(view, desired);
-  const doomed = perNode.flatMap((nodePods) => doomedAt(view, nodePods, limits.maxSurge > 0));
+  const doomed = perNode.flatMap((nodePods) => podsToDeleteOn(view, nodePods, limits.maxSurge > 0));
   const empty = perNode.filter(({ mayRun, pods, old, current }) =>
     limits.maxSurge > 0 ? mayRun && old.length + current.length === 0 : mayRun && pods.length === 0,
   );
@@ -96,7 +96,7 @@ export function planDaemons(view: DaemonView): DaemonPlan {
 }
 
 /** Returns pods that must be deleted regardless of the strategy. */
-function doomedAt(view: DaemonView, { mayRun, mayStay, pods, old, current }: Place, isSurging: boolean): Pod[] {
+function podsToDeleteOn(view: DaemonView, { mayRun, mayStay, pods, old, current }: Place, isSurging: boolean): Pod[] {
   const live = [...old, ...current];
   if (!mayStay) return live;
   const isUp = isUpIn(view);

@@ -159,7 +159,7 @@ class Rollouts {
   async #roll(observed: Rollout): Promise<Requeue> {
     const rollout = await this.#currentSet(observed);
     const grow = rollout.newSet && planNewSet(rollout.deployment, rollout.newSet, rollout.old);
-    // One step per sync. Its events trigger the next one.
+    // Take one step per sync. The watch events of that step trigger the next sync.
     if (grow) return this.#writeRollout(await this.#resize(rollout, [grow]));
     const shrink = planOldSets(rollout.deployment, rollout.newSet, rollout.old);
     if (shrink.length > 0) return this.#writeRollout(await this.#resize(rollout, shrink));
@@ -189,7 +189,10 @@ class Rollouts {
     return this.#writeRollout(rollout);
   }
 
-  /** Ensures that the current template's ReplicaSet exists, and that it and the Deployment have the revision. */
+  /**
+   * Ensures that the current template's ReplicaSet exists, and that it and the Deployment carry the current revision
+   * number.
+   */
   async #currentSet({ deployment, newSet, old }: Rollout): Promise<Rollout> {
     return { ...(await this.#writer.ensure(deployment, newSet, old)), old };
   }

@@ -153,7 +153,7 @@ void t.test('a rolling update completes within its bounds for all small sizes', 
   test.end();
 });
 
-void t.test('planScale', (test) => {
+void t.test('planScale divides a new replica count among the ReplicaSets', (test) => {
   const at = (max: number, desired: number): SetFacts => ({ max, desired });
   const cases: [string, Deployment, ReplicaSet | undefined, ReplicaSet[], Record<string, number>][] = [
     ['the only active set gets all replicas', deployment(10), set('z', 0), [set('a', 5)], { a: 10 }],

@@ -87,10 +87,14 @@ function shrink(
   }
 }
 
-/** True if the Deployment was resized after the annotation was written. Resizing comes before any rollout. */
+/**
+ * True if `spec.replicas` differs from the desired-replicas annotation of an active ReplicaSet.
+ * The controller handles such a resize before it continues a rollout.
+ */
 export function isScalingEvent(deployment: Deployment, all: readonly ReplicaSet[]): boolean {
   const active = all.filter(isActive);
-  // The strategy changed from a rolling update to Recreate, which removes the old pods anyway.
+  // Several active sets mean that the strategy has changed from a rolling update to Recreate, which removes the old
+  // pods anyway.
   if (!isRollingUpdate(deployment) && active.length > 1) return false;
   return active.some((set) => {
     const desired = Number(set.metadata?.annotations?.[desiredReplicasAnnotation] ?? NaN);

@@ -137,7 +137,7 @@ export class RevisionWriter {
     throw error;
   }
 
-  /** With `onlyFirst`, an existing condition stays. */
+  /** Sets the Progressing condition to True. With `onlyFirst`, it does so only if the condition does not exist yet. */
   async #noteProgress(
     deployment: Deployment,
     reason: string,

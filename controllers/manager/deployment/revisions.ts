@@ -76,7 +76,7 @@ export function newReplicaSet(deployment: Deployment, revision: bigint): Replica
     apiVersion: 'apps/v1',
     kind: 'ReplicaSet',
     metadata: {
-      // The name may have 253 characters, so it never cuts off the hash.
+      // ReplicaSet names may have 253 characters, so the name is not truncated and keeps its hash.
       name: `${metadata?.name ?? ''}-${hash}`,
       namespace: metadata?.namespace,
       labels: { ...template.metadata?.labels, ...hashLabel },

@@ -19,7 +19,7 @@ export const reasons = {
 
 export interface Now {
   readonly ms: number;
-  /** the same time as metav1.Time */
+  /** the same time as a metav1.Time string */
   readonly text: string;
   readonly correct?: CorrectTime;
 }
@@ -52,7 +52,10 @@ export function setCondition(
 const without = (conditions: readonly DeploymentCondition[], type: string): DeploymentCondition[] =>
   conditions.filter((condition) => condition.type !== type);
 
-/** undefined while a ReplicaSet from before this field existed has not counted its pods */
+/**
+ * Adds up the sets' terminating pods.
+ * Undefined while a set whose status predates `terminatingReplicas` has not counted them.
+ */
 function terminatingReplicas(sets: readonly ReplicaSet[]): number | undefined {
   const isUncounted = ({ status }: ReplicaSet): boolean =>
     status?.observedGeneration !== undefined && status.terminatingReplicas === undefined;

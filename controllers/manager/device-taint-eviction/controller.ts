@@ -49,7 +49,7 @@ export function deviceTaintEvictionController(context: ControllerContext): Contr
       }),
       watch(claims, { wakes: (claim, before = claim) => [before, claim].flatMap(usersOf) }),
       watch(slices, {
-        // drivers also write the health and the attributes of their devices
+        // react only to taints, because drivers also update the health and the attributes of their devices
         when: changed(taintsOf),
         wakes: ({ spec }) => claims.lister.byIndex(poolIndex, poolOf(spec.driver, spec.pool.name)).flatMap(usersOf),
       }),
@@ -72,7 +72,7 @@ class DeviceTaintEvictor {
   readonly slices: Informer<ResourceSlice>;
   readonly rules: Informer<DeviceTaintRule>;
   readonly #clock: Clock;
-  /** by the uid of a pod */
+  /** corrects stored timestamps for wall clock jumps, by the pod's uid */
   readonly #times: StoredTimes;
   readonly #recorder: EventRecorder;
   readonly #podClient: ResourceClient<Pod>;

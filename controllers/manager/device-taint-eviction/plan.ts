@@ -23,13 +23,16 @@ export interface DeviceView {
 export interface Eviction {
   /** ms since 1970 */
   readonly dueMs: number;
-  /** the uids of the rules that cause it; drivers can taint their devices themselves */
+  /** the uids of the rules that cause the eviction; empty if only the driver has tainted the device */
   readonly rules: ReadonlySet<string>;
 }
 
 type NamedDevice = Pick<DeviceRequestAllocationResult, 'driver' | 'pool' | 'device'>;
 
-/** A rule selects devices by any of the three names. Without a selector, it selects none. */
+/**
+ * True if each of driver, pool and device that the rule's selector names matches.
+ * A rule without a selector selects no device.
+ */
 export function selects({ spec }: DeviceTaintRule, { driver, pool, device }: NamedDevice): boolean {
   const selector = spec.deviceSelector;
   const fits = (wanted: string | undefined, name: string): boolean => wanted === undefined || wanted === name;

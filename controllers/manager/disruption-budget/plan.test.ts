@@ -22,7 +22,7 @@ const view = (spec: PodDisruptionBudgetSpec, pods: string, status?: PodDisruptio
   now,
 });
 
-void t.test('planBudget', (test) => {
+void t.test('planBudget computes how many pods a budget allows to be evicted', (test) => {
   const evicted = (time: string) => ({ disruptedPods: { a: time } });
   const cases: [string, BudgetView, expected: number, desired: number, healthy: number, allowed: number][] = [
     ['minAvailable as a number counts existing pods', view({ minAvailable: 1 }, 'a b cx'), 3, 1, 2, 1],

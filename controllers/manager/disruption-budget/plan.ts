@@ -26,7 +26,7 @@ export interface BudgetPlan {
   readonly status: PodDisruptionBudgetStatus;
   /** the time until the next granted eviction expires */
   readonly recheckMs?: number;
-  /** pods without a controller, for which a percentage is impossible */
+  /** pods without a controller, which have no desired replica count to compute the budget from */
   readonly unmanaged: readonly Pod[];
 }
 

@@ -22,7 +22,7 @@ export function endpointsController(context: ControllerContext): Controller {
     name: 'endpoints',
     for: services,
     watches: [podsOfServices(informers.informer(services).lister), watch(endpoints, { on: ['deleted'], wakes: keyOf })],
-    // Their service may have been deleted while no controller was running.
+    // Also check all existing Endpoints, because their Service may have been deleted while no controller was running.
     listKeys: () => known.list().map(keyOf),
     async reconcile(service, key) {
       if (!hasManagedEndpoints(service) || service.metadata?.deletionTimestamp) return;

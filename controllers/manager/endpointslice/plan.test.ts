@@ -179,7 +179,7 @@ void t.test('planSlices reuses a slice instead of replacing it', (test) => {
   test.end();
 });
 
-void t.test('desiredEndpoints', (test) => {
+void t.test('desiredEndpoints separates ready from unready pods, in one subset for each set of ports', (test) => {
   const pods = [pod(2), pod(1), pod(3, { ready: false }), pod(4, { terminating: true }), pod(5, { phase: 'Failed' })];
   const { subsets, metadata } = desiredEndpoints(service(), pods, undefined);
   test.hasStrict(subsets, [

@@ -154,7 +154,10 @@ export function planSlices(
   return { ...plan, spreadProblem };
 }
 
-/** Reuses slices that would be deleted for new ones, so that clients never see both or neither. */
+/**
+ * Turns a deletion plus a creation into one update of the leftover slice, so that clients never see both slices or
+ * neither.
+ */
 export function recycle(plan: SlicePlan, leftover: readonly EndpointSlice[]): void {
   for (const slice of leftover) {
     const place = plan.create.findIndex(({ addressType }) => addressType === slice.addressType);

@@ -51,7 +51,7 @@ export function ephemeralVolumeController(context: ControllerContext): Controlle
     try {
       await context.client.resource(persistentVolumeClaims).create(claim, pod.metadata?.namespace);
     } catch (error) {
-      if (!isAlreadyExists(error)) throw error; // the cache will show its owner
+      if (!isAlreadyExists(error)) throw error; // the claim exists, but is not in the cache yet
     }
   };
 

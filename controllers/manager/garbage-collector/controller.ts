@@ -23,8 +23,8 @@ const absentOwnersMax = 1_000;
 const syncMsMax = 30_000;
 const retryUnsynced = { requeueAfterMs: 200 };
 /**
- * Retries if an owner exists but its watch has not shown it yet.
- * While a watch reconnects, an object can appear and disappear unseen.
+ * Requeues an owner that exists but has not appeared in its watch yet.
+ * Waiting for the event is not enough: while a watch reconnects, an object can be created and deleted unseen.
  */
 const retryUnseen = { requeueAfterMs: 5_000 };
 /**
@@ -143,7 +143,8 @@ class GarbageCollector {
     }
     if (!node.ref) return retryUnseen;
     if (node.isDeletingDependents) {
-      // If not synced, the deletion started during the read, and its event has queued the object again.
+      // If the monitors were not synced, the deletion started during the read above, and its event has queued the
+      // object again.
       if (isSynced) await this.#deleteDependentsFirst(node, ref, live);
       return;
     }
@@ -199,7 +200,7 @@ class GarbageCollector {
     try {
       return (await this.#clientOf(ref).get(name, ref.namespaced ? namespace : '')).metadata;
     } catch (error) {
-      // Another API server may already know a new kind, so its owner may exist.
+      // If we know the kind but this API server has no path for it yet, a 404 does not prove that the owner is gone.
       const isKnown = this.#monitors.refOf(apiVersionOf(ref), ref.kind) !== undefined;
       // For a cluster-scoped dependent, the namespace of a namespaced owner is unknown.
       const hasPath = !ref.namespaced || namespace !== '';

@@ -78,7 +78,7 @@ void t.test('the graph: the finalizer requests orphaning', (test) => {
   test.end();
 });
 
-void t.test('planItem', (test) => {
+void t.test('planItem keeps or deletes an object according to the state of its owners', (test) => {
   const owners = (...states: OwnerState[]) => states.map((state, i) => ({ reference: owner(`o${i}`), state }));
   const cases: [string, OwnerState[], boolean, string[], object][] = [
     ['no owners', [], false, [], { action: 'keep' }],

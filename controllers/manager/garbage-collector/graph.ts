@@ -114,7 +114,7 @@ export class OwnerGraph {
       this.#unlink(owner.uid, uid);
       if (this.#nodes.get(owner.uid)?.isDeletingDependents) effects.examine.add(owner.uid);
     }
-    // It stays as a virtual node while dependents name it.
+    // The removed object stays as a virtual node while dependents name it as their owner.
     if (node.dependents.size > 0)
       Object.assign(node, { ref: undefined, owners: [], isBeingDeleted: false, isDeletingDependents: false });
     else this.#nodes.delete(uid);

@@ -21,7 +21,8 @@ export function planItem(metadata: ObjectMeta, owners: readonly ClassifiedOwner[
   const gone = owners.filter((owner) => owner.state !== 'solid');
   if (gone.length === 0) return { action: 'keep' };
   if (gone.length < owners.length) return { action: 'dropOwners', owners: gone.map((owner) => owner.reference) };
-  // A waiting owner must also wait for this object's dependents.
+  // An owner in foreground deletion must also wait for this object's dependents, so delete this object in the
+  // foreground too.
   if (hasDependents && owners.some((owner) => owner.state === 'waiting'))
     return { action: 'delete', policy: 'Foreground' };
   return { action: 'delete', policy: ownPolicy(metadata.finalizers ?? []) };

@@ -4,7 +4,7 @@ import type {
 } from '../../../api/types/autoscaling-v2.ts';
 import type { Reason } from './limits.ts';
 
-/** Returns the conditions with one of them updated. Its `lastTransitionTime` changes only with `isTrue`. */
+/** Returns the conditions with one of them updated. Its `lastTransitionTime` changes only if its status does. */
 export function withCondition(
   conditions: readonly Condition[],
   type: ConditionType,

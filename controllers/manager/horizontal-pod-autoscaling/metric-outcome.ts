@@ -124,7 +124,7 @@ function ofPods(view: PodsView, { metric, target }: PodsMetricSource, fetched: F
   return { replicas, name: `pods metric ${metric.name}`, status };
 }
 
-/** `%+v` of a metric with its selector */
+/** Formats an external metric with its selector, as Go's `%+v` does. */
 const withSelector = ({ name, selector }: MetricIdentifier): string =>
   `external metric ${name}(${selectorText(selector)})`;
 

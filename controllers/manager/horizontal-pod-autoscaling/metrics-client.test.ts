@@ -28,7 +28,7 @@ function clientWith(answers: Readonly<Record<string, object>>): { metrics: Metri
 
 const fetchOne = async (metrics: MetricsClient, spec: MetricSpec) => (await metrics.fetch([spec], query)).get(spec);
 
-void t.test('it adds up the containers of a pod, and leaves out pods that are only partly measured', async (t) => {
+void t.test('the client adds up a pod’s containers, and leaves out partly measured pods', async (t) => {
   const measured = (name: string, ...cpu: (string | undefined)[]) => ({
     metadata: { name },
     timestamp,
@@ -49,7 +49,7 @@ void t.test('it adds up the containers of a pod, and leaves out pods that are on
   });
 });
 
-void t.test('it reads custom metrics of pods and objects in the version that the cluster has', async (t) => {
+void t.test('the client reads custom metrics of pods and objects in the served API version', async (t) => {
   const root = '/apis/custom.metrics.k8s.io/v1beta1/namespaces/shop';
   const networking = { groupVersion: 'networking.k8s.io/v1', resources: [{ name: 'ingresses', kind: 'Ingress' }] };
   const { metrics, asked } = clientWith({
@@ -79,7 +79,7 @@ void t.test('it reads custom metrics of pods and objects in the version that the
   });
 });
 
-void t.test('it reads external metrics', async (t) => {
+void t.test('the client reads external metrics', async (t) => {
   const path = '/apis/external.metrics.k8s.io/v1beta1/namespaces/shop/jobs';
   const { metrics, asked } = clientWith({ [path]: { items: [{ value: '3' }, { value: '250m' }] } });
   const metric = { name: 'jobs', selector: { matchLabels: { queue: 'mail' } } };
@@ -87,7 +87,7 @@ void t.test('it reads external metrics', async (t) => {
   t.match(asked, [/\?labelSelector=queue=mail$/]);
 });
 
-void t.test('its errors have the texts of kube-controller-manager', async (t) => {
+void t.test('the client’s errors have the texts of kube-controller-manager', async (t) => {
   const { metrics } = clientWith({ '/apis/external.metrics.k8s.io/v1beta1/namespaces/shop/none': {} });
   const missing = 'the server could not find the requested resource';
   const cases: [spec: MetricSpec, error: string][] = [

@@ -121,7 +121,7 @@ export class MetricsClient {
   async #ofObject({ describedObject, metric }: ObjectMetricSource, { namespace }: MetricsQuery): Promise<bigint> {
     const { apiVersion = '', kind, name } = describedObject;
     const { group } = parseGroupVersion(apiVersion);
-    // An autoscaler sees only its own namespace, whatever name it gives.
+    // A metric of a Namespace always refers to the autoscaler's own namespace, whatever name the spec gives.
     const isNamespace = kind === 'Namespace' && group === '';
     const at = isNamespace
       ? `namespaces/${namespace}/metrics`

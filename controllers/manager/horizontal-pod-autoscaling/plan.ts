@@ -274,7 +274,7 @@ export function afterRescale(view: AutoscalerView, plan: Plan, error: string | u
   };
 }
 
-/** Remembers after each change whether the autoscaler has scaled to zero. */
+/** Records in a condition whether the autoscaler itself has scaled the target to zero. */
 function withZeroCondition(
   autoscaler: HorizontalPodAutoscaler,
   conditions: HorizontalPodAutoscalerCondition[],

@@ -14,8 +14,8 @@ function ofWholePod({ spec, metadata }: Pod, resource: string): bigint | undefin
 }
 
 /**
- * Returns a pod's request in thousandths of the unit: that of one container, or of all, with sidecars.
- * Throws if a container has none, because a share of an unknown amount is unknown.
+ * Returns a pod's request in thousandths of the unit: that of the container `only`, or the sum of all containers and
+ * sidecars. Throws if a container has no request, because the utilization cannot be computed then.
  */
 export function requestOf(pod: Pod, resource: string, only: string | undefined): bigint {
   const whole = only === undefined ? ofWholePod(pod, resource) : undefined;

@@ -121,7 +121,10 @@ export const proposeForAverage = (view: PodsView, samples: Samples, target: bigi
     assumed: () => target,
   });
 
-/** For one value that grows with the work of each pod: the pods that are ready now have caused `usage`. */
+/**
+ * Proposes replicas for a target on a single value, assuming that the pods that are ready now have caused `usage` in
+ * equal parts.
+ */
 export function proposeForValue({ pods, wanted, tolerances }: PodsView, usage: bigint, target: bigint): Proposal {
   const ratio = Number(usage) / Number(target);
   if (wanted === 0) return { usage, replicas: rounded(ratio) };

@@ -57,7 +57,10 @@ export function accountFor(
   };
 }
 
-/** A failed pod keeps its finalizer until the next pod of its index has copied its count of failures. */
+/**
+ * True if the pod's finalizer may be removed.
+ * A failed pod keeps it until the next pod of its index has copied the failure count.
+ */
 function mayRelease({ job, replaced }: JobView, verdict: Verdict | undefined, pod: Pod): boolean {
   if (job.metadata?.deletionTimestamp || verdict || pod.status?.phase === 'Succeeded') return true;
   return isPodFailed(job, pod) && replaced.get(indexOf(job, pod) ?? -1) !== pod;

@@ -81,7 +81,7 @@ void t.test('IndexSet reads and writes the short form', (test) => {
   test.end();
 });
 
-void t.test('planPods', (test) => {
+void t.test('planPods creates and deletes a Job’s pods according to parallelism, completions and backoff', (test) => {
   const indexed: Partial<JobSpec> = { completionMode: 'Indexed', parallelism: 3, completions: 5 };
   const perIndex = { ...indexed, backoffLimitPerIndex: 2 };
   const cases: [string, JobView, string][] = [

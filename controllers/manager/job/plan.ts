@@ -23,7 +23,7 @@ const podsPerSyncMax = 500;
 
 /**
  * How and why a Job ends.
- * The status first gets an interim condition with the reason, because the pods that show the reason go away.
+ * The verdict is first saved as an interim condition, because the pods from which it was derived get deleted.
  */
 export interface Verdict {
   readonly outcome: 'Complete' | 'Failed';

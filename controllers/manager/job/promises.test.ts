@@ -17,7 +17,7 @@ const uidOf = ({ metadata }: Pod): string => metadata?.uid ?? '';
 const timeOf = (ms: number): string => new Date(ms).toISOString();
 
 /** The controller dies before its next write. */
-class Death extends Error {}
+class ControllerCrash extends Error {}
 
 /** A Job whose pods finish at random and are deleted by others, and whose controller may die between any two writes. */
 class Simulation {
@@ -62,7 +62,7 @@ class Simulation {
   }
 
   #write(): void {
-    if (this.#writesLeft-- <= 0) throw new Death();
+    if (this.#writesLeft-- <= 0) throw new ControllerCrash();
   }
 
   /** Runs one sync and aborts it after `writes` writes. Returns the violated guarantee, if any. */
@@ -71,7 +71,7 @@ class Simulation {
     try {
       if (!isJobFinished(this.#job)) this.#carryOut();
     } catch (error) {
-      if (!(error instanceof Death)) throw error;
+      if (!(error instanceof ControllerCrash)) throw error;
       this.log.push('the controller dies');
       this.#backoff = noBackoff;
     }

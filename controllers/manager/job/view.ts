@@ -39,7 +39,8 @@ export interface JobView extends JobFacts {
   /** only with a backoffLimitPerIndex */
   readonly failedIndexes: IndexSet | undefined;
   /**
-   * failed pods by index that need a replacement. They stay until then, because their annotations count the failures
+   * failed pods that need a replacement, by index.
+   * They are kept until it exists, because their annotations hold the failure count
    */
   readonly replaced: ReadonlyMap<number, Pod>;
 }

@@ -57,7 +57,7 @@ export function legacyTokenCleanerController(context: ControllerContext): Contro
       try {
         await carryOut(secret, fate);
       } catch (error) {
-        // A client has just used or changed it.
+        // A client has just used, changed or deleted the Secret.
         if (isNotFound(error) || isConflict(error)) continue;
         log.warn(
           { secret: keyOf(secret), error: messageOf(error) },

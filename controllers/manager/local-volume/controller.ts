@@ -34,7 +34,7 @@ async function create(client: KubeClient, volume: PersistentVolume): Promise<boo
   }
 }
 
-/** Lets the scheduler choose another node. */
+/** Removes the claim's selected-node annotation, so that the scheduler chooses another node. */
 function forgetNode(client: KubeClient, claim: PersistentVolumeClaim): Promise<unknown> {
   const { [selectedNode]: _, ...annotations } = claim.metadata?.annotations ?? {};
   const changed = { ...claim, metadata: { ...claim.metadata, annotations } };

@@ -25,7 +25,7 @@ const unreachable: Taint[] = [
   { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' },
 ];
 
-void t.test('planTaints', (test) => {
+void t.test('planTaints derives a node’s taints from its conditions', (test) => {
   const foreign = { key: 'example.com/x', effect: 'NoExecute' };
   const cases: [string, Node, boolean, string[] | undefined][] = [
     ['ready', node('n', 'True'), true, undefined],
@@ -47,7 +47,7 @@ void t.test('planTaints', (test) => {
   test.end();
 });
 
-void t.test('silentConditions and heard', (test) => {
+void t.test('a node’s conditions become Unknown after a grace period without any heartbeat', (test) => {
   test.equal(silentConditions(node('n', 'True'), 39_000, 40_000, 'now'), undefined);
   test.hasStrict(silentConditions(node('n', 'True'), 41_000, 40_000, 'now'), [
     { type: 'Ready', status: 'Unknown', reason: 'NodeStatusUnknown', lastTransitionTime: 'now' },
@@ -100,7 +100,7 @@ void t.test('planEvictions: one node at a time, and none when everything looks d
   test.end();
 });
 
-void t.test('tolerates and evictionTimeMs', (test) => {
+void t.test('evictionTimeMs uses the shortest toleration, counted from the taint or the pod’s arrival', (test) => {
   const taint: Taint = { key: 'k', value: 'v', effect: 'NoExecute', timeAdded: '2026-01-01T00:00:00Z' };
   const addedMs = Date.parse('2026-01-01T00:00:00Z');
   const cases: [string, object, boolean][] = [

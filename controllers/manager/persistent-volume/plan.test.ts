@@ -182,7 +182,7 @@ void t.test('planClaim reports why a claim waits', (t) => {
   t.end();
 });
 
-void t.test('planVolume', (t) => {
+void t.test('planVolume derives a volume’s phase from its claim and its reclaim policy', (t) => {
   const held = (more: Shape = {}): PersistentVolume =>
     volume('v', { claimRef: ref('u1'), status: { phase: 'Bound' }, ...more });
   const dynamic = { annotations: { [provisionedBy]: 'example.com/disk' }, persistentVolumeReclaimPolicy: 'Delete' };

@@ -22,8 +22,8 @@ export interface Told {
 }
 
 /**
- * The wanted state of a volume and its claim.
- * The volume is written first, so the first claim to be written to its claimRef wins. Absent fields stay unchanged.
+ * The wanted state of a volume and its claim. Absent fields stay unchanged.
+ * The volume is written first, so if two claims compete for it, the first write of its claimRef wins.
  */
 export interface Binding {
   readonly volume?: PersistentVolume;
@@ -43,7 +43,7 @@ export interface StorageView {
 const warning = (reason: string, message: string): Told => ({ type: 'Warning', reason, message });
 const normal = (reason: string, message: string): Told => ({ type: 'Normal', reason, message });
 
-/** An unbound claim has neither size nor access modes. */
+/** Returns the claim in an unbound phase, in which its status has neither capacity nor access modes. */
 const inPhase = (claim: PersistentVolumeClaim, phase: 'Pending' | 'Lost'): PersistentVolumeClaim => ({
   ...claim,
   status: { ...claim.status, phase, accessModes: undefined, capacity: undefined },

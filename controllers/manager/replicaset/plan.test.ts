@@ -73,7 +73,7 @@ const set = (replicas: number, minReadySeconds = 0): ReplicaSet => ({
   spec: { replicas, minReadySeconds, template: { metadata: { labels: { app: 'a' } }, spec: { containers: [] } } },
 });
 
-void t.test('planReplicas', (test) => {
+void t.test('planReplicas creates or deletes pods to reach the wanted number, at most 500 at once', (test) => {
   const two = [pod('a'), pod('b')];
   test.strictSame(
     planReplicas(set(2), two, () => two, nowMs),

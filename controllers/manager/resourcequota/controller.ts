@@ -17,7 +17,7 @@ export function resourceQuotaController(context: ControllerContext): Controller 
     workers: 5,
     for: resourceQuotas,
     only: ({ metadata }) => metadata?.deletionTimestamp === undefined,
-    // The status is written by us and by admission.
+    // Ignore status updates, which come from this controller and from admission.
     when: changed(({ spec }) => spec),
     watches: [usage],
     resyncMs: context.settings.quotaSyncPeriodMs,
@@ -28,6 +28,6 @@ export function resourceQuotaController(context: ControllerContext): Controller 
       return { requeueAfterMs: secondCheckMs };
     },
   });
-  // Both stop at once, because a running count may wait for a first list that will not come.
+  // Stop both parts together, because a running count may wait for an initial list that never arrives.
   return combinedController(counter, usage);
 }

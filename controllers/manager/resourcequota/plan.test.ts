@@ -2,7 +2,7 @@ import t from 'tap';
 import { quantityList } from '../../../api/meta/quantity-list.ts';
 import { countedResource, plannedStatus } from './plan.ts';
 
-void t.test('plannedStatus', (t) => {
+void t.test('plannedStatus returns a quota’s new status only if it has changed', (t) => {
   const spec = { hard: { pods: '5', 'requests.cpu': '1' } };
   const counted = quantityList({ pods: '2', 'requests.cpu': '300m' });
   t.strictSame(plannedStatus({ spec }, counted), { hard: spec.hard, used: { pods: '2', 'requests.cpu': '300m' } });
@@ -16,7 +16,7 @@ void t.test('plannedStatus', (t) => {
   t.end();
 });
 
-void t.test('countedResource', (t) => {
+void t.test('countedResource parses quota keys such as count/deployments.apps', (t) => {
   t.strictSame(countedResource('count/deployments.apps'), { group: 'apps', resource: 'deployments' });
   t.strictSame(countedResource('count/crontabs.stable.example.com'), {
     group: 'stable.example.com',

@@ -64,7 +64,7 @@ export class QuotaUsage implements Source {
     for (const quota of this.#quotas.list(namespace)) {
       if (!evaluator?.matching(Object.keys(quota.status?.hard ?? {})).length) continue;
       this.#enqueue(keyOf(quota));
-      // the quota's change by admission may arrive after the deletion, so check again later
+      // admission's update of the quota may arrive after the deletion, so check again later
       this.#enqueue(keyOf(quota), secondCheckMs);
     }
   }

@@ -53,7 +53,10 @@ export function useOf({ metadata, spec }: Pod, label: string): VolumeUse {
   return isRecursive ? { pod, label: '', policy: 'Recursive' } : { pod, label, policy: 'MountOption' };
 }
 
-/** Nodes fill in missing parts by their own defaults, except for the level. */
+/**
+ * True if two SELinux labels conflict.
+ * An empty user, role or type matches anything, because nodes fill in their own defaults. The level must be equal.
+ */
 function labelsDiffer(a: string, b: string): boolean {
   const [partsA, partsB] = [a, b].map((label) => {
     const [user = '', role = '', type = '', ...level] = label.split(':');
@@ -62,7 +65,7 @@ function labelsDiffer(a: string, b: string): boolean {
   return partsA.some((part, i) => part !== partsB[i] && (i === 3 || (part !== '' && partsB[i] !== '')));
 }
 
-/** Pods of other namespaces are not named. */
+/** Returns the event's message. It names the other pod only if both pods are in the same namespace. */
 function messageFor(property: string, own: string, otherValue: string, { pod }: VolumeUse, other: VolumeUse): string {
   const end = 'If both pods land on the same node, only one of them may access the volume.';
   const [namespace, name] = other.pod.split('/');

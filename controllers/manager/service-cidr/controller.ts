@@ -40,7 +40,7 @@ export function serviceCidrController(context: ControllerContext): Controller {
     name: 'servicecidrs',
     for: ranges,
     watches: [
-      // A new range can take the place of a deleted one.
+      // A new range may cover the addresses of a range that is being deleted, which can then be released.
       watch(ranges, { on: ['added'], wakes: (range) => rangesWhere((other) => rangesOverlap(range, other)) }),
       watch(addresses, {
         on: ['added', 'deleted'],

@@ -14,7 +14,7 @@ const address = (name: string, managedBy = 'ipallocator.k8s.io'): IPAddress => (
   metadata: { name, labels: { 'ipaddress.kubernetes.io/managed-by': managedBy } },
 });
 
-void t.test('planRange', (t) => {
+void t.test('planRange protects a range with a finalizer until it is deleted and no Service needs it', (t) => {
   const main = range('main', '10.96.0.0/16', undefined, 'True');
   const gone = '2026-01-01T00:00:00Z';
   const cases: [string, ServiceCIDR, IPAddress[], RangeStep | undefined][] = [

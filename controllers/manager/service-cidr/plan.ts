@@ -28,7 +28,7 @@ export const rangesOverlap = (a: ServiceCIDR, b: ServiceCIDR): boolean =>
 export const isAllocated = ({ metadata }: IPAddress): boolean =>
   metadata?.labels?.['ipaddress.kubernetes.io/managed-by'] === 'ipallocator.k8s.io';
 
-/** True if an address of a Service is in no other range. */
+/** True if a Service has an address from this range that no other range covers. */
 function isNeeded(range: ServiceCIDR, ranges: readonly ServiceCIDR[], addresses: readonly IPAddress[]): boolean {
   const others = ranges.filter((other) => other.metadata?.name !== range.metadata?.name);
   const covering = others.flatMap(blocksOf);

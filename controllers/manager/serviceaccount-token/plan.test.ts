@@ -13,7 +13,7 @@ const full = { ...named, 'kubernetes.io/service-account.uid': 'u' };
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const data = { token: 'x', namespace: base64('default'), 'ca.crt': base64('CA') };
 
-void t.test('planToken', (t) => {
+void t.test('planToken fills in a token Secret, or deletes it if its account is gone', (t) => {
   t.hasStrict(planToken(secret(named), account, 'CA'), {
     action: 'fill',
     needsToken: true,

@@ -36,7 +36,7 @@ const view = (set: StatefulSet, pods: string): SetView => ({
   nowMs,
 });
 
-void t.test('planPods', (test) => {
+void t.test('planPods changes a StatefulSet’s pods one at a time, or all at once if it is parallel', (test) => {
   const parallel = { podManagementPolicy: 'Parallel' };
   const rolling = (rollingUpdate: object) => ({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } });
   const cases: [string, Partial<StatefulSetSpec>, pods: string, steps: string][] = [

@@ -69,7 +69,8 @@ const revisionFor = ({ set, current, update }: SetView, ordinal: number): string
   ordinal < startOf(set) + partitionOf(set) ? current : update;
 
 /**
- * Deletes the highest ordinal first. In an ordered set, an unhealthy pod delays the others, but not its own deletion.
+ * Plans the deletion of surplus pods, the highest ordinal first.
+ * An ordered set deletes that pod only if it is healthy, or is the unhealthy surplus pod with the lowest ordinal.
  */
 function planSurplus(set: StatefulSet, surplus: readonly Pod[], isUp: (pod: Pod) => boolean): Step[] {
   const stay = surplus.filter((pod) => !isLeaving(pod));

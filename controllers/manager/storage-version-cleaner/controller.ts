@@ -14,7 +14,7 @@ export function storageVersionCleanerController(context: ControllerContext): Con
   const { client, clock, informers } = context;
   const { lister } = informers.informer(storageVersions, { mayBeForbidden: true });
   return periodicController(context, periodMs, async () => {
-    // a server creates its Lease before its StorageVersion entries, so list those first
+    // a server creates its Lease before its StorageVersion entries, so list the StorageVersions before the Leases
     const versions = lister.list();
     if (versions.length === 0) return;
     const { items } = await client.resource(leases).list(servers);

@@ -9,7 +9,10 @@ const holds = ({ status }: StorageVersionMigration, type: string): boolean =>
 const isOver = (migration: StorageVersionMigration): boolean =>
   holds(migration, 'Succeeded') || holds(migration, 'Failed');
 
-/** `deployments.apps`, `pods.`: also the name of a custom resource's definition */
+/**
+ * Returns `resource.group`, such as `deployments.apps` or `pods.`.
+ * For a custom resource, this is also the name of its definition.
+ */
 export const resourceKey = ({ spec }: StorageVersionMigration): string =>
   `${spec?.resource.resource ?? ''}.${spec?.resource.group ?? ''}`;
 

@@ -2,7 +2,10 @@ import type { Node, Pod, Taint, Toleration } from '../../../api/types/core-v1.ts
 import { asStored } from '../../../base/time/stored-times.ts';
 import { podCondition } from '../pod-state.ts';
 
-/** `operator` Exists without a key tolerates everything; without an effect, every effect. */
+/**
+ * True if the toleration matches the taint.
+ * The operator Exists without a key matches every key, and an empty effect matches every effect.
+ */
 export function tolerates(toleration: Toleration, taint: Taint): boolean {
   if (toleration.effect && toleration.effect !== taint.effect) return false;
   if (toleration.key && toleration.key !== taint.key) return false;

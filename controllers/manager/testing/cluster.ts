@@ -10,7 +10,10 @@ import type { ControllerManagerOptions } from '../controller-manager.ts';
 const { namespaces, pods } = refs;
 const served: ResourceRef[] = Object.values(refs).filter((value): value is ResourceRef => typeof value === 'object');
 export const log = process.env['KUORUM_TEST_LOG'] ? createLog('test', 'debug') : silentLog;
-/** The lease still lasts 15 seconds, so that the manager does not lose it on a busy machine. */
+/**
+ * Only the retry period is shortened.
+ * The lease keeps its 15 seconds, so that the manager does not lose it on a busy machine.
+ */
 export const timing = { retryPeriodMs: 100 };
 
 interface ClusterOptions extends Partial<ControllerManagerOptions> {

@@ -10,7 +10,8 @@ const steps = [
   { nodesMin: 1_800, nodesMax: Infinity, ttlSeconds: 300 },
 ] as const;
 
-/** Follows the number of nodes:
+/**
+ * Chooses the TTL from the number of nodes, with hysteresis:
  *
  *     95 nodes, then 101      0 s, then 15 s
  *     95 nodes again          15 s, until there are fewer than 90

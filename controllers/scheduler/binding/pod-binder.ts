@@ -33,7 +33,8 @@ export interface PodBinderOptions {
 export class PodBinder {
   readonly #options: PodBinderOptions;
   /**
-   * pods that wait for permission, volumes or devices. They do not count as requests, so others need not wait for them
+   * pods that wait for permission, volumes or devices.
+   * They do not count toward the limit of concurrent requests, so they do not delay other pods
    */
   readonly #preparing = new BackgroundWork();
   /** the plugins' reservations for pods that are not bound yet, by uid */

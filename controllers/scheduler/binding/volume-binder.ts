@@ -88,7 +88,10 @@ export class VolumeBinder implements ReservePlugin {
     await this.#client.resource(persistentVolumes).patch(volume.metadata?.name ?? '', 'merge', change);
   }
 
-  /** `asked` has the claims that named the node. If one no longer does, its provisioner has refused the node. */
+  /**
+   * True if all claims of the pod are bound. `asked` collects the claims whose selected-node annotation has named the
+   * node. If such a claim loses the annotation, its provisioner has refused the node, and this throws.
+   */
   #areBound(pod: Pod, node: string, asked: Set<string>): boolean {
     let areAll = true;
     for (const name of claimNamesOf(pod)) {

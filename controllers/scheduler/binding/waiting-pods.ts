@@ -73,7 +73,10 @@ export class WaitingPods {
     );
   }
 
-  /** Call it when a group or one of its pods has changed. */
+  /**
+   * Queues the group if it is ready, and otherwise removes it from the queue.
+   * Call it when a group or one of its pods has changed.
+   */
   follow(key: string, news?: QueueNews): void {
     const { queue, cache, groups, clock } = this.#options;
     const [namespace = '', name = ''] = key.split('/');

@@ -135,7 +135,7 @@ export class ClusterCache implements ClusterView {
     return pod;
   }
 
-  /** Removes a pod for a draft. The returned function puts it back. */
+  /** Removes a pod temporarily, for a dry run. The returned function puts it back. */
   lift({ pod }: PodInfo): () => void {
     const uid = pod.metadata?.uid ?? '';
     const node = this.#placed.get(uid) ?? '';

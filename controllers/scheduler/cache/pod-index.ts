@@ -105,7 +105,7 @@ export class PodIndex {
     return counted.counts;
   }
 
-  /** The affinity terms of other pods that select this one. */
+  /** Returns the affinity terms of other pods that select this pod. */
   termsAbout({ traits }: PodInfo): readonly StatedTerm[] {
     return this.#termIndex.matching(traits, this.#namespaceLabels);
   }

@@ -23,7 +23,7 @@ import { defaultPreemption } from '../profile.ts';
 import type { PreemptionBounds } from '../profile.ts';
 import type { Section } from './section.ts';
 
-/** The meaning of a plugin's arguments. */
+/** A plugin as its arguments configure it. */
 export interface ConfiguredPlugin {
   readonly filter?: FilterPlugin;
   readonly score?: ScorePlugin;
@@ -34,7 +34,7 @@ export interface ConfiguredPlugin {
 /** `ignored` resources are those that only an extender counts. */
 type Configure = (args: Section, ignored: readonly string[]) => ConfiguredPlugin;
 
-/** Plugins differ in the state that they pass from one step to the next. */
+/** Casts the plugins to the common type, because each plugin has its own type of state. */
 const configured = ({ filter, score }: { filter?: unknown; score?: unknown }): ConfiguredPlugin =>
   ({ ...(filter !== undefined && { filter }), ...(score !== undefined && { score }) }) as ConfiguredPlugin;
 const plain =
@@ -148,7 +148,7 @@ function volumes(args: Section): ConfiguredPlugin {
 }
 
 function devices(args: Section): ConfiguredPlugin {
-  // a search for devices ends after a number of attempts instead
+  // accepted but ignored: our search for devices is limited by a number of attempts instead
   args.durationMs('filterTimeout', 0);
   const devicesBoundMs = args.durationMs('bindingTimeout', bindingMsDefault);
   if (devicesBoundMs < secondMs) args.fail('bindingTimeout', 'must be at least 1 second');
@@ -159,7 +159,7 @@ function devices(args: Section): ConfiguredPlugin {
 }
 
 /**
- * Kubernetes' plugins in their default order. Those without a function work without settings, and cannot be turned off.
+ * Kubernetes' plugins in their default order. Plugins that map to undefined have no settings, and cannot be turned off.
  */
 export const knownPlugins: Readonly<Record<string, Configure | undefined>> = {
   SchedulingGates: undefined,

@@ -54,8 +54,8 @@ function chosenAt(everywhere: readonly Choice[], { enabled, disabled }: PluginSe
 }
 
 /**
- * Extension points that follow from others: a filter plugin also runs its preFilter, and an enabled plugin also
- * reserves and binds.
+ * Extension points that are turned on and off through another point: a filter plugin also runs its preFilter, and an
+ * enabled plugin also reserves and binds.
  */
 const coveredBy: Readonly<Record<string, string>> = {
   preFilter: 'filter',
@@ -110,7 +110,10 @@ function configuredPlugins(profile: Section, ignored: readonly string[]): (name:
 
 const percentMax = 100;
 
-/** The rest of the file, which applies to all profiles. `name` is empty if each profile must set its own. */
+/**
+ * Settings from the top level of the file, which apply to all profiles.
+ * `name` is empty if each profile must set its own.
+ */
 export interface ProfileDefaults {
   readonly name: string;
   readonly percentageOfNodesToScore: number;

@@ -60,7 +60,7 @@ export class ClaimBinder implements ReservePlugin {
     const { allocations, extended } = found;
     if (allocations.length + wanted.allocated.length === 0) return undefined;
     for (const { claim, allocation } of allocations) this.#devices.assume(claim, allocation);
-    /** the claims as they are written */
+    /** the claims that were written so far, to undo after a failure */
     const written: ResourceClaim[] = [];
     return {
       preBind: async () => {
@@ -80,7 +80,10 @@ export class ClaimBinder implements ReservePlugin {
     };
   }
 
-  /** Adds the claim to `written` as soon as there is something to undo. */
+  /**
+   * Writes the allocation to the claim, and creates the claim first if it is for extended resources.
+   * Adds the claim to `written` as soon as there is something to undo.
+   */
   async #allocate(
     pod: Pod,
     claim: ResourceClaim,
@@ -94,7 +97,7 @@ export class ClaimBinder implements ReservePlugin {
     }
     const { name: _, uid: __, ...metadata } = claim.metadata;
     const made = await this.#claims.create({ ...claim, metadata }, metadata.namespace);
-    // from now on the devices count for the written claim
+    // move the assumed devices from the placeholder claim to the created one
     this.#devices.assume(made, allocation);
     this.#devices.forget(claim);
     written.push(made);

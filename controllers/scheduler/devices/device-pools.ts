@@ -49,7 +49,10 @@ const isSliceAt = ({ spec }: ResourceSlice, node: Node): boolean =>
     ? (spec.devices ?? []).some((device) => isAt(device, node) === true)
     : isAt(spec, node) === true;
 
-/** Devices with compatibility groups need a feature that is off by default, so their slices do not count. */
+/**
+ * False for a slice with devices in compatibility groups.
+ * They need a feature that is off by default, so the slice is ignored.
+ */
 const isKnown = ({ spec }: ResourceSlice): boolean =>
   !(spec.devices ?? []).some(({ consumesCounters }) =>
     consumesCounters?.some(({ compatibilityGroups }) => (compatibilityGroups?.length ?? 0) > 0),
@@ -124,7 +127,7 @@ export class OfferedDevices {
   #poolOf(id: string, local: readonly ResourceSlice[]): DevicePool | undefined {
     const { generation, resourceSliceCount } = local[0]!.spec.pool;
     const isWhole = local.length === resourceSliceCount;
-    // the driver is replacing these slices by others, which are not for this node
+    // skip the pool: the driver is replacing these slices with a newer generation that is not for this node
     if (!isWhole && (this.#newest.get(id)?.[0]?.spec.pool.generation ?? 0) > generation) return undefined;
     const all = (this.#byPool.get(id) ?? []).filter(({ spec }) => spec.pool.generation === generation);
     const counterSets = all.flatMap(({ spec }) => spec.sharedCounters ?? []);

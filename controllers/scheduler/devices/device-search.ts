@@ -36,7 +36,7 @@ export class DeviceSearch {
   readonly #constraints: readonly (readonly ConstraintCheck[])[];
   /** by claim */
   readonly #choices: Choice[][];
-  /** claims that get the device as a whole */
+  /** by device id, the indexes of the claims that get the whole device */
   readonly #owners = new Map<string, number[]>();
   readonly #shares = new Map<string, Capacity[]>();
   #tries = 0;
@@ -66,7 +66,10 @@ export class DeviceSearch {
     );
   }
 
-  /** Devices of one request are tried in their order only, because it does not matter which of them comes first. */
+  /**
+   * Picks `missing` more devices for a request.
+   * It tries only candidates from index `from` on, because another order of the same devices is no new solution.
+   */
   #pick(at: number, wish: Wish, missing: number, from: number): boolean {
     if (missing === 0) return this.#fulfil(at + 1);
     const { claim } = this.#needs[at]!;

@@ -2,7 +2,7 @@ import { amountOf } from '../../../api/pods/pod-resources.ts';
 import type { Container, ContainerExtendedResourceRequest, Pod } from '../../../api/types/core-v1.ts';
 import type { DeviceClass, DeviceRequest, ResourceClaim } from '../../../api/types/resource-v1.ts';
 
-/** The name of the claim until it is written. No real claim can have it. */
+/** The placeholder name of a claim that is not created yet. No real claim can have this name. */
 export const unwrittenClaim = '<extended-resources>';
 export const extendedResourceAnnotation = 'resource.kubernetes.io/extended-resource-claim';
 

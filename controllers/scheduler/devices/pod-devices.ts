@@ -16,7 +16,7 @@ import type { ExtendedNeeds } from './extended-resources.ts';
 export interface DeviceGrant {
   /** new allocations, by claim */
   readonly allocations: readonly { readonly claim: ResourceClaim; readonly allocation: AllocationResult }[];
-  /** the devices for extended resources in the pod's status */
+  /** the pod's extended resources that these devices provide, for the pod's status */
   readonly extended: ExtendedNeeds | undefined;
 }
 
@@ -106,7 +106,7 @@ export function devicesOn(
 ): DeviceGrant | string {
   const has = (name: string): boolean => node.status?.allocatable?.[name] !== undefined;
   if (extended.size > 0 && !pluginsOnly.every(has)) return 'cannot fit resource';
-  // a device plugin has priority
+  // if a device plugin provides the resource on this node, it takes precedence over devices from claims
   const provided = [...extended].filter(([name]) => amountOf(name, node.status?.allocatable?.[name] ?? '0') === 0);
   const needs = provided.length === 0 ? undefined : extendedNeeds(pod, new Map(provided));
   const claims = needs ? [...open, extendedClaim(pod, needs)] : open;

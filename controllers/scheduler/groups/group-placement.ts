@@ -55,7 +55,7 @@ export class GroupPlacement implements GroupProbe {
     this.#options = options;
   }
 
-  /** The pods with nodes stay in `draft`. */
+  /** Finds nodes for the group's pods. The pods that get a node stay assumed in `draft`. */
   async into(draft: DraftPlacement, extenders: readonly Extender[]): Promise<GroupOutcome> {
     const { cache, log } = this.#options;
     const steps = this.#steps();
@@ -117,7 +117,10 @@ export class GroupPlacement implements GroupProbe {
     }
   }
 
-  /** Assumed pods must not also count on their nominated node. */
+  /**
+   * Returns the options for choosing a pod's node.
+   * Assumed pods are left out of the nominations, or they would count twice.
+   */
   #choiceFor({ pod }: PodInfo): ChooseOptions {
     const { cache, nominations, random } = this.#options;
     const { profile, startAt } = this.#attempt;

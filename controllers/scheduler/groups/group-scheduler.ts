@@ -94,7 +94,7 @@ export class GroupScheduler {
     }
     const placed = new Set(draft.placed.map(({ info }) => info));
     draft.undo();
-    // a preemption dry run must not wait for extenders, because the cache lacks the victims meanwhile
+    // no preemption with extenders: its dry run removes the victims from the cache, so it must not wait for a request
     await this.#refuse(attempt, placed, outcome, interested.length === 0 ? placement : undefined);
   }
 
@@ -107,7 +107,7 @@ export class GroupScheduler {
     }
     await this.#report([...refused].map(([{ pod }, { message }]) => [pod, message]));
     this.#reportGroup(group, { isScheduled: true, reason: 'Scheduled', message: '' });
-    // the others are tried at once, and may preempt now
+    // the group's remaining pods are tried again at once, and may preempt now
     waiting.follow(keyOf(group));
   }
 
@@ -135,7 +135,10 @@ export class GroupScheduler {
     requests.add(this.#makeRoom(attempt, preemption.victims ?? [], free));
   }
 
-  /** The group stays in flight during the evictions, so that it does not cause more. Then any change may help it. */
+  /**
+   * Evicts the victims. The group stays in flight meanwhile, so that it is not tried again and causes no further
+   * evictions. Afterwards any event wakes it.
+   */
   async #makeRoom(
     { group, pods }: GroupAttempt,
     victims: readonly Pod[],

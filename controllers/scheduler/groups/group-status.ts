@@ -35,7 +35,7 @@ export async function reportGroup(
     const condition = nextCondition(latest, state, rfc3339(clock.nowMs()));
     if (condition === undefined) return;
     try {
-      // the version keeps an earlier report from replacing a later one
+      // the resource version keeps an earlier report from overwriting a later one
       const metadata = { uid, resourceVersion: latest.metadata?.resourceVersion };
       await resource.patch(name, 'strategic', { metadata, status: { conditions: [condition] } }, namespace, 'status');
       return;

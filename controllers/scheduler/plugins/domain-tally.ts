@@ -1,7 +1,7 @@
 import type { NodeInfo } from '../framework.ts';
 import type { DomainCounts } from '../cache/topology-counts.ts';
 
-/** The number of pods in each topology domain: those of the index plus the changes of a draft. */
+/** The number of pods in each topology domain: the counts of the index, plus the changes of a dry run. */
 export class DomainTally {
   readonly key: string;
   readonly #counts: DomainCounts | undefined;

@@ -90,7 +90,7 @@ interface Draw {
 export interface AffinityScoring {
   /** the score for nodes with a pod whose required affinity selects the new one */
   readonly requiredWeight: number;
-  /** true to ignore what the pods on the nodes prefer, unless the new pod has preferences too */
+  /** true to ignore the preferred terms of existing pods, unless the new pod has preferred terms too */
   readonly ignoresOthers: boolean;
 }
 

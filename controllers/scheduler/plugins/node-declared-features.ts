@@ -14,7 +14,7 @@ function featuresOf(pod: Pod): string[] {
   return Object.keys(needs).filter((name) => needs[name]);
 }
 
-/** Accepts nodes that declare the features of the pod. */
+/** Accepts nodes that declare the features that the pod needs. */
 export const nodeDeclaredFeatures: FilterPlugin<readonly string[]> = {
   name: 'NodeDeclaredFeatures',
   wakenBy: ['node-added', 'node-changed'],

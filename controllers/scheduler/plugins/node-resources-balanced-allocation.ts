@@ -38,7 +38,7 @@ const nothing: Amounts = {};
 
 interface State {
   readonly requests: Amounts;
-  /** without extended resources that the pod does not need */
+  /** the resources to balance, without extended resources that the pod does not need */
   readonly resources: readonly string[];
 }
 

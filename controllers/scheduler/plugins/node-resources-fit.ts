@@ -46,7 +46,7 @@ export const resourcesFitScore = (
 ): ScorePlugin<readonly CountedResource[]> => ({
   name: 'NodeResourcesFit',
   weight: 1,
-  /** Like Kubernetes, counts what the containers request, even if the pod requests something itself. */
+  /** Like Kubernetes, counts the containers' requests, even if the pod has pod-level requests. */
   prepareScore: (info) => {
     const { spec, ...pod } = info.pod;
     const counted = spec?.resources ? podInfoOf({ ...pod, spec: { ...spec, resources: undefined } }) : info;

@@ -4,7 +4,7 @@ import type { FilterPlugin, NodeInfo } from '../framework.ts';
 import { claimNamesOf } from '../../../api/pods/pod-references.ts';
 import type { StorageListers } from '../pod-volumes.ts';
 
-/** Volumes by CSI driver, which counts a volume once for all of a node's pods. */
+/** Volumes by CSI driver. A volume that several pods of a node use counts once. */
 type VolumesByDriver = Map<string, Set<string>>;
 
 interface State {

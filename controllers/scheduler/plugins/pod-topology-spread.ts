@@ -185,7 +185,7 @@ function scoreState(
       const counts = view.count(constraint.query);
       const perDomain = new Map<string, number>();
       for (const node of isHost ? [] : feasible) {
-        // as in Kubernetes, nodes without the label are one more domain for the weight
+        // as in Kubernetes, the nodes without the label count as one more domain when the weight is computed
         if (!ignored.has(node)) perDomain.set(node.labels[key] ?? '', 0);
       }
       for (const info of perDomain.size === 0 ? [] : view.nodes) {

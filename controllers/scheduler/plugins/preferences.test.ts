@@ -78,7 +78,7 @@ void t.test('a pod goes to the node where its claim gets its first alternative',
   t.end();
 });
 
-void t.test('nodes without a zone are one more zone for the weight of default spreading', (t) => {
+void t.test('nodes without a zone count as one more zone in the weight of default spreading', (t) => {
   const stored = new StoredObjects();
   stored.add(refs.services, {
     metadata: { name: 's', namespace: 'd' },

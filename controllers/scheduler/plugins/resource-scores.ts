@@ -48,7 +48,10 @@ function scoreOf(strategy: ScoringStrategy, used: number, capacity: number): num
 /** A resource that counts for a pod. */
 export interface CountedResource extends WeightedResource {
   readonly wanted: number;
-  /** true for CPU and memory, for which the scheduler assumes requests, so that pods without any spread too */
+  /**
+   * true for CPU and memory.
+   * The scheduler assumes default requests for them, so that pods without requests are spread too
+   */
   readonly isAssumed: boolean;
 }
 

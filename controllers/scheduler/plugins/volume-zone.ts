@@ -10,7 +10,7 @@ const renamed: Readonly<Record<string, string>> = {
 };
 const keys = [zone, region, ...Object.keys(renamed)];
 
-/** The values of a label that a node may have. */
+/** A label, and the values of it that a suitable node may have. */
 type Place = readonly [key: string, values: readonly string[]];
 
 const allowedLabelsOf = ({ metadata }: PersistentVolume): Place[] =>

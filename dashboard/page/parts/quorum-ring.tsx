@@ -3,7 +3,10 @@ import type { ReplicaView } from '../../../diagnosis/model/replicas.ts';
 const size = 190;
 const radius = 62;
 
-/** The replicas in a ring around the leader's term. Lines are connections that count for a majority. */
+/**
+ * Draws the replicas in a ring, with the leader's Raft term in the middle.
+ * The lines are the connections that count toward a majority.
+ */
 export function QuorumRing({ replicas }: { replicas: readonly ReplicaView[] }) {
   const places = replicas.map((replica, i) => {
     const angle = (i / replicas.length) * 2 * Math.PI - Math.PI / 2;

@@ -79,13 +79,13 @@ class KindFeed implements Follower<AnyObject> {
     if (++this.#events % sliceObjects === 0) await this.#pause();
   }
 
-  /** Items of lists lack these fields. */
+  /** Adds apiVersion and kind, which the items of a list lack. */
   readonly typed = (item: AnyObject): AnyObject => ({ apiVersion: this.#apiVersion, kind: this.#kind.kind, ...item });
 
   #importObjects(objects: readonly AnyObject[]): void {
     if (this.#kind.id === 'events') for (const event of objects) this.#record.putEvent(event);
     else if (!this.isListed) this.#record.putListed(this.#kind.id, objects);
-    // in a later list, only the object itself tells when it changed
+    // after a relist, only the object's own timestamps tell when it changed
     else for (const object of objects) this.#record.put(this.#kind.id, object, changedMs(object) || undefined);
   }
 }
@@ -189,7 +189,7 @@ export class RecordFeed implements FeedState {
       const request = { transport, kind, path, typed: feed.typed, from, until, wanted, pause: this.#pause, signal };
       this.#record.addPast(await readPast(request));
     };
-    // a kind without a history begins with the present
+    // if a kind's history cannot be read, its record starts at the present
     if (from > 0) await Promise.allSettled(kinds.map(read));
     this.#hasPast = true;
     this.#record.tell();

@@ -50,7 +50,7 @@ export async function oldestVersion({ client }: ApiAccess): Promise<number> {
     const from = Math.ceil(oldest + (newest - oldest) * spare);
     return from < newest ? from : 0;
   } catch {
-    // users who may not list namespaces begin with the present
+    // for users who may not list namespaces, the record starts at the present
     return 0;
   }
 }

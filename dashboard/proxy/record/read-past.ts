@@ -6,8 +6,8 @@ import { ClusterRecord } from '../../../diagnosis/record/cluster-record.ts';
 
 const pageItems = 200;
 /**
- * The server replays its history at once, and ends the watch after this time.
- * A busy one may have sent only a part, or nothing.
+ * The timeout of the watch that replays the history.
+ * An idle server sends the whole history at once, but a busy one may have sent only a part by then, or nothing.
  */
 const watchSeconds = 1;
 const watchesMax = 20;
@@ -43,8 +43,8 @@ export interface PastRequest {
   readonly from: number;
   readonly until: number;
   /**
-   * the versions in that list which are newer than `from`.
-   * The history contains them, so it is complete once they have all arrived
+   * the resource versions in the first list that are newer than `from`.
+   * The replayed history is complete once all of them have arrived
    */
   readonly wanted: readonly number[];
   /** runs between slices of the work */
@@ -86,7 +86,7 @@ async function* eventsOf(request: PastRequest): AsyncGenerator<PastEvent, void, 
   }
 }
 
-/** Reads the objects with these uids as they were at the beginning. */
+/** Reads the objects with these uids as they were at resource version `from`. */
 async function firstVersions(request: PastRequest, wanted: Set<string>): Promise<AnyObject[]> {
   const { transport, path, from, signal, pause } = request;
   const found: AnyObject[] = [];
@@ -116,8 +116,8 @@ export async function readPast(request: PastRequest, attempt = 1): Promise<Clust
 }
 
 /**
- * Reads the history twice: first to learn which objects have changed, because only their first versions matter, and
- * then the changes.
+ * Reads the history twice. The first pass finds the objects that have changed, because only their initial versions are
+ * needed. The second pass records the changes.
  */
 async function readFrom(request: PastRequest): Promise<ClusterRecord> {
   const { kind, typed, pause } = request;

@@ -2,7 +2,7 @@ import type { Level } from '../state-words.ts';
 
 /** Why something does not work, in words for people who are new to Kubernetes. */
 export interface Cause {
-  /** equal causes of objects with the same top owner are one problem */
+  /** causes with the same id, on objects with the same top owner, are reported as one problem */
   readonly id: string;
   /**
    * `good` is a note: a state that is probably intended, or a setting that looks wrong while nothing is seen to fail
@@ -19,18 +19,19 @@ export interface Cause {
   readonly log?: { readonly container: string; readonly previous: boolean };
   /** true if the cause only says that a program has failed; its log and its settings may say why */
   readonly isVague?: boolean;
-  /** a note that also explains why the object is not in its wanted state, such as a paused rollout */
+  /** true for a note that also explains why the object is not in its wanted state, such as a paused rollout */
   readonly explainsState?: boolean;
   /** true if the advice stays the same, regardless of any mistake found in the container's log */
   readonly isAdviceFinal?: boolean;
-  /** the end of the advice, which stays if a mistake replaces the rest */
+  /** the last part of the advice. It stays when a mistake found in the log or the settings replaces the rest */
   readonly lastAdvice?: string;
   /** RFC 3339; when it began, if the object's conditions do not tell */
   readonly since?: string;
   /** true for an unscheduled pod, where each node's rejection reason gives more detail */
   readonly wantsNode?: boolean;
   /**
-   * Marks a symptom. The object joins the problem of an object that it owns, or of one of these uids, if there is one.
+   * Marks the cause as a symptom. If an object that this one owns, or an object with one of these uids, has a problem,
+   * this object is reported as part of that problem.
    */
   readonly follows?: readonly string[];
   /** the uid of another object that fails for the same reason, and joins this problem */
@@ -63,7 +64,10 @@ export const isGuess = (advice: string): boolean => advice.startsWith(guessMark)
 export const guess = (advice: string): string =>
   isGuess(advice) ? advice : guessMark + advice.replace(/^[A-Z](?=[a-z ])/, (letter) => letter.toLowerCase());
 
-/** Turns a cause into a note, because it comes from settings alone. Healthy clusters have such settings too. */
+/**
+ * Downgrades a cause to a note. For causes that are inferred from settings alone, without an observed failure, because
+ * healthy clusters have such settings too.
+ */
 export const unobserved = (cause: Cause): Cause => ({
   ...cause,
   level: 'good',

@@ -96,7 +96,7 @@ export function policyBindingCause(
 
 /** For RoleBindings and ClusterRoleBindings. */
 export function roleBindingCause(binding: RoleBinding, cluster: ClusterView): Cause | undefined {
-  // Kubernetes and its distributions bind accounts that they create only when needed
+  // skip the bindings of Kubernetes and its distributions, which name accounts that are created only when needed
   if (/^(system|kubeadm|eks):/.test(nameOf(binding))) return undefined;
   const own = namespaceOf(binding);
   const { kind, name } = binding.roleRef;

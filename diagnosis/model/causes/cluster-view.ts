@@ -94,8 +94,8 @@ export interface Reference {
 }
 
 /**
- * Says what exists instead: a similar name, the same name in another namespace, or the other names of a kind without
- * namespaces.
+ * Returns a hint about a missing object: a similar name, the same name in another namespace, or, for a cluster-scoped
+ * kind, the names that exist.
  */
 function alternativeTo({ kind, namespace, name }: Reference, cluster: ClusterView): string {
   const all = cluster.links(kindIds[kind], '');
@@ -128,8 +128,8 @@ export function missingCause(effect: string, reference: Reference, cluster: Clus
 }
 
 /**
- * An event or a status may be older than the object that it reports as missing.
- * Returns another cause if that object exists by now.
+ * Checks a cause that reports a missing object, because the event or status behind it may be outdated.
+ * If the object exists by now, returns a cause that says so.
  */
 export function rechecked(cause: Cause, namespace: string, cluster: ClusterView): Cause {
   const [, word = '', name = ''] = /the (\w+) (\S+) does not exist$/.exec(cause.what) ?? [];

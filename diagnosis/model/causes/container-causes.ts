@@ -22,13 +22,15 @@ export interface PodContainer {
 
 /** A container that is not ready for this long counts as broken, not just slow. */
 const startMsMax = 60_000;
-/** A restarted container counts as crashing until it has lived twice as long as before, or this long. */
+/**
+ * A restarted container counts as crashing until it has run about twice as long as its previous run, or for this long.
+ */
 const stableMs = 120_000;
 const crashMsMax = 600_000;
 /** The kubelet's pause before a restart doubles from 10 s to this. */
 const pauseMsMax = 300_000;
 
-/** Fields are paths in the container. */
+/** Rules for the messages of a container that cannot start. Their `field` paths are relative to the container. */
 const startRules: readonly Rule[] = [
   [
     /(configmap|secret) "([^"]+)" not found/i,
@@ -130,8 +132,9 @@ function hookCause({ container, path }: PodContainer, why: string): Cause {
 }
 
 /**
- * Returns when a container began to crash. A status keeps only the last run, and conditions change with each one.
- * So this is the pod's start if the restarts can fill the time since then, and otherwise an estimate from their pauses.
+ * Estimates when a container began to crash. The API does not record that: a status keeps only the last run, and
+ * conditions change with each run. Returns the pod's start time if the restarts can account for all the time since
+ * then. Otherwise it counts back by the sum of the restart back-offs.
  */
 function crashingSince({ pod, status }: PodContainer): string | undefined {
   const { startedAt, finishedAt } = status.state?.terminated ?? status.lastState?.terminated ?? {};
@@ -173,7 +176,8 @@ function lastExitCause(own: PodContainer): Cause {
   if (reason === 'StartError' || reason === 'ContainerCannotRun') return startCause(own, message);
   const hook = container.lifecycle?.postStart && lastEvent(events, 'FailedPostStartHook');
   if (hook) return hookCause(own, hook.message);
-  // a probe also fails while a program crashes by itself
+  // blame a probe only if the kubelet killed the container for it, because probes also fail while a program crashes by
+  // itself
   const killed = events.findLast((event) => event.reason === 'Killing' && event.message.includes(`${name} failed`));
   const probe = killed && probeCause(container, path, /startup/i.test(killed.message) ? 'startup' : 'liveness', events);
   if (probe) return { ...probe, log };
@@ -207,8 +211,8 @@ function runningCause(own: PodContainer): Cause | undefined {
   if (last !== undefined && last.reason !== 'Unknown') {
     const livedMs = msBetween(last.startedAt, last.finishedAt);
     // a container that exits after a long run, or with the exit code of a SIGTERM, was probably stopped with its node
-    const wasAsked = [0, 143].includes(last.exitCode ?? 0) && livedMs >= 10_000 && !events.some(isProbeKill);
-    const hasCrashed = (livedMs < crashMsMax && !wasAsked) || last.reason === 'OOMKilled';
+    const wasStopped = [0, 143].includes(last.exitCode ?? 0) && livedMs >= 10_000 && !events.some(isProbeKill);
+    const hasCrashed = (livedMs < crashMsMax && !wasStopped) || last.reason === 'OOMKilled';
     if (hasCrashed && runsMs < Math.min(stableMs, 2 * livedMs + 15_000)) return exitCause(own);
   }
   if (path.includes('init') && container.restartPolicy !== 'Always') {

@@ -30,7 +30,7 @@ function claimSizeCause({ spec }: PersistentVolumeClaim): Cause | undefined {
   return cause && unobserved(cause);
 }
 
-/** By group and kind. Each function takes the type of its kind. */
+/** The check for each kind, by `group/Kind`. Each function takes an object of its own kind. */
 const checks: Readonly<Record<string, (object: never, cluster: ClusterView) => Cause | undefined>> = {
   '/Node': nodeCause,
   '/PersistentVolumeClaim': (claim: PersistentVolumeClaim, cluster) =>
@@ -61,7 +61,10 @@ const checks: Readonly<Record<string, (object: never, cluster: ClusterView) => C
 
 const typeOf = (object: AnyObject): string => `${groupOf(object)}/${object.kind}`;
 
-/** False if the object has no cause unless an event warns about it. Most objects of a large cluster are such pods. */
+/**
+ * False if only a Warning event could reveal a problem with the object.
+ * That holds for healthy pods, which are most objects of a large cluster.
+ */
 export function needsCheck(object: AnyObject): boolean {
   if (briefOf(object).level !== 'good') return true;
   if (typeOf(object) !== '/Pod') return typeOf(object) in checks;
@@ -131,8 +134,8 @@ function knownCause(object: AnyObject, cluster: ClusterView): Cause | undefined 
 }
 
 /**
- * Returns why an object does not work. Each object whose brief is not `good` has a cause that is not `good`, unless it
- * is at rest, a note explains its state, or its deletion is on time.
+ * Returns why an object does not work. If the object's brief is not `good`, neither is the returned cause, with three
+ * exceptions: `isAtRest` holds, a note explains the object's state, or the object is being deleted and is not overdue.
  */
 export function causeOf(object: AnyObject, cluster: ClusterView): Cause | undefined {
   if (object.metadata?.deletionTimestamp !== undefined) return deletionCause(object, cluster);

@@ -17,7 +17,8 @@ function isChanged({ field, log }: Cause, pod: Pod, template: PodTemplateSpec): 
   const blamed = field ?? containersIn(pod.spec).find(([{ name }]) => name === log?.container)?.[1];
   if (blamed === undefined) return false;
   const paths = /ontainers\.\d+$/.test(blamed) ? programFields.map((name) => `${blamed}.${name}`) : [blamed];
-  // the controller puts the volumes of its claims first, so their numbers differ
+  // compare volumes by content: the StatefulSet controller puts the volumes of claims first, so indexes differ between
+  // pod and template
   if (/^spec\.volumes\.\d+$/.test(blamed))
     return !template.spec?.volumes?.some((volume) => deepEqual(volume, valueAt(pod, blamed)));
   return paths.some((path) => !deepEqual(valueAt(pod, path), valueAt(template, path)));

@@ -16,10 +16,13 @@ import { mountCause, podClaimCause } from './volume-causes.ts';
 
 /** The other containers of a Job's pod usually end within this time after the first. */
 const sidecarMsMax = 30_000;
-/** Pods that fail again and again leave a failed pod that is younger than this. */
+/**
+ * A failed pod counts as replaced after this time.
+ * If its replacements kept failing, there would be a more recent failed pod to report.
+ */
 const replacedMsMin = 600_000;
 
-/** For `reason: message` of a pod that its node has ended or refused. */
+/** Rules that match the `reason: message` of a pod that its node has ended or refused. */
 const failureRules: readonly Rule[] = [
   [
     /^Evicted.*(exceeds|exceeded) (the|its) .*limit/is,
@@ -153,7 +156,10 @@ function runningCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   );
 }
 
-/** A failed pod stays until it is deleted. That is not a fault once its replacement has worked for a while. */
+/**
+ * True for a pod that failed a while ago and whose ReplicaSet is healthy.
+ * Such a pod stays until it is deleted, but is no longer a problem.
+ */
 function isReplaced(pod: Pod, cluster: ClusterView): boolean {
   const owner = pod.metadata?.ownerReferences?.find(({ kind }) => kind === 'ReplicaSet');
   const set = owner && cluster.get(kindIds.ReplicaSet, namespaceOf(pod), owner.name);
@@ -180,7 +186,10 @@ function currentCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   return containersCause(pod, cluster) ?? runningCause(pod, cluster) ?? simulationCause(pod, cluster);
 }
 
-/** A size without its unit explains a lack of memory or disk. A runtime may also ignore it, and then the pod runs. */
+/**
+ * Blames a size that lacks its unit if the pod fails for lack of memory or disk.
+ * If the pod has no problem, because the runtime ignores the size, the result is only a note.
+ */
 function withSizeCause(cause: Cause | undefined, { spec, status }: Pod): Cause | undefined {
   const size = status?.phase === 'Succeeded' ? undefined : podSizeCause(spec);
   if (size === undefined || cause?.level !== 'bad') return cause ?? (size && unobserved(size));

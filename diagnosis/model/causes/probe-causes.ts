@@ -52,7 +52,8 @@ export function probeCause(
     ({ reason, message }) => reason === 'Unhealthy' && message.toLowerCase().startsWith(kind),
   );
   if (event === undefined || container[`${kind}Probe`] === undefined) return undefined;
-  // a liveness probe begins after the startup probe has succeeded
+  // no advice about slow starts if there is a startup probe, because the liveness probe begins only after it has
+  // succeeded
   const slow = kind === 'liveness' && container.startupProbe !== undefined ? '' : ` ${slowAdvice[kind]}`;
   return bad(effects[kind], event.message, adviceFor(container, kind, event.message) + slow, {
     id: `${kind} ${container.name}`,

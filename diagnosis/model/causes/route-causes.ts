@@ -47,7 +47,7 @@ function rivalCause(ingress: Ingress, cluster: ClusterView): Cause | undefined {
     );
   });
   return firstCause(routesOf(ingress), ({ address, field }) => {
-    // rules for all hosts are often meant as a fallback
+    // ignore rules without a host, which are often meant as a fallback
     const rival = older.find(
       (other) => /^\w.*\//.test(address) && routesOf(other).some((route) => route.address === address),
     );
@@ -67,7 +67,7 @@ export function ingressCause(ingress: Ingress, cluster: ClusterView): Cause | un
   const namespace = namespaceOf(ingress);
   const { ingressClassName = '', tls = [] } = ingress.spec ?? {};
   const backends = routesOf(ingress).map(({ backend: { service }, field }) =>
-    // AWS's controller names its own actions like this
+    // with AWS's controller, the port name `use-annotation` marks an action and not a Service
     service && service.port?.name !== 'use-annotation'
       ? backendCause(
           effect,
@@ -84,7 +84,7 @@ export function ingressCause(ingress: Ingress, cluster: ClusterView): Cause | un
     { kind: 'IngressClass', namespace: '', name: ingressClassName, field: 'spec.ingressClassName' },
     cluster,
   );
-  // Kuorum serves Ingresses without any controller
+  // the Ingress may work despite a missing class, because Kuorum serves Ingresses without any controller
   const mayWork =
     cluster.links(kindIds.IngressClass, '').length === 0 || Boolean(ingress.status?.loadBalancer?.ingress?.length);
   return worstOf([

@@ -14,7 +14,7 @@ import { nearMiss, workloadsOf } from './service-causes.ts';
 const effect = 'cannot scale';
 const scalableKinds = ['Deployment', 'StatefulSet', 'ReplicaSet', 'ReplicationController'] as const;
 
-/** For `reason: message` of a condition. */
+/** Rules that match the `reason: message` of an autoscaler's condition. */
 const scalingRules: readonly Rule[] = [
   [
     /^FailedGetScale/,
@@ -44,7 +44,7 @@ const scalingRules: readonly Rule[] = [
 
 const apiServiceKind = 'apiservices.apiregistration.k8s.io';
 
-/** Returns other advice if no adapter at all serves the kind of metric that is missing. */
+/** Returns advice to install a metrics adapter if no APIService serves the type of the missing metric. */
 function adapterAdvice(reason: string | undefined, cluster: ClusterView): string | undefined {
   const type = /^FailedGet(External|Pods|Object)Metric/.exec(reason ?? '')?.[1];
   const group = `${type === 'External' ? 'external' : 'custom'}.metrics.k8s.io`;

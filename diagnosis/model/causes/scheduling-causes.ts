@@ -144,7 +144,7 @@ export function selectionCause(pod: Pod, nodes: readonly Node[]): Cause | undefi
   if (key !== undefined) {
     const why =
       valuesOf(key).length === 0 ? `No node has ${key} at all.` : `Nodes have ${key}=${someOf(valuesOf(key))}.`;
-    // the kubelet sets these labels, and they describe the machine
+    // the kubelet sets these labels from the machine, so do not suggest changing them
     const isFixed = /^(beta\.)?kubernetes\.io\/(os|arch|hostname)$/.test(key);
     const cure = isFixed ? 'add such a node' : `run \`kubectl label node NAME ${key}=${value}\``;
     return bad(`${effect}no node has the label ${key}=${value}`, why, `Correct the nodeSelector, or ${cure}.`, {
@@ -173,9 +173,9 @@ export function taintCause(pod: Pod, nodes: readonly Node[]): Cause | undefined 
     const taint = untoleratedTaint(node.spec?.taints, pod.spec?.tolerations, ['NoSchedule', 'NoExecute']);
     return taint === undefined ? [] : [{ node, taint }];
   });
-  // a node without such a taint refuses the pod for another reason
+  // if a selected node has no such taint, taints are not why the pod is unscheduled
   if (tainted.length < selected.length) return undefined;
-  // few pods are meant for the control plane, so the other nodes come first
+  // prefer to report a taint of a worker node, because few pods are meant for the control plane
   const others = tainted.filter((each) => !each.taint.key.startsWith('node-role.kubernetes.io/'));
   const { node, taint } =
     others.find((each) => !each.taint.key.startsWith('node.kubernetes.io/')) ?? others[0] ?? tainted[0] ?? {};

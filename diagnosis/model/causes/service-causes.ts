@@ -53,7 +53,7 @@ const roleLabel = /role|active|standby|leader|primary|master/i;
 /** True if a Service is often without pods on purpose. */
 function mayBeEmpty(service: Service, cluster: ClusterView): boolean {
   const { selector = {}, clusterIP } = service.spec ?? {};
-  // monitoring selects the control plane like this, which need not run as pods
+  // monitoring tools create such Services for control plane components, which need not run as pods
   if (clusterIP === 'None' && namespaceOf(service) === 'kube-system') return true;
   if (service.metadata?.ownerReferences?.length) return true;
   const others = Object.entries(selector).filter(([key]) => !roleLabel.test(key));
@@ -106,7 +106,10 @@ function targetIn(pod: Pod, { port, targetPort = port, protocol = 'TCP' }: Servi
   return declared ?? (typeof targetPort === 'number' ? { number: targetPort, name: undefined, protocol } : undefined);
 }
 
-/** Declaring a port is optional, so probes and settings count too. A pod that names no port may listen on any. */
+/**
+ * True if the pod may listen on the Service's target port. Declaring a port is optional, so ports in probes and
+ * settings count too. A pod that mentions no port may listen on any.
+ */
 function mayListen(pod: Pod, port: ServicePort): boolean {
   const target = targetIn(pod, port);
   if (target === undefined) return false;
@@ -229,7 +232,7 @@ export interface Backend {
   /** a number or a name; undefined: any */
   readonly port: number | string | undefined;
   readonly field: string;
-  /** true if requests arrive even while the Service is scaled to 0 on purpose, as those of the API server do */
+  /** true if requests arrive even while the workload is scaled to 0 on purpose, as the API server's requests do */
   readonly isAlwaysCalled?: boolean;
 }
 

@@ -27,7 +27,7 @@ export function sizeCause(title: string, size: string | undefined, field: string
   );
 }
 
-/** Fields are paths in the pod. */
+/** Checks the sizes in a pod's spec. The cause's `field` is relative to the pod. */
 export const podSizeCause = (spec: PodSpec | undefined): Cause | undefined =>
   firstCause(
     [...containersIn(spec), [spec ?? {}, 'spec'] as const],

@@ -7,7 +7,7 @@ export const containersIn = (spec: PodSpec | undefined): (readonly [Container, s
     (spec?.[list] ?? []).map((container, i) => [container, `spec.${list}.${i}`] as const),
   );
 
-/** Returns the objects without which a pod cannot start. Fields are paths in the pod. */
+/** Returns the objects without which a pod cannot start. Their `field` paths are relative to the pod. */
 export function requiredBy(spec: PodSpec | undefined, namespace: string, withOptional = false): Reference[] {
   const found: Reference[] = [];
   const add = (
@@ -33,7 +33,7 @@ export function requiredBy(spec: PodSpec | undefined, namespace: string, withOpt
     add('Secret', field, { ...secret, name: secret?.secretName });
     add('PersistentVolumeClaim', field, { name: persistentVolumeClaim?.claimName });
     for (const source of projected?.sources ?? []) {
-      // a controller publishes it a moment after the namespace
+      // skip kube-root-ca.crt, which a controller publishes a moment after the namespace is created
       if (source.configMap?.name !== 'kube-root-ca.crt') add('ConfigMap', field, source.configMap);
       add('Secret', field, source.secret);
     }

@@ -27,7 +27,7 @@ export function subPathCause(
   );
 }
 
-/** Checks the mounts of ConfigMaps. Fields are paths in the pod. */
+/** Checks the subPaths in mounts of ConfigMaps. The cause's `field` is relative to the pod. */
 export const podSubPathCause = (
   spec: PodSpec | undefined,
   namespace: string,

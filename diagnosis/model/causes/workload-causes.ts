@@ -15,7 +15,7 @@ import { podSubPathCause } from './sub-path-causes.ts';
 /** Rollouts do not replace one pod this often. */
 const replacementsMax = 10;
 
-/** For messages with which the API server refuses an object. Fields are paths in the pod. */
+/** Rules for the messages with which the API server refuses an object. Their `field` paths are relative to the pod. */
 const refusalRules: readonly Rule[] = [
   [
     /exceeded quota: ([^,]+)/,
@@ -110,7 +110,10 @@ export function refusalCause(object: AnyObject, cluster: ClusterView, template =
   );
 }
 
-/** Returns what the next pods of a template will lack, although the present ones may run. */
+/**
+ * Returns a cause if new pods of a template would fail, for example because they refer to a missing object.
+ * The existing pods may still run.
+ */
 export function templateCause(
   owner: WithMetadata,
   spec: PodSpec | undefined,
@@ -127,8 +130,8 @@ export function templateCause(
   const missing = firstCause([account, ...requiredBy(spec, namespace)], (each) =>
     missingCause('cannot start its next pod', each, cluster),
   );
-  const slip = missing ?? podSizeCause(spec) ?? podSubPathCause(spec, namespace, cluster);
-  if (slip !== undefined) return unobserved({ ...slip, field: `${path}.${slip.field}` });
+  const mistake = missing ?? podSizeCause(spec) ?? podSubPathCause(spec, namespace, cluster);
+  if (mistake !== undefined) return unobserved({ ...mistake, field: `${path}.${mistake.field}` });
   const callee = firstCause(containersIn(spec), ([container, field]) =>
     firstCause(servicesIn(settingsOf(container)), (each) =>
       missingCause('names an address that does not resolve', { ...each, field: `${path}.${field}` }, cluster),

@@ -20,12 +20,16 @@ const inLog =
 const inSetting = /(?:\/\/|@|^|=)([a-z][a-z\d.-]*)(?::\d+|\/[^@]*$)/;
 
 /**
- * Returns the variable that holds a string. Those of Secrets are left out, because a match would reveal their content.
+ * Returns the first variable whose value satisfies `holds`.
+ * It skips variables from Secrets, because a match would reveal their content.
  */
 const holderOf = (suspect: Suspect, holds: (value: string) => boolean) =>
   variablesOf(suspect).find(({ value = '', from }) => from?.source.kind !== 'Secret' && holds(value));
 
-/** Returns the hosts that the log names. If it names none, those of the settings. */
+/**
+ * Returns the hosts that the log reports as unresolvable.
+ * If the log has such an error without a host, returns the hosts in the container's settings.
+ */
 function unresolvedHosts(suspect: Suspect): string[] {
   const named = suspect.lines.flatMap((line) => (unresolved.test(line) ? (inLog.exec(line)?.[1] ?? []) : []));
   if (named.length > 0 || !says(suspect, unresolved)) return named.reverse();
@@ -48,7 +52,7 @@ function serviceAt(host: string, { pod, cluster }: Suspect): Service | undefined
   return direct ?? (parent?.spec?.clusterIP === 'None' ? parent : undefined);
 }
 
-/** Undefined if that is not known. */
+/** True if the Service selects a ready pod; undefined if that is not known. */
 function hasReadyPod(service: Service, { cluster }: Suspect): boolean | undefined {
   const { selector = {}, publishNotReadyAddresses } = service.spec ?? {};
   if (Object.keys(selector).length === 0 || !cluster.knows('pods', namespaceOf(service))) return undefined;

@@ -69,7 +69,8 @@ export function referenceMistakes(suspect: Suspect): Mistake[] {
         const index = variables.findIndex((each) => each.name === name);
         const place = holder === '' ? 'the command' : `the variable ${holder}`;
         const isShown = says(suspect, text);
-        // the program may fail for another reason, unless its log shows the reference
+        // the advice is only a guess unless the log shows the reference, because the program may fail for another
+        // reason
         const advised = (advice: string): string => (isShown ? advice : guess(advice));
         if (name === holder && index === at) {
           const why = `The variable ${name} refers to itself, but ${text} does not get the value that the image has.`;
@@ -77,7 +78,7 @@ export function referenceMistakes(suspect: Suspect): Mistake[] {
         }
         if (own === undefined) {
           const isPlain = holder !== '' || (!hasShell && !/\s/.test(value));
-          // the log may quote a script, which reads its own variables
+          // ignore references inside a script: its shell expands them itself, and the log may just quote the script
           if (!isPlain || !(isShown || index >= 0)) return [];
           const define = index >= 0 && index < at ? '' : `, and define ${name} ${holder ? 'above it ' : ''}in env`;
           const advice = advised(`Write $(${name})${define}.`);

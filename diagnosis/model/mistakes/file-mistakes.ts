@@ -47,7 +47,7 @@ export const subPathMistakes = (suspect: Suspect): Mistake[] =>
 function absentPaths({ lines, container }: Suspect): string[] {
   const paths = lines
     .filter((line) => absence.test(line))
-    // `/run.sh: line 3: jq: not found` names a script that exists
+    // drop prefixes such as `/run.sh: line 3`, which name a script that does exist
     .map((line) => line.replaceAll(/\S+:( line)? ?\d+\b/g, ''))
     .flatMap((line) => line.match(/(?<![\w:/.])\.?\/[\w./@+-]*\w/g) ?? []);
   return paths.map((path) => (path.startsWith('.') ? (container.workingDir ?? '.') + path.slice(1) : path));

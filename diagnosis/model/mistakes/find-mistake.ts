@@ -13,7 +13,7 @@ import { absenceMistakes, linkMistakes, sizeMistakes, valueMistakes } from './va
 const linesMax = 30;
 const lineMax = 1000;
 
-/** The most certain first. */
+/** The checks, the most reliable first. */
 const checks = [
   sizeMistakes,
   scriptMistakes,

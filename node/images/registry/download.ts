@@ -117,7 +117,7 @@ export async function download(
       }
       if (partial.bytes === blob.size) {
         if (partial.digest() === blob.digest) return;
-        // the earlier part may be damaged, so try once more from the start
+        // if the download was resumed, its earlier part may be damaged, so retry once from the start
         if (isUninterrupted)
           throw new ImageError('invalid', `the registry returned content that does not match ${blob.digest}`);
         await partial.restart();

@@ -108,7 +108,7 @@ export class RegistryClient {
       const reason = `${base.host}/${this.#repository}/${path}: status ${statusCode}${await reasonIn(answer)}`;
       if (statusCode === 401 || statusCode === 403) throw new ImageError('unauthorized', reason);
       if (statusCode === 404) throw new ImageError('not-found', reason);
-      // servers with TLS answer plain HTTP this way
+      // a TLS server answers a plain HTTP request with 400
       if (statusCode === 400 && base.protocol === 'http:') throw new ImageError('unavailable', reason);
       if (statusCode !== 429 && statusCode < 500) throw new ImageError('invalid', reason);
       if (attempt >= attemptsMax) throw new ImageError('unavailable', reason);

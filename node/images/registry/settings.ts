@@ -54,7 +54,8 @@ export function endpointsOf(
   if (server.base !== undefined) return [...first, configured(server.base, server, false)];
   const secure = new URL(`https://${hosts[registry] ?? registry}/v2/`);
   if (!isLoopback(secure)) return [...first, configured(secure, server, false)];
-  // most registries on this machine use plain HTTP. Those with TLS refuse it, and rarely have signed certificates
+  // most registries on loopback use plain HTTP, so try that first.
+  // Those with TLS rarely have a certificate from a trusted CA, so it is not verified
   const plain = new URL(secure.href.replace('https:', 'http:'));
   const unverified = { ...server, skipsVerification: true };
   return [...first, configured(plain, server, false), configured(secure, unverified, false)];

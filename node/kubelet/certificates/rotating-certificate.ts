@@ -88,7 +88,10 @@ export class RotatingCertificate {
     }
   }
 
-  /** Returns when to renew. Signers backdate certificates by minutes, so a short-lived one would always be due. */
+  /**
+   * Returns when to renew. The lifetime counts from when we received the certificate, because signers backdate
+   * certificates by minutes, and a short-lived one would otherwise be due at once.
+   */
   #dueMs(pair: CertificatePair, chance: number): number {
     const { fromMs, untilMs } = lifetimeOf(pair);
     return renewalMs({ fromMs: Math.max(fromMs, this.#gotMs), untilMs }, chance);

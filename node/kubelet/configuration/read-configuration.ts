@@ -23,7 +23,7 @@ const kind = 'KubeletConfiguration';
 const isObject = (value: unknown): value is Values =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** True for a field without a value, because kubeadm writes every field. */
+/** True for a zero value, which counts as unset, because kubeadm writes every field of the file. */
 const isEmpty = (value: unknown): boolean =>
   value === null ||
   value === '' ||

@@ -101,7 +101,7 @@ export function containerConfigOf(input: ContainerConfigInput): ContainerConfig 
     }),
     ...input.extraMounts,
   ];
-  // lets the pod see the original owners of its volumes' files
+  // id-mapped mounts let a pod in a user namespace see the original owners of its volumes' files
   const mapped = userNamespace && { uidMappings: userNamespace.uids, gidMappings: userNamespace.gids };
   return {
     metadata: { name: container.name, attempt },

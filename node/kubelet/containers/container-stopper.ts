@@ -40,7 +40,10 @@ export class ContainerStopper {
   readonly #hooks = new Map<string, Promise<void>>();
   readonly #ends = new Map<string, End>();
 
-  /** `closing` aborts when the kubelet stops. It leaves waiting containers to the next kubelet. */
+  /**
+   * `closing` aborts when the kubelet stops.
+   * Containers that still wait to be stopped are then left to the next kubelet.
+   */
   constructor(options: StopperOptions, closing: AbortSignal) {
     this.#options = options;
     this.#closing = closing;

@@ -11,7 +11,7 @@ type Resolver = Required<DnsConfig>;
 const serversMax = 3;
 const searchesMax = 32;
 const searchBytesMax = 2048;
-/** Some resolvers fail at longer names. */
+/** Some resolvers fail on longer domain names. */
 const domainBytesMax = 253;
 
 const unique = (texts: readonly string[]): string[] => [...new Set(texts)];

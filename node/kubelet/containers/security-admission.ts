@@ -13,7 +13,8 @@ export interface SecuritySupport {
 }
 
 /**
- * If a name's first separator is a slash, slashes and dots have swapped roles, as in `net/ipv4/conf/eth0.1/rp_filter`.
+ * Converts a sysctl name to the dotted form. If its first separator is a slash, slashes and dots are swapped:
+ * `net/ipv4/conf/eth0.1/rp_filter` → `net.ipv4.conf.eth0/1.rp_filter`.
  */
 export const dottedSysctl = (name: string): string =>
   /^[^.]*\//.test(name) ? name.replace(/[./]/g, (mark) => (mark === '.' ? '/' : '.')) : name;

@@ -115,7 +115,7 @@ function oomScoreAdjustOf(pod: Pod, memoryRequest: number, machineMemory: number
   return Math.min(999, Math.max(3, share));
 }
 
-/** Returns each container's share of the memory that only the whole pod requests. */
+/** Returns each container's share of the pod-level memory request that exceeds the containers' own requests. */
 function spareRequestOf(pod: Pod): number {
   const { spec } = pod;
   if (spec?.resources?.requests?.['memory'] === undefined) return 0;
@@ -131,7 +131,8 @@ export function resourcesOf(pod: Pod, container: Container, machineMemory: numbe
   const limitOf = (name: string): number => amount(name, limits) || amount(name, pod.spec?.resources?.limits);
   const cpuLimit = limitOf('cpu');
   const cpuRequest = requests?.['cpu'] === undefined ? cpuLimit : amount('cpu', requests);
-  // the kernel does not kill a sidecar before the containers that need it
+  // a sidecar's OOM score must not be higher than those of the main containers, or the kernel would kill the sidecar
+  // first
   const served =
     pod.spec?.initContainers?.includes(container) && isSidecar(container) ? pod.spec.containers : [container];
   const leastRequest = Math.min(...served.map(({ resources }) => amount('memory', resources?.requests)));

@@ -52,8 +52,9 @@ export class UserNamespaces {
   }
 
   /**
-   * Changes the owners of new files in the pod's volumes, which belong to the host's root. Our own runtime does this
-   * when a container starts; this method does it while the container runs. Other runtimes map the ids of mounts.
+   * Gives new files in the pod's volumes, which are created as the host's root, to the pod's own users. Our runtime
+   * does that when a container starts; this method covers files that are written later. Other runtimes use id-mapped
+   * mounts, and need neither.
    */
   async giveFiles({ metadata, spec }: Pod): Promise<void> {
     const uid = metadata?.uid ?? '';

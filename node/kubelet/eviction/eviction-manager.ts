@@ -113,7 +113,7 @@ export class EvictionManager {
   async #reclaim(threshold: Threshold, candidates: readonly Candidate[], observations: Observations): Promise<void> {
     const { warn, freeDisk, usage, log, evict, settings } = this.#options;
     const { resource, condition } = signals[threshold.signal];
-    if (this.#isEnding()) return; // the resources of the terminating pod may be enough
+    if (this.#isEnding()) return; // the pod that is already terminating may free enough
     warn('EvictionThresholdMet', `Attempting to reclaim ${resource}`);
     if (condition === 'DiskPressure') {
       await freeDisk();

@@ -43,8 +43,8 @@ export class UsageRing {
   }
 
   /**
-   * Clears the slots between the last value and now. They are in the future if the clock was set back.
-   * Returns the current slot.
+   * Advances the ring to `atMs`: clears the slots between the last value and that time, and returns the current slot.
+   * If the clock was set back, it clears the slots that now lie in the future.
    */
   #moveTo(atMs: number): number {
     const { periodMs, slots } = this.#size;

@@ -2,7 +2,7 @@ import t from 'tap';
 import { cpuMs } from '../../../base/testing/cpu-ms.ts';
 import { referencePattern } from './image-puller.ts';
 
-void t.test('image references', (t) => {
+void t.test('referencePattern accepts valid image names, and rejects invalid ones quickly', (t) => {
   const digest = `sha256:${'0'.repeat(64)}`;
   const sound = [
     'nginx',

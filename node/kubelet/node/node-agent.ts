@@ -39,7 +39,7 @@ const retryMsMax = 7000;
 const retryMsAfterFailure = 1000;
 
 /** Returns the parts of a status that matter to others, without the times of heartbeats. */
-const substanceOf = (status: NodeStatus | undefined): string =>
+const comparableStatus = (status: NodeStatus | undefined): string =>
   JSON.stringify([
     status?.capacity,
     status?.allocatable,
@@ -173,7 +173,7 @@ export class NodeAgent {
     observed(this.#node);
     const status = nodeStatus(input, this.#node.status);
     const isStale = clock.monotonicMs() - this.#reportedMs >= statusReportMs;
-    if (!isStale && substanceOf(status) === substanceOf(this.#node.status)) return;
+    if (!isStale && comparableStatus(status) === comparableStatus(this.#node.status)) return;
     this.#node = await client
       .resource(nodes)
       .patch(input.name, 'strategic', nodeStatusPatch(status, this.#node.status), '', 'status');

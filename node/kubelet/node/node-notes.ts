@@ -5,7 +5,7 @@ interface Note {
   readonly type: string;
   readonly textOf: (input: NodeInput) => string | undefined;
   readonly reason: string;
-  /** the reason and message if there is no text */
+  /** the reason and message of the condition when there is no note, and its status is False */
   readonly otherwise: readonly [reason: string, message: string];
 }
 

@@ -95,7 +95,8 @@ export async function observePod(cri: CriClient, uid: string): Promise<ObservedP
     listed.items.map(({ id }) => maybe(cri.call('PodSandboxStatus', { podSandboxId: id }))),
   );
   const sandboxes = answers.filter((answer) => answer !== undefined);
-  // Runtimes that set the timestamp also list the containers in this answer. Others leave the list empty.
+  // Runtimes that set `timestamp` in PodSandboxStatus also list the containers there.
+  // For other runtimes, the containers need separate calls.
   const complete = sandboxes.every(({ timestamp }) => (timestamp ?? 0) > 0);
   const containers = complete
     ? sandboxes.flatMap(({ status, containersStatuses }) =>

@@ -189,7 +189,7 @@ function runInitContainers(planner: Planner, input: PlanInput, containersStarted
       if (!isUp && !containersStarted) return false;
       continue;
     }
-    if (containersStarted) continue; // the init container itself may have been removed
+    if (containersStarted) continue; // the init containers are done, even if the runtime no longer has them
     const found = planner.here(container);
     if (found && isExited(found) && found.exitCode === 0) continue;
     planner.keepRunning(container);

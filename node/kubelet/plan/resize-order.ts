@@ -17,8 +17,8 @@ const byTurn = (a: Holder, b: Holder): number =>
   priorityOf(b) - priorityOf(a) || isGuaranteed(b) - isGuaranteed(a) || sinceOf(a) - sinceOf(b);
 
 /**
- * Returns the other pods with the resources that they hold when `own` has its turn to grow.
- * Deferred resizes are granted by priority, then Guaranteed pods first, then by waiting time.
+ * Returns the other pods with the resources that they will hold once the deferred resizes ahead of `own` are granted.
+ * Deferred resizes are ordered by priority, then Guaranteed pods first, then by waiting time.
  */
 export function othersAtTurnOf(
   own: Holder,

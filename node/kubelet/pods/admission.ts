@@ -27,7 +27,10 @@ export function nodeFailure(pod: Pod, node: Node): Failure | undefined {
 
 const memoryPressure = 'MemoryPressure';
 
-/** A node that is short of a resource accepts only critical pods and those that do not use more of it. */
+/**
+ * Returns why a node under resource pressure refuses a pod. It accepts critical pods.
+ * If only memory is short, it also accepts pods that are not BestEffort or that tolerate the memory-pressure taint.
+ */
 export function pressureFailure(pod: Pod, pressures: ReadonlySet<string>): Failure | undefined {
   if (pressures.size === 0 || isCritical(pod)) return undefined;
   if (pressures.size === 1 && pressures.has(memoryPressure)) {
@@ -63,7 +66,8 @@ export function admissionFailure(
   const podsMax = allocatable['pods'] ?? 0;
   if (others.length + 1 > podsMax) return out('pods', 1, others.length, podsMax);
   for (const [name, requested] of Object.entries(podRequests(pod))) {
-    // only the scheduler counts extended resources that a user has written into the node's status
+    // skip extended resources that the kubelet does not know: a user has written them into the node's status, and only
+    // the scheduler counts them
     if (name.includes('/') && !(name in allocatable)) continue;
     const used = others.reduce((sum, other) => sum + (podRequests(other)[name] ?? 0), 0);
     const capacity = allocatable[name] ?? 0;

@@ -315,9 +315,9 @@ export class PodActions {
     const { cri, machineMemory, cgroups } = this.#options;
     const { pod } = record;
     if (pod === undefined) return;
-    await cgroups?.prepare(pod); // raise the pod's limits before its container's; they are lowered after it
+    await cgroups?.prepare(pod); // raise the pod's limits before resizing the container; lower them afterwards
     const linux = resourcesOf(pod, container, machineMemory);
-    // runtimes ignore 0
+    // runtimes treat 0 as "unchanged", so "no limit" is sent as -1
     const limits = { cpuQuota: linux.cpuQuota || -1, memoryLimitInBytes: linux.memoryLimitInBytes || -1 };
     await cri.call('UpdateContainerResources', { containerId: id, linux: { ...linux, ...limits } });
     await cgroups?.prepare(pod);

@@ -112,7 +112,7 @@ export class PodWorkers {
       return;
     }
     noteEdits(record, pod);
-    // without a mirror, only this kubelet knows the status
+    // a static pod without a mirror pod has no status in the API, so keep the one in memory
     record.pod = reportedAs === '' ? { ...pod, status: record.pod?.status ?? pod.status } : pod;
     record.reportedAs = reportedAs;
     if (pod.metadata?.deletionTimestamp !== undefined) record.deletion.abort();
@@ -298,7 +298,7 @@ export class PodWorkers {
   /** Writes the pod's status if it differs from the API server's. */
   async #report(record: PodRecord, pod: Pod, status: PodStatus): Promise<void> {
     const patch = statusPatch(pod.status, status);
-    // a deleted pod may have come back with its uid, and this is not its status
+    // skip deleted pods: the pod may have been restored with the same uid, and this status is that of the old instance
     if (patch === undefined || record.deleted) return;
     recordBackoffEvents(this.#options.recorder, pod, status);
     if (status.phase === 'Running' && pod.status?.phase === 'Pending') {
@@ -344,7 +344,7 @@ export class PodWorkers {
       await this.#act(record, observed, next);
       return;
     }
-    // the runtime may still be removing the containers' cgroups, so the pod's may have to wait
+    // ignore a failure to remove the pod's cgroup: the runtime may still be removing the containers' cgroups inside it
     if (!record.finished) {
       await this.#options.actions.removeCgroup(record.uid).catch(() => {});
       await this.#options.files.removeEmptyDirs(record.uid, pod).catch(() => {}); // the deletion of the pod's folder tries again

@@ -41,7 +41,7 @@ async function play(probesOf: Partial<Container>, upMs: number, pod: Pod = {}): 
   return seen;
 }
 
-void t.test('ProbeManager gives containers the time that Kubernetes gives them', async (t) => {
+void t.test('ProbeManager gives a new container as much time to start as Kubernetes does', async (t) => {
   const slow = { periodSeconds: 30 };
   t.strictSame(await play({ readinessProbe: slow }, 500), [
     'readiness 0',

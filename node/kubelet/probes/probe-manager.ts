@@ -45,12 +45,15 @@ const slackMs = 50;
 
 const periodMsOf = ({ periodSeconds = 10 }: Probe): number => periodSeconds * 1000;
 
-/** Kubernetes' probes tick from the pod's start, so a container has about a period before a failure counts. */
-const countsFromMs = (probe: Probe, startedMs: number): number =>
+/**
+ * Returns the time from which a failed probe counts: after the initial delay, or else after one period.
+ * Kubernetes' probe timers start with the pod, so a container has about one period there too.
+ */
+const failuresCountFromMs = (probe: Probe, startedMs: number): number =>
   startedMs + ((probe.initialDelaySeconds ?? 0) * 1000 || periodMsOf(probe));
 
 const firstMsOf = ({ kind, probe }: Worker, startedMs: number): number =>
-  kind === 'liveness' ? countsFromMs(probe, startedMs) : startedMs + (probe.initialDelaySeconds ?? 0) * 1000;
+  kind === 'liveness' ? failuresCountFromMs(probe, startedMs) : startedMs + (probe.initialDelaySeconds ?? 0) * 1000;
 
 /** Runs the probes of running containers, each with its own period. */
 export class ProbeManager {
@@ -151,7 +154,8 @@ export class ProbeManager {
       isError: true,
     }));
     if (this.#watched.get(target.containerId) !== watched) return;
-    const counts = outcome.success || (!outcome.isError && beganMs >= countsFromMs(worker.probe, startedMs) - slackMs);
+    const counts =
+      outcome.success || (!outcome.isError && beganMs >= failuresCountFromMs(worker.probe, startedMs) - slackMs);
     if (counts) worker.state = afterProbe(worker.state, worker.probe, outcome.success);
     const isLateEnough = beganMs >= startedMs + earlyMs - slackMs;
     if (outcome.success ? outcome.output !== '' : outcome.isError || isLateEnough) failed(target, worker.kind, outcome);

@@ -7,9 +7,9 @@ import { Duplex } from 'node:stream';
  */
 class HeadFilter {
   readonly #lineBytesMax: number;
-  /** the beginning of a line */
+  /** an incomplete line from the previous chunk */
   #rest = '';
-  /** undefined before the first line of a head */
+  /** the response's status code; undefined until the status line has arrived */
   #status: string | undefined;
   #length: string | undefined;
   #isDone = false;

@@ -105,7 +105,10 @@ export class KubeletServer {
     this.followCertificate();
   }
 
-  /** Uses a renewed certificate from now on. Owners of servers that only `accept` call this themselves. */
+  /**
+   * Starts checking periodically for a renewed certificate.
+   * Callers that only use `accept`, and never listen, must call this themselves.
+   */
   followCertificate(): void {
     this.#stopRenewalChecks = this.#options.clock.every(renewalCheckMs, () => this.#renew());
   }

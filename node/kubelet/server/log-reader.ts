@@ -93,8 +93,8 @@ async function* linesOfFile(
       continue;
     }
     if (!wasRunning || wasReplaced) break;
-    // read once more after the container has ended or the file was replaced, because runtimes write their last lines
-    // after that
+    // runtimes may write the last lines after the container has ended or the file was replaced, so read once more after
+    // either
     wasReplaced = source.open === undefined && (await isReplaced(source.path, file));
     if (!wasReplaced) wasRunning = await source.isRunning();
     await sleep(pollMs, source.clock, source.signal).catch(() => {});

@@ -20,7 +20,7 @@ const certificatesMax = 1_024;
 /** how long a mount waits for the signer, and how often it polls */
 const timeoutMs = 8_000;
 const pauseMs = 250;
-/** A request that is still missing after this time counts as deleted. */
+/** A PodCertificateRequest that the API server still does not list after this time counts as deleted. */
 const abandonedMs = 10 * 60_000;
 
 const algorithms: Readonly<Record<string, { readonly name: string; readonly hash?: string }>> = {

@@ -59,7 +59,10 @@ export class TokenCache {
     return Math.max(machineTimeMs(this.#clock) - issuedMs, this.#clock.monotonicMs() - receivedMs);
   }
 
-  /** A token from the future is refused as not yet valid. */
+  /**
+   * True if the token is due for renewal.
+   * That includes a token issued in the future, which the API server would refuse as not yet valid.
+   */
   #isOld(kept: Kept): boolean {
     return (
       kept.issuedMs > machineTimeMs(this.#clock) ||

@@ -103,7 +103,7 @@ void t.test('a static pod that ended with its node runs again', async (t) => {
   await eventually('it runs', () => phase('web-n1') === 'Running');
   const first = get('web-n1')?.metadata?.uid;
   const status = { phase: 'Failed', reason: 'Terminated' };
-  // a running kubelet would write its own status again
+  // patch the status while the kubelet is stopped, because a running kubelet would overwrite it
   await node.restart(() => client.resource(pods).patch('web-n1', 'merge', { status }, 'default', 'status'));
   await eventually('it runs again', () => phase('web-n1') === 'Running');
   t.not(get('web-n1')?.metadata?.uid, first);

@@ -64,7 +64,8 @@ export class StaticPods {
     await this.#read();
     this.#run();
     const what = 'show static pods to the API server';
-    // without files, the API server may still have old mirrors, whose events start this work
+    // without a manifest path there is nothing to poll.
+    // Old mirror pods may still exist, and their events trigger a sync
     const options = { clock, log, what, periodMs: path === '' ? undefined : periodMs };
     this.#rounds = repeat(options, () => this.#sync());
   }

@@ -101,8 +101,8 @@ function stateOf(
   );
   const failed = ending ? undefined : record.waiting.get(container.name);
   const latest = isNew ? before : found;
-  // report a replaced container as running until the new one runs; otherwise, a pod that never restarts would count as
-  // ended
+  // report a container that is being replaced as running until its successor runs.
+  // Otherwise a pod with restartPolicy Never would count as ended
   if (
     latest &&
     record.replaced.has(latest.id) &&
@@ -117,7 +117,7 @@ function stateOf(
     if (ending && before) return { state: lastState, lastState: {} };
     return { state: waitingState(input, container), lastState };
   }
-  // It counts as running when its postStart hook has ended.
+  // A container is reported as waiting until its postStart hook has ended.
   if (isRunning(found) && record.startHooks.has(found.id) && !ending)
     return { state: waitingState(input, container), lastState };
   if (!isExited(found)) return { state: { running: { startedAt: timeOf(found.startedAt) } }, lastState };

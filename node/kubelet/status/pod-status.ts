@@ -94,7 +94,9 @@ const isResizing = (input: Pick<StatusInput, 'pod' | 'observed' | 'record'>): bo
     return found !== undefined && isRunning(found) && resizeOf(input, container, found) !== undefined;
   });
 
-/** Returns the condition that tells whether an exit code is restarting all containers. */
+/**
+ * Returns the condition that is True while all containers restart because one container's exit matched a restart rule.
+ */
 function allContainersRestarting({ pod, observed }: StatusInput, phase: string): Verdict {
   if (phase === 'Succeeded') return { status: 'False', reason: 'PodCompleted' };
   if (phase === 'Failed') return { status: 'False', reason: 'PodFailed' };

@@ -8,8 +8,8 @@ export function statusPatch(before: PodStatus | undefined, wanted: PodStatus): o
       ...wanted.conditions.map((condition) => conditionPatch(before?.conditions, condition)),
       ...goneConditions(before?.conditions, wanted.conditions),
     ],
-    hostIPs: withoutGone(before?.hostIPs, wanted.hostIPs),
-    podIPs: withoutGone(before?.podIPs, wanted.podIPs),
+    hostIPs: withDeleteDirectives(before?.hostIPs, wanted.hostIPs),
+    podIPs: withDeleteDirectives(before?.podIPs, wanted.podIPs),
   };
   return isSame(inOrder(before), inOrder(patch)) ? undefined : patch;
 }
@@ -29,7 +29,7 @@ const goneConditions = (before: readonly PodCondition[] = [], wanted: readonly P
     .map(({ type }) => ({ type, $patch: 'delete' }));
 
 /** Adds delete directives for old addresses, because a patch merges lists. */
-function withoutGone(
+function withDeleteDirectives(
   before: readonly { ip: string }[] | undefined,
   wanted: readonly { ip: string }[] | undefined,
 ): object[] | undefined {

@@ -17,7 +17,7 @@ const folders = ['/usr/bin', '/usr/sbin', '/bin', '/sbin', '/usr/local/bin', '/u
 export function containerdMissing(): string | undefined {
   if (process.platform !== 'linux') return 'needs Linux';
   if (process.getuid?.() !== 0) return 'needs root';
-  // `ip netns exec` hides them; `nsenter --net=…` does not
+  // `ip netns exec` hides the cgroup mounts; `nsenter --net=…` does not
   if (!/ - cgroup2? /.test(readFileSync('/proc/self/mountinfo', 'utf8'))) return 'no cgroups are mounted here';
   const missing = needed.filter((program) => !folders.some((folder) => canRun(join(folder, program))));
   if (!canRun('/bin/busybox')) missing.push('/bin/busybox (static)');
@@ -122,9 +122,9 @@ export interface ContainerdOptions {
   readonly plugins?: readonly unknown[];
 }
 
-/** The number of containerds in this process. */
+/** The number of containerd instances that this process has started. */
 let started = 0;
-/** The range of all their pods. */
+/** The address range of the pods of all those instances. */
 export const podRanges = '10.198.0.0/16';
 
 /** Starts a separate containerd with its own folders and network, and with `testImage`. */

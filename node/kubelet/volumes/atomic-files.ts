@@ -88,8 +88,8 @@ async function write(folder: string, files: VolumeFiles, access: Access): Promis
 }
 
 /**
- * Removes earlier versions and links of files that no longer exist.
- * Other entries are mount points, and removing them would drop their mounts.
+ * Removes earlier data folders, and the symlinks of files that no longer exist.
+ * All other entries stay: they are mount points, and removing them would detach their mounts.
  */
 async function removeOthers(folder: string, kept: ReadonlySet<string>): Promise<void> {
   for (const entry of await readdir(folder, { withFileTypes: true })) {

@@ -41,8 +41,8 @@ function checkMode(pod: Pod, volumeName: string, { volumeMode = 'Filesystem' }: 
 }
 
 /**
- * Returns the path of a folder or device of the node.
- * Its files get the pod's group, unless the root folder already has it.
+ * Returns the host path of a `local` volume, which is a folder or a device.
+ * The volume's files get the pod's fsGroup, unless its root folder already has that group.
  */
 async function localPath(pod: Pod, { spec }: PersistentVolume, place: MountPlace): Promise<string> {
   const { path, fsType } = spec?.local ?? { path: '' };

@@ -38,8 +38,8 @@ async function create(path: string, type: string): Promise<void> {
 }
 
 /**
- * Returns the path itself if it exists or can be created.
- * Otherwise the node keeps it among its own files, as a kind node does.
+ * Returns the path itself if it exists or can be created. If the node may not create it, creates and returns `standIn`,
+ * a substitute among the node's own files. Nodes of kind behave alike.
  */
 async function locate(path: string, type: string, standIn: string): Promise<string> {
   if (await statOf(path)) return path;
@@ -61,7 +61,7 @@ async function locate(path: string, type: string, standIn: string): Promise<stri
 export async function hostPathOf({ path, type = '' }: HostPathVolumeSource, place: HostPathPlace): Promise<string> {
   if (type === '' && place.isSimulated) return path;
   if (!isAbsolute(path)) throw new MissingSourceError(`hostPath ${path} is relative; write the whole path, from /`);
-  // the runtime checks it too, but only after this has created the path
+  // the runtime also refuses hidden paths, but by then this function would have created the path
   const rules = await PathRules.ofThisNode();
   await rules.checkShown(path).catch((error: Error) => Promise.reject(new MissingSourceError(error.message)));
   const located = await locate(path, type, join(place.standIns, resolve('/', path)));

@@ -23,7 +23,7 @@ import { MissingSourceError } from '../sources/missing-source.ts';
 export class LocalVolumes {
   readonly folder: string;
   readonly id: string;
-  /** also the node's own folder, where older versions kept volumes */
+  /** the folders to search for volumes. They include the node's own folder, where older versions kept volumes */
   readonly #folders: readonly string[];
 
   private constructor(folder: string, own: string, id: string) {
@@ -65,7 +65,10 @@ export class LocalVolumes {
     return path;
   }
 
-  /** Removes the folders that the provisioner names in the Node's annotations, and confirms that there. */
+  /**
+   * Removes the volume folders that the provisioner lists in the Node's annotations, and confirms each removal in the
+   * annotations.
+   */
   async removeRequested(client: KubeClient, node: Node): Promise<void> {
     const names = removalsOf(node.metadata?.annotations, 'remove');
     if (names.length === 0) return;

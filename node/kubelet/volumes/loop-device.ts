@@ -10,11 +10,11 @@ const volumesFolder = join('volumes', 'kubernetes.io~local-volume');
 /** The file with the PID of the process that holds the device, and the device's path. */
 const holderFile = 'holder';
 /** The descriptor with which hold-loop-device.sh holds the device. */
-const heldAs = 3;
+const holderFd = 3;
 
 /**
- * A device that is detached while it is open disappears with its last process.
- * So a process holds it for the pod, and nothing remains on the machine if the node is killed.
+ * The script of a process that keeps a loop device open for a pod. The kernel removes a detached loop device when the
+ * last process closes it, so nothing remains on the machine if the node is killed.
  */
 const script = readFileSync(new URL('./hold-loop-device.sh', import.meta.url), 'utf8');
 
@@ -29,7 +29,7 @@ export function hasLoopDevices(): boolean {
 }
 
 const isHeld = async (pid: string, device: string): Promise<boolean> =>
-  (await readlink(`/proc/${pid}/fd/${heldAs}`).catch(() => '')) === device;
+  (await readlink(`/proc/${pid}/fd/${holderFd}`).catch(() => '')) === device;
 
 async function holderIn(folder: string): Promise<{ readonly pid: string; readonly device: string } | undefined> {
   const [pid = '', device = ''] = (await readFile(join(folder, holderFile), 'utf8').catch(() => '')).split(' ');
@@ -72,7 +72,7 @@ export async function releaseDevices(podDir: string): Promise<void> {
 }
 
 /**
- * Returns the folder for a device of a pod's volume.
- * It is deleted with the pod, but the device's files are not, so it is not among the pod's own volumes.
+ * Returns the folder for the device of a pod's volume.
+ * It is separate from the pod's own volumes, because the files on the device must survive the deletion of the pod.
  */
 export const deviceFolderOf = (podDir: string, volume: string): string => join(podDir, volumesFolder, volume);

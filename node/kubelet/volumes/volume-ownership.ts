@@ -9,17 +9,20 @@ export const mayRead = 0o440;
 export const mayWrite = 0o660;
 
 /**
- * A kubelet that is not root cannot change owners, and its simulated containers do not need that.
- * Other pods may remove files meanwhile.
+ * Ignores the errors of chown and chmod that do no harm. A kubelet that is not root cannot change owners, and its
+ * simulated containers do not need that. A file may also be read-only, or just deleted by another pod.
  */
-const asFarAsAllowed = (error: NodeJS.ErrnoException): undefined => {
+const ignoreHarmlessError = (error: NodeJS.ErrnoException): undefined => {
   if (error.code !== 'EPERM' && error.code !== 'ENOENT' && error.code !== 'EROFS') throw error;
 };
 
-/** -1 keeps the user or group. If root is the only user, it runs all containers, so it keeps the file. */
+/**
+ * Changes a file's owner; -1 keeps the user or group.
+ * If root is the only user of this namespace, the file stays unchanged, because all containers run as root then.
+ */
 export async function giveTo(path: string, user: number, group: number): Promise<void> {
   await lchown(path, user, group).catch(async (error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EINVAL') return asFarAsAllowed(error);
+    if (error.code !== 'EINVAL') return ignoreHarmlessError(error);
     const count = (await ownIds())[user === -1 ? 'gids' : 'uids'].reduce((sum, range) => sum + range.count, 0);
     if (count === 1) return undefined;
     const [id, file] = user === -1 ? [`group ${group}`, '/etc/subgid'] : [`user ${user}`, '/etc/subuid'];
@@ -32,16 +35,16 @@ export async function giveTo(path: string, user: number, group: number): Promise
  * New files in the folder also belong to the group.
  */
 export async function giveToGroup(path: string, group: number, rights: number): Promise<void> {
-  const found = await lstat(path).catch(asFarAsAllowed);
+  const found = await lstat(path).catch(ignoreHarmlessError);
   if (found === undefined) return;
   if (found.isDirectory()) {
-    for (const name of (await readdir(path).catch(asFarAsAllowed)) ?? [])
+    for (const name of (await readdir(path).catch(ignoreHarmlessError)) ?? [])
       await giveToGroup(join(path, name), group, rights);
   }
   await giveTo(path, -1, group);
-  if (found.isSymbolicLink()) return; // a link has its target's mode
+  if (found.isSymbolicLink()) return; // a symlink has no mode of its own
   const more = found.isDirectory() ? setGroupId | execute : 0;
-  await chmod(path, (found.mode & 0o7777) | rights | more).catch(asFarAsAllowed);
+  await chmod(path, (found.mode & 0o7777) | rights | more).catch(ignoreHarmlessError);
 }
 
 /**

@@ -42,7 +42,7 @@ export interface VolumeContext {
   readonly localVolumes?: LocalVolumes;
   /** collects the groups in the annotations of persistent volumes */
   readonly groups?: Set<number>;
-  /** true if containers are simulated, so that volumes for processes are not needed */
+  /** true if containers are simulated, so that no tmpfs is mounted and a hostPath without a type is not created */
   readonly isSimulated?: boolean;
   /** reports features that a volume lacks */
   warn(message: string, reason?: string): void;
@@ -116,7 +116,7 @@ async function projected(context: VolumeContext, source: VolumeProjection, place
     const credentials = await sources.certificate(pod, place, source.podCertificate);
     return credentialFiles(source.podCertificate, credentials, secretAccess(pod));
   }
-  // the API server drops unknown fields
+  // a source of a kind that the API server does not know arrives empty, because the server drops unknown fields
   const [kind] = Object.keys(source);
   if (kind !== undefined) throw new MissingSourceError(`projected volumes have no source ${kind} on this node`);
   throw new MissingSourceError('a projected source is empty: it needs a newer version of the API server');
@@ -220,7 +220,8 @@ export async function prepareVolume(context: VolumeContext, volume: Volume): Pro
   }
   await mkdir(folder, { recursive: true });
   const group = context.pod.spec?.securityContext?.fsGroup;
-  // as in Kubernetes, which keeps all but ConfigMaps in a tmpfs. Containers mount these folders read-only
+  // the same modes as in Kubernetes, which keeps all these volumes except ConfigMaps in a tmpfs.
+  // Containers mount these folders read-only
   const folderMode = volume.configMap ? 0o777 : 0o1777;
   await writeAtomically(folder, made.files, { mode: made.mode, group, folderMode });
   return folder;

@@ -208,8 +208,8 @@ class PortRules {
   }
 
   /**
-   * The kernel cannot see the end of a UDP flow, so a flow would stay with an endpoint that is gone.
-   * Each set of endpoints has its own zone in conntrack, in which all flows begin anew.
+   * Returns a conntrack zone that changes with the set of endpoints. The kernel cannot see the end of a UDP flow, so a
+   * flow would otherwise stay with an endpoint that is gone. In a new zone, all flows choose their endpoints again.
    */
   #zone(): number {
     const all = [...this.#chosen.cluster, ...this.#chosen.local].map(targetOf);

@@ -67,8 +67,8 @@ function baseRules(table: string, options: BaseOptions): string[] {
       `${own} udp dport vmap @flow-ports`,
       ...onMachine('udp dport vmap @flow-ports'),
     ],
-    // while a node is cut off, its pods can be deleted; nothing else would tell their clients, whose connections would
-    // hang for 15 minutes
+    // reset TCP connections to pods that are gone.
+    // A pod can be deleted while its node is cut off, and its clients would otherwise hang for 15 minutes
     gone:
       podCidrs.length === 0
         ? []

@@ -3,8 +3,8 @@ import type { Step } from './rule-book.ts';
 
 const elementsMax = 200;
 
-/** Returns the sets that packets fill with the clients of each endpoint. */
-const filledSets = (parts: Iterable<RulePart>): Set<string> =>
+/** Returns the names of the dynamic sets, in which the kernel records the clients of each endpoint. */
+const dynamicSets = (parts: Iterable<RulePart>): Set<string> =>
   new Set([...parts].flatMap(({ sets }) => Object.keys(sets).filter((name) => sets[name]?.includes('dynamic'))));
 
 /**
@@ -15,7 +15,7 @@ const filledSets = (parts: Iterable<RulePart>): Set<string> =>
  *             elements = { 10.244.1.7 expires 2h59m, 10.244.1.8 expires 12s }
  */
 export function keepClients(listing: string, table: string, parts: Iterable<RulePart>): Step[] {
-  const known = filledSets(parts);
+  const known = dynamicSets(parts);
   const steps: Step[] = [];
   for (const [, name = '', elements = ''] of listing.matchAll(/^\tset (\S+) \{[^{}]*elements = \{([^}]*)\}/gm)) {
     if (!known.has(name)) continue;
@@ -27,4 +27,4 @@ export function keepClients(listing: string, table: string, parts: Iterable<Rule
   return steps;
 }
 
-export const hasClients = (parts: Iterable<RulePart>): boolean => filledSets(parts).size > 0;
+export const hasClients = (parts: Iterable<RulePart>): boolean => dynamicSets(parts).size > 0;

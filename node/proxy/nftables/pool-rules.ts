@@ -43,8 +43,9 @@ function balanced({ protocol, places }: Pool, ip: string): string {
 }
 
 /**
- * The kernel cannot see the end of a UDP flow, so a flow would stay with an endpoint that is gone. Therefore its zone
- * in conntrack names the endpoint. When its slot gets another endpoint, the next packet begins a new flow.
+ * Returns the rules that choose the endpoint and the conntrack zone of a UDP flow. The kernel cannot see the end of
+ * such a flow, so it would stay with an endpoint that is gone. Therefore the zone is derived from the endpoint: when
+ * the flow's slot gets another endpoint, the next packet starts a new flow.
  */
 function flowRules({ places, affinitySeconds }: Pool, ip: string): { readonly pick: string; readonly zone: string } {
   const zoneOf = (place: EndpointPlace): string => String(1 + (hashOf(target(place)) % zonesMax));

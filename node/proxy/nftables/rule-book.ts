@@ -8,7 +8,7 @@ const emptyPart: RulePart = { chains: {}, sets: {}, elements: [] };
 const same = (a: readonly string[] | undefined, b: readonly string[]): boolean =>
   a !== undefined && a.length === b.length && a.every((rule, i) => rule === b[i]);
 
-/** Returns `parts` together with the old ones to remove. */
+/** Returns `parts`, plus an undefined entry for each part that only `before` has, which marks it for removal. */
 export const withGone = (
   before: ReadonlyMap<string, RulePart>,
   parts: ReadonlyMap<string, RulePart>,

@@ -2,7 +2,7 @@
 export interface RulePart {
   /** chain → its rules, in order */
   readonly chains: Readonly<Record<string, readonly string[]>>;
-  /** set → its declaration; only for sets that packets fill */
+  /** set → its declaration; only for dynamic sets, which the kernel fills */
   readonly sets: Readonly<Record<string, string>>;
   /** the elements of common maps and sets with their verdicts, which are '' in sets */
   readonly elements: readonly (readonly [container: string, element: string, verdict: string])[];

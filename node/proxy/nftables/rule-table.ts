@@ -9,7 +9,7 @@ import { familyKeywords, type RulePart } from './rule-part.ts';
 
 /**
  * The maximum transaction size for an ordinary user, whose netlink socket accepts about 200 KB.
- * Rules grow when they are encoded as netlink messages.
+ * The rules take more space as netlink messages than as text.
  */
 const bytesMaxOfUsers = 24_000;
 const bytesMaxOfRoot = 500_000;
@@ -42,9 +42,9 @@ export interface RuleTableOptions {
 }
 
 /**
- * Manages the rules in the kernel, which outlive this process. So a new process writes a second table.
- * When that is in effect, it deletes the old table, without affecting any connection.
- * It does the same after a failed change.
+ * Manages an nftables table, which outlives this process. A new process writes all rules into a second table, and
+ * deletes the old table once the new one is in effect, so no connection is affected. The table is replaced in the same
+ * way after a failed change.
  */
 export class RuleTable {
   readonly #options: RuleTableOptions;

@@ -14,8 +14,8 @@ export interface ProxyView extends NodeView {
   /** addresses of this node's host machine that route to Services: `127.25.43.0/24`; absent: none */
   readonly machineRange?: string;
   /**
-   * cluster addresses at which something else answers while their Service has no endpoints, such as that of the
-   * built-in nameserver
+   * cluster IPs that another server answers while their Service has no endpoints, such as the built-in nameserver's
+   * address
    */
   readonly answeredElsewhere?: readonly string[];
   /** false if the kernel lacks nft_hash. Then UDP flows keep their endpoint, even if it is gone */

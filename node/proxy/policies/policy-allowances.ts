@@ -14,7 +14,7 @@ import type { Family } from '../endpoint-places.ts';
 export interface Nameserver {
   /** where it listens */
   readonly addresses: readonly string[];
-  /** addresses by which an ipBlock can match it, such as one in the pod range */
+  /** further addresses by which an ipBlock can match the nameserver, such as one in the pod range */
   readonly aliases: readonly string[];
 }
 

@@ -12,7 +12,7 @@ export interface PlaceCommand {
   readonly does: 'listen' | 'tcp' | 'udp' | 'hold';
   readonly host: string;
   readonly port: number;
-  /** a UDP client keeps its port under this name, and `hold` its connection */
+  /** names a flow: UDP commands with the same name reuse one source port, and `hold` commands reuse one connection */
   readonly flow?: string;
 }
 
@@ -26,9 +26,10 @@ const held = new Map<string, Socket>();
 const familyOf = (host: string): 'udp4' | 'udp6' => (host.includes(':') ? 'udp6' : 'udp4');
 
 /**
- * Calls `act` after some connections to this process' own server. On a slow machine they take longer, like all others.
+ * A timeout that scales with the machine's load: calls `act` after a number of connections to this process' own server
+ * have completed.
  */
-function afterSilence(act: () => void): { cancel(): void } {
+function afterScaledTimeout(act: () => void): { cancel(): void } {
   const over = new AbortController();
   const connectOnce = (): Promise<void> =>
     new Promise((resolve) => {
@@ -60,7 +61,7 @@ function listen({ id, name, host, port }: PlaceCommand): void {
 function tcp({ id, host, port }: PlaceCommand): void {
   let text = '';
   const socket = connect({ host, port });
-  const silence = afterSilence(() => socket.destroy(new Error('silence')));
+  const silence = afterScaledTimeout(() => socket.destroy(new Error('silence')));
   socket.on('data', (chunk) => (text += String(chunk)));
   socket.on('error', (error: NodeJS.ErrnoException) => (text ||= error.code ?? error.message));
   socket.on('close', () => {
@@ -86,7 +87,7 @@ function hold({ id, host, port, flow = '' }: PlaceCommand): void {
     known.destroy();
     answer(id, text);
   };
-  const silence = afterSilence(() => finish('silence'));
+  const silence = afterScaledTimeout(() => finish('silence'));
   known.on('error', () => finish('ended'));
 }
 
@@ -101,7 +102,7 @@ function udp({ id, host, port, flow = '' }: PlaceCommand): void {
     if (flow === '') socket.close();
     answer(id, text);
   };
-  const silence = afterSilence(() => finish('silence'));
+  const silence = afterScaledTimeout(() => finish('silence'));
   socket.on('message', (message) => finish(String(message)));
   socket.on('error', (error: NodeJS.ErrnoException) => finish(error.code ?? error.message));
   if (known === undefined) socket.connect(port, host, () => socket.send('?'));

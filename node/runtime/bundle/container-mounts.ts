@@ -18,7 +18,10 @@ export interface MountRights {
   readonly hasTtyGroup: boolean;
   /** true if the container has a cgroup to mount */
   readonly hasCgroup: boolean;
-  /** Only the machine's root can mount its message queues. Others can use an existing mount. */
+  /**
+   * Where the container's /dev/mqueue comes from.
+   * Only the machine's root can mount it; other users can reuse an existing mount.
+   */
   readonly queues: 'mounted here' | 'those of the machine' | 'none';
 }
 

@@ -140,7 +140,7 @@ function processOf(input: ContainerSpecInput, security: LinuxContainerSecurityCo
     args: argumentsOf(config, image),
     env: environmentOf(config, image, input.hostname),
     cwd: config.workingDir || image.WorkingDir || '/',
-    // the kernel gives them to an ordinary user only through programs with file capabilities
+    // a non-root process gets these capabilities only by running a program that has file capabilities
     capabilities: { bounding: capabilities, effective: capabilities, permitted: capabilities },
     noNewPrivileges: security.noNewPrivs === true,
     oomScoreAdj: Math.max(config.linux?.resources?.oomScoreAdj ?? 0, machine.oomScoreAdjMin),

@@ -31,18 +31,18 @@ const ownFolders = ['pts', 'shm', 'mqueue', 'fd'];
 const ownDevices = ['console', 'ptmx'];
 
 /** Some folders, such as /dev/vboxusb, are closed to ordinary users, and devices come and go. */
-function unlessClosed(error: unknown): undefined {
+function ignoreInaccessible(error: unknown): undefined {
   if (!['EACCES', 'EPERM', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
   return undefined;
 }
 
 async function below(hostPath: string, path: string): Promise<OciDevice[]> {
   const found: OciDevice[] = [];
-  for (const name of (await readdir(hostPath).catch(unlessClosed))?.toSorted() ?? []) {
+  for (const name of (await readdir(hostPath).catch(ignoreInaccessible))?.toSorted() ?? []) {
     if (path === '/dev' && (ownFolders.includes(name) || ownDevices.includes(name))) continue;
     const source = join(hostPath, name);
     const target = join(path, name);
-    const entry = await lstat(source).catch(unlessClosed);
+    const entry = await lstat(source).catch(ignoreInaccessible);
     if (entry === undefined) continue;
     if (entry.isDirectory()) found.push(...(await below(source, target)));
     const device = entry.isDirectory() || entry.isSymbolicLink() ? undefined : await deviceAt(source, target);

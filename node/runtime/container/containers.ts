@@ -134,7 +134,7 @@ export class Containers {
       const record: ContainerRecord = {
         id,
         sandboxId: sandbox.id,
-        // its environment is in the bundle, and may be secret and long
+        // the record omits the environment, which may be secret and long. The bundle has it
         config: { ...config, envs: [], mounts: [...mounts] },
         user,
         imageRef: image.digests[0] ?? image.id,

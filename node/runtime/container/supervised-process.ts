@@ -15,13 +15,16 @@ import type { TerminalSize } from './terminal.ts';
 const { O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
 
 /**
- * The shell waits for the container, so that the exit code is recorded even while no runtime runs. It exits once a
- * runtime has read the code. Until then it holds the pipes open, which preserves unread output. A container whose input
- * stays open has a `sleep` that holds the other end.
+ * The script of the supervisor, a shell that waits for the container and records its exit code, even while no runtime
+ * runs. The shell exits once a runtime has read the code. Until then it holds the pipes open, which preserves unread
+ * output. If the container's stdin must stay open, a `sleep` process holds the pipe's write end.
  */
 const supervise = readFileSync(new URL('./supervise.sh', import.meta.url), 'utf8');
 
-/** Opens the pipes for both directions, because then the shell does not wait for the other end. */
+/**
+ * The script that starts the supervisor.
+ * It opens the named pipes read-write, so that opening does not block until the other end is open.
+ */
 const begin = readFileSync(new URL('./start-supervisor.sh', import.meta.url), 'utf8');
 
 export interface Ending {
@@ -147,8 +150,8 @@ export class SupervisedProcess {
     const { folder, log, onLogError } = this.#options;
     const path = join(folder, stream);
     const pipe = new Socket({ fd: openSync(path, O_RDONLY | O_NONBLOCK), readable: true, writable: false });
-    // after a power failure there is no writer, but the kernel reports EOF on a pipe only to readers that have had
-    // one
+    // open and close a writer once.
+    // After a power failure the pipe has no writer, and the kernel reports EOF only after a writer has closed the pipe
     closeSync(openSync(path, O_WRONLY | O_NONBLOCK));
     this.#pipes.push(pipe);
     try {

@@ -36,7 +36,7 @@ export interface WriteBundleInput extends Pick<
   readonly images: Images;
   readonly cgroups: Cgroups;
   readonly commands: OciCommands;
-  /** as a path that `cgroups` knows */
+  /** the container's cgroup, relative to the base cgroup of `cgroups` */
   readonly cgroup: string;
   readonly shortcomings: Shortcomings;
 }
@@ -45,7 +45,7 @@ const withoutUsers =
   'root is the only user here and runs all containers: install uidmap, and give this user ids in /etc/subuid and /etc/subgid';
 
 /** Drops all capabilities, so that root has no more rights than the user that it replaces. */
-const withoutRights = (config: ContainerConfig): ContainerConfig => ({
+const withoutCapabilities = (config: ContainerConfig): ContainerConfig => ({
   ...config,
   linux: {
     ...config.linux,
@@ -130,7 +130,9 @@ export async function writeBundle(input: WriteBundleInput): Promise<BundleFacts>
     gids,
   );
   if (isReplaced) shortcomings.add('users', withoutUsers);
-  const config: ContainerConfig = isReplaced ? withoutRights({ ...rest.config, mounts }) : { ...rest.config, mounts };
+  const config: ContainerConfig = isReplaced
+    ? withoutCapabilities({ ...rest.config, mounts })
+    : { ...rest.config, mounts };
   const spec = containerSpec({
     ...rest,
     config,

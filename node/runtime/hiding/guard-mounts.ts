@@ -1,6 +1,6 @@
 /**
- * Restricts a container's mounts to the paths that pods may read and write.
- * A mount of /home/ann, with ~/.kube/cache among the shown paths, becomes:
+ * Restricts a container's mounts to the paths that pods may read and write. Hidden paths get a "cover": a mount on top
+ * of them. A mount of /home/ann, with ~/.kube/cache among the shown paths, becomes:
  *
  *     /mnt                  a cover: a read-only folder of the container, with only a place for each mount below it
  *     /mnt/src              /home/ann/src
@@ -34,8 +34,8 @@ async function makeMountPoint(path: string, like: Stats): Promise<void> {
 }
 
 /**
- * A cover also hides dot entries that appear later, so a home gets one.
- * A writable home gets none, because pods could then not add files to it.
+ * Returns the home folders in the mount that get a cover as a whole, which also hides dot entries that are created
+ * later. A writable home gets no cover, because pods could then not add files to it.
  */
 async function homesToCover({ hostPath, readonly }: Mount, rules: PathRules): Promise<string[]> {
   const homes = rules.paths.homes.filter((home) => isAtOrBelow(home, hostPath) && !rules.hides(home));
@@ -90,8 +90,8 @@ const bidirectional = 2;
  */
 export async function guardMounts(mounts: readonly Mount[], rules: PathRules, folder: string): Promise<Mount[]> {
   const guarded = mounts.map(async (mount, i): Promise<Mount[]> => {
-    // covers would propagate to the node and hide the kubelet's keys from it.
-    // Only privileged containers have such mounts
+    // a bidirectional mount gets no covers: they would propagate to the node, and hide the kubelet's keys from the
+    // kubelet. Only privileged containers have such mounts
     if (mount.propagation === bidirectional)
       return [{ ...mount, readonly: mount.readonly === true || (await isReadOnly(mount.hostPath)) }];
     const inner = mounts.map(({ containerPath }) => resolve('/', containerPath));

@@ -13,7 +13,9 @@ export interface HiddenPaths {
   readonly shown: readonly string[];
 }
 
-/** Holds the `HiddenPaths` of a node as JSON. Without it, pods see what the kubelet sees. */
+/**
+ * The environment variable with a node's `HiddenPaths` as JSON. If it is unset, pods see the same paths as the kubelet.
+ */
 export const hiddenPathsVariable = 'KUORUM_HIDDEN_PATHS';
 
 /** Resolves the links in the part of the path that exists. */

@@ -70,7 +70,7 @@ export type Reading<Q extends Quantity = Quantity> = Readonly<Record<Q, number>>
 /** in version 1, larger values mean "no limit" */
 const limitMax = 2 ** 62;
 
-/** Numbers of several devices are added up. */
+/** Extracts a number from a cgroup file. Several matches, such as one for each device, are added up. */
 export function numberAt({ word, factor = 1 }: Place, text: string): number {
   const pattern = typeof word === 'string' ? new RegExp(`^${word} (\\d+)$`, 'gm') : word;
   const found = pattern === undefined ? [text.trim()] : [...text.matchAll(pattern)].map(([, digits = '']) => digits);

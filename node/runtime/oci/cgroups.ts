@@ -16,8 +16,8 @@ const textOf = (...path: string[]): Promise<string> => readFile(join(...path), '
 const limited = ['cpu', 'cpuset', 'memory'] as const;
 
 /**
- * In version 2 a container is one level deeper, so that the parent cgroup still shows how it ended after the OCI
- * runtime has removed its cgroup.
+ * With cgroup v2 the container runs in a child cgroup of this name.
+ * The OCI runtime removes that cgroup at the exit, and the parent still shows how the container ended.
  */
 const leaf = '/run';
 

@@ -26,7 +26,7 @@ async function tryOut(runtime: OciRuntime, cgroups: Cgroups): Promise<void> {
   try {
     const root = join(folder, 'rootfs');
     for (const name of ['proc', 'dev']) await mkdir(join(root, name), { recursive: true });
-    // without a program for this architecture, the trial stops before the container's start
+    // if we have no test program for this architecture, the container is only created and not started
     const canStart = hasReaperProgram(process.arch);
     await writeFile(join(root, 'program'), canStart ? reaperProgram(process.arch) : '', { mode: 0o755 });
     const config = emptyContainer(root, '/program', cgroups.ociPath(`/${id}`));

@@ -35,8 +35,11 @@ interface Features {
   readonly linux?: { readonly mountExtensions?: { readonly idmap?: { readonly enabled?: boolean } } };
 }
 
-/** Older programs have no command `features`. */
-const mapsMounts = (path: string): Promise<boolean> =>
+/**
+ * True if the OCI runtime supports id-mapped mounts.
+ * Older runtimes have no `features` command, and count as not supporting them.
+ */
+const supportsIdMappedMounts = (path: string): Promise<boolean> =>
   promisify(execFile)(path, ['features']).then(
     ({ stdout }) => (JSON.parse(stdout) as Features).linux?.mountExtensions?.idmap?.enabled === true,
     () => false,
@@ -46,7 +49,7 @@ const mapsMounts = (path: string): Promise<boolean> =>
 export class OciCommands {
   readonly runtime: OciRuntime;
   readonly #options: readonly string[];
-  #mapsMounts: Promise<boolean> | undefined;
+  #supportsIdMappedMounts: Promise<boolean> | undefined;
 
   /** `hasCgroups` is false if this process may not create cgroups. */
   constructor(runtime: OciRuntime, stateFolder: string, hasCgroups = true) {
@@ -112,8 +115,8 @@ export class OciCommands {
   /** Returns why id-mapped bind mounts are unavailable, or undefined if they work. */
   async whyNoMappedMounts(): Promise<string | undefined> {
     const { name, path, version } = this.runtime;
-    this.#mapsMounts ??= mapsMounts(path);
-    if (await this.#mapsMounts) return undefined;
+    this.#supportsIdMappedMounts ??= supportsIdMappedMounts(path);
+    if (await this.#supportsIdMappedMounts) return undefined;
     return `${name} ${version} cannot map the ids of its files. Install runc 1.2 or crun 1.9, or newer ones`;
   }
 

@@ -1,6 +1,6 @@
 /**
- * A range of 127.0.0.0/8 that is routed out of pods. The node's host machine has Services there, and the node's Service
- * proxy serves them for pods. `localhost` remains the pod's own.
+ * Routes a range of 127.0.0.0/8 out of pods. The host machine exposes Services in that range, and the node's Service
+ * proxy makes the same addresses work for pods. `localhost` still means the pod itself.
  */
 
 import { isIPv4 } from 'node:net';

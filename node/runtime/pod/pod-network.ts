@@ -50,8 +50,8 @@ const sysctlsV6 = {
 interface Gateway {
   readonly address: string;
   readonly range: string;
-  /** with the prefix of the pods' range */
-  readonly ofRange: string;
+  /** the gateway's address with the prefix length of the pods' range: `10.244.1.1/24` */
+  readonly addressWithPrefix: string;
   readonly isV6: boolean;
 }
 
@@ -60,20 +60,20 @@ const gatewaysOf = (cidr: string): Gateway[] =>
     const block = IpBlock.parse(each);
     if (block === undefined) return [];
     const address = block.at(1);
-    return [{ address, range: each, ofRange: `${address}/${block.bits}`, isV6: block.family === 'IPv6' }];
+    return [{ address, range: each, addressWithPrefix: `${address}/${block.bits}`, isV6: block.family === 'IPv6' }];
   });
 
 const single = (address: string): string => `${address}${isIPv4(address) ? '/32' : '/128'}`;
 const routeTo = (address: string): string => `route replace ${single(address)} dev ${bridge}`;
 
-/** Deletes a route even if there is none, which would otherwise end the batch. */
+/** Returns commands that delete a route. They add it first, because deleting a missing route would abort the batch. */
 const withoutRoute = (route: string): string[] => [`route replace ${route}`, `route delete ${route}`];
 
 /**
  * Only pods that exist have a route. Packets to other addresses in the range are refused at once, instead of after 3 s
  * of neighbor lookups. It also means that the rules for Services can end connections to pods that are gone.
  */
-const onlyPods = ({ range, isV6 }: Gateway): string[] => [
+const unreachableRangeRoutes = ({ range, isV6 }: Gateway): string[] => [
   `route replace unreachable ${range} metric 4294967295`,
   ...withoutRoute(`${range} dev ${bridge} proto kernel metric ${isV6 ? 256 : 0}`),
 ];
@@ -160,10 +160,12 @@ export class PodNetwork {
     for (const { isV6 } of gateways) await inNetwork(this.namespace, ['sh', '-ec', isV6 ? routingV6 : routingV4]);
     await links(
       this.namespace,
-      ...gateways.map(({ ofRange, isV6 }) => `address replace ${ofRange} dev ${bridge}${isV6 ? ' nodad' : ''}`),
+      ...gateways.map(
+        ({ addressWithPrefix, isV6 }) => `address replace ${addressWithPrefix} dev ${bridge}${isV6 ? ' nodad' : ''}`,
+      ),
       `link set ${bridge} up`,
       ...taken.map(routeTo),
-      ...gateways.flatMap(onlyPods),
+      ...gateways.flatMap(unreachableRangeRoutes),
     );
     this.#gateways = gateways;
     this.#addresses = addresses;

@@ -40,7 +40,7 @@ const textOf = (path: string): string => {
 };
 
 export interface UserFiles {
-  /** of /proc/self/uid_map */
+  /** the content of /proc/self/uid_map */
   readonly uidMap: string;
   readonly passwd: string;
   readonly subuid: string;

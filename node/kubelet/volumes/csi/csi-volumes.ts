@@ -199,7 +199,7 @@ export class CsiVolumes {
       socket,
       driver,
       capabilities,
-      // drivers in pods see these folders of the kubelet
+      // these paths are below the kubelet's folders, which drivers that run in pods can see
       targetPath: isBlock
         ? join(devices, 'publish', name, pod.metadata?.uid ?? '')
         : join(podVolumes(podDir), name, 'mount'),
@@ -305,7 +305,7 @@ export class CsiVolumes {
     if (stagingTargetPath !== '') {
       await csiCall(socket, '/csi.v1.Node/NodeUnstageVolume', { volumeId, stagingTargetPath }).catch(
         async (error: unknown) => {
-          await writeWhole(join(folder, dataFile), JSON.stringify(data)); // for the next try
+          await writeWhole(join(folder, dataFile), JSON.stringify(data)); // for the next attempt
           throw error;
         },
       );
