@@ -24,7 +24,7 @@ void t.test('docs/internals/api-machinery.md quotes the current code', (t) => {
   t.end();
 });
 
-void t.test('the requests in docs/internals/api-machinery.md have the documented answers', async (t) => {
+void t.test('the requests in docs/internals/api-machinery.md have the documented responses', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const exchanges = blocks('http')

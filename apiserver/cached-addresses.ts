@@ -13,7 +13,7 @@ import { CacheFollower } from './storage/cache-follower.ts';
 import { canonicalAddress, ClusterAddresses } from './egress/cluster-addresses.ts';
 import { DialRefused, type KnownAddresses } from './egress/egress.ts';
 
-/** Watch caches are filled by this time, unless the store does not answer. */
+/** Watch caches are filled by this time, unless the store does not respond. */
 const readyTimeoutMs = 10_000;
 
 export interface CachedAddressesOptions {

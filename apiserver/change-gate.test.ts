@@ -5,7 +5,7 @@ import { startTestServer } from './testing/test-server.ts';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';
 
-void t.test('the gate refuses changes that were decided before the store returned to a snapshot', async (t) => {
+void t.test('ChangeGate refuses writes that are based on the state before a restore', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const { admin } = server;

@@ -9,14 +9,14 @@ import type { RequestContext } from './request/request-context.ts';
 import type { RequestInfo } from './request/request-info.ts';
 import type { Stage } from './request/stage.ts';
 
-/** The path for the program that returns the store to an earlier state. Only administrators may use it. */
+/** The endpoint that closes and opens the gate during the restore of a snapshot. Only administrators may use it. */
 export const changeGatePath = '/kuorum/change-gate';
 
 /** The gate opens by itself after this time, because the program that closed it may have died. */
 const closedMsMax = 10_000;
-/** Changes that began before the gate closed may take this long. */
+/** How long closing the gate waits for writes that are in flight. */
 const drainMsMax = 1_000;
-/** The time that other watchers get to process the events, because they do not report their progress. */
+/** The time for clients' watches to process the restored state. It is fixed, because we cannot see their progress. */
 const watchersCatchUpMs = 20;
 const cachesCatchUpMs = 5_000;
 
@@ -32,11 +32,11 @@ const changesObjects = (info: RequestInfo): boolean =>
   info.resource !== 'leases' &&
   !unstoredGroups.has(info.group);
 
-const newRestored = (): StatusError =>
+const newRestoreConflict = (): StatusError =>
   new StatusError(409, 'Conflict', 'the cluster returns to a snapshot; read the objects again before you change them');
 
 /**
- * Refuses changes that clients decided on before the store returned to an earlier state.
+ * Refuses writes that are based on the state before the restore of a snapshot.
  * Otherwise a controller that has seen a restored ReplicaSet, but not its pods yet, would create more pods.
  *
  *     close            changes get 409; those that run may finish
@@ -62,12 +62,12 @@ export class ChangeGate {
 
   readonly stage: Stage = async (ctx, next) => {
     if (!changesObjects(ctx.info)) return next();
-    if (this.#isClosed) throw newRestored();
-    if (this.#isLate(ctx)) {
-      // a watch that was reconnecting when the gate opened has missed its bookmark, and the next regular one takes a
-      // minute
+    if (this.#isClosed) throw newRestoreConflict();
+    if (this.#hasStaleView(ctx)) {
+      // send bookmarks again: a watch that was reconnecting when the gate opened has missed its bookmark, and would
+      // wait a minute for the next regular one
       for (const cache of this.#storages.caches()) cache.announceProgress();
-      throw newRestored();
+      throw newRestoreConflict();
     }
     this.#running++;
     try {
@@ -96,7 +96,10 @@ export class ChangeGate {
     if (this.#running > 0) await this.#untilDrained();
   }
 
-  /** Resolves when changes pass again. `version` is that of the last restored object, or 0 if nothing was written. */
+  /**
+   * Opens the gate, and resolves when writes are accepted again.
+   * `version` is that of the last restored object, or 0 if nothing was written.
+   */
   async open(version: number): Promise<void> {
     if (version > 0) {
       await this.#catalog.catchUp(); // restored definitions have new caches
@@ -110,7 +113,7 @@ export class ChangeGate {
     this.#isClosed = false;
   }
 
-  #isLate({ headers }: RequestContext): boolean {
+  #hasStaleView({ headers }: RequestContext): boolean {
     const seen = headers[seenHeader];
     return typeof seen === 'string' && Number(seen) < this.#restoredAt;
   }

@@ -81,7 +81,7 @@ export function dispatcher(options: DispatchOptions): (ctx: RequestContext) => P
   };
   const answer = async (ctx: RequestContext): Promise<void> => {
     await route(ctx);
-    // an answer takes memory until the client has read it, so the request is in flight until then
+    // a response takes memory until the client has read it, so the request is in flight until then
     if (ctx.reply.sent) await ctx.reply.taken;
   };
   return (ctx) => {
@@ -106,8 +106,9 @@ async function answerRoute(routes: RouteTable, ctx: RequestContext): Promise<voi
 }
 
 /**
- * `/api/v1/namespaces/x` is parsed as part of the namespace x, so that administrators of x may use it.
- * That must not expose any other namespace, whether through `…/x/namespaces/y` or through a list under x.
+ * True for a request for a Namespace object.
+ * `/api/v1/namespaces/x` counts as inside the namespace x, so that administrators of x may use it.
+ * Paths such as `…/x/namespaces/y` and lists below x do not qualify, because they would expose other namespaces.
  */
 const isNamespaceItself = ({ group, resource, namespace, name, fieldSelector }: RequestInfo): boolean =>
   group === '' && resource === 'namespaces' && name === namespace && fieldSelector === undefined;
@@ -129,7 +130,7 @@ async function answerResource(options: DispatchOptions, ctx: RequestContext): Pr
     if (ctx.info.path.split('/').filter(Boolean).length > (group === '' ? 3 : 4)) return false;
     throw newMethodNotAllowed();
   }
-  // Apart from the collection verbs, only a create uses the collection's path.
+  // A create must have no name in its path, and the other verbs for single objects must have one.
   if (subresource === '' && (verb === 'create') !== (ctx.info.name === '') && !collectionVerbs.has(verb)) {
     throw newMethodNotAllowed();
   }

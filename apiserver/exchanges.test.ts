@@ -38,10 +38,10 @@ const ignoredKeys: ReadonlySet<string> = new Set(['nodePort', 'conditions']);
 /** The volume of service account tokens, which this test server does not project. */
 const tokenVolume = /^kube-api-access-/;
 
-/** `comparable` copies each `*` from the expected value, drops ignored keys and replaces server-specific values. */
 /** Pods have had a generation since 1.33, and StatefulSets a default `maxUnavailable` since 1.37. */
 const newerKeys = new Set(['generation', 'maxUnavailable']);
 
+/** Copies each `*` from the expected value, drops ignored keys and replaces server-specific values. */
 function comparable(value: unknown, expected: unknown): unknown {
   if (expected === '*') return '*';
   if (typeof value === 'string') return normal(value);
@@ -60,7 +60,7 @@ function comparable(value: unknown, expected: unknown): unknown {
   return Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-void t.test('a real server’s exchanges', async (t) => {
+void t.test('responses match those recorded from a real server', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   for (const exchange of readTestdata<Exchange[]>('exchanges.json')) {

@@ -45,7 +45,8 @@ export class HookRunner {
       } catch (error) {
         if (signal.aborted) return;
         if (error instanceof EtcdError && error.kind === 'no-space') {
-          // Clients free space through this server, so it becomes ready now and runs the hook again later.
+          // The store is full, and clients need this server to delete objects.
+          // So report ready, and retry the hook later.
           this.#done.add(hook.name);
           sleep(fullStoreDelayMs, systemClock, signal).then(
             () => this.#run(hook, store),

@@ -139,7 +139,7 @@ const cases: readonly Case[] = [
 ];
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
-void t.test('hostile input gets an answer', async (t) => {
+void t.test('hostile input gets a response', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   // pods need it

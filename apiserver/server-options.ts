@@ -19,7 +19,9 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   /** returns the store's URLs if members can be added. Called when the member in use fails */
   readonly currentEtcdServers?: () => readonly string[];
   readonly etcdTls?: ClientPem;
-  /** the connection to the first of `etcdServers` if it is in this process; by default it connects as to the others */
+  /**
+   * the transport to the first of `etcdServers` if that member runs in this process; default: gRPC, as for the others
+   */
   readonly ownMember?: () => EtcdTransport;
   /** default `/registry` */
   readonly etcdPrefix?: string;
@@ -33,7 +35,7 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   readonly securePort: number;
   /** the name in discovery; by default the server's address */
   readonly externalHostname?: string;
-  /** the header Strict-Transport-Security of every answer; default none */
+  /** the header Strict-Transport-Security of every response; default none */
   readonly strictTransportSecurity?: string;
   /** the maximum number of concurrent requests on one HTTP/2 connection; default 1,000 */
   readonly streamsPerConnection?: number;
@@ -48,7 +50,7 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   readonly serviceClusterIpRange?: string;
   /** the range of all pods; by default only the ranges of the nodes are known */
   readonly podCidr?: string;
-  /** the outgoing connections, if others need them before the server exists */
+  /** an existing Egress, if other code has to open connections before the server is created */
   readonly egress?: Egress;
   /** both ends included; default 30000 to 32767 */
   readonly serviceNodePorts?: { readonly first: number; readonly last: number };
@@ -61,7 +63,7 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
     /** if false, only these two limits apply, and requests do not wait */
     readonly fairness: boolean;
   };
-  /** the time limit for requests that are not streams; default 60 s */
+  /** the timeout for requests that are not streams; default 60 s */
   readonly requestTimeoutMs?: number;
   /** watches end after a random time between this and twice as long; default 1800 s */
   readonly watchSecondsMin?: number;

@@ -160,7 +160,7 @@ void t.test('deletion', async (t) => {
     t.equal((await admin.request('DELETE', `${namespaces}/default`)).status, 403);
   });
 
-  await t.test('of a collection', async (t) => {
+  await t.test('of a collection removes the selected objects', async (t) => {
     for (const name of ['d1', 'd2']) {
       await admin.request('POST', configMaps, { body: { metadata: { name, labels: { d: 'd' } } } });
     }
@@ -232,7 +232,7 @@ void t.test('a review is never a table', async (t) => {
   t.equal((await admin.request('POST', path, { body, headers: { accept: `${table},application/json` } })).status, 201);
 });
 
-void t.test('a store that does not answer', async (t) => {
+void t.test('the server responds 503 and is not ready until its store responds', async (t) => {
   const etcd = new MemoryEtcd();
   etcd.down = true;
   const server = await startTestServer({ etcdClient: etcd.client(), waitReady: false });

@@ -66,12 +66,12 @@ export interface ApiServer {
 const etcdPrefixDefault = '/registry';
 const serviceRangeDefault = '10.96.0.0/16';
 const graceMsDefault = 2_000;
-/** The maximum time that a stopping server waits for its watch caches. */
+/** How often the wait for the watch caches checks whether the server is stopping. */
 const readyPollMs = 100;
 
 async function connectToMembers(options: ApiServerOptions, log: Log): Promise<EtcdClient> {
   const { etcdServers: servers, currentEtcdServers: current, etcdTls: tls, ownMember, egress } = options;
-  // a member in this process cannot get older data without a restart of the server
+  // a member in this process cannot be restored to older data while this server runs, so it needs no check
   const checksHistory = ownMember === undefined;
   const proxy = egress?.proxyTo('etcd');
   const client = new GrpcEtcdClient({ servers, current, tls, ownMember, proxy, log, checksHistory });
@@ -205,7 +205,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   const local = onlyEnabled(() => catalog.served, enables);
   const identity = options.proxyClient;
   const aggregator = createAggregator({ storages, objects, egress, catalog, local, identity, log });
-  await nextTurn(); // the store's member on this event loop must send heartbeats
+  await nextTurn(); // yield, so that a store member on this event loop can send heartbeats
   const auth = createAuthFor({ ...options, egress }, objects, catalog, storages, fairness, log);
   const metrics = createMetrics(storages, catalog, fairness);
   const services = createServices({ client, storages, objects, auth, egress, ranges, options, metrics, log });

@@ -10,8 +10,8 @@ export interface Clock {
   /** never goes back; for measuring and for timeouts */
   monotonicMs(): number;
   /**
-   * runs `action` once after `delayMs`, and after the input that has arrived by then; returns a function that cancels
-   * it
+   * Runs `action` once after `delayMs`. Pending I/O events are handled first.
+   * Returns a function that cancels the timer.
    */
   after(delayMs: number, action: () => void): () => void;
   /** runs `action` every `periodMs` until cancelled; the first run may be slightly late */
@@ -20,7 +20,7 @@ export interface Clock {
   soon(action: () => void): void;
   /** the machine's wall clock, which `advanceWallClock` leaves alone; see machineTimeMs */
   machineMs?(): number;
-  /** the sum of all `advanceWallClock`; see elapsedMs */
+  /** the total of all calls of `advanceWallClock`; see elapsedMs */
   advancedMs?(): number;
   /**
    * Calls `action` whenever the wall clock has been advanced, and with 0 soon after the machine's clock was set.
@@ -29,7 +29,10 @@ export interface Clock {
   onAdvance?(action: (byMs: number) => void): () => void;
 }
 
-/** The time for certificates and tokens. Others check them by their own clocks. */
+/**
+ * The time for certificates and tokens.
+ * It ignores `advanceWallClock`, because other programs check them against the machine's clock.
+ */
 export const machineTimeMs = (clock: Pick<Clock, 'nowMs' | 'machineMs'>): number =>
   clock.machineMs?.() ?? clock.nowMs();
 
@@ -40,10 +43,12 @@ export const machineTimeMs = (clock: Pick<Clock, 'nowMs' | 'machineMs'>): number
 export const elapsedMs = (clock: Pick<Clock, 'monotonicMs' | 'advancedMs'>): number =>
   clock.monotonicMs() + (clock.advancedMs?.() ?? 0);
 
-/** Changes only when the machine's clock is set, or the machine has slept. */
+/**
+ * The offset between the wall clock and `elapsedMs`. It changes only if the machine's clock is set, or after a suspend.
+ */
 export const wallOffsetMs = (clock: Clock): number => clock.nowMs() - elapsedMs(clock);
 
-/** Smaller differences come from reading two clocks one after the other. */
+/** A smaller change of the offset is only noise from reading two clocks one after the other. */
 const jumpMsMin = 1000;
 
 /** Returns by how much the clock was set between two readings of `wallOffsetMs`. */
@@ -106,8 +111,8 @@ function checkForJumps(): () => void {
 const delayMsMax = 2 ** 31 - 1;
 
 /**
- * Node.js runs timers before it reads sockets, so after a stall a timeout would overtake an answer that has already
- * arrived. This timer lets the answer go first. With `holds`, it keeps the process alive.
+ * Node.js runs timers before it reads sockets, so after a stall a timeout would overtake a response that has already
+ * arrived. This timer lets the response go first. With `holds`, it keeps the process alive.
  */
 export function startTimer(delayMs: number, action: () => void, holds = true): () => void {
   let due: NodeJS.Immediate | undefined;

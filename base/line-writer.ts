@@ -4,7 +4,7 @@ import { systemClock } from './clock.ts';
 /** the limit of waiting lines; further ones are dropped */
 export const waitingCharsMax = 4 * 1024 * 1024;
 const busyMs = 10;
-/** the maximum number of attempts at process exit, for a reader that does not read */
+/** the maximum number of consecutive write attempts at process exit while the pipe is full */
 const lastBusyTriesMax = 100;
 
 const isBusy = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'EAGAIN';
@@ -41,7 +41,7 @@ export class LineWriter {
    * Gives up if writing is impossible.
    */
   flushSync(): void {
-    // the system completes the running write
+    // skip the chunk that is already being written, because the operating system completes that write
     if (this.#isUnderWay) this.#chunk = new Uint8Array();
     for (let tries = 0; this.#fill() && tries < lastBusyTriesMax;) {
       try {

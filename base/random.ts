@@ -15,7 +15,7 @@ export const systemRandom: Random = {
 
 /** The same numbers for the same seed (mulberry32), for tests and simulation. */
 export function seededRandom(seed: number): Random {
-  // a signed number, because V8 needs extra objects for large unsigned ones
+  // kept as a signed 32-bit integer, because V8 allocates larger numbers on the heap
   let state = seed | 0;
   const next = (): number => {
     state = (state + 0x6d2b79f5) | 0;

@@ -19,7 +19,7 @@ export const isExpired = (error: unknown): error is ApiError => isCode(error, 41
 export const isForbidden = (error: unknown): error is ApiError => isCode(error, 403);
 export const isInvalid = (error: unknown): error is ApiError => isCode(error, 422);
 
-/** Resolves with the answer to a request, or with undefined if the object does not exist. */
+/** Resolves with the response to a request, or with undefined if the object does not exist. */
 export async function ifFound<T>(request: Promise<T>): Promise<T | undefined> {
   try {
     return await request;
@@ -37,7 +37,7 @@ export const isNamespaceTerminating = (error: unknown): boolean =>
 const isStatus = (value: unknown): value is Status =>
   typeof value === 'object' && value !== null && (value as { kind?: unknown }).kind === 'Status';
 
-/** Converts an HTTP answer ≥ 400 into an error. `body` is the parsed body, or its text. */
+/** Converts an HTTP response ≥ 400 into an error. `body` is the parsed body, or its text. */
 export function apiErrorFrom(code: number, body: unknown, request: string): ApiError {
   if (isStatus(body)) {
     return new ApiError(body.code ?? code, body.reason ?? '', body.message ?? `${request}: HTTP ${code}`, body);

@@ -6,7 +6,7 @@ export class ClientMetrics {
   readonly #answers = new Counts();
   readonly #durations = new Series<DurationHistogram>();
 
-  /** `code` is 0 if there was no answer. Watches have no duration. */
+  /** `code` is 0 if there was no response. Watches have no duration. */
   answered(host: string, method: string, code: number, tookMs?: number): void {
     this.#answers.add({ code: code === 0 ? '<error>' : String(code), host, method });
     if (tookMs === undefined) return;

@@ -12,7 +12,7 @@ export interface DiscoveredResource extends ResourceRef {
 export interface Discovery {
   /** the core group first, then in the server's order of groups */
   readonly resources: DiscoveredResource[];
-  /** group versions that did not answer, with the reason. Their resources are unknown, not absent */
+  /** group versions that did not respond, with the reason. Their resources are unknown, not absent */
   readonly failures: { groupVersion: string; message: string }[];
 }
 

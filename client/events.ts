@@ -12,8 +12,8 @@ import type { KubeClient, KubeObject, ResourceRef } from './types.ts';
 const queuedEventsMax = 500;
 const rememberedEventsMax = 2_000;
 /**
- * As in client-go's spam filter, an object can have this many events of each type at once, and one more every 5
- * minutes.
+ * The burst of events per object and type.
+ * After that, one more is allowed every 5 minutes, as in client-go's spam filter.
  */
 const burstPerObject = 25;
 const refillMs = 300_000;

@@ -18,7 +18,7 @@ async function serve(test: Test, listener?: RequestListener): Promise<{ server: 
   return { server, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
 }
 
-/** Answers with the request's Authorization header. */
+/** Responds with the request's Authorization header. */
 const echo: RequestListener = ({ headers }, response) =>
   void response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(headers.authorization));
 

@@ -43,7 +43,7 @@ void t.test('kubeconfig: credentials become request headers', async (t) => {
     t.strictSame(headers(), { authorization: 'Bearer second' }, 'a briefly missing file changes nothing');
   });
 
-  await t.test('impersonation', async (t) => {
+  await t.test('impersonation settings become Impersonate-* headers', async (t) => {
     const user = 'as: jane, as-uid: "7", as-groups: [a, b], as-user-extra: {example.com/team: [x, z]}';
     t.strictSame(headersOf(user)(), {
       'impersonate-user': 'jane',

@@ -35,7 +35,10 @@ export interface InformerOptions<T extends KubeObject> extends InformerFilter, R
    * Default: wait for it.
    */
   readonly mayBeUnknown?: boolean;
-  /** The same for a resource that clients may read only if the server has a feature. */
+  /**
+   * Like `mayBeUnknown`, but a 403 also counts as empty.
+   * For resources that clients may read only if the server has a certain feature.
+   */
   readonly mayBeForbidden?: boolean;
 }
 

@@ -120,7 +120,7 @@ void t.test('watch throws ApiError if it cannot begin', async (test) => {
   );
 });
 
-void t.test('parseJsonLines', async (test) => {
+void t.test('parseJsonLines joins lines across chunks, and refuses lines above the limit', async (test) => {
   async function* chunks(...texts: string[]): AsyncGenerator<Uint8Array> {
     for (const text of texts) yield Buffer.from(text);
   }
@@ -139,7 +139,7 @@ void t.test('parseJsonLines', async (test) => {
   await test.rejects(read(4, '{"a"', ':1'), { name: 'LineTooLongError' }, 'an unfinished line over the bound');
 });
 
-void t.test('parseKubeconfig', (test) => {
+void t.test('parseKubeconfig reads embedded certificates, and names the problem in an invalid file', (test) => {
   const base = [
     'current-context: c',
     'clusters: [{name: k, cluster: {server: "https://127.0.0.1:6443", certificate-authority-data: Q0E=}}]',

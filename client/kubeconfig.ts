@@ -176,7 +176,7 @@ function programOf(
   return { credentials, current: () => credentials.pem(ca) };
 }
 
-/** Programs that replace the providers that kubectl has dropped. */
+/** The credential plugins that replace the auth providers that kubectl has removed. */
 const successors: Readonly<Record<string, string>> = { gcp: 'gke-gcloud-auth-plugin', azure: 'kubelogin' };
 
 function providerOf(

@@ -27,7 +27,7 @@ export interface LeaderElectionOptions {
   readonly retryPeriodMs?: number;
   /** the pause between successful renewals; default `retryPeriodMs`; must be less than `renewDeadlineMs` */
   readonly renewPeriodMs?: number;
-  /** by default, only the Lease shows if its holder is alive */
+  /** detects a dead holder before its Lease expires; without it, candidates wait for the expiry */
   readonly witness?: LeaseWitness;
   /** called with the holder's identity each time it changes */
   onNewLeader?(identity: string): void;
@@ -91,8 +91,8 @@ class Campaign {
   /**
    * The factor by which a lease lasts longer than configured. On a very busy machine, a leader may be unable to renew
    * in time, and would start and stop its work forever. So this factor doubles when the lease is lost without another
-   * candidate taking it, and quick renewals reduce it to 1. Others wait for the recorded duration, so it grows only
-   * between two terms.
+   * candidate taking it, and quick renewals reduce it to 1. The factor grows only between two terms, because other
+   * candidates wait for the duration that is recorded in the Lease.
    */
   #durationFactor = 1;
   #observedLease: Lease | undefined;
@@ -219,7 +219,7 @@ class Campaign {
     term.abort(new Error('no longer the leader'));
     this.#leading = false;
     await whenEnded;
-    // a leader that is cut off cannot release it, and the other candidates do not wait for a release
+    // a leader that is cut off cannot release the Lease, and the other candidates take it without a release
     if (!isCutOff) await this.#release();
     const factorMax = Math.max(1, durationMsMax / this.#shortestMs.duration);
     if (isLostWithoutRival) this.#durationFactor = Math.min(factorMax, this.#durationFactor * 2);
@@ -238,7 +238,7 @@ class Campaign {
     try {
       // While we lead, our copy should be current. If it is not, the update fails with a conflict.
       const held = this.isLeader() && this.#observedLease !== undefined;
-      // Candidates may use a cached answer, because taking a lease with an outdated record fails with a conflict.
+      // Candidates may use a cached response, because taking a lease with an outdated record fails with a conflict.
       const isWaiting = this.#observedLease !== undefined && !this.#leading;
       if (!held) this.#observe(await this.#request('GET', undefined, isWaiting ? '?resourceVersion=0' : ''));
       const lease = this.#observedLease;
@@ -249,7 +249,7 @@ class Campaign {
     } catch (error) {
       if (!(await this.#recover(error))) return false;
     }
-    // Count from the start of the request, because others may have seen the record that early.
+    // Count from the start of the request, because other candidates may have seen the new record from then on.
     this.#renewedAtMs = startedMs;
     return true;
   }

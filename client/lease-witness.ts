@@ -30,7 +30,7 @@ export async function waitForWitnessedRenewal(
   const slot = (): number => Math.floor(clock.nowMs() / periodMs);
   const first = slot();
   let checkedAtMs = clock.monotonicMs();
-  // a clock that is set back would repeat a part of the slot
+  // wait at most one period, even if the wall clock is set back
   const latestMs = checkedAtMs + periodMs;
   let isCutOff = false;
   const stopChecking = clock.every(witnessCheckMs, () => {

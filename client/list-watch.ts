@@ -88,7 +88,7 @@ export class ListWatch<T extends KubeObject> {
         if (this.#resourceVersion === '') await this.#list(signal);
         const startedMs = this.#clock.monotonicMs();
         await this.#watch(signal);
-        // Keep the backoff for a server that ends watches at once.
+        // Reset the backoff only after a watch that lasted, so that we do not spin if the server ends watches at once.
         if (this.#clock.monotonicMs() - startedMs > 1_000) {
           this.#backoff.reset();
           continue;

@@ -30,7 +30,7 @@ const timeoutMs = 30_000;
 const lockTriesMax = 100;
 const lockPauseMs = 50;
 
-/** Resolves with the JSON of a successful answer. */
+/** Resolves with the JSON of a successful response. */
 async function askIssuer<T>(url: string, ca: string | undefined, init: RequestInit = {}): Promise<Partial<T>> {
   const tls = { secureContext: trustingContext({ ca }) };
   const uri = environmentProxy(new URL(url));

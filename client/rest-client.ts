@@ -29,7 +29,7 @@ export interface RestAnswer {
   readonly json: KubeObject;
 }
 
-/** An answer other than 200 to a watch. */
+/** A response other than 200 to a watch. */
 export class WatchRefusal extends Error {
   override name = 'WatchRefusal';
   readonly status: number;
@@ -51,7 +51,7 @@ function jsonOf(text: string): KubeObject {
   }
 }
 
-/** Sends HTTP/1.1 requests without retries, so that tests and `kuorum chaos` see the server's unchanged answers. */
+/** Sends HTTP/1.1 requests without retries, so that tests and `kuorum chaos` see the server's unchanged responses. */
 export class RestClient {
   readonly #server: string;
   readonly #agent: Agent;

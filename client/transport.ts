@@ -86,7 +86,7 @@ export class Transport {
     this.#onWarning = config.onWarning;
   }
 
-  /** Returns the parsed JSON body (or text) of a successful answer; otherwise throws ApiError. */
+  /** Returns the parsed JSON body (or text) of a successful response; otherwise throws ApiError. */
   request(request: TransportRequest): Promise<unknown> {
     return this.#credentials ? this.#afterLogin(request, this.#credentials) : this.#request(request);
   }
@@ -120,7 +120,7 @@ export class Transport {
         await sleep(waitMs, this.#clock, controller.signal);
       }
     } catch (error) {
-      throw this.#surfaced(error, request);
+      throw this.#errorForCaller(error, request);
     } finally {
       cancel();
       unlink();
@@ -138,7 +138,7 @@ export class Transport {
       throw apiErrorFrom(sent.answer.statusCode, parseBody(sent.answer, body), `${request.method} ${request.path}`);
     } catch (error) {
       unlink();
-      throw this.#surfaced(error, request);
+      throw this.#errorForCaller(error, request);
     }
   }
 
@@ -210,7 +210,8 @@ export class Transport {
         finish();
         this.#metrics?.answered(new URL(server.url).host, request.method, 0);
         lastError = controller.signal.aborted ? (controller.signal.reason as Error) : error;
-        // If the caller gave up, the server may be fine, unless it was our own timeout.
+        // An abort by the caller says nothing about the server.
+        // Any other failure, including our timeout, marks it down.
         if (this.#closed || isAborted(request)) throw lastError;
         server.markDown(serverDownMs);
         if (!surelyNotSent(error) || signal.aborted) throw lastError;
@@ -248,7 +249,7 @@ export class Transport {
     return oldest === Infinity ? {} : { [seenHeader]: String(oldest) };
   }
 
-  #surfaced(error: unknown, request: TransportRequest): unknown {
+  #errorForCaller(error: unknown, request: TransportRequest): unknown {
     if (error instanceof ApiError) return error;
     const aborted = request.signals?.find((signal) => signal?.aborted);
     if (aborted) return aborted.reason;

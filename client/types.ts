@@ -71,7 +71,7 @@ export type WatchEvent<T> =
   | { type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK'; object: T }
   | { type: 'ERROR'; object: Status };
 
-/** A Status answer of the API server, or a failure to reach it (`code` 0). */
+/** A Status response of the API server, or a failure to reach it (`code` 0). */
 export class ApiError extends Error {
   override name = 'ApiError';
   readonly code: number;
@@ -101,9 +101,9 @@ export interface ResourceClient<T extends KubeObject> {
   /** Ends when the server ends it, or on `signal`. Throws ApiError if it cannot start. */
   watch(options: WatchOptions): AsyncIterable<WatchEvent<T>>;
   /**
-   * Informers register the version that they have seen; Infinity if they do not watch. The client sends the oldest one
-   * with each write. The cluster refuses the write if it was restored to a snapshot since then. Returns a function that
-   * unregisters `seen`.
+   * Registers a function that returns the resource version that an informer has seen (Infinity while it does not
+   * watch). The client sends the oldest such version with each write, and the server refuses the write if the cluster
+   * was restored to a snapshot after that version. Returns a function that unregisters `seen`.
    */
   tellSeen?(seen: () => number): () => void;
 }
@@ -123,7 +123,7 @@ export interface KubeClient {
   resource<T extends KubeObject>(ref: ResourceRef<T> | ResourceRef, options?: ResourceOptions): ResourceClient<T>;
   /** sends JSON to any path, for example `/version`. `accept` names the wanted formats; default JSON */
   request<R>(method: string, path: string, body?: unknown, signal?: AbortSignal, accept?: string): Promise<R>;
-  /** GETs any path whose answer is not JSON, or does not end: a container's log */
+  /** GETs any path whose response is not JSON, or does not end: a container's log */
   stream?(path: string, signal?: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
   /** returns a client with the same connections, whose requests end when `signal` aborts. Its `close` does nothing */
   scoped?(signal: AbortSignal): KubeClient;
@@ -135,7 +135,8 @@ export interface ClientConfig extends ClientPem {
   /** the client tries them in turn if one is unreachable */
   readonly servers: readonly string[];
   /**
-   * returns the current identity: the same object until something changes. With HTTP/2, the next request uses a new one
+   * returns the current certificates, as the same object until they change.
+   * With HTTP/2, the next request uses the new ones
    */
   readonly current?: () => ClientPem;
   readonly token?: string;
@@ -155,7 +156,7 @@ export interface ClientConfig extends ClientPem {
   /** the name in the server's certificate, if it is not the URL's host */
   readonly tlsServerName?: string;
   readonly insecureSkipTlsVerify?: boolean;
-  /** the total time limit of requests except watches; default 60 s */
+  /** the total timeout of requests except watches; default 60 s */
   readonly requestTimeoutMs?: number;
   /**
    * the client probes a server that is silent for this time during a request, and aborts its requests if the probe

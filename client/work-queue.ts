@@ -5,7 +5,10 @@ import type { Log } from '../base/log.ts';
 import { isConflict, messageOf } from './api-errors.ts';
 
 const workersDefault = 5;
-/** The base delay of client-go's rate limiter. Its longest delay of 1000 s is too long for interactive use. */
+/**
+ * The base delay of client-go's rate limiter.
+ * We do not use client-go's maximum of 1000 s, which is too long for interactive use.
+ */
 const baseDelayMsDefault = 5;
 const maxDelayMsDefault = 60_000;
 /** Caps delays below the limit of setTimeout. Processing a key early is harmless. */

@@ -75,11 +75,12 @@ async function applyOne(client: KubeClient, { object: given }: FoundObject, ref:
     return await resource.patch(name, 'apply', object, namespace);
   } catch (error) {
     if (!(error instanceof ApiError) || !error.message.includes('failed to create typed patch object')) throw error;
-    // server-side apply answers 500 to an unknown field or a wrong type; kubectl's users get 400
+    // server-side apply responds 500 to an unknown field or a wrong type; kubectl's users get 400
     if (/not declared|expected/.test(error.message) || !error.message.includes('duplicate entries for key'))
       throw new ApiError(400, 'BadRequest', error.message);
   }
-  // it also refuses a list with a duplicate key, such as a name in `env`, which `kubectl apply` stores
+  // server-side apply refuses a list with a duplicate key, such as a name in `env`.
+  // Client-side `kubectl apply` accepts that, so fall back to a merge patch
   return resource.patch(name, 'merge', object, namespace).catch((error: unknown) => {
     if (!isNotFound(error)) throw error;
     return resource.create(object, namespace);

@@ -14,8 +14,10 @@ interface Waiting {
 const notInherited = { NODE_OPTIONS: undefined, NODE_V8_COVERAGE: undefined };
 
 const linesRead = 50;
-/** A cluster that was asked to stop may have deleted its folder, and the log with it. */
-function reasonIn(logFile: string): string {
+/**
+ * Returns why the cluster exited, from its log. The log may be missing, because a stopped cluster deletes its folder.
+ */
+function exitReasonIn(logFile: string): string {
   const lines = existsSync(logFile) ? readFileSync(logFile, 'utf8').trimEnd().split('\n') : [];
   return exitMessage(lines.slice(-linesRead)) ?? 'its log shows no error';
 }
@@ -43,7 +45,7 @@ export class ClusterHost {
         this.#waiting.clear();
         resolve();
       };
-      this.#process.once('exit', () => end(() => reasonIn(logFile)));
+      this.#process.once('exit', () => end(() => exitReasonIn(logFile)));
       this.#process.once('error', (error) => end(() => error.message));
     });
     this.#process.unref();

@@ -73,7 +73,7 @@ class HostedCluster implements HostCalls {
     if (options.isTemporary && options.separateProcesses !== true && fitsOneProcess(this.#layout)) {
       const layout = saveState(config);
       if (options.snapshot !== undefined) await beginWithSnapshotFile(config, options.snapshot);
-      // flags may name certificates
+      // create the certificates first, because flags may refer to their files
       if (components.flags) await ensurePki(layout, false);
       const settings = components.flags && (await this.#readFlags(layout, components, createLog('cluster')));
       await runWholeCluster(layout, { controllers: components.controllers, ...settings });
@@ -82,10 +82,10 @@ class HostedCluster implements HostCalls {
     return { kubeconfig, server: balancerUrl };
   }
 
-  /** Starts a cluster whose replicas read these choices from their environment. */
+  /** Starts a multi-process cluster. Its replicas read `components` from an environment variable. */
   async #startProcesses(plan: Plan, components: ComponentOptions): Promise<void> {
     const layout = this.#createdLayout;
-    const replicas = everyPlace(layout); // `scale()` may add them
+    const replicas = everyPlace(layout); // includes replicas that `scale()` may add later
     const network = (this.#network = await PeerNetwork.start({ replicas }));
     const variablesOf = (name: string): Record<string, string> => ({
       [componentOptionsVariable]: JSON.stringify(components),

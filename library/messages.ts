@@ -50,7 +50,7 @@ export interface Answer {
   readonly refusal?: { readonly code: number; readonly reason: string };
 }
 
-/** The cluster sends it before the answer to the request that has caused it. */
+/** A warning from the cluster's process. It arrives before the response to the request that caused it. */
 export interface Warning {
   readonly warning: string;
 }

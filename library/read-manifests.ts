@@ -35,8 +35,8 @@ async function buildKustomization(folder: string): Promise<string> {
 }
 
 /**
- * Returns file contents with their names.
- * For a folder, these are the files that `kubectl apply -f` reads, or else its kustomization.
+ * Returns the name and content of each manifest file at a path. For a folder, it returns the built kustomization if
+ * there is one, and otherwise the files that `kubectl apply -f` reads.
  */
 async function textsAt(path: string): Promise<{ readonly name: string; readonly text: string }[]> {
   const stat = statSync(path, { throwIfNoEntry: false });
@@ -67,7 +67,10 @@ function checked(object: ManifestObject, source: string): FoundObject {
   return { object: object as FoundObject['object'], source };
 }
 
-/** Reads manifests: paths of files and folders, and objects. It throws before the caller has applied any of them. */
+/**
+ * Reads manifests, given as objects or as paths of files and folders.
+ * It reads all of them before it returns, so a bad file fails before anything is applied.
+ */
 export async function readManifests(
   manifests: readonly Manifest[],
   warn: (text: string) => void,

@@ -51,7 +51,8 @@ export interface ShakePlan {
   /** `not reached`: the operator did not make the write this time. `not run`: the time limit was reached. */
   readonly outcome: 'passed' | 'failed' | 'not reached' | 'not run';
   /**
-   * The plan's share of the duration of its first run. That run may also inject faults of other plans in other steps.
+   * The plan's share of the duration of its first run.
+   * Several plans can share one run, if their faults are in different steps.
    */
   readonly durationMs: number;
   /**
@@ -61,7 +62,7 @@ export interface ShakePlan {
 }
 
 export interface ShakeResult {
-  /** The number of plans that did not run. Empty `findings` say nothing about them. */
+  /** The number of plans that did not run. These plans may have failures that `findings` does not list. */
   readonly notRun: number;
   /** Problems without any fault: failed requests, errors in the operator's output, steps without an effect. */
   readonly warnings: readonly string[];

@@ -1,4 +1,4 @@
-// Changes the folder of a build while other commands run from it, or want to build too.
+// Updates a build's output folder safely while other processes run programs from it or start their own build.
 import {
   existsSync,
   mkdirSync,
@@ -15,7 +15,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 const lockName = 'build.lock';
 const renewMs = 2000;
-/** After this time without renewal, the lock's pid belongs to another program. */
+/** A lock that is not renewed for this long is abandoned, even if its pid is alive: pids get reused. */
 const staleMs = 30_000;
 const retryMs = 100;
 
@@ -27,7 +27,7 @@ export function filesIn(folder) {
   );
 }
 
-/** Readers see the old file or the new one, never a part. */
+/** Replaces a file atomically: readers see the old content or the new one, never a part. */
 export function writeWhole(path, contents) {
   mkdirSync(dirname(path), { recursive: true });
   const partial = `${path}.${process.pid}.partial`;
@@ -35,7 +35,10 @@ export function writeWhole(path, contents) {
   renameSync(partial, path);
 }
 
-/** Writes `files`, and then removes all others, except below the folder's entries that `isKept` accepts by name. */
+/**
+ * Writes `files`, and then removes all other files in the folder.
+ * It skips the top-level entries for whose name `isKept` is true.
+ */
 export function replaceFiles(folder, files, isKept) {
   for (const { path, contents } of files) writeWhole(path, contents);
   const wanted = files.map(({ path }) => path);
@@ -50,7 +53,7 @@ export function replaceFiles(folder, files, isKept) {
 function isAbandoned(lock) {
   try {
     if (Date.now() - statSync(lock).mtimeMs > staleMs) return true;
-    // the file is empty for a moment, and a signal to 0 succeeds
+    // a lock file that was just created is still empty. That gives pid 0, for which this check succeeds
     process.kill(Number(readFileSync(lock, 'utf8')), 0);
     return false;
   } catch (error) {

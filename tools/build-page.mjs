@@ -1,9 +1,9 @@
-// Bundles the dashboard's page into dist/dashboard: a small first part, and others that load when a view needs them.
+// Bundles the dashboard's page into dist/dashboard: a small main chunk, and chunks that load when a view needs them.
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
-/** Returns the files that the first part imports. The browser loads them at once if the page names them. */
-function firstFiles({ outputs }) {
+/** Returns the chunks that main.js imports statically. The page lists them, so that the browser preloads them. */
+function preloadedChunks({ outputs }) {
   const main = Object.keys(outputs).find((file) => basename(file) === 'main.js');
   const files = [main];
   for (const file of files) {
@@ -36,7 +36,7 @@ export async function buildPage(esbuild, root) {
     legalComments: 'none',
     logLevel: 'warning',
   });
-  const links = firstFiles(metafile).map((file) => `<link rel="modulepreload" href="${file}" />`);
+  const links = preloadedChunks(metafile).map((file) => `<link rel="modulepreload" href="${file}" />`);
   const page = readFileSync(join(source, 'index.html'), 'utf8');
   return [
     ...outputFiles,

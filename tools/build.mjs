@@ -18,8 +18,8 @@ const dist = join(root, 'dist');
 const { wholeProgram, helpProgram, etcdProgram, apiserverProgram, controllersProgram, dashboardProgram } = runBundle;
 const { nodeProgram, loopsProgram } = runBundle;
 /**
- * Programs of threads and of one process, and the package's library.
- * Without the rest of the code they are smaller and start sooner.
+ * Separate small bundles: the router process, two worker threads, and the package's library.
+ * Each starts faster than the full bundle.
  */
 const parts = {
   'boundary.cjs': 'cluster/components/router-main.ts',
@@ -27,7 +27,7 @@ const parts = {
   'log-export.cjs': 'cluster/components/log-export/thread.ts',
   'library.cjs': 'library/library.ts',
 };
-/** The types of the package's library: these files as one. */
+/** The library's type declarations: the files in `from` are concatenated into `to`. */
 const libraryTypes = {
   from: ['types.ts', 'testkit/types.ts', 'shake-types.ts'].map((file) => join(root, 'library', file)),
   to: join(dist, 'library.d.cts'),
@@ -35,8 +35,8 @@ const libraryTypes = {
 const notices = join(dist, 'THIRD-PARTY-NOTICES.txt');
 const stamp = join(dist, 'kuorum.stamp.json');
 /**
- * The same for dist/help.cjs alone, which has few sources: to look at all of them would take longer than to print a
- * help text.
+ * A separate stamp for the few sources of dist/help.cjs, because checking all sources would take
+ * longer than printing a help text.
  */
 const helpStamp = join(dist, 'help.stamp.json');
 const sourceFolders = [
@@ -58,7 +58,7 @@ const sourceFolders = [
   'chaos',
   'bench',
 ];
-// modules with native code find it beside themselves
+// not bundled, because these modules load native code by a path relative to their own files
 const optional = ['msgpackr-extract', 'node-unix-socket'];
 export const external = [...copiedModules, ...optional];
 
@@ -70,7 +70,7 @@ function* sources(folder) {
   }
 }
 
-/** Name, size and time of every file: equal means that what was built from them is up to date. */
+/** Returns the name, size and modification time of each file. A build is up to date while this string is the same. */
 function fingerprint(files) {
   const states = files.map((file) => {
     const { size, mtimeMs } = statSync(file);
@@ -92,7 +92,7 @@ function isCurrent(wanted) {
   return outputs.every((file) => existsSync(file)) && readFileSync(stamp, 'utf8') === wanted;
 }
 
-/** True if none of the files has changed from which dist/help.cjs was made. */
+/** True if no source file of dist/help.cjs has changed since it was built. */
 export function isHelpCurrent() {
   try {
     const built = readFileSync(helpStamp, 'utf8');
@@ -102,9 +102,7 @@ export function isHelpCurrent() {
   }
 }
 
-/**
- * A bundle has no sources beside it, so it contains the text of the node's shell programs and of the chaos scenarios.
- */
+/** Inlines the node's shell scripts and the chaos scenarios, because those files are not shipped with the bundles. */
 const shellPrograms = {
   name: 'shell-programs',
   setup(build) {
@@ -131,15 +129,15 @@ const options = {
   minifyWhitespace: true,
   lineLimit: 200,
   charset: 'ascii',
-  // a bundle finds its files beside itself
+  // tells the code that it runs from a bundle, so it looks for its files in dist/ instead of the source tree
   define: { 'import.meta.url': 'undefined' },
-  // code that comes from the cache knows no `import()`: what stays outside (external) is required instead
+  // code that is loaded from V8's code cache cannot use `import()`, so external modules are loaded with `require`
   supported: { 'dynamic-import': false },
   legalComments: 'none',
   logLevel: 'warning',
 };
 
-/** Leaves out what only a running command needs: each `import()` fails, and these modules are empty. */
+/** Omits the code that help texts do not need: each `import()` fails, and `yaml` and `node:child_process` are empty. */
 const onlyHelp = {
   name: 'only-help',
   setup(build) {
@@ -151,7 +149,7 @@ const onlyHelp = {
   },
 };
 
-/** Leaves out all commands but those whose code cli/commands imports by these paths. */
+/** Bundles only the `wanted` commands, which are named by their import paths in cli/commands. */
 const onlyCommand = (...wanted) => ({
   name: 'only-command',
   setup(build) {
@@ -165,15 +163,18 @@ const onlyCommand = (...wanted) => ({
 });
 
 /**
- * Leaves out a library or a module that the command does not load, because a process keeps the text of its bundle in
- * memory.
+ * Omits a library or module that the command never loads, because a process keeps the whole source
+ * of its bundle in memory.
  */
 const withoutLibrary = (filter) => ({
   name: 'without-library',
   setup: (build) => build.onResolve({ filter }, () => ({ path: './not-in-this-bundle.cjs', external: true })),
 });
 
-/** Left in comments and regular expressions. A file of one byte a character loads faster and takes half the memory. */
+/**
+ * Escapes the non-ASCII characters that esbuild leaves in comments and regular expressions.
+ * An ASCII-only bundle loads faster and takes half the memory.
+ */
 const asAscii = (text) =>
   text.replace(/[^\t\n\r -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
@@ -184,7 +185,7 @@ async function bundleProgram(esbuild, source, outfile, wanted, plugins) {
     entryPoints: [source],
     outfile,
     plugins: [shellPrograms, ...plugins],
-    // V8 tells sources apart by their length alone: the id names the compiled code that belongs to this very bundle
+    // V8 matches a code cache to its source only by length, so this build id ties the cache to this exact bundle
     banner: { js: `/* build ${createHash('sha256').update(wanted).digest('hex').slice(0, 16)} */` },
   });
   const files = outputFiles.map((file) =>
@@ -193,7 +194,7 @@ async function bundleProgram(esbuild, source, outfile, wanted, plugins) {
   return { files, inputs: Object.keys(metafile.inputs) };
 }
 
-/** After a `git pull`, a package may be new. esbuild would print an error for each import of it. */
+/** Throws one error for all missing packages, as after a `git pull`. esbuild would print an error for each import. */
 function checkPackages() {
   const { dependencies, devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const missing = Object.keys({ ...dependencies, ...devDependencies }).filter(
@@ -203,7 +204,7 @@ function checkPackages() {
   throw Object.assign(new Error(`not installed: ${missing.join(', ')}`), { code: 'ERR_MODULE_NOT_FOUND' });
 }
 
-/** Returns an esbuild that lists the sources of all its builds in `inputs`. */
+/** Returns a wrapper of esbuild that collects the source files of all its builds in `inputs`. */
 async function recordingBundler() {
   const esbuild = await import('esbuild');
   const inputs = [];
@@ -217,7 +218,7 @@ async function recordingBundler() {
 
 const nodeCommands = ['../../cluster/components/local-component.ts', '../../cluster/processes/runtime/node-trial.ts'];
 
-/** Returns all files of dist/ except the compiled code and the stamp. */
+/** Returns all files of dist/ except V8's code caches and the main stamp. */
 async function bundleAll(wanted) {
   const esbuild = await recordingBundler();
   const files = [...(await nativeModules(esbuild, join(dist, 'native'))), ...(await buildPage(esbuild, root))];
@@ -253,18 +254,18 @@ async function bundleAll(wanted) {
 }
 
 /** The test runner and the simulator keep their own bundles in dist/. */
-const isOfOthers = (name) => /^(tests-|sim\.)/.test(name);
+const belongsToOtherTool = (name) => /^(tests-|sim\.)/.test(name);
 
-/** Returns false if the build was up to date. Of several commands at once, one builds and the others wait for it. */
+/** Returns false if the build was up to date. If several processes call it at once, one builds and the others wait. */
 export async function build({ force = false } = {}) {
   if (!force && isCurrent(fingerprint(allSources()))) return false;
   checkPackages();
   return withBuildLock(dist, async () => {
     const wanted = fingerprint(allSources());
     if (!force && isCurrent(wanted)) return false;
-    replaceFiles(dist, await bundleAll(wanted), isOfOthers);
+    replaceFiles(dist, await bundleAll(wanted), belongsToOtherTool);
     for (const program of ['whole', 'etcd', 'apiserver', 'controllers', 'dashboard', 'node', 'help']) {
-      // help texts and an expected error are for nobody
+      // keep-compiled.cjs runs a program to fill its code cache; hide the help text or expected error that it prints
       const stdio = program === 'whole' ? 'inherit' : 'ignore';
       await once(spawn(process.execPath, [join(root, 'tools', 'keep-compiled.cjs'), program], { stdio }), 'close');
     }

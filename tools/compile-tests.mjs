@@ -1,20 +1,21 @@
-// Compiles test files and all that they import, the packages too, into few files: a process that starts from them takes
-// a quarter of the CPU time that tsx takes to find, read and compile the same modules, and there are hundreds of them.
+// Bundles the test files and all their imports, including packages. A test process that starts from a bundle needs a
+// quarter of the CPU time that it needs with tsx, and a run has hundreds of test files.
 import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { external as nativeModules } from './build.mjs';
 
-// these find files beside themselves, are programs, or are CommonJS that is loaded by `import()`, which in a bundle
-// finds no names
+// These packages cannot be bundled: they load files relative to their own folder, are executables, or are CommonJS
+// modules that are loaded by `import()`, which would lose their named exports in a bundle.
 const external = [...nativeModules, 'etcd3', 'esbuild', 'playwright-core', 'reflect-metadata'];
 
 /**
- * A module's own address stays that of its source: testdata and programs to start lie beside that.
- * A file's time limit goes, because it would apply to its whole group, and the runner has a longer one.
+ * Replaces `import.meta.url` with the URL of the source file, because tests find their data and programs relative to
+ * it. Also removes a file's `t.setTimeout`: it would apply to all files in the same process, and the runner's timeout
+ * is longer.
  */
-const ownSources = {
+const sourceUrls = {
   name: 'own-sources',
   setup: ({ onLoad }) =>
     onLoad({ filter: /\.ts$/ }, ({ path }) => {
@@ -25,7 +26,10 @@ const ownSources = {
     }),
 };
 
-/** Read from its forty files, it takes as long to load as all else; reflect-metadata must come first. */
+/**
+ * Uses the single-file build of @peculiar/x509, because its forty modules take as long to load as all other code.
+ * The library needs reflect-metadata to be imported first.
+ */
 const certificates = {
   name: 'certificates',
   setup: ({ onResolve, onLoad }) => {
@@ -51,7 +55,7 @@ function isRunning(pid) {
   }
 }
 
-/** Folders of earlier runs that were killed. */
+/** Removes the output folders of earlier runs that were killed. */
 function removeLeftovers(dist) {
   for (const name of readdirSync(dist)) {
     const pid = Number(/^tests-(\d+)$/.exec(name)?.[1]);
@@ -59,7 +63,10 @@ function removeLeftovers(dist) {
   }
 }
 
-/** Node.js reads the map of each file that it loads, and those of packages are the largest. */
+/**
+ * Unlinks the source maps of chunks that contain only packages.
+ * Node.js reads the map of each file that it loads, and these maps are the largest.
+ */
 function dropMapsOfPackages(root, { outputs }) {
   for (const [name, { inputs }] of Object.entries(outputs)) {
     const isOurs = Object.keys(inputs).some((input) => !input.includes('node_modules/'));
@@ -69,7 +76,9 @@ function dropMapsOfPackages(root, { outputs }) {
   }
 }
 
-/** @returns the program to start for a test file; the folder is this run's own, and goes when the process ends */
+/**
+ * Returns a function that maps a test file to its bundle. Each run has its own output folder, which is deleted at exit.
+ */
 export async function compileTests(root, files) {
   const folder = join(root, 'dist', `tests-${process.pid}`);
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
@@ -86,7 +95,7 @@ export async function compileTests(root, files) {
     format: 'esm',
     external,
     keepNames: true,
-    // less to read
+    // smaller bundles load faster
     minifyWhitespace: true,
     minifySyntax: true,
     legalComments: 'none',
@@ -94,7 +103,7 @@ export async function compileTests(root, files) {
     sourcesContent: false,
     metafile: true,
     banner: { js: commonJs },
-    plugins: [ownSources, certificates],
+    plugins: [sourceUrls, certificates],
     logLevel: 'warning',
   });
   dropMapsOfPackages(root, metafile);

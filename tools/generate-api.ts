@@ -31,7 +31,7 @@ function moduleOf(full: string): [string, string] {
   return [`${group}-${version}`, name];
 }
 
-/** Types with an encoding of their own, which the table does not describe. */
+/** Types with a custom JSON encoding, which the type table does not describe. */
 const special: Record<string, string> = {
   'io.k8s.apimachinery.pkg.api.resource.Quantity': 'string',
   'io.k8s.apimachinery.pkg.util.intstr.IntOrString': 'number | string',

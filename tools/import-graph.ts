@@ -4,11 +4,11 @@ import { dirname, join, normalize } from 'node:path';
 
 export interface Import {
   readonly file: string;
-  /** as it is written */
+  /** the module specifier as written in the source */
   readonly specifier: string;
-  /** the path of the imported file; undefined: a package */
+  /** the path of the imported file; undefined for a package */
   readonly target: string | undefined;
-  /** by `import()` */
+  /** true for a dynamic `import()` */
   readonly isLazy: boolean;
 }
 

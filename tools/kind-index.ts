@@ -18,11 +18,11 @@ interface RecordFile {
   /** the exported constant */
   readonly name: string;
   readonly info: ResourceInfo;
-  /** the version that clients use */
+  /** true if clients get a typed constant for this record */
   readonly isForClients: boolean;
 }
 
-/** Kinds that are never stored, or that the store keeps in another stable version. */
+/** Matches the records of kinds that are never stored, or that are stored in another stable version. */
 const servedElsewhere = /^ {2}(stored: false|conversion: \{\n {4}group: '.*',\n {4}version: 'v\d+',)/m;
 
 function readRecord(root: string, path: string): RecordFile[] {
@@ -33,7 +33,7 @@ function readRecord(root: string, path: string): RecordFile[] {
   const info = resourceFor(group, version, plural);
   if (info === undefined) throw new Error(`${path}: the type table has no ${plural}.${version}.${group}`);
   const expected = recordPathOf(info);
-  // the file of a second version has the version after the kind's name
+  // only the prefix must match, because the file name of a second version ends with that version
   if (!`${folder}/${path}`.startsWith(expected)) throw new Error(`${folder}/${path}: should be ${expected}.ts`);
   return [{ path, name, info, isForClients: !servedElsewhere.test(text) }];
 }
@@ -62,7 +62,7 @@ function listText(records: readonly RecordFile[]): string {
   return [header, "import type { Kind } from './kind.ts';", ...imports, '', ...list, ''].join('\n');
 }
 
-/** Plain objects, so that a bundle has only those that it uses. */
+/** Returns the source of the clients' resource constants. They are plain objects, so a bundler can drop unused ones. */
 function clientText(records: readonly RecordFile[]): string {
   const types = new Map<string, string[]>();
   const constants: string[] = [];

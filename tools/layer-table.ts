@@ -1,6 +1,9 @@
 /** The order of the project's folders. docs/internals/folders.md shows the same tables: change both together. */
 
-/** The longest matching folder decides. A folder may always import itself and base/. */
+/**
+ * The folders that each folder may import, besides itself and base/.
+ * A file follows the entry with the longest matching path.
+ */
 export const mayImport: Readonly<Record<string, readonly string[]>> = {
   base: [],
   'wire/proto': [],

@@ -43,7 +43,7 @@ function problemOf({ file, specifier, target }: Import): string | undefined {
   return `${home}/ may not import ${folder}/ (${specifier})`;
 }
 
-/** The first cells of the table below a heading of docs/internals/folders.md. */
+/** Returns the first column of the table below a heading of docs/internals/folders.md. */
 function documented(heading: string): string[] {
   const text = readFileSync('docs/internals/folders.md', 'utf8');
   const [, section = ''] = text.split(`\n${heading}\n`);
@@ -67,14 +67,14 @@ function documentationProblems(): string[] {
   return problems;
 }
 
-function circleProblems(imports: readonly Import[]): string[] {
+function cycleProblems(imports: readonly Import[]): string[] {
   const problems = fileCycles(imports)
-    // the simulated members, network and disk know each other's classes
+    // the simulator is exempt, because the classes of its members, network and disk refer to each other
     .filter(([first]) => !first?.startsWith('sim/simulator/'))
     .map((files) => `these files import each other: ${files.join(', ')}`);
-  for (const [parent, circles] of folderCycles(imports)) {
-    for (const circle of circles) {
-      problems.push(`folders of ${parent || 'the project'}/ import each other in a circle: ${circle.join(', ')}`);
+  for (const [parent, folderGroups] of folderCycles(imports)) {
+    for (const cycle of folderGroups) {
+      problems.push(`folders of ${parent || 'the project'}/ import each other in a cycle: ${cycle.join(', ')}`);
     }
   }
   return problems;
@@ -86,7 +86,7 @@ const problems = imports.flatMap((found) => {
   const problem = problemOf(found);
   return problem === undefined ? [] : `${found.file}: ${problem}`;
 });
-problems.push(...circleProblems(imports.filter(({ file }) => !isTestFile(file))), ...documentationProblems());
+problems.push(...cycleProblems(imports.filter(({ file }) => !isTestFile(file))), ...documentationProblems());
 for (const problem of problems) console.error(problem);
 console.log(`layers: ${files.length} files, ${problems.length} problems`);
 process.exitCode = problems.length > 0 ? 1 : 0;

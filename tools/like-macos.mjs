@@ -1,17 +1,20 @@
-// `node tools/test.mjs --like-macos` finds tests that would fail on macOS. Tests and the Node.js processes that they
-// start see its name, a long temporary folder behind a link, and only its programs. The kernel is still Linux.
+// `node tools/test.mjs --like-macos` finds tests that would fail on macOS. Tests and their Node.js child processes see
+// macOS as the platform, a long temporary folder behind a symlink, and only the programs that macOS has. The kernel is
+// still Linux.
 import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 
 const require = createRequire(import.meta.url);
 
-/** Those of macOS, and clients that its users install. `tar` is missing, because that of macOS is not GNU tar. */
+/**
+ * The programs that macOS ships, and clients that its users install. `tar` is omitted, because macOS has no GNU tar.
+ */
 const programs = `awk base64 basename bash cat chmod cp curl cut date dirname du echo env false find git grep head
   hostname id kill ln ls lsof mkdir mkfifo mktemp mv openssl printf ps rm sed sh sleep sort tail touch tr true uname
   wc xargs yes etcdctl kubectl node npm npx`.split(/\s+/);
 
-/** Returns the environment variables for tests. Their folder goes when this process ends. */
+/** Returns the environment variables for tests. They point into a temporary folder, which is deleted at exit. */
 export function likeMacos() {
   const folder = mkdtempSync('/tmp/kuorum-macos-');
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
@@ -23,7 +26,7 @@ export function likeMacos() {
       .find(existsSync);
     if (path !== undefined) symlinkSync(path, join(bin, name));
   }
-  // as long as /var/folders/xx/…/T, which is really below /private
+  // imitates macOS' TMPDIR, /var/folders/xx/…/T: a path of the same length that resolves through a symlink
   const temporary = join(folder, 'T').padEnd(48, 'x');
   mkdirSync(`${temporary}-private`);
   symlinkSync(`${temporary}-private`, temporary);

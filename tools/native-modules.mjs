@@ -1,5 +1,5 @@
 // Copies the modules with native code into dist/native/, so that the package has no dependencies with install scripts,
-// about which npm warns. Each has its builds for the systems that Kuorum supports beside it.
+// about which npm warns. Each copy includes the binaries for all systems that Kuorum supports.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
@@ -7,16 +7,16 @@ import { filesIn } from './build-folder.mjs';
 
 export const copiedModules = ['bcrypt', 'classic-level'];
 
-/** Where the bundles in dist/ find them, as esbuild's `alias`. */
+/** An esbuild `alias` that points the imports of these modules at their copies in dist/native/. */
 export const copiedAlias = Object.fromEntries(copiedModules.map((name) => [name, `./native/${name}/index.cjs`]));
 export const copiedPattern = './native/*';
 
-/** `prebuilds` come with the module; `build/Release` is there where npm has compiled it. */
+/** `prebuilds` holds the binaries that a module ships; `build/Release` exists if npm has compiled the module. */
 const nativeFolders = ['prebuilds', join('build', 'Release')];
 
 const isForSupportedSystem = (path) => !/prebuilds\/(win32|android)/.test(path);
 
-/** Returns the files of the copies in the folder `output`. */
+/** Returns the files to write into `output` for all copied modules. */
 export async function nativeModules(esbuild, output) {
   const files = [];
   const require = createRequire(import.meta.url);

@@ -36,7 +36,8 @@ const valueOf = (path: string): string => `object.${path.replace('.', '?.')}`;
 const plainName = (name: string): string => name.toLowerCase().replaceAll(/[^a-z]/g, '');
 
 /**
- * An expression for each column; undefined if a column has no field of its name, so that the kind needs its own cells.
+ * Returns a cell expression for each column.
+ * Returns undefined if some column has no field of the same name; the cells must then be written by hand.
  */
 function cellsOf(
   { columns }: ResourceInfo,

@@ -1,5 +1,5 @@
-// The one command that says whether all is well. `npm run ok -- [--no-tests] [NAME...]` runs all checks, or the named
-// ones. The checks run side by side, since several use only one CPU; the tests follow alone.
+// Runs all checks: `npm run ok -- [--no-tests] [NAME...]`. With names, it runs only those checks.
+// The static checks run in parallel, since several use only one CPU. The tests run after them.
 import { spawn } from 'node:child_process';
 import { resolve as resolvePath } from 'node:path';
 
@@ -18,7 +18,7 @@ const checks = Object.keys(commands).filter(isWanted);
 // tsc and the linter are Go programs, whose garbage collector takes a good part of their time
 const env = { GOGC: '400', ...process.env, PATH: `${resolvePath('node_modules/.bin')}:${process.env.PATH}` };
 
-/** @returns whether it passed; its output is printed in one piece */
+/** Runs a check, prints its output when it ends, and resolves with true if it passed. */
 function check(name) {
   const started = performance.now();
   const child = spawn(commands[name], { shell: true, stdio: ['ignore', 'pipe', 'pipe'], env });

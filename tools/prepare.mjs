@@ -1,6 +1,6 @@
-// npm runs this after `npm ci`, also in the clone that it packs for `npm install git+…`, and before `npm pack`. The
-// scripts that call it are `postprepare` and `prepack`, because npm warns users of a package that has `prepare` or
-// `install`.
+// Builds the package. npm runs this after `npm ci`, before `npm pack`, and in its temporary clone during
+// `npm install git+…`. It is hooked to `postprepare` and `prepack`, because npm warns the users of a package that has a
+// `prepare` or `install` script.
 import { execFileSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
@@ -15,7 +15,7 @@ function hasBundler() {
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** A fresh clone has none yet. */
+/** Installs the dev dependencies, which a fresh clone lacks. */
 function installBuildTools() {
   const npm = process.env.npm_execpath;
   const [program, first] = npm === undefined ? ['npm', []] : [process.execPath, [npm]];

@@ -1,68 +1,68 @@
-// A process and all that it starts, those too that outlive it: Linux keeps them in a control group, and adds up their
-// CPU time.
+// Tracks a process and all its descendants, including those that outlive it, in a Linux cgroup.
+// The cgroup also sums their CPU time.
 import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Of both versions of control groups: where groups are made, and how one tells its milliseconds. */
+/** For cgroups v1 and v2: the folder in which to create a cgroup, and how to read its CPU time in milliseconds. */
 const versions = [
   {
     parent: () => '/sys/fs/cgroup/cpuacct',
-    msOf: (folder) => Number(readFileSync(join(folder, 'cpuacct.usage'), 'utf8')) / 1e6,
+    cpuMsOf: (folder) => Number(readFileSync(join(folder, 'cpuacct.usage'), 'utf8')) / 1e6,
   },
   {
     parent: () => {
-      readFileSync('/sys/fs/cgroup/cgroup.controllers'); // without it a group would be a folder like any other
+      readFileSync('/sys/fs/cgroup/cgroup.controllers'); // throws unless cgroups v2 is mounted here
       return join('/sys/fs/cgroup', /^0::(.*)$/m.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1] ?? '');
     },
-    msOf: (folder) => Number(/^usage_usec (\d+)/m.exec(readFileSync(join(folder, 'cpu.stat'), 'utf8'))?.[1]) / 1e3,
+    cpuMsOf: (folder) => Number(/^usage_usec (\d+)/m.exec(readFileSync(join(folder, 'cpu.stat'), 'utf8'))?.[1]) / 1e3,
   },
 ];
 
-const withoutGroup = (pid) => ({ cpuMs: () => undefined, kill: () => killed(-pid), remove: () => {} });
+const withoutGroup = (pid) => ({ cpuMs: () => undefined, kill: () => tryKill(-pid), remove: () => {} });
 
-/** @returns the CPU time so far, an end for all processes at once, and the removal of the group */
+/** Moves the process into a new cgroup. Returns functions that read its CPU time, kill its processes, and remove it. */
 export function processGroup(pid) {
-  for (const { parent, msOf } of versions) {
+  for (const { parent, cpuMsOf } of versions) {
     try {
-      // numbers of processes come again, and a group stays where a run was killed
+      // the name includes the time, because pids are reused and a killed run leaves its cgroups behind
       const folder = join(parent(), `kuorum-test-${pid}-${Date.now().toString(36)}`);
       mkdirSync(folder);
       writeFileSync(join(folder, 'cgroup.procs'), String(pid));
-      return { cpuMs: () => Math.round(msOf(folder)), kill: () => killAll(folder), remove: () => remove(folder) };
+      return { cpuMs: () => Math.round(cpuMsOf(folder)), kill: () => killAll(folder), remove: () => remove(folder) };
     } catch {
-      // not this version, or not permitted
+      // this cgroup version is not mounted, or we may not create cgroups
     }
   }
   return withoutGroup(pid);
 }
 
-function killed(pid) {
+function tryKill(pid) {
   try {
     return process.kill(pid, 'SIGKILL');
   } catch {
-    return false; // it has ended
+    return false; // the process has already exited
   }
 }
 
-/** Again and again, since a process may have started more. */
+/** Kills until the cgroup is empty, because a process may fork before it is killed. */
 function killAll(folder) {
   for (let round = 0; round < 100; round++) {
     const pids = readFileSync(join(folder, 'cgroup.procs'), 'utf8').trim();
     if (pids === '') return;
-    for (const pid of pids.split('\n')) killed(Number(pid));
+    for (const pid of pids.split('\n')) tryKill(Number(pid));
   }
 }
 
-/** groups whose last process was still ending */
-const left = new Set();
+/** cgroups that could not be removed because a process was still exiting; we try again at exit */
+const unremoved = new Set();
 process.once('exit', () => {
-  for (const folder of left) remove(folder);
+  for (const folder of unremoved) remove(folder);
 });
 
 function remove(folder) {
   try {
     rmdirSync(folder);
   } catch {
-    left.add(folder);
+    unremoved.add(folder);
   }
 }

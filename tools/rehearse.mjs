@@ -8,14 +8,14 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const timeout = 120_000;
 
 /**
- * Starts and stops a small cluster on loopback, whose processes keep the code that V8 has compiled for them
- * (bin/run-bundle.cjs). If that fails, clusters only start more slowly. A rebuild removes this code.
+ * Starts and stops a small cluster on loopback, so that its processes save V8's code cache (bin/run-bundle.cjs).
+ * If that fails, clusters only start more slowly. A rebuild removes the cache.
  */
 export function rehearse() {
   const rehearsed = `.${process.versions.v8}.component-replica.cache`;
   if (readdirSync(join(root, 'dist')).some((name) => name.endsWith(rehearsed))) return;
   const home = mkdtempSync(join(tmpdir(), 'kuorum-rehearsal-'));
-  // none of the user's files and settings
+  // a minimal environment, so that the user's files and settings are not used
   const env = { PATH: process.env.PATH, HOME: home, KUORUM_REHEARSAL: '1' };
   const program = join(root, 'bin', 'run-bundle.cjs');
   const kuorum = (words) =>

@@ -1,6 +1,6 @@
 // Reads the results of one test process from its TAP output.
 
-/** The result of a `t.test` at any depth, which has a time, or of an assertion outside of all tests. */
+/** Matches the TAP line of a `t.test` at any depth (it has `# time=`), or of a top-level assertion. */
 const testResult = /^(?: +(?=.* # time=)|)(not )?ok \d+(?!\d|.* # SKIP)/gm;
 
 /** Returns the numbers of passed and failed tests, the names of skipped ones, and the comments `measured: …`. */
@@ -9,7 +9,7 @@ export function countsOf(output, exitCode) {
   const failed = results.filter(([, not]) => not !== undefined).length;
   return {
     passed: results.length - failed,
-    // a crash leaves no result
+    // a crash prints no `not ok` line, so count a non-zero exit code as a failure
     failed: exitCode === 0 ? failed : Math.max(1, failed),
     skipped: [...output.matchAll(/^ *ok \d+ - (.*) # SKIP(.*)$/gm)].map((m) => `${m[1]}${m[2]}`),
     measured: [...output.matchAll(/^ *# (measured: .*)$/gm)].map((m) => m[1]),

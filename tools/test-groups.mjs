@@ -1,11 +1,11 @@
-// Short test files share a process: to start Node.js and load the modules costs more than most of them.
+// Short test files share a process, because starting Node.js and loading modules takes longer than most of them run.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
 const filesMax = 24;
 /**
- * Such files change, measure or start processes (some start themselves again), or hook into the root test: each keeps
- * its own.
+ * Matches test files that need their own process: they change or measure the process, start other processes (some
+ * re-execute themselves), or add hooks to tap's root test.
  */
 const needsOwnProcess =
   /\bprocess\.(?!(ts|pid|ppid|platform|arch|getuid|execPath)\b)|child_process|worker_threads|setFlagsFromString|OwnNetwork|inUserNamespace|^t\.(?!test\(|setTimeout\(\d)/m;
@@ -13,9 +13,8 @@ const needsOwnProcess =
 const topFolder = (file) => file.split('/')[0];
 
 /**
- * Splits the files, in their order, into lists that may share a process.
- * These take long, so they come before single files.
- * @param isAlone further files that keep their own
+ * Splits the files, in order, into groups that each share a process. Groups take longer than single files, so they come
+ * first. `isAlone` selects further files that need their own process.
  */
 export function groupTests(root, files, isAlone) {
   const groups = [];
@@ -38,7 +37,7 @@ export function groupTests(root, files, isAlone) {
 export const nameOf = (group) =>
   group.length === 1 ? group[0] : `${group.length} files from ${group[0]} to ${group.at(-1)}`;
 
-/** @returns the compiled program that runs the whole group: its one file, or one that imports all */
+/** Returns the program that runs a group: the bundle of its only file, or a new file that imports all its bundles. */
 export function programOf(group, compiled) {
   const programs = group.map(compiled);
   const [first] = programs;

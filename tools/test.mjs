@@ -22,15 +22,15 @@ import { isEndToEnd, needsLinux, suiteOf } from './test-suites.mjs';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const skippedFolders = new Set(['node_modules', 'dist', '.git', '.tap', '.kuorum']);
 const isSlow = (file) => suiteOf(file) === 'slow';
-// a file or a group that hangs; how long one takes on a busy machine says nothing
+// generous timeouts that only catch a hang, because durations on a busy machine vary widely
 const timeoutMsOf = (files) => (files.some(isSlow) ? 1_800_000 : files.length > 1 ? 1_200_000 : 720_000);
 const startsClusters = (file) => isEndToEnd(file) || isSlow(file);
-// as many as testing/ports.ts keeps apart
+// the number of jobs for which testing/ports.ts has separate port ranges
 const jobsMax = 8;
-// another file starts when the CPUs were idle for this share of this time
+// another job starts if the CPUs were idle for at least `idleShareMin` of the last `idleForMs`
 const idleShareMin = 0.15;
 const idleForMs = 200;
-// a cluster that is starting needs a while to show its load
+// measure for longer before cluster tests, because a starting cluster takes a while to use its full CPU share
 const idleForClusterMs = 700;
 
 function* testFiles(folder, suites) {
@@ -45,19 +45,19 @@ function* testFiles(folder, suites) {
 // GOGC: tests start kubectl hundreds of times, and Go's garbage collector takes a good part of its CPU time
 const environment = { TAP_BAIL: '0', NODE_ENV: 'test', GOGC: '400' };
 
-// With this variable, each start of Node.js takes three times as long.
-// Only tests against real programs may need it, for registries.
-const authoritiesFor = (files) =>
+// NODE_EXTRA_CA_CERTS makes each start of Node.js three times slower, so we unset it.
+// Only the suite `peers` may need it, to reach registries.
+const extraCaEnvironment = (files) =>
   files.some((file) => suiteOf(file) === 'peers') ? {} : { NODE_EXTRA_CA_CERTS: undefined };
 
-/** Tells a test file apart from those that run beside it: see freePortBlock in testing/local-cluster.ts. */
+/** Gives each concurrent job its own number, from which testing/ports.ts derives its port range. */
 const forJob = (job) => ({ KUORUM_TEST_JOB: String(job) });
 
-/** the processes of each test file that runs */
+/** the process group of each running job */
 const running = new Set();
 for (const [signal, exitCode] of Object.entries({ SIGINT: 130, SIGTERM: 143 })) {
   process.once(signal, () => {
-    // clusters that tests started would keep running
+    // otherwise the clusters that tests have started would keep running
     for (const processes of running) processes.kill();
     process.exit(exitCode);
   });
@@ -69,11 +69,11 @@ function run({ name, files, program }, job) {
     const timeoutMs = timeoutMsOf(files);
     const child = spawn(process.execPath, ['--enable-source-maps', program], {
       cwd: root,
-      // tap's own limit of 30 s a file would fail what is merely slow on a busy machine
+      // TAP_TIMEOUT: tap's default of 30 s per file would fail tests that are only slow because the machine is busy
       env: {
         ...process.env,
         ...environment,
-        ...authoritiesFor(files),
+        ...extraCaEnvironment(files),
         TAP_TIMEOUT: String(timeoutMs / 1000),
         ...forJob(job),
       },
@@ -114,7 +114,7 @@ function run({ name, files, program }, job) {
 function cpuTimes() {
   const sum = { idle: 0, all: 0 };
   for (const { times } of cpus()) {
-    sum.idle += times.idle + times.nice; // processes of a lower priority make room
+    sum.idle += times.idle + times.nice; // niced processes yield the CPU, so their time counts as idle
     for (const ms of Object.values(times)) sum.all += ms;
   }
   return sum;
@@ -127,7 +127,10 @@ async function cpusIdle(forMs) {
   return (after.idle - before.idle) / Math.max(1, after.all - before.all) >= idleShareMin;
 }
 
-/** Runs `jobs` processes at a time; without a number, one more than CPUs, and more while CPUs are idle. */
+/**
+ * Runs `jobs` processes at a time.
+ * Without `jobs`, it runs one more than the number of CPUs, and adds further ones while the CPUs are idle.
+ */
 async function runAll(groups, jobs, start) {
   const jobsAtLeast = jobs ?? Math.min(availableParallelism() + 1, jobsMax);
   const jobsAtMost = jobs ?? jobsMax;
@@ -181,7 +184,7 @@ function report(result) {
 }
 
 if (files.some(startsClusters)) {
-  // once for all: to look for changes takes as long as many a command of `kuorum`
+  // build once here, because the check for changed sources would double the time of a short `kuorum` command
   await build();
   environment.KUORUM_NO_BUILD = '1';
 }

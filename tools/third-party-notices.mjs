@@ -1,14 +1,14 @@
 // Writes dist/THIRD-PARTY-NOTICES.txt.
-// The bundles lose the comments of the packages in them, so their licences travel in this file.
+// Bundling strips the licence comments of packages, so this file ships their licences instead.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** These ask only for credit. Read the terms of another licence before you add it. */
+/** These licences require only attribution. Read the terms of any other licence before you add it. */
 const knownLicences = new Set(['0BSD', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause', 'ISC', 'MIT', 'OFL-1.1']);
 
 const licenceFile = /^(licen[sc]e|copying|copyright|notice)/i;
 
-/** The licences of C++ libraries in a package's native code. Of a source file, the opening comments count. */
+/** The licence files of C++ libraries in a package's native code. For a source file, we take its opening comments. */
 const nativeLicences = {
   bcrypt: ['src/blowfish.cc', 'src/bcrypt.cc'],
   'classic-level': ['deps/leveldb/leveldb-1.20/LICENSE', 'deps/snappy/snappy/COPYING'],

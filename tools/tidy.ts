@@ -22,7 +22,7 @@ const isShipped = (file: string): boolean => !isTest(file) && !/^(tools|e2e|sim|
 /** The browser's only access to its clock, like base/clock.ts for Node.js. */
 const browserClock = 'dashboard/page/now.ts';
 
-/** These ask `Egress` first. */
+/** These files may open connections, because they check the destination with `Egress` first. */
 const dialsThroughEgress: ReadonlySet<string> = new Set([
   'apiserver/egress/webhook-client.ts',
   'apiserver/egress/egress.ts',
@@ -64,7 +64,7 @@ const rules: readonly Rule[] = [
     except: () => false,
   },
   {
-    // diagrams are indented
+    // the pattern skips indented comment lines, which are diagrams
     pattern: /^(?=.{121}) *(\/\/|\/?\*+) \S/u,
     what: 'a comment is wider than 120 columns',
     except: () => false,

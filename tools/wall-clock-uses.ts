@@ -40,8 +40,8 @@ const stamps = [
 ];
 
 /**
- * These files compare it with dates: schedules, the validity of tokens and certificates, and ages for clean-ups that
- * may run late.
+ * These files compare the wall clock with dates: schedules, the validity of tokens and certificates, and ages for
+ * clean-ups that may run late.
  */
 const dates = [
   'apiserver/audit/file-sink.ts',
@@ -76,7 +76,10 @@ const dates = [
   'store/etcd/auth/jwt-tokens.ts',
 ];
 
-/** These files compare it with stored times that StoredTimes, or their own code, corrects when the clock is set. */
+/**
+ * These files compare the wall clock with stored times that StoredTimes, or their own code,
+ * corrects when the clock is set.
+ */
 const corrected = [
   'base/time/stored-times.ts',
   'cluster/plan/objects/drain-nodes.ts',
@@ -117,7 +120,10 @@ const isAmong = (prefixes: readonly string[], file: string): boolean =>
 const reading = String.raw`(?:[\w.#]*[cC]locks?\.nowMs\(\)|machineTimeMs\([\w.#]+\)|Date\.now\(\))`;
 const timestamp = new RegExp(String.raw`(?:rfc3339(?:Micro)?|new Date)\(${reading}\)`, 'g');
 const anyReading = new RegExp(String.raw`${reading}|[cC]lock\.nowMs\b|\{[^}]*\bnowMs\b[^}]*\} = [\w.#]*[cC]lock;`);
-/** A reading plus a delay, or a reading assigned to a name like `start` or `deadline`. */
+/**
+ * Matches code that measures a duration with the wall clock: it adds a delay to the time, or assigns the time to a
+ * variable such as `start` or `deadline`.
+ */
 const duration = new RegExp(
   String.raw`${reading} \+ |\+ ${reading}|\b(?:const|let) (?:began|begin|start|started|since|deadline|due|until|retryAt)(?:Ms)? = ${reading}`,
 );

@@ -56,7 +56,7 @@ class Walk {
     this.#depth--;
   }
 
-  /** Handles atomic values; returns true if the value was one. */
+  /** Compares the values as the given kind. Returns true if they were compared as a whole, not part by part. */
   #handle(kind: 'map' | 'scalar' | 'list' | undefined, left: unknown, right: unknown, schema: TypedSchema): boolean {
     if (kind === 'map') return this.#maps(left, right, schema.map as MapSchema);
     if (kind === 'list') return this.#lists(left, right, schema.list as ListSchema);

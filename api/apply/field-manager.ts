@@ -26,7 +26,7 @@ import { applyConfig, updateManagers, type Versions } from './updater.ts';
 
 type Json = Record<string, unknown>;
 
-/** If there are more update managers, the oldest are combined. */
+/** The maximum number of update managers. Above it, the oldest ones are merged into one. */
 const updateManagersMax = 10;
 const ancientManager = 'ancient-changes';
 const beforeFirstApply = 'before-first-apply';

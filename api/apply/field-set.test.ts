@@ -15,7 +15,7 @@ import { canonicalElement, compareElements, elementText, keyElement, pathText, v
 const spec = 'f:spec';
 const texts = (set: object): string[] => [...pathsOf(set as never)].map(pathText);
 
-void t.test('path elements', (t) => {
+void t.test('path elements are normalized, printed and ordered as in Kubernetes', (t) => {
   t.equal(keyElement([['name', 'a<b']]), 'k:{"name":"a\\u003cb"}', 'HTML is escaped as Go escapes it');
   t.equal(valueElement('\b'), 'v:"\\u0008"');
   t.equal(canonicalElement('k:{ "b": 1, "a": "x" }'), 'k:{"a":"x","b":1}', 'keys are sorted, spaces dropped');
@@ -55,7 +55,7 @@ void t.test('path elements', (t) => {
   t.end();
 });
 
-void t.test('sets of fields', (t) => {
+void t.test('FieldSet operations keep a node’s membership separate from its descendants’', (t) => {
   const a = setOf([spec], [spec, 'f:replicas'], [spec, 'f:template', 'f:metadata']);
   t.strictSame(a, { 'f:spec': { '.': {}, 'f:replicas': {}, 'f:template': { 'f:metadata': {} } } });
   t.strictSame(texts(a), ['.spec', '.spec.replicas', '.spec.template.metadata']);

@@ -24,7 +24,7 @@ export type ManagerId = string;
 
 export interface VersionedSet {
   readonly set: FieldSet;
-  /** the set in Kubernetes' order; the same object as `set` until that changes */
+  /** the same object as `set` if that is known to be in Kubernetes' order, so that it need not be sorted again */
   readonly sorted?: FieldSet;
   readonly apiVersion: string;
   readonly applied: boolean;

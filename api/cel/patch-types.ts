@@ -42,7 +42,7 @@ const jsonPatchFields: Readonly<Record<string, CelType>> = {
 /** The type of fields that do not exist. */
 const unknownFieldType = structType('');
 
-/** Types that are named only by the path of their field. */
+/** Looks up `JSONPatch`, `Object`, and nested types, which are named by their field path: `Object.spec`. */
 export const patchStructs = (name: string): StructDeclaration | undefined => {
   if (name === jsonPatchType.name) {
     return {
@@ -76,7 +76,7 @@ export const objectJson = (value: CelValue): unknown => {
   return toJson(value);
 };
 
-/** Converts a value of a JSON patch, whose types can start at any path. */
+/** Converts the `value` of a JSON patch. Its outermost type may have any field path, such as `Object.spec`. */
 const valueJson = (value: CelValue): unknown => {
   if (value instanceof CelObject) check(value, value.type.name);
   return toJson(value);

@@ -111,7 +111,7 @@ export abstract class CelMap {
   /** implements `key in map` if `find` has a default value */
   contains?(key: CelValue): boolean;
 
-  /** compares parts that no key can reach */
+  /** compares the fields that are not accessible by key, such as those outside a schema */
   restEquals?(other: CelMap): boolean;
 }
 
@@ -131,7 +131,9 @@ export const mapKey = (key: CelValue): string | undefined => {
   }
 };
 
-/** A map that shares its entries. Adding a key to the latest map copies nothing. */
+/**
+ * A map that shares its entries with the maps that are derived from it. Adding a key to the newest one copies nothing.
+ */
 export class EntryMap extends CelMap {
   /** entries in order; those from `size` on belong to later maps */
   readonly #entries: Map<string, readonly [key: CelValue, value: CelValue, index: number]>;

@@ -87,7 +87,7 @@ function decodeNode(value: unknown, node: TypeNode, place: Place, context: Conte
     case 'schemaOr':
       return decodeSchemaOr(value, node, place, context);
     case 'fieldsV1':
-      // sets of fields have no numbers, and their readers check that
+      // no numbers to convert: a valid FieldsV1 has none, and readFieldSet checks its form
       if (node.go === 'v1.FieldsV1') return value;
       return plain(value);
     case 'any':

@@ -141,7 +141,7 @@ class Converter {
   }
 }
 
-/** As in go-yaml, `<<` replaces the keys above it, and the first map of a list wins. */
+/** Applies the merge key `<<`. As in go-yaml, merged keys override earlier keys, and the first map of a list wins. */
 function merge(object: Record<string, unknown>, merged: unknown): void {
   for (const map of Array.isArray(merged) ? (merged as unknown[]).reverse() : [merged]) {
     if (typeof map !== 'object' || map === null || Array.isArray(map)) {

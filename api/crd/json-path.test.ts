@@ -28,7 +28,7 @@ const rows: [string, unknown[]][] = [
   ['.constructor', []],
 ];
 
-void t.test('JSON paths of printer columns', (t) => {
+void t.test('findByJsonPath finds the values of printer columns, and parseJsonPath refuses invalid paths', (t) => {
   for (const [path, expected] of rows) {
     const parsed = parseJsonPath(path);
     t.strictSame(parsed && findByJsonPath(object, parsed), expected, path);

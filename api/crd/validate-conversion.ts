@@ -9,7 +9,7 @@ const urlForm = '; desired format: https://host[/path]';
 export interface ConversionRules {
   /** the definition must name a review version that this server supports */
   readonly needsKnownReview: boolean;
-  /** checks the certificates, except in definitions that were accepted before */
+  /** true if the CA bundle must be valid: on updates of an established definition, unless its old bundle was invalid */
   readonly checksCaBundle: boolean;
 }
 
@@ -86,7 +86,7 @@ function validateWebhookUrl(text: string, path: string): FieldError[] {
 
 function validateService(service: ServiceReference, path: string): FieldError[] {
   const errors: FieldError[] = [];
-  // Kubernetes mixes up the two names here.
+  // Kubernetes swaps the paths of name and namespace in these errors, and we match it.
   if (!service.name) errors.push(required(`${path}.namespace`));
   if (!service.namespace) errors.push(required(`${path}.name`));
   const port = service.port ?? 443;

@@ -21,7 +21,7 @@ export interface SchemaPlace {
   readonly path: string;
   /** the reason why defaults are forbidden here; undefined if they are allowed */
   readonly noDefaults: string | undefined;
-  /** below kind, apiVersion or metadata of a resource */
+  /** true below kind, apiVersion or metadata of a resource */
   readonly insideMeta: boolean;
   /** the nearest parent whose parts cannot be matched with their old values */
   readonly uncorrelatable: string | undefined;

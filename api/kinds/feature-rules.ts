@@ -1,6 +1,6 @@
 /**
- * While a feature is off, the server drops its fields and refuses its values.
- * Updates may keep those that an object already has.
+ * While a feature gate is off, the server drops the feature's fields and refuses its values.
+ * An update may keep the fields and values that the old object already has.
  */
 import { isObject } from '../meta/clone.ts';
 import { invalid, notSupported, type FieldError } from '../meta/field-error.ts';

@@ -2,7 +2,7 @@
 interface GroupOrder {
   /** `groupPriorityMinimum` of the group's APIServices */
   readonly priority: number;
-  /** `versionPriority` of versions that differ from the others: 15 for v1, 9 for beta and 1 for alpha versions */
+  /** `versionPriority` of the versions that do not use the default (15 for v1, 9 for beta, 1 for alpha) */
   readonly versions?: Readonly<Record<string, number>>;
 }
 

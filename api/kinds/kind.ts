@@ -94,7 +94,8 @@ export interface KindRules<T> {
   /** the part of the server that reserves addresses and ports for the objects */
   readonly allocator?: AllocatorName;
   /**
-   * Two paths that may refer to the same object. The rules depend on this identity, which a copy through JSON loses.
+   * Two paths that may hold the same JavaScript object.
+   * The kind's rules depend on that identity, so it must be restored after a copy through JSON.
    */
   readonly sharedParts?: readonly [taker: readonly string[], owner: readonly string[]];
   /** converts to and from the stored version, if that may differ from this version */

@@ -28,7 +28,7 @@ export const normalizedAs = (to: GroupVersionKind, object: KubeObject): KubeObje
   metadata: object.metadata,
 });
 
-/** Writes the fields of `next` into `object`, because other code refers to it. */
+/** Replaces the fields of `object` with those of `next` in place, because other code holds references to `object`. */
 function replaceFields(object: KubeObject, next: KubeObject): void {
   for (const field of Object.keys(object)) if (!Object.hasOwn(next, field)) delete object[field];
   Object.assign(object, next);

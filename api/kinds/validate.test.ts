@@ -4,7 +4,7 @@ import type { GroupVersionKind } from '../schema/schema.ts';
 import { completeObject, errorsOfNew, gvkOf, meta, type Json } from './testing/complete-object.ts';
 import { validateUpdate } from './validate.ts';
 
-void t.test('ConfigMaps and Secrets: keys, size and types', (t) => {
+void t.test('validation of ConfigMaps and Secrets checks keys, size and types', (t) => {
   const secret = gvkOf('Secret');
   const config = gvkOf('ConfigMap');
   const tls = completeObject(secret, { type: 'kubernetes.io/tls', data: { 'tls.crt': '' } });
@@ -31,7 +31,7 @@ void t.test('ConfigMaps and Secrets: keys, size and types', (t) => {
   t.end();
 });
 
-void t.test('metadata on create and update', (t) => {
+void t.test('validation reports invalid metadata on create and update', (t) => {
   const config = gvkOf('ConfigMap');
   const withMeta = (metadata: Json): Json => completeObject(config, {}, metadata);
   const owner = { apiVersion: 'v1', kind: 'Pod', name: 'p', uid: 'u', controller: true };
@@ -74,7 +74,7 @@ void t.test('metadata on create and update', (t) => {
   t.end();
 });
 
-void t.test('endpoints, leases, events, nodes and namespaces', (t) => {
+void t.test('validation reports invalid endpoints, leases, events, nodes and namespaces', (t) => {
   const cases: [name: string, gvk: GroupVersionKind, object: Json, errors: string[]][] = [
     [
       'slice without address',

@@ -51,7 +51,7 @@ void t.test('bad selectors are refused with Kubernetes’ messages', (t) => {
   t.end();
 });
 
-void t.test('LabelSelector objects', (t) => {
+void t.test('LabelSelector objects are matched and validated as in Kubernetes', (t) => {
   t.equal(matcherOfSelector(undefined).matches({ a: 'b' }), false, 'a missing selector selects nothing');
   t.equal(matcherOfSelector({}).matches({ a: 'b' }), true, 'an empty one everything');
   const selector = { matchLabels: { a: 'b' }, matchExpressions: [{ key: 'c', operator: 'NotIn', values: ['d'] }] };

@@ -13,7 +13,7 @@ import {
 } from './names.ts';
 import { formatMicroTime, formatTime, isNormalTime, parseMicroTime, parseTime } from './time.ts';
 
-void t.test('names', (t) => {
+void t.test('name checks accept only valid names', (t) => {
   const fine = (messages: string[]): boolean => messages.length === 0;
   const cases: [name: string, is: boolean, should: boolean][] = [
     ['label', fine(isDns1123Label('a-1')), true],
@@ -47,7 +47,7 @@ void t.test('strings are quoted like in Go', (t) => {
   t.end();
 });
 
-void t.test('times', (t) => {
+void t.test('times are parsed, and formatted in UTC', (t) => {
   const cases: [text: string, normal: string][] = [
     ['2026-01-02T03:04:05Z', '2026-01-02T03:04:05Z'],
     ['2026-01-02T03:04:05.999+02:00', '2026-01-02T01:04:05Z'],
@@ -76,7 +76,7 @@ void t.test('times', (t) => {
   t.end();
 });
 
-void t.test('addresses', (t) => {
+void t.test('IP addresses are parsed, and formatted in canonical form', (t) => {
   const forms: [text: string, canonical: string | undefined][] = [
     ['10.0.0.1', '10.0.0.1'],
     ['2001:DB8:0:0:1:0:0:1', '2001:db8::1:0:0:1'],

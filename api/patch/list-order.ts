@@ -46,8 +46,8 @@ export function orderMerged(
 }
 
 /**
- * True if all `items` appear in `order` in the same sequence. Items for which `skips` is true may be missing, but only
- * while `order` has items left. A real server also refuses one at the end.
+ * True if all `items` appear in `order` in the same sequence. Items for which `skips` is true need not be in `order`.
+ * As in a real server, such an item is still refused if it comes after the end of `order`.
  */
 export function orderLike(
   items: readonly unknown[],

@@ -39,7 +39,7 @@ void t.test('strategic patches have the same results as in apimachinery 0.36', (
   t.end();
 });
 
-void t.test('strategic directives', (t) => {
+void t.test('a strategic merge patch merges lists by key and applies its directives', (t) => {
   const containers = [{ name: 'a', image: '1', args: ['x'] }, { name: 'b' }];
   const live = { spec: { containers, nodeSelector: { x: 'y' }, volumes: [{ name: 'v', emptyDir: {} }] } };
   const cases: [name: string, patch: Json, result: Json][] = [
@@ -108,7 +108,7 @@ void t.test('merge patches follow RFC 7386', (t) => {
   t.end();
 });
 
-void t.test('JSON patches', (t) => {
+void t.test('applyJsonPatch applies valid patches, and refuses invalid ones with a status code', (t) => {
   const document = { a: [1, 2], b: { c: 'd' } };
   t.strictSame(
     applyJsonPatch(document, [

@@ -21,7 +21,7 @@ const retainKeys = '$retainKeys';
 const setElementOrder = '$setElementOrder';
 const deleteFromPrimitiveList = '$deleteFromPrimitiveList';
 
-/** An error in the patch that a real server answers with 500 and this message. */
+/** An error in the patch, to which a real server responds with 500 and this message. */
 const fault = (message: string): StatusError => new StatusError(500, '', message);
 
 /** The rules for patching a field. */

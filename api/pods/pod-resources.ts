@@ -57,8 +57,9 @@ export function podRequests(pod: Pod, of: ContainerAmounts = requestsOf): Record
 
 type Requests = Readonly<Record<string, string>> | undefined;
 
-/** Cheap, and may be true for equal amounts that are written differently. */
-const differ = (a: Requests, b: Requests): boolean => a !== undefined && JSON.stringify(a) !== JSON.stringify(b ?? {});
+/** A quick comparison of the JSON. It also reports equal amounts as different if they are written differently. */
+const mayDiffer = (a: Requests, b: Requests): boolean =>
+  a !== undefined && JSON.stringify(a) !== JSON.stringify(b ?? {});
 
 /**
  * Returns the resources that a pod occupies on its node. During a resize, this is the maximum of the requested,
@@ -72,13 +73,14 @@ export function heldRequests(pod: Pod, of: ContainerAmounts = requestsOf): Recor
   const isResized = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].some(({ name, resources }) => {
     const own = statuses.get(name);
     return (
-      differ(own?.allocatedResources, resources?.requests) || differ(own?.resources?.requests, resources?.requests)
+      mayDiffer(own?.allocatedResources, resources?.requests) ||
+      mayDiffer(own?.resources?.requests, resources?.requests)
     );
   });
   const asked = podRequests(pod, of);
   // without pod-level resources, the pod's status only repeats the sums of its containers
   const ofPod = [status?.allocatedResources, status?.resources?.requests].filter(
-    (list) => spec?.resources !== undefined && differ(list, spec.resources.requests),
+    (list) => spec?.resources !== undefined && mayDiffer(list, spec.resources.requests),
   );
   if (!isResized && ofPod.length === 0) return asked;
   const withRequests = (which: (container: Container) => Requests): Record<string, number> =>

@@ -18,7 +18,7 @@ export interface Evaluator<T = unknown> {
   /** returns the quota's resource names that apply to this resource */
   matching(names: Iterable<string>): string[];
   usage(object: T, nowMs: number): QuantityList;
-  /** the reason to refuse an object with these limits; '' if it is valid */
+  /** why a quota that limits `names` refuses the object, such as a missing request; '' if it is accepted */
   problem(names: readonly string[], object: T): string;
   /** true if the object is in the scope. Most kinds have no scopes */
   isInScope(scope: ScopedResourceSelectorRequirement, object: T): boolean;

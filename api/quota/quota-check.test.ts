@@ -87,7 +87,7 @@ const refused: [title: string, quota: ResourceQuota, write: QuotaWrite, refusal:
   ],
 ];
 
-void t.test('checkQuota refuses', (t) => {
+void t.test('checkQuota refuses writes that a quota does not allow, with the reason', (t) => {
   for (const [title, own, asked, refusal] of refused) t.strictSame(checkQuota(own, asked), { refusal }, title);
   t.end();
 });

@@ -90,8 +90,8 @@ function validateLabelKeys(
 }
 
 /**
- * The server has already merged the keys into the pod's selector, so a key that appears twice was also in the original
- * selector.
+ * Refuses keys that are in both `matchLabelKeys` and the selector.
+ * The server has already merged `matchLabelKeys` into the selector, so such a key appears there twice.
  */
 function validateMergedKeys(keys: readonly string[], selector: LabelSelector | undefined, path: string): FieldError[] {
   const seen = new Set(Object.keys(selector?.matchLabels ?? {}));

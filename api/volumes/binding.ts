@@ -57,7 +57,7 @@ export function volumeMismatch(volume: PersistentVolume, claim: PersistentVolume
 export interface MatchOptions {
   /** limits the search to volumes that this node can use */
   readonly node?: Node;
-  /** limits the search to a reserved volume, because the scheduler chooses among others */
+  /** limits the search to a volume that is reserved for the claim, because the scheduler chooses among the free ones */
   readonly reservedOnly?: boolean;
   /** the names of volumes that are already taken */
   readonly taken?: ReadonlySet<string>;
@@ -76,7 +76,7 @@ export function matchingVolume(
     unfit(volume, claim) === undefined;
   const isInReach = (volume: PersistentVolume): boolean => node === undefined || isVolumeReachable(volume, node);
   const reserved = volumes.find((volume) => isVolumeFor(volume, claim) && fits(volume));
-  // no other volume replaces the reserved one
+  // a claim with a reserved volume never gets another one, even if the node cannot reach it
   if (reserved !== undefined) return isInReach(reserved) ? reserved : undefined;
   if (reservedOnly) return undefined;
   return volumes

@@ -3,8 +3,8 @@ import { withoutTrailingSlashes } from '../../base/http/trailing-slashes.ts';
 import type { DownwardAPIVolumeFile, KeyToPath, Volume, VolumeProjection } from '../types/core-v1.ts';
 
 /**
- * The maximum number of warnings about pairs, of which there can be millions.
- * A reply does not send more (apiserver/transport/http-reply.ts).
+ * The maximum number of warnings about conflicting pairs, of which there can be millions.
+ * A response carries at most this many warnings anyway (apiserver/transport/http-reply.ts).
  */
 export const pairWarningsMax = 256;
 

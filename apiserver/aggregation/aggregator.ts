@@ -29,7 +29,7 @@ const recheckMs = 10_000;
 const requestTimeoutMs = 5_000;
 /** enough for thousands of resources */
 const answerBytesMax = 4 * 1024 * 1024;
-/** an administrator, so that other servers show all their resources */
+/** the user for our own discovery requests: an administrator, so that other servers show all their resources */
 const ownUser = { name: 'system:kube-aggregator', groups: ['system:masters'] };
 
 const tooLong = (bytesMax: number): Error => new Error(`the answer is longer than ${bytesMax} bytes`);
@@ -45,7 +45,7 @@ export interface AggregatorOptions {
   readonly identity: ClientPem | undefined;
   /** the resources of this server */
   readonly local: () => readonly ResourceInfo[];
-  /** resolves with false if the resources are not completely known yet, so missing ones may exist */
+  /** resolves with false while this server's own resources are not all known, so an unlisted one may still exist */
   readonly isLocalKnown: () => Promise<boolean>;
   readonly clock: Clock;
   readonly log: Log;

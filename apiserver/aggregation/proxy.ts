@@ -62,7 +62,7 @@ function unavailable(ctx: RequestContext, why: string): void {
   ctx.reply.send(503, 'text/plain; charset=utf-8', `${why}\n`);
 }
 
-/** Forwards requests with the user's identity to another API server, and returns its answers. */
+/** Forwards requests with the user's identity to another API server, and returns its responses. */
 export class ApiProxy {
   readonly #options: ApiProxyOptions;
 

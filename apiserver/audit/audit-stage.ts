@@ -51,7 +51,7 @@ export const auditStage =
     if (!record.stage('RequestReceived')) throw newInternalError('failed to store audit event');
     ctx.reply.observe?.((code, contentType, body) => {
       record.answered(code, contentType, body);
-      // a stream continues as long as the client listens
+      // a streamed response may last indefinitely, so record its start too
       if (body === undefined) record.stage('ResponseStarted');
     });
     try {

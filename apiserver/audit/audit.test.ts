@@ -99,7 +99,7 @@ void t.test('requests are recorded', async (t) => {
   const maps = '/api/v1/namespaces/default/configmaps';
   const take = (): Record<string, unknown>[] => sink.events.splice(0);
 
-  await t.test('with both bodies', async (t) => {
+  await t.test('with the request body and the response body', async (t) => {
     const body = { metadata: { name: 'a' }, data: { x: 'y' } };
     const headers = { 'audit-id': 'my-request', 'user-agent': 'test/1', 'x-forwarded-for': '192.0.2.7' };
     const answer = await admin.request('POST', `${maps}?fieldManager=t`, { body, headers });
@@ -130,7 +130,7 @@ void t.test('requests are recorded', async (t) => {
     });
   });
 
-  await t.test('without bodies, and never a secret', async (t) => {
+  await t.test('without bodies at the level Metadata, so a Secret’s data is never logged', async (t) => {
     const body = { metadata: { name: 's' }, stringData: { password: 'hunter2' } };
     await admin.request('POST', '/api/v1/namespaces/default/secrets', { body });
     const [, complete] = take();
@@ -138,7 +138,7 @@ void t.test('requests are recorded', async (t) => {
     t.notMatch(JSON.stringify(complete), /hunter2|requestObject/);
   });
 
-  await t.test('that were refused, with the real user', async (t) => {
+  await t.test('with the real and the impersonated user if they are forbidden', async (t) => {
     const answer = await admin.request('GET', maps, { headers: { 'impersonate-user': 'jane' } });
     t.equal(answer.status, 403);
     const [, complete] = take();
@@ -150,7 +150,7 @@ void t.test('requests are recorded', async (t) => {
     });
   });
 
-  await t.test('without a user', async (t) => {
+  await t.test('without a user if authentication fails', async (t) => {
     const nobody = await server.clientFor(undefined);
     t.equal((await nobody.request('GET', maps, { headers: { authorization: 'Bearer x' } })).status, 401);
     t.match(take(), [
@@ -162,7 +162,7 @@ void t.test('requests are recorded', async (t) => {
     ]);
   });
 
-  await t.test('with a stream: at its start and its end', async (t) => {
+  await t.test('at the start and at the end of a watch', async (t) => {
     const abort = new AbortController();
     const frames = admin.watch('/api/v1/pods?watch=1&timeoutSeconds=60', abort.signal);
     const first = frames.next().catch(() => undefined);
@@ -175,7 +175,7 @@ void t.test('requests are recorded', async (t) => {
     take();
   });
 
-  await t.test('or refused if recording fails', async (t) => {
+  await t.test('or fail with 500 if the audit event cannot be written', async (t) => {
     sink.refuses = true;
     const answer = await admin.request('GET', '/apis');
     t.equal(answer.status, 500);

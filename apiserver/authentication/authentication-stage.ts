@@ -34,7 +34,9 @@ export const isKnown = async (authenticators: readonly Authenticator[], ctx: Req
   return (await ctx.identified.catch(() => undefined)) !== undefined;
 };
 
-/** Sets `ctx.user`. Answers 401 for invalid credentials, and for missing ones if anonymous requests are not allowed. */
+/**
+ * Sets `ctx.user`. Responds 401 for invalid credentials, and for missing ones if anonymous requests are not allowed.
+ */
 export const authenticationStage =
   (authenticators: readonly Authenticator[], allowsAnonymous: AllowsAnonymous = anonymousPolicy(undefined)): Stage =>
   async (ctx, next) => {

@@ -86,7 +86,7 @@ void t.test('authenticationStage identifies the user', async (t) => {
   }
 });
 
-void t.test('authenticationStage answers 401 Unauthorized', async (t) => {
+void t.test('authenticationStage responds 401 Unauthorized', async (t) => {
   for (const { name, request } of bad) {
     const ctx = fakeContext({ path: '/api', ...request });
     await t.rejects(

@@ -12,13 +12,13 @@ import { webSocketToken } from './web-socket-token.ts';
  */
 export interface TokenAuthenticator {
   authenticateToken(token: string, audiences?: readonly string[]): Promise<User | undefined> | User | undefined;
-  /** the same for tokens with audiences; without it, tokens are valid for all `wanted` audiences */
+  /** checks a token for the `wanted` audiences; without this method, tokens are valid for all of them */
   reviewToken?(token: string, wanted: readonly string[]): Promise<ReviewedToken | undefined>;
 }
 
 export interface ReviewedToken {
   readonly user: User;
-  /** the audiences of the token; no other server may accept it */
+  /** the audiences for which the token is valid */
   readonly audiences: readonly string[];
 }
 

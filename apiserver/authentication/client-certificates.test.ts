@@ -8,7 +8,7 @@ import { RestClient } from '../../client/rest-client.ts';
 
 const serverAuth = '1.3.6.1.5.5.7.3.1';
 
-void t.test('client certificates', async (t) => {
+void t.test('a valid client certificate identifies its user, and an invalid one is refused', async (t) => {
   const ca = await TestCa.make();
   const foreign = await TestCa.make();
   const server = await startTestServer({ ca });

@@ -29,7 +29,7 @@ async function presented(
 
 const nowMs = (): number => systemClock.nowMs();
 
-void t.test('RequestHeaderAuthenticator', async (t) => {
+void t.test('RequestHeaderAuthenticator trusts identity headers only from an allowed front proxy', async (t) => {
   const front = await TestCa.make('CN=front');
   const clients = await TestCa.make('CN=clients');
   const server = await front.issue('CN=server');

@@ -36,8 +36,9 @@ function unescaped(text: string): string {
 }
 
 /**
- * After authentication, removes the headers that identify a user. Otherwise an extension API server would trust them,
- * because they come from us. `X-Remote-*` headers are never forwarded anyway; returns undefined if there are no others.
+ * Returns a stage that removes the identity headers after authentication.
+ * Otherwise we would forward them to extension API servers, which trust our requests.
+ * Returns undefined if all configured headers start with `X-Remote-`, because those are never forwarded.
  */
 export function stripIdentityHeaders(settings: RequestHeaderSettings): Stage | undefined {
   const names = lower([...settings.usernameHeaders, ...settings.uidHeaders, ...settings.groupHeaders]);

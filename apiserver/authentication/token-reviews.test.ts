@@ -1,4 +1,4 @@
-/** Answers to TokenReviews, compared with those of kube-apiserver 1.37. */
+/** Responses to TokenReviews, compared with those of kube-apiserver 1.37. */
 import { generateKeyPairSync } from 'node:crypto';
 import t from 'tap';
 import type { TokenReviewStatus } from '../../api/types/authentication-v1.ts';

@@ -87,7 +87,10 @@ const isPlainUserInfo = ({ groups, extra }: Wanted): boolean =>
 /** With at least this many groups or extra values, a permission for the name `*` covers all of them. */
 const manyParts = 4;
 
-/** Returns the parts as they are, and with `*` in place of many groups, many extra values, or both. */
+/**
+ * Returns the alternative sets of permissions to check: the exact parts, and variants with `*` in place of many groups,
+ * many extra values, or both.
+ */
 function withWildcards(parts: readonly Part[]): Part[][] {
   let choices = [[...parts]];
   const wildcards: Part[] = [
@@ -119,7 +122,7 @@ export function constrainedImpersonations(real: User, wanted: Wanted, request: R
   if (node === undefined && serviceAccountOf(wanted.name) === undefined) {
     return isPlainUserInfo(wanted) ? withWildcards(parts).map((choice) => inMode('user-info', choice)) : [];
   }
-  // nodes and service accounts have fixed groups, and nothing else
+  // a node or service account can be impersonated only by name, without groups, uid or extra values
   if (parts.length > 1) return [];
   if (node === undefined) return [inMode('serviceaccount', parts)];
   const asNode = { ...wanted, groups: ['system:nodes'] };

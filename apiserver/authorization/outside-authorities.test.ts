@@ -213,7 +213,7 @@ void t.test('tokens of an OpenID issuer', async (t) => {
     outside.answers.set('/keys', () => ({ keys: [jwk] }));
   });
 
-  await t.test('tokens of an unreachable issuer are refused without a request for each', async (t) => {
+  await t.test('tokens of an unreachable issuer are refused, without one discovery request each', async (t) => {
     outside.answers.delete('/.well-known/openid-configuration');
     outside.asked.length = 0;
     const issuers = issuersWith({});
@@ -267,7 +267,7 @@ void t.test('errors in an AuthenticationConfiguration are reported', (t) => {
   t.end();
 });
 
-void t.test('bootstrap tokens', async (t) => {
+void t.test('a bootstrap token is accepted only with a matching, valid Secret', async (t) => {
   const store = new FakeStore();
   const base64 = (text: string): string => Buffer.from(text).toString('base64');
   const good = {
@@ -307,7 +307,7 @@ void t.test('bootstrap tokens', async (t) => {
   }
 });
 
-void t.test('WebhookTokenAuthenticator returns the webhook’s user, and caches answers', async (t) => {
+void t.test('WebhookTokenAuthenticator returns the webhook’s user, and caches responses', async (t) => {
   const outside = await startOutside();
   t.teardown(() => outside.close());
   const user = { username: 'jane', uid: '42', groups: ['a'], extra: { k: ['v'] } };

@@ -53,7 +53,7 @@ export function reviewSelectors({ fieldSelector = '', labelSelector = '' }: Requ
 export function requestSelectors({ fieldSelector, labelSelector }: ReviewSelectors): RequestSelectors {
   const fields = fieldSelector?.requirements?.flatMap(({ key, operator, values = [] }) => {
     const sign = fieldOperators.get(operator);
-    // such a key would add terms of its own
+    // skip keys with selector syntax, which could inject further terms
     if (sign === undefined || values.length !== 1 || /[\\,=!]/.test(key)) return [];
     return [`${key}${sign}${escapeValue(values[0] ?? '')}`];
   });

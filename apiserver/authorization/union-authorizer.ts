@@ -19,7 +19,7 @@ export const healthAuthorizer: Authorizer = {
       !info.isResourceRequest &&
       healthPaths.has(info.path) &&
       info.verb === 'get' &&
-      // each client has one of these; the subject of a review may lack both
+      // every real client is in one of these groups, but the user in an access review may be in neither
       (groups.includes(authenticatedGroup) || groups.includes(unauthenticatedGroup)),
     reason: '',
   }),

@@ -37,7 +37,7 @@ const attributesOf = (info: RequestInfo): object => {
   return { resourceAttributes: { ...named, ...reviewSelectors(info) } };
 };
 
-/** Asks another server with a SubjectAccessReview, and caches the answer. */
+/** Asks another server with a SubjectAccessReview, and caches the response. */
 export class WebhookAuthorizer implements Authorizer {
   readonly #settings: AuthorizationWebhookSettings;
   readonly #client: WebhookClient;
@@ -85,7 +85,7 @@ export class WebhookAuthorizer implements Authorizer {
       if (key.length <= cachedCharactersMax) this.#cache.set(key, status, ttlMs);
     }
     const { allowed, denied, reason = '' } = status;
-    // if an answer both allows and denies, it denies
+    // if a response both allows and denies, it denies
     return denied === true ? { allowed: false, denied: true, reason } : { allowed, reason };
   }
 

@@ -21,7 +21,7 @@ void t.test('the history reaches back five to six minutes, while two of three se
   const clock = new TestClock();
   const client = new MemoryEtcd().client();
   const stops = [0, 1, 2].map(() => startCompactor(client, '/registry/', silentLog, clock));
-  /** one for each ten seconds */
+  /** the store's revision after each step of ten seconds */
   const revisions: number[] = [];
   const wrong: string[] = [];
   for (let step = 0; step < 200; step++) {
@@ -39,7 +39,7 @@ void t.test('the history reaches back five to six minutes, while two of three se
   t.strictSame(wrong, []);
 });
 
-void t.test('a full store loses its history in the next round', async (t) => {
+void t.test('the compactor drops the whole history of a full store in its next round', async (t) => {
   const clock = new TestClock();
   const client = new MemoryEtcd().client();
   const first = await put(client);

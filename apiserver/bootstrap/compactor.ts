@@ -4,11 +4,11 @@ import { EtcdError, type EtcdClient, type GuardedWriteResult } from '../storage/
 
 /** Kubernetes promises this much history, for example for paginated lists. */
 const historyMs = 5 * 60_000;
-/** The history takes memory in our store, so it shrinks in small steps. */
+/** We compact often, because our store keeps its history in memory. */
 const periodMs = 30_000;
 /**
- * Its value is the revision of the last compaction. kube-apiserver uses the same key, so both can take turns on one
- * store.
+ * The marker key, whose value is the revision of the last compaction. kube-apiserver uses the same key, so the two
+ * coordinate if they share a store.
  */
 const markKey = 'compact_rev_key';
 /** No key has this mod revision, because the first write gets revision 2. */
@@ -19,7 +19,7 @@ const isOfKind = (error: unknown, kind: EtcdError['kind']): boolean =>
 
 /**
  * Drops history that is older than five minutes. Of several servers, the one that writes the marker key first compacts.
- * A full store loses its whole history, so that the deletion of objects frees space.
+ * If the store is full, it compacts the whole history, so that deleting objects frees space.
  */
 export function startCompactor(client: EtcdClient, prefix: string, log: Log, clock: Clock = systemClock): () => void {
   /** the revisions of earlier rounds, oldest first */
@@ -34,11 +34,11 @@ export function startCompactor(client: EtcdClient, prefix: string, log: Log, clo
       })
       .catch(async (error: unknown) => {
         if (!isOfKind(error, 'denied')) throw error;
-        // The marker key is outside the prefix. Without it, each server compacts.
+        // Our etcd user may not write the marker key, which is outside the prefix. Each server then compacts by itself.
         return { succeeded: true, revision: await currentRevision(), current: [] };
       });
   const runRound = async (): Promise<void> => {
-    // This changes nothing. Unlike a read, it fails if the store is full.
+    // The guard always fails, so this only reads the marker key. Unlike a plain read, it throws if the store is full.
     const { revision, current } = await writeMark(impossibleRevision, 0);
     const [mark] = current;
     const nowMs = clock.monotonicMs();

@@ -20,7 +20,7 @@ const leaseSeconds = 15;
 const periodMs = 5_000;
 /**
  * Each renewal is a write, which wakes all members of the store.
- * So all servers write at the same instants, and after a failure they wait for the next one.
+ * To wake them less often, all servers renew at the same multiples of this period.
  */
 const renewEveryMs = 10_000;
 /** Returns the number of the round. A timer that fires a little early counts for the next round. */
@@ -91,7 +91,10 @@ export class ServerPresence {
     await this.#publish();
   }
 
-  /** Servers that share one address have one port. Another configuration may have changed it. */
+  /**
+   * Sets the Service's target port to this server's port, because the configuration may have changed since the Service
+   * was created. Servers that share one address all have the same port.
+   */
   async #correctPort({ spec, ...service }: Service): Promise<void> {
     const { port: targetPort } = this.#options.self;
     if (spec?.ports?.every((each) => each.targetPort === targetPort) !== false) return;
@@ -128,7 +131,7 @@ export class ServerPresence {
       const colon = address.lastIndexOf(':');
       return { host: address.slice(0, colon), port: Number(address.slice(colon + 1)) };
     });
-    // Older versions, without a network for pods, wrote loopback addresses. Pods cannot reach these
+    // Pods cannot reach loopback addresses, so omit them unless this server has one too.
     return isLoopback(this.#options.self.host) ? servers : servers.filter(({ host }) => !isLoopback(host));
   }
 

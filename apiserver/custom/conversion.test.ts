@@ -130,7 +130,7 @@ void t.test('several versions', async (t) => {
     abort.abort();
   });
 
-  await t.test('failures and wrong answers of a webhook are reported with Kubernetes’ messages', async (t) => {
+  await t.test('failures and wrong responses of a webhook are reported with Kubernetes’ messages', async (t) => {
     const head = 'conversion webhook for stable.example.com/v2, Kind=CronTab';
     const rows: [string, (review: Review) => object, string][] = [
       [

@@ -201,7 +201,7 @@ function entryOf(
       if (subresources?.status !== undefined) delete object['status'];
     },
     prepareForStatusUpdate(object: KubeObject, old: KubeObject) {
-      // field management has just recorded the manager of the status
+      // restore the old metadata except managedFields, which already lists the manager of this status update
       const { managedFields } = object.metadata ?? {};
       object.metadata = { ...old.metadata, managedFields };
       if (managedFields === undefined) delete object.metadata.managedFields;

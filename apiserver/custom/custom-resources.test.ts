@@ -217,7 +217,7 @@ void t.test('custom resources', async (t) => {
     abort.abort();
   });
 
-  await t.test('a server answers 503, not 404, until it has loaded the definitions', async (t) => {
+  await t.test('a server responds 503, not 404, until it has loaded the definitions', async (t) => {
     const client = etcd.client();
     let open = (): void => {};
     const opened = new Promise<void>((resolve) => (open = resolve));

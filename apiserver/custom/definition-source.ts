@@ -21,7 +21,7 @@ export interface DefinitionSourceOptions {
   readonly log: Log;
 }
 
-/** after this time, we answer with the known definitions, because without a quorum there is no newer state */
+/** after this time, we use the cached definitions, because the store may have no quorum */
 const catchUpTimeoutMs = 500;
 /** how long requests wait for the first definitions; then clients must retry */
 const syncTimeoutMs = 500;
@@ -74,8 +74,8 @@ export class DefinitionSource implements CustomSource {
   }
 
   /**
-   * Most changes of a definition do not change its spec. Then the new version reuses the old spec object, and so
-   * everything that we have compiled from its schemas.
+   * Reuses the old spec object if the spec has not changed, which is the usual case.
+   * The compiled schemas are cached by that object, so they are reused too.
    */
   #keepSpec({ key }: CachedObject, definition: CustomResourceDefinition): void {
     const before = this.#specs.get(key)?.deref();

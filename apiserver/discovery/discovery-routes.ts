@@ -67,7 +67,7 @@ function sendTagged(ctx: RequestContext, contentType: string, { body, etag }: Ta
   else ctx.reply.send(200, contentType, body);
 }
 
-/** Like Kubernetes, answers with a Status below the built-in groups, and elsewhere in plain text. */
+/** Like Kubernetes, responds with a Status below the built-in groups, and elsewhere in plain text. */
 function sendNotFound({ served }: DiscoveryOptions, ctx: RequestContext): void {
   const [, root, group] = ctx.info.path.split('/');
   const isBuiltIn = builtInGroups.has(group ?? '') && served().some((info) => info.group === group);

@@ -3,7 +3,7 @@ import type { NonResourceRoute } from '../request/non-resource-route.ts';
 
 const architectures: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386' };
 
-/** The answer to `kubectl version`: the Kubernetes version whose API we serve, with our name as a suffix. */
+/** The response to `kubectl version`: the Kubernetes version whose API we serve, with our name as a suffix. */
 export const serverVersion = {
   major: '1',
   minor: '37',

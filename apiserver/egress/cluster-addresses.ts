@@ -5,15 +5,16 @@ import { isOfSimulatedRuntime } from '../../api/extensions/simulated-runtime.ts'
 import { AddressRanges } from './address-ranges.ts';
 
 /** `unreported` means that no runtime has reported the pod yet */
-type Reality = 'real' | 'simulated' | 'unreported';
+type RuntimeKind = 'real' | 'simulated' | 'unreported';
 
-const realityOf = (references: readonly (string | undefined)[]): Reality => {
+const runtimeKindOf = (references: readonly (string | undefined)[]): RuntimeKind => {
   const reported = references.filter((reference) => reference !== undefined && reference !== '');
   if (reported.some((reference) => isOfSimulatedRuntime(reference ?? ''))) return 'simulated';
   return reported.length > 0 ? 'real' : 'unreported';
 };
 
-const nodeReality = (node: Node | undefined): Reality => realityOf([node?.status?.nodeInfo?.containerRuntimeVersion]);
+const nodeRuntime = (node: Node | undefined): RuntimeKind =>
+  runtimeKindOf([node?.status?.nodeInfo?.containerRuntimeVersion]);
 
 const rangesOf = ({ spec }: Node): readonly string[] => spec?.podCIDRs ?? (spec?.podCIDR ? [spec.podCIDR] : []);
 
@@ -96,20 +97,23 @@ export class ClusterAddresses {
     this.#pods.clear();
   }
 
-  /** The runtime in the container ids decides, because a node can have both simulated and real pods. */
-  #podReality({ spec, status }: Pod): Reality {
+  /**
+   * Classifies a pod by the runtime in its container ids, because a node can have both simulated and real pods.
+   * Without container ids, the node decides.
+   */
+  #podRuntime({ spec, status }: Pod): RuntimeKind {
     const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-    const ofContainers = realityOf(all.map(({ containerID }) => containerID));
-    return ofContainers === 'unreported' ? nodeReality(this.#nodes.get(spec?.nodeName ?? '')) : ofContainers;
+    const ofContainers = runtimeKindOf(all.map(({ containerID }) => containerID));
+    return ofContainers === 'unreported' ? nodeRuntime(this.#nodes.get(spec?.nodeName ?? '')) : ofContainers;
   }
 
   /** True if any node runs real containers, and so has a proxy for Service addresses. */
   get hasRealNode(): boolean {
-    return [...this.#nodes.values()].some((node) => nodeReality(node) === 'real');
+    return [...this.#nodes.values()].some((node) => nodeRuntime(node) === 'real');
   }
 
   isSimulated(pod: Pod): boolean {
-    return this.#podReality(pod) === 'simulated';
+    return this.#podRuntime(pod) === 'simulated';
   }
 
   /**
@@ -120,27 +124,27 @@ export class ClusterAddresses {
     const ip = parseIp(address);
     if (ip === undefined) return undefined;
     const pods = [...(this.#pods.get(address)?.values() ?? [])];
-    // nodes can have the same range, and then only one of several pods may be real
-    if (pods.some((pod) => this.#podReality(pod) === 'real')) return undefined;
+    // if nodes have the same range, several pods can share an address. It is reachable if any of them is real
+    if (pods.some((pod) => this.#podRuntime(pod) === 'real')) return undefined;
     const simulated = pods.find((pod) => this.isSimulated(pod));
     if (simulated !== undefined) return simulatedText(podName(simulated));
     if (isOwn(address)) return undefined;
     if (pods[0] !== undefined) return unreportedText(podName(pods[0]));
     const owners = this.#nodeRanges.ownersOf(ip);
-    const owner = owners.find((name) => nodeReality(this.#nodes.get(name)) === 'real') ?? owners[0];
+    const owner = owners.find((name) => nodeRuntime(this.#nodes.get(name)) === 'real') ?? owners[0];
     if (owner !== undefined) return this.#rangeRefusal(address, owner);
     const isOfPods = this.#podRange.ownersOf(ip).length > 0;
     return isOfPods ? `${address} is an address for pods, and no pod is known to have it` : undefined;
   }
 
   #rangeRefusal(address: string, node: string): string | undefined {
-    const reality = nodeReality(this.#nodes.get(node));
+    const reality = nodeRuntime(this.#nodes.get(node));
     if (reality === 'real') return undefined;
     const why = reality === 'simulated' ? 'whose pods are simulated' : 'which has reported no container runtime';
     return `${address} is an address of node ${node}, ${why}`;
   }
 
-  /** The same for a pod, which also works for pods with their node's address. */
+  /** Like `refusalAt`, but checks the pod instead of its address, so it also works for pods with hostNetwork. */
   refusalOfPod(pod: Pod): string | undefined {
     return this.isSimulated(pod) ? simulatedText(podName(pod)) : undefined;
   }

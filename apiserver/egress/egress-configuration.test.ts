@@ -84,7 +84,7 @@ const refusals: Readonly<Record<string, [selections: string, message: string]>> 
   ],
 };
 
-void t.test('readEgressConfiguration refuses', (t) => {
+void t.test('readEgressConfiguration refuses invalid configurations with Kubernetes’ messages', (t) => {
   for (const [name, [selections, message]] of Object.entries(refusals)) {
     const prefix = message.startsWith('failed') ? '' : 'failed to validate egress selector configuration: ';
     t.throws(() => read(selections), { message: `${prefix}${message}` }, name);

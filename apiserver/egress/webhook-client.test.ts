@@ -37,7 +37,7 @@ void t.test('a webhook from a kubeconfig can use plain HTTP, and gets the header
   ]);
 });
 
-void t.test('calls are retried as long as the server answers with Retry-After', async (t) => {
+void t.test('calls are retried as long as the server responds with Retry-After', async (t) => {
   const answers: [code: number, retryAfter?: string][] = [];
   let asked = 0;
   const url = await serve(t, (_request, response) => {

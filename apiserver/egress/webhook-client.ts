@@ -92,7 +92,7 @@ const retryDelayMs = ({ code, retryAfter = '' }: Answer): number | undefined =>
 
 /**
  * Posts JSON to webhooks, as client-go does for kube-apiserver. Calls reject with a WebhookCallFailure. Their
- * `timeoutMs` covers everything up to the last byte of the answer, and the retries that a server asks for with
+ * `timeoutMs` covers everything up to the last byte of the response, and the retries that a server asks for with
  * Retry-After. For webhooks that are also retried after other errors, see `withBackoff`.
  */
 export class WebhookClient {
@@ -103,7 +103,7 @@ export class WebhookClient {
     this.#egress = egress;
   }
 
-  /** Returns the JSON of the answer. */
+  /** Returns the JSON of the response. */
   async ask(target: WebhookTarget, body: unknown, timeoutMs: number): Promise<unknown> {
     const text = await this.send(target, exactJson(body), timeoutMs);
     try {
@@ -114,7 +114,7 @@ export class WebhookClient {
     }
   }
 
-  /** Posts JSON text, and returns the text of the answer. */
+  /** Posts JSON text, and returns the text of the response. */
   async send(target: WebhookTarget, body: string, timeoutMs: number): Promise<string> {
     const { controller, unlink } = linkedAbort([this.#ended.signal]);
     const { signal } = controller;

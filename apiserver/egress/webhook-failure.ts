@@ -1,11 +1,11 @@
-/** Why a webhook did not answer, with the messages of Go's HTTP client and client-go. */
+/** Why a webhook did not respond, with the messages of Go's HTTP client and client-go. */
 import { hostPort } from '../../base/net/host-port.ts';
 
 export class WebhookCallFailure extends Error {
   override readonly name = 'WebhookCallFailure';
-  /** the status of the answer; 0 if there was none */
+  /** the status of the response; 0 if there was none */
   readonly code: number;
-  /** true if the answer has a Retry-After */
+  /** true if the response has a Retry-After */
   readonly asksForRetry: boolean;
 
   constructor(message: string, { code = 0, asksForRetry = false, cause }: Partial<WebhookCallFailure> = {}) {
@@ -61,7 +61,7 @@ const statusTexts: Readonly<Record<number, string>> = {
 };
 const shownCharactersMax = 2048;
 
-/** Describes an unsuccessful answer. */
+/** Describes an unsuccessful response. */
 export const refusalText = (code: number, body: string): string =>
   statusTexts[code] ??
   (code >= 500

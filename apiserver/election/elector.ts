@@ -28,8 +28,8 @@ const byLease = (candidates: readonly Candidate[]): Map<string, Candidate[]> =>
   grouped(candidates, ({ metadata, spec }) => `${metadata?.namespace}/${spec.leaseName}`);
 
 /**
- * Elects the leaders of programs that take part in coordinated leader election.
- * Every API server does so: a write fails if another server has already written.
+ * Elects the leaders of programs that take part in coordinated leader election. Every API server runs an elector.
+ * That is safe, because a write fails with a conflict if another server was faster.
  */
 export function startElector({ storages, objects, clock, log }: ElectorOptions): () => void {
   const leases = storages.of(leaseKind).store.cache;
@@ -60,7 +60,10 @@ export function startElector({ storages, objects, clock, log }: ElectorOptions):
       if (!isLate) log.warn({ lease, err: error }, 'could not elect a leader; trying again later');
     });
 
-  /** Leases without a strategy, such as those of nodes, change often and have no candidates. */
+  /**
+   * Runs a pass after each change that `concerns` selects.
+   * The filter skips Leases without a strategy, such as those of nodes, which change often and have no candidates.
+   */
   function follow(cache: WatchCache, concerns: (object: KubeObject) => boolean): void {
     if (subscriptions.has(cache)) return;
     const event = ({ current }: CacheEvent): void => void (concerns(current.object) && run());

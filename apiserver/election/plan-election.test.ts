@@ -83,7 +83,7 @@ const cases: readonly Case[] = [
   { title: 'stale candidates are ignored', candidates: [candidate('a', { renewTime: ago(3600) })] },
 ];
 
-void t.test('planElection', (t) => {
+void t.test('planElection pings the candidates, and chooses the leader among those that respond', (t) => {
   for (const { title, lease, candidates, ping = [], wanted } of cases) {
     const step = planElection(lease && { spec: lease }, candidates, now);
     t.strictSame(

@@ -11,7 +11,7 @@ import { formOf } from './negotiation.ts';
 export interface ComputedResource {
   readonly group: string;
   readonly resource: string;
-  /** a warning in each answer */
+  /** a warning in each response */
   readonly deprecation?: string;
   /** returns the objects without kind and version, sorted by name */
   list(): Promise<KubeObject[]>;

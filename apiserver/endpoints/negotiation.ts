@@ -5,7 +5,7 @@ import type { RequestContext } from '../request/request-context.ts';
 
 export type MediaType = 'application/json' | 'application/yaml' | 'application/vnd.kubernetes.protobuf';
 
-/** The format of an answer. */
+/** The format of a response. */
 export interface Form {
   readonly mediaType: MediaType;
   /** the form of the objects */
@@ -41,7 +41,7 @@ export function negotiate(ctx: RequestContext, entry?: Typed, hasTables = true):
     if (mediaType === undefined) continue;
     const slim = ctx.query.get(omitsManagedFields) === 'true';
     const form = { mediaType, pretty: pretty === 'true' || pretty === '1', slim };
-    // Only the metadata of such objects has a protobuf form.
+    // Custom resources have no protobuf encoding, except when only their metadata is requested.
     if (as === undefined && mediaType.endsWith('protobuf') && entry?.custom !== undefined) continue;
     if (as === undefined) return { ...form, as: 'object' };
     const transform = transforms[as];

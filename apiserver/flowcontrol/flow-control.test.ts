@@ -206,7 +206,7 @@ function controllerOf(seats: number, more: Partial<{ levels: PriorityLevelConfig
   });
 }
 
-void t.test('flowStage', async (t) => {
+void t.test('flowStage holds a seat per request, and responds 429 if none is free', async (t) => {
   const controller = controllerOf(60);
   t.teardown(() => controller.stop());
   const stage = flowStage(controller);

@@ -111,7 +111,7 @@ export class FlowController {
       }
       level.reconfigure(configuration, limits[i] ?? { nominal: 0, min: 0, max: 0 });
     }
-    // a deleted level still serves its waiting requests, and keeps its seats until then
+    // a deleted level gets no new requests, but still serves its waiting ones with the seats that it had
     for (const name of this.#levels.keys()) if (!names.has(name)) this.#levels.delete(name);
     const all = withMandatory(schemas.all(), bootstrapOf<FlowSchema>('FlowSchema'));
     this.#schemas = sortedByPrecedence(all).filter(({ spec }) =>

@@ -8,7 +8,7 @@ const retryAfterSeconds = 1;
 /** a quarter of the request timeout */
 const waitMsDefault = 15_000;
 
-/** Like kube-apiserver, answers with plain text instead of a Status. */
+/** Like kube-apiserver, responds with plain text instead of a Status. */
 function refuseAsTooMany(ctx: RequestContext): void {
   ctx.reply.header('retry-after', String(retryAfterSeconds));
   ctx.reply.header('x-content-type-options', 'nosniff');

@@ -25,7 +25,7 @@ interface Queue {
   readonly waiting: Waiting[];
   executing: number;
   seatsInUse: number;
-  /** its used seat-milliseconds, on a common scale for all queues of the level */
+  /** the seat-milliseconds that this queue has used, comparable among the queues of the level */
   virtualWork: number;
 }
 

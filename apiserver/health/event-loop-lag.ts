@@ -4,7 +4,7 @@ import { DurationHistogram } from '../../base/metrics/duration-histogram.ts';
 import { histogram, metric } from '../../base/metrics/metrics-text.ts';
 import { mainThreadCpu } from './thread-cpu.ts';
 
-/** How often a busy process measures. Node.js' own monitor measures every 10 ms, even in an idle process. */
+/** The sampling period in a busy process. We do not use Node.js' monitor, which samples every 10 ms even when idle. */
 const busyPeriodMs = 20;
 const restingPeriodMs = 1000;
 /** The share of a CPU above which a process counts as busy. An idle replica uses less, even on a busy machine. */

@@ -4,7 +4,7 @@ import type { EtcdClient } from '../storage/etcd-client.ts';
 import type { Storages } from '../objects/storages.ts';
 
 /** How long a successful read is trusted. A member that has a leader is in contact with a quorum anyway. */
-const proofLastsMs = 30_000;
+const resultValidMs = 30_000;
 
 /**
  * Checks the store with a quorum read. The result is reused for a while, as long as the store's member has a leader.
@@ -19,7 +19,7 @@ function storeCheck(client: EtcdClient, key: string): () => Promise<void> {
     );
   return async () => {
     const startedMs = systemClock.monotonicMs();
-    if (startedMs - provenAtMs < proofLastsMs && (await hasLeader())) return;
+    if (startedMs - provenAtMs < resultValidMs && (await hasLeader())) return;
     await client.range({ key, limit: 1 });
     provenAtMs = startedMs;
   };
@@ -27,7 +27,7 @@ function storeCheck(client: EtcdClient, key: string): () => Promise<void> {
 
 const hookChecks = (...names: string[]): string[] => names.map((name) => `poststarthook/${name}`);
 
-/** Parts that kube-apiserver starts one by one. Here each of them works as soon as the watch caches are filled. */
+/** The checks of kube-apiserver's start hooks that pass here as soon as the watch caches are filled. */
 export const checksOfCaches = hookChecks(
   'generic-apiserver-start-informers',
   'storage-readiness',
@@ -39,7 +39,7 @@ export const checksOfCaches = hookChecks(
   'start-kube-aggregator-informers',
 );
 
-/** The same for the parts that register APIServices and update their status. */
+/** The checks of kube-apiserver's start hooks that register APIServices and update their status. */
 export const checksOfRegistration = [
   'autoregister-completion',
   ...hookChecks(
@@ -54,7 +54,7 @@ export const checksOfRegistration = [
 export function healthChecks(client: EtcdClient, storages: Storages, isStopping: () => boolean): HealthCheck[] {
   const checkStore = storeCheck(client, `${storages.prefix}health`);
   return [
-    // A blocked log stops kube-apiserver. Ours drops lines instead, so this check cannot fail.
+    // In kube-apiserver, this check fails if logging blocks. Our log drops lines instead, so the check always passes.
     { name: 'log', paths: ['/livez', '/readyz'], check: () => {} },
     { name: 'etcd', paths: ['/livez', '/readyz'], check: checkStore },
     { name: 'etcd-readiness', paths: ['/readyz'], check: checkStore },

@@ -109,7 +109,7 @@ async function answerAll(options: HealthOptions, root: Root, results: Results, c
       const failure = await failureOf(options, check);
       results.note(root, check.name, failure);
       if (failure === undefined) return { line: `[+]${check.name} ok`, failed: false };
-      // Anybody may read the answer, so the reason goes to the log only.
+      // Anybody may read the response, so the reason goes to the log only.
       return { line: `[-]${check.name} failed: reason withheld`, failed: true };
     }),
   );

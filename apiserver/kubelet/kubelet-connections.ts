@@ -68,7 +68,7 @@ export class KubeletConnections {
     return agent;
   }
 
-  /** Throws a StatusError if the kubelet does not answer. The body may pause indefinitely. */
+  /** Throws a StatusError if the kubelet does not respond. The body may pause indefinitely. */
   async ask(
     { host, port }: NodeLocation,
     path: string,
@@ -77,7 +77,7 @@ export class KubeletConnections {
     const url = `https://${isIPv6(host) ? `[${host}]` : host}:${port}${path}`;
     try {
       return await this.#agent(options.unchecked === true).request(url, {
-        // the answer to `kubectl logs --follow` begins with the first line, which may come late
+        // the response to `kubectl logs --follow` begins with the first line, which may come late
         headersTimeout: 0,
         bodyTimeout: 0,
         signal: options.signal,
@@ -97,7 +97,7 @@ export class KubeletConnections {
     return (this.#others ??= new HttpAgent({ connections: connectionsMax, connect }, this.#egress, 'cluster'));
   }
 
-  /** Passes a request unchanged to a kubelet or another server. Rejects if there is no answer. */
+  /** Passes a request unchanged to a kubelet or another server. Rejects if there is no response. */
   pass(
     isKubelet: boolean,
     url: string,

@@ -35,7 +35,7 @@ export async function changeObject(
   const decide = async (stored: CachedObject | undefined): Promise<Change> => {
     if (stored === undefined) throw newNotFound(groupResourceOf(entry), name);
     const current = presented(entry, stored).object;
-    // a complete object shares its large parts with the current version
+    // a complete object needs no other thread, because its large parts are unchanged and are not processed again
     const large = options.isComplete !== true && isLarge(write, stored.storedBytes);
     const madeElsewhere = large ? await options.makeLarge?.(current) : undefined;
     const object = madeElsewhere ?? (await make(current));
@@ -57,7 +57,7 @@ export async function changeObject(
 }
 
 interface NextVersion extends Change {
-  /** the answer, if this change removes the object */
+  /** the response, if this change removes the object */
   readonly last?: KubeObject;
 }
 
@@ -86,7 +86,7 @@ async function nextVersion(
   const allocator = entry.allocator && services.allocators[entry.allocator];
   if (isGone(entry, complete)) return { object: 'delete', last: complete, ...allocator?.release(current) };
   const reserved = subresource === '' ? await allocator?.reserve(complete, current) : undefined;
-  // an allocator may have added the values of the current version
+  // with an allocator, compare again: it may just have restored the current addresses and ports
   const isSame = allocator === undefined ? checked?.isUnchanged : undefined;
   if (isSame ?? isUnchanged(complete, current)) return undefined;
   return { object: toStored(entry, complete, stored), ...reserved, keepsManagers: write.keepsManagers };

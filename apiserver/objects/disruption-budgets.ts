@@ -11,13 +11,13 @@ const retrySeconds = 10;
 const refusal = "Cannot evict pod as it would violate the pod's disruption budget.";
 
 /** Adds the reason of the budget's refusal to `error`. */
-function because(error: StatusError, message: string): StatusError {
+function withBudgetCause(error: StatusError, message: string): StatusError {
   const causes = [...(error.details?.causes ?? []), { reason: 'DisruptionBudget', message }];
   return new StatusError(error.code, error.reason, error.message, { ...error.details, causes });
 }
 
 export const stillProcessed = (name: string): StatusError =>
-  because(
+  withBudgetCause(
     newTooManyRequests(refusal, retrySeconds),
     `The disruption budget ${name} is still being processed by the server.`,
   );
@@ -92,7 +92,7 @@ export function disrupted(budget: PodDisruptionBudget, podName: string, nowMs: n
   if ((status.observedGeneration ?? 0) < generation) throw stillProcessed(name);
   const allowed = status.disruptionsAllowed ?? 0;
   const refuse = (why: string, cause: string): StatusError =>
-    because(
+    withBudgetCause(
       newForbidden({ group: 'policy', resource: 'poddisruptionbudget' }, name, why),
       `The disruption budget ${name} does not allow evicting pods currently: ${cause}`,
     );
@@ -104,7 +104,7 @@ export function disrupted(budget: PodDisruptionBudget, podName: string, nowMs: n
       'too many pending evictions not confirmed by PDB controller',
     );
   }
-  if (allowed === 0) throw because(newTooManyRequests(refusal, 0), whyNone(name, status));
+  if (allowed === 0) throw withBudgetCause(newTooManyRequests(refusal, 0), whyNone(name, status));
   const next = { ...status, disruptionsAllowed: allowed - 1 };
   next.disruptedPods = { ...status.disruptedPods, [podName]: rfc3339(nowMs) };
   if (next.disruptionsAllowed === 0) {

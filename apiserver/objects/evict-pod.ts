@@ -26,7 +26,7 @@ export async function evictPod(write: ObjectWrite, wanted: DeleteOptions): Promi
       return;
     }
     try {
-      // a pending pod may have become ready
+      // delete a pending pod only if it is unchanged, because it would need a budget once it runs
       await removeNow(write, pod.status?.phase === 'Pending' ? unchanged(wanted, pod) : wanted);
       return;
     } catch (error) {

@@ -19,7 +19,7 @@ const normal = (object: KubeObject, gvk: GroupVersionKind): KubeObject => normal
 
 function siblingIn(entry: ResourceEntry, apiVersion: string): ResourceEntry | undefined {
   if (apiVersion === apiVersionOf(entry.info)) return entry;
-  // like kube-apiserver, drop the managers of another group when the object is written through this one
+  // search only this group. Like kube-apiserver, a write drops the managers that wrote through another API group
   const { group } = entry.info;
   return siblingsOf(entry).find(({ info }) => info.group === group && apiVersionOf(info) === apiVersion);
 }

@@ -18,7 +18,7 @@ import type { ObjectServices, ObjectWrite } from './object-write.ts';
 const listsMax = 4_096;
 
 interface KnownList {
-  /** A changed definition gets a new cache with new counters, so the old one may be collected. */
+  /** The cache that `changes` refers to. The reference is weak, because a changed definition gets a new cache. */
   readonly cache: WeakRef<WatchCache>;
   readonly changes: number;
   readonly objects: readonly KubeObject[];
@@ -106,7 +106,7 @@ export class InternalObjectStore implements ObjectStore {
 
   async update(group: string, resource: string, object: KubeObject, subresource = ''): Promise<KubeObject> {
     const write = this.#write(group, resource, object, subresource);
-    // a status is written with the whole object, which may be large
+    // for a status update, copy only metadata and status, because the rest of the object may be large
     const isStatus = subresource === 'status' && write.entry.custom === undefined;
     const make = (current: KubeObject): KubeObject => {
       checkVersion(write.entry, object.metadata, current);

@@ -32,7 +32,9 @@ export interface ObjectStep extends StepResource {
   readonly object: string;
   /** the current version as JSON; undefined for a new object */
   readonly live: string | undefined;
-  /** the current version as JSON in its stored version, if a check needs that and it is another one */
+  /**
+   * the current object as JSON in its storage version, if a check needs it and that version differs from the request's
+   */
   readonly stored?: string;
 }
 
@@ -63,7 +65,7 @@ export async function objectOfStep(entry: ResourceEntry, output: StepOutput): Pr
   await ownTurn();
   const object = JSON.parse(output.object) as KubeObject;
   if (output.sharesParts) shareParts(entry, object);
-  await ownTurn(); // the caller encodes it next
+  await ownTurn(); // yield again, because the caller encodes the object next
   return object;
 }
 

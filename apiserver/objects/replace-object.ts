@@ -34,7 +34,7 @@ export async function replaceObject(
   const isMissing = async (): Promise<boolean> => (await store.read(key)) === undefined;
   const create = async (): Promise<WrittenObject> => {
     await mayCreate();
-    // a uid in the request refers to an existing object
+    // a request with a uid is meant for an existing object, so it must not create one
     checkVersion(entry, { uid: wanted.uid }, { metadata: { name: write.name } });
     if (body.metadata) delete body.metadata.resourceVersion;
     return { object: await createObject(write, body), created: true };
@@ -44,12 +44,12 @@ export async function replaceObject(
     const object = await changeObject(write, (current) => {
       if (isAnyVersion(wanted.resourceVersion) && !entry.unconditionalUpdate) throw missingVersion(write);
       checkVersion(entry, wanted, current);
-      // another thread completes a large body, so it stays unchanged here
+      // a large body needs no copy, because another thread completes it without changing this object
       return isLarge(write) ? body : clone(body);
     });
     return { object, created: false };
   } catch (error) {
-    // the cache may still have contained a deleted object
+    // the cache may have shown an object that was already deleted; in that case, create it
     if (!createsMissing || !isCached || !(await isMissing())) throw error;
     return create();
   }

@@ -6,7 +6,7 @@ type Fields = Record<string, unknown>;
 const valueAt = (object: KubeObject, path: readonly string[]): unknown =>
   path.reduce<unknown>((at, field) => (at as Fields | undefined)?.[field], object);
 
-/** True if the kind's two fields refer to the same object, which JSON would duplicate. */
+/** True if both paths of the kind's `sharedParts` hold the same object. A copy through JSON would separate them. */
 export function sharesParts({ sharedParts }: ResourceEntry, object: KubeObject): boolean {
   if (sharedParts === undefined) return false;
   const [taker, owner] = sharedParts.map((path) => valueAt(object, path));

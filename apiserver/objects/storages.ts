@@ -44,7 +44,7 @@ export class Storages {
     this.#make = (path, codec) => {
       const prefix = `${this.prefix}${path}/`;
       const cache = new WatchCache({ client, prefix, clock, log, ...(codec && { codec }) });
-      // Versions of custom resources share their keys, but not their caches, because each has its own form.
+      // Each version of a custom resource caches its own form of the same keys, so it needs its own lookups.
       const versions = codec === undefined ? latest : new LatestVersions(client);
       const store = new ResourceStore(client, cache, versions, fence, codec);
       return { prefix, store, reader: new ListReader(client, cache, fresh, codec) };

@@ -9,8 +9,8 @@ import { gvkOf } from '../registry/resource-names.ts';
 
 function refuse(entry: ResourceEntry, object: KubeObject, errors: readonly FieldError[]): void {
   if (errors.length === 0) return;
-  // Errors name the stored kind: events of events.k8s.io are events of the core group. A custom object with
-  // another kind is refused under its own kind.
+  // Errors name the stored kind, so Events of events.k8s.io are reported in the core group.
+  // For a custom object, they name the `kind` in its body, even if that is wrong.
   const { group, kind } = entry.custom ? gvkOf(entry) : (entry.conversion ?? gvkOf(entry));
   throw newInvalid({ group, kind: (entry.custom && object.kind) ?? kind }, object.metadata?.name ?? '', errors);
 }

@@ -8,7 +8,9 @@ import { documentV3, type Served } from './documents.ts';
 /** documents with shorter custom schemas are created without the thread */
 const longCharacters = 64 * 1024;
 
-/** shared by all servers of the process, but separate from the thread for objects, whose clients need faster answers */
+/**
+ * shared by all servers of the process, but separate from the thread for objects, whose clients need faster responses
+ */
 const thread = serverThread<DocumentInput, DocumentOutput>();
 
 const schemaOf = ({ custom }: ResourceInfo): object | undefined => custom?.schema;

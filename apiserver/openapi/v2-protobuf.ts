@@ -5,7 +5,7 @@ import { openapiV2Proto } from '../../wire/proto/openapi-v2.ts';
 import type { DocumentV2, Operation, Parameter, PathItem, Schema } from './openapi-types.ts';
 
 export const openapiV2ProtobufType = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
-/** The type's name in answers. An @ is not allowed in a media type, and Go's parser refuses it. */
+/** The type's name in responses. An @ is not allowed in a media type, and Go's parser refuses it. */
 export const openapiV2AnsweredType = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf';
 
 type Message = Record<string, unknown>;

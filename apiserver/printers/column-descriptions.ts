@@ -15,15 +15,17 @@ const sharedColumns: Readonly<Record<string, string>> = {
   Images: 'Images referenced by each container in the template.',
 };
 
-/** The columns of role bindings have the descriptions of an older version. */
-const newerSentence = (type: string): RegExp =>
+/**
+ * Matches the sentence to remove from a description. Kubernetes' columns of role bindings use an older text without it.
+ */
+const sentenceToRemove = (type: string): RegExp =>
   type.startsWith('io.k8s.api.rbac.') ? / This field is immutable\.$/ : /$/;
 
 /** Returns a field's text without the list of its values, which only OpenAPI documents have. */
 const shownText = (type: string, field: string): string =>
   fieldDescription(type, field)
     .replace(/\n\nPossible enum values:[^]*$/, '')
-    .replace(newerSentence(type), '');
+    .replace(sentenceToRemove(type), '');
 
 /** Returns the description of a table column, or '' if it has none. `texts` holds those of its kind. */
 export function columnDescription(column: string, texts: Readonly<Record<string, ColumnText>> = {}): string {

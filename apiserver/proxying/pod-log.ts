@@ -30,7 +30,7 @@ export function kubeletsOf({ services }: ResourceRequest): KubeletConnections {
   return services.kubelets;
 }
 
-/** Handles GET of pods/log by streaming the kubelet's answer. */
+/** Handles GET of pods/log by streaming the kubelet's response. */
 export async function podLog(request: ResourceRequest): Promise<void> {
   const { ctx } = request;
   const { namespace, name } = ctx.info;
@@ -63,7 +63,7 @@ export async function podLog(request: ResourceRequest): Promise<void> {
       if (stream.pendingBytes > unreadBytesMax) await stream.drained();
     }
   } catch (error) {
-    // the headers are already sent, so just end the answer
+    // the headers are already sent, so just end the response
     if (!ctx.signal.aborted)
       request.services.log.warn({ err: error, pod: name }, 'a kubelet closed a log stream early');
   }

@@ -38,7 +38,7 @@ export function rewrittenLocation(location: string, target: string, host: string
   return path.startsWith(prefix) ? path : `${prefix}${path}`;
 }
 
-/** Returns the body of an answer. Links in HTML pages are rewritten to go through the proxy. */
+/** Returns the body of a response. Links in HTML pages are rewritten to go through the proxy. */
 function linkedBody(
   { headers, body }: { headers: IncomingHttpHeaders; body: AsyncIterable<Uint8Array> },
   method: string,

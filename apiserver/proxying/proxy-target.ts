@@ -58,7 +58,7 @@ function blockList(family: 'ipv4' | 'ipv6', nets: readonly Net[]): BlockList {
 }
 
 /** Addresses that pods never have: loopback, link-local (where clouds provide secrets) and unspecified ones. */
-const neverOfPods = {
+const nonPodRanges = {
   ipv4: blockList('ipv4', [
     ['0.0.0.0', 8],
     ['127.0.0.0', 8],
@@ -80,7 +80,7 @@ const neverOfPods = {
 export function isPodAddress(address: string): boolean {
   if (isIP(address) === 0 || address.includes('%')) return false;
   const family = isIPv6(address) ? 'ipv6' : 'ipv4';
-  return !neverOfPods[family].check(address, family);
+  return !nonPodRanges[family].check(address, family);
 }
 
 const unreachable = (why: string): StatusError => newServiceUnavailable(`error trying to reach service: ${why}`);
@@ -154,7 +154,7 @@ export async function nodeTarget(request: ResourceRequest): Promise<ProxyTarget>
   if (port === '' || port === String(location.port)) {
     return { scheme: 'https', authority: hostPort(location.host, location.port), isKubelet: true };
   }
-  // kubelets on this machine have a loopback address, but nothing else there may be reached
+  // other ports need an address that a pod could have, or clients could reach any loopback port of this machine
   const addresses = await lookup(location.host, { all: true }).catch(() => []);
   if (!addresses.every(({ address }) => isPodAddress(address))) throw newBadRequest('address not allowed');
   return { scheme, authority: hostPort(location.host, port), isKubelet: false };

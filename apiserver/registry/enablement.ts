@@ -12,7 +12,7 @@ const keysFor = (group: string, version: string, resource: string): string[] => 
   return [`${groupVersion}/${resource}`, groupVersion, `api/${stabilityOf(version)}`, 'api/all'];
 };
 
-/** Resources that the older version does not have, even with their features. */
+/** Resources that are not served when emulating 1.36, even if their feature gates are on. */
 const newIn37: ReadonlySet<string> = new Set([
   'certificates.k8s.io/v1/clustertrustbundles',
   'certificates.k8s.io/v1/podcertificaterequests',

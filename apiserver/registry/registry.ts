@@ -13,7 +13,7 @@ const byResource = new Map(entries.map((entry) => [keyOf(entry.info), entry]));
 export const entryFor = (group: string, version: string, resource: string): ResourceEntry | undefined =>
   byResource.get(`${group}/${version}/${resource}`);
 
-/** The entries by group and resource. Versions in which objects are stored replace others. */
+/** The entries by group and resource. If a resource has several versions, the stored version wins. */
 const byGroup = new Map(
   [...entries]
     .sort((a, b) => Number(isStoredVersion(a)) - Number(isStoredVersion(b)))

@@ -14,7 +14,7 @@ interface CustomResource {
   /** objects are stored in this version */
   readonly isStorage: boolean;
   readonly codec: ObjectCodec;
-  /** warnings in each answer of this version */
+  /** warnings in each response of this version */
   readonly warnings: readonly string[];
   /** true while the definition is being deleted, so that no new objects may be created */
   readonly isTerminating: boolean;

@@ -28,10 +28,10 @@ export interface Reply {
   readonly takesGzip?: boolean;
   /** true if the body can be sent in parts, because neither compression nor an observer needs it whole */
   readonly takesParts?: boolean;
-  /** resolves when the client has read the whole answer, or has disconnected */
+  /** resolves when the client has read the whole response, or has disconnected */
   readonly taken: Promise<void>;
-  /** ends a started answer so that the client notices that it is incomplete */
+  /** ends a started response so that the client notices that it is incomplete */
   cut(): void;
-  /** calls `onAnswer` at the start of the answer; `body` is undefined for a streamed answer */
+  /** calls `onAnswer` at the start of the response; `body` is undefined for a streamed response */
   observe?(onAnswer: (code: number, contentType: string, body: Uint8Array | undefined) => void): void;
 }

@@ -24,7 +24,7 @@ function askedMs(query: URLSearchParams): number | undefined {
 
 /**
  * Limits the time of requests except streams. After a timeout, the outcome of a write is unknown. If the client has not
- * read the answer by then, it is cut off, as in kube-apiserver.
+ * read the response by then, it is cut off, as in kube-apiserver.
  */
 export const requestDeadline =
   (timeoutMs: number): Stage =>

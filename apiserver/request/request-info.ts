@@ -63,7 +63,10 @@ function selectedName(query: URLSearchParams): string {
   return name === undefined || nameIsPathSegment(name, false).length > 0 || !hasValidListOptions(query) ? '' : name;
 }
 
-/** Completes a request that names no object. A selector never names the object of a deletion. */
+/**
+ * Sets the verb and selectors of a request without a name in its path.
+ * A field selector can supply the name for a list or watch, but never for a deletecollection.
+ */
 function ofCollection(info: RequestInfo, query: URLSearchParams): RequestInfo {
   if (info.verb !== 'get' && info.verb !== 'delete') return info;
   const reading = isTrue(query.get('watch')) ? 'watch' : 'list';

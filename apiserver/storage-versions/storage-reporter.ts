@@ -21,8 +21,8 @@ export interface StorageReporterOptions {
 }
 
 /**
- * Reports in StorageVersions how this server stores each resource.
- * Its Lease comes first, because kube-controller-manager removes the reports of servers without one.
+ * Reports in StorageVersions how this server stores each resource. It writes the server's identity Lease first, because
+ * kube-controller-manager removes the reports of servers without one.
  */
 export class StorageReporter {
   readonly #options: StorageReporterOptions;

@@ -28,8 +28,8 @@ export class CacheFollower {
   }
 
   /**
-   * Builds the derived data and subscribes, again after a refill, which may skip events.
-   * The old data stays until the cache is ready.
+   * Builds the derived data and subscribes to the cache. It does so again after the cache was refilled, because a
+   * refill may skip events. The old data stays until the cache is ready.
    */
   follow(): void {
     if (this.#isCurrent || !this.#cache.ready) return;

@@ -9,7 +9,7 @@ import { MemoryEtcd } from './memory-etcd.ts';
 import type { CachedObject } from './cached-object.ts';
 
 /**
- * Returns a store of ConfigMaps whose first `losses` writes get no answer. `lose` receives each such write, and may
+ * Returns a store of ConfigMaps whose first `losses` writes get no response. `lose` receives each such write, and may
  * execute it at any time.
  */
 async function storeLosing(
@@ -45,7 +45,7 @@ void t.test('a creation that arrives after its retry and a deletion does not bri
   t.equal(await store.read(key), undefined);
 });
 
-void t.test('a creation without an answer is not retried after another client has deleted the object', async (t) => {
+void t.test('a creation without a response is not retried after another client has deleted the object', async (t) => {
   const etcd = new MemoryEtcd();
   const store = await storeLosing(t, etcd, async (write) => {
     await write();
@@ -72,7 +72,7 @@ const increment = (now?: CachedObject) => ({
   object: { metadata: { ...object.metadata, labels: { count: `${countOf(now) + 1}` } } },
 });
 
-void t.test('an update happens once, whatever others do to the object while its answer is lost', async (t) => {
+void t.test('an update happens once, whatever others do to the object while its response is lost', async (t) => {
   const check = async (seed: number): Promise<void> => {
     const random = seededRandom(seed);
     const etcd = new MemoryEtcd();
@@ -113,7 +113,7 @@ for (const happens of [true, false]) {
   });
 }
 
-void t.test('a store that becomes unavailable after a lost answer leaves the outcome unknown', async (t) => {
+void t.test('a store that becomes unavailable after a lost response leaves the outcome unknown', async (t) => {
   let writes = 0;
   const gone = () => Promise.reject(new EtcdError(writes++ === 0 ? 'unknown-outcome' : 'unavailable', 'gone'));
   const store = await storeLosing(t, new MemoryEtcd(), gone, 2);

@@ -22,7 +22,7 @@ export interface Commit {
   readonly operations?: readonly Operation[];
 }
 
-/** Lets a commit find out whether a write without an answer has happened. */
+/** Lets a commit find out whether a write without a response has happened. */
 export interface KeyHistory {
   readonly fence: CreateFence;
   /** returns the revisions at which the key has changed since the commit began, at least up to `revision` */
@@ -42,10 +42,10 @@ const commitTimeoutMs = 12_000;
 const retryDelayMs = 100;
 
 /**
- * Executes a commit exactly once. After a lost answer, it sends the same guarded write again. Either that succeeds, or
- * its guard fails, and the key's history shows if the first one had succeeded.
- * A creation's guard can hold twice, so a creation first fences off the earlier write, and checks whether that
- * succeeded.
+ * Executes a commit exactly once. After a lost response, it resends the same guarded write.
+ * If the guard then fails, the key's history shows whether the first attempt succeeded.
+ * A create needs more, because its guard ("the key does not exist") holds again after a delete.
+ * So before it resends a create, it raises the fence (create-fence.ts) and checks the history.
  */
 export async function commit(client: EtcdClient, change: Commit, history: KeyHistory): Promise<CommitResult> {
   const { key, expected, value, lease, rangeGuard } = change;
@@ -54,26 +54,30 @@ export async function commit(client: EtcdClient, change: Commit, history: KeyHis
   const operations = [own, ...(change.operations ?? [])];
   const fence = expected === 0 ? history.fence : undefined;
   const deadlineMs = systemClock.monotonicMs() + commitTimeoutMs;
-  let doubtful = false;
+  let isOutcomeUnknown = false;
   for (;;) {
     try {
-      if (doubtful && fence !== undefined) {
+      if (isOutcomeUnknown && fence !== undefined) {
         const created = await revisionOfOwn(client, change, await history.changesUpTo(await fence.raise()));
         if (created !== undefined) return { done: true, revision: created };
-        doubtful = false;
+        isOutcomeUnknown = false;
       }
       const fenced = fence?.guard;
       const result = await client.write({ guards: fenced ? [...guards, fenced] : guards, rangeGuard, operations });
       if (result.succeeded) return { done: true, revision: result.revision };
       if (fenced && fence.follow(fenced, result.current.at(-1))) continue;
-      const earlier = await revisionOfOwn(client, change, doubtful ? await history.changesUpTo(result.revision) : []);
+      const earlier = await revisionOfOwn(
+        client,
+        change,
+        isOutcomeUnknown ? await history.changesUpTo(result.revision) : [],
+      );
       if (earlier !== undefined) return { done: true, revision: earlier };
       return { done: false, current: result.current[0], guarded: result.current.slice(1, guards.length) };
     } catch (error) {
       if (!(error instanceof EtcdError)) throw error;
       const late = systemClock.monotonicMs() >= deadlineMs;
-      if (error.kind === 'unknown-outcome' && !late) doubtful = true;
-      else if (doubtful) throw new EtcdError('unknown-outcome', error.message, { cause: error });
+      if (error.kind === 'unknown-outcome' && !late) isOutcomeUnknown = true;
+      else if (isOutcomeUnknown) throw new EtcdError('unknown-outcome', error.message, { cause: error });
       else throw error;
       await sleep(retryDelayMs);
     }
@@ -90,7 +94,7 @@ async function revisionOfOwn(
   changes: readonly number[],
 ): Promise<number | undefined> {
   const later = changes.filter((revision) => revision > expected);
-  // only a creation's guard can hold again after another change
+  // an update or delete can only be the first change after `expected`, but a create can be any of them
   for (const revision of expected === 0 ? later : later.slice(0, 1)) {
     const [stored] = (await client.range({ key, revision })).kvs;
     const isOurs = stored && value ? Buffer.compare(stored.value, value) === 0 : stored === value;

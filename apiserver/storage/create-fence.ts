@@ -1,9 +1,9 @@
 import type { EtcdClient, Guard, KeyValue } from './etcd-client.ts';
 
 /**
- * Fences off creations that are still in flight. Their guard "the key does not exist" holds again after a
- * deletion, so a creation that a slow member forwards late would bring the object back.
- * Each creation therefore also requires the revision of the fence's key.
+ * Invalidates creates that are still in flight. Their guard "the key does not exist" holds again after a delete, so a
+ * create that a slow member forwards late would bring the object back. Each create therefore also requires a certain
+ * revision of the fence's key, and writing that key makes all earlier creates fail.
  */
 export class CreateFence {
   readonly #client: EtcdClient;

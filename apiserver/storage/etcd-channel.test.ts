@@ -5,7 +5,7 @@ import type { EtcdTransport } from './etcd-transport.ts';
 
 const status = etcdWire.codec('etcdserverpb.StatusResponse').encode({ version: '3.6.0', leader: 1n });
 
-/** Like a real connection, it delivers the answer after the timers have run. */
+/** Like a real connection, it delivers the response after the timers have run. */
 function transportOf(answers: boolean): EtcdTransport {
   let close = (): void => {};
   const unary = (_path: string, _request: Uint8Array, timeoutMs: number): Promise<Uint8Array> =>
@@ -29,7 +29,7 @@ void t.test('a member that answers counts as alive, even after a pause of this p
   t.equal(await alive, true);
 });
 
-void t.test('a member that does not answer is dead', async (t) => {
+void t.test('a member that does not respond is dead', async (t) => {
   const channel = new EtcdChannel('a', () => transportOf(false));
   t.equal(await channel.ping(), false);
   channel.close();

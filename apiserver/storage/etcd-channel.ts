@@ -10,9 +10,11 @@ export const etcdWire = loadProto(etcdCoreProto);
 
 /** The time that a member has to answer a status call, or to send anything else. */
 const pingTimeoutMs = 1_000;
-/** the same limit if this process gets little CPU time */
+/** the upper limit of the ping timeout, which is extended while this process gets little CPU time */
 const pingTimeoutMsMax = 30_000;
-/** Some etcd releases report their status only to the root user. This is the oldest of them. */
+/**
+ * The version that we assume if a member denies the status call: the oldest etcd release that allows it only for root.
+ */
 const versionWithoutStatus = '3.5.28';
 /**
  * a placeholder for a leader whose id we may not read.
@@ -43,7 +45,7 @@ export class EtcdChannel {
   /** absent for a member in this process */
   #patient: PatientCalls | undefined;
   #pinging: Promise<boolean> | undefined;
-  /** the number of running calls with a single answer */
+  /** the number of running calls with a single response */
   #unaryCalls = 0;
 
   constructor(url: string, connect: () => EtcdTransport) {
@@ -75,7 +77,7 @@ export class EtcdChannel {
     return this.#pinging;
   }
 
-  /** Like `ping`, but without an answer it ends all running calls, unless the connection is new. */
+  /** Like `ping`, but after a failure it resets the connection, unless that was already replaced during the ping. */
   async pingOrReset(): Promise<boolean> {
     const asked = this.#connected();
     const alive = await this.ping();
@@ -87,11 +89,11 @@ export class EtcdChannel {
     let cancel = (): void => {};
     try {
       const answer = this.unary(statusMethod, statusRequest.encode({}), pingTimeoutMsMax);
-      // A member in this process answers at once.
-      // A timer would wake an idle process once more, even if it was cancelled.
+      // Wait one turn before starting a timer.
+      // A member in this process responds within that turn, and even a cancelled timer would wake an idle process.
       const turn = new Promise<undefined>((resolve) => systemClock.soon(() => resolve(undefined)));
       let bytes = await Promise.race([answer, turn]);
-      // on a slow link, the answer waits behind other data
+      // keep waiting while bytes arrive, because on a slow link the response may be queued behind other data
       let receivedBefore = -1;
       while (bytes === undefined && receivedBefore !== (this.#transport?.receivedBytes ?? 0)) {
         receivedBefore = this.#transport?.receivedBytes ?? 0;
@@ -117,7 +119,7 @@ export class EtcdChannel {
     }
   }
 
-  /** Closes the connection unless a call waits for an answer. Watches move to the current member. */
+  /** Closes the connection unless a call waits for a response. Watches move to the current member. */
   leave(): void {
     if (this.#unaryCalls === 0) this.reset();
   }

@@ -33,7 +33,7 @@ export interface RangeRequest {
 }
 
 export interface RangeResponse {
-  /** the store's revision at the time of the answer */
+  /** the store's revision at the time of the response */
   readonly revision: number;
   readonly kvs: readonly KeyValue[];
   /** the number of all matches, regardless of the limit */

@@ -105,8 +105,9 @@ export class EtcdEndpoints {
   }
 
   /**
-   * Pings the current member, our own (to return to it), and all former ones, because watches may still be there
-   * and would not notice that a member is gone. Some time after our own member is back, we disconnect from the others.
+   * Pings the current member, our own member (so that we can return to it), and all others that are still connected.
+   * Watches may still run on those, and would not notice a dead member by themselves.
+   * Some time after our own member is back, we disconnect from the others.
    */
   async #pingMembers(): Promise<void> {
     const inUse = this.#inUse;

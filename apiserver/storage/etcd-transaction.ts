@@ -6,8 +6,8 @@ const modIsLess = { result: 2, target: 2 };
 /** etcd's default of --max-txn-ops */
 const operationsMax = 128;
 /**
- * The width of nested transactions. etcd adds up the widths along each path, so 64 guards and two nested levels fit
- * into its limit. With 64 operations at the top, that makes 65,536: more than fit into a request.
+ * The number of operations in a nested transaction. etcd adds the sizes of all nesting levels, so 64 at the top and two
+ * levels of 32 reach its limit of 128. That allows 64 × 32 × 32 = 65,536 operations, more than fit into a request.
  */
 const nestedWidth = 32;
 const topWidth = 64;

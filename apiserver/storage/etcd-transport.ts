@@ -24,7 +24,7 @@ export interface EtcdStream {
 
 /**
  * Sends calls of the etcd v3 API to one member: over gRPC, or directly to its methods if it runs in this process.
- * Requests and answers are protobuf messages.
+ * Requests and responses are protobuf messages.
  */
 export interface EtcdTransport {
   /** counts the bytes from the member; absent for a member in this process */

@@ -16,11 +16,16 @@ const ringBytesMax = 32 * 1024 * 1024;
 export const agePeriodMs = 15_000;
 /** Events expire after 75 s, as in kube-apiserver. That is longer than the time between two bookmarks. */
 const freshPeriods = 5;
-/** A ring keeps this much however old it is, so that watches of quiet resources can always resume. */
+/**
+ * A ring keeps up to this many events and bytes even after they expire, so that watches of quiet resources can resume.
+ */
 const oldEventsMax = 100;
 const oldBytesMax = 512 * 1024;
 
-/** Watches rarely lag by more events than this. Older versions are packed, and unpacked for the few that need them. */
+/**
+ * Watches rarely lag by more events than this, so older events keep only the JSON of their objects
+ * (`CachedObject.pack`).
+ */
 const unpackedEvents = 500;
 
 /**

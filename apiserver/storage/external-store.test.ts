@@ -64,7 +64,7 @@ async function startLink(t: Test, first: string, bytesPerMs = Infinity) {
 const put = (client: EtcdClient, key: string, bytes = 1) =>
   client.write({ guards: [], operations: [{ put: { key, value: Buffer.alloc(bytes, key) } }] });
 
-void t.test('transfers on a slow link may take longer than the time limit of a call', async (t) => {
+void t.test('transfers on a slow link may take longer than the timeout of a call', async (t) => {
   const url = await startStore(t);
   const links = [await startLink(t, url, 300), await startLink(t, url, 300)];
   const client = clientOf(t, { servers: links.map((link) => link.url) });

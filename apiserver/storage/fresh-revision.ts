@@ -2,7 +2,7 @@ import type { EtcdClient } from './etcd-client.ts';
 
 /**
  * Reads the store's revision with a quorum. Callers that arrive during a read share the next one, because the
- * running one may already have its answer.
+ * running one may already have its response.
  */
 export class FreshRevision {
   readonly #client: EtcdClient;

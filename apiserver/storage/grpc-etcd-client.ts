@@ -52,7 +52,7 @@ export interface GrpcEtcdClientOptions {
   /** an HTTP proxy for the connections to all other members */
   readonly proxy?: ConnectProxy;
   readonly log?: Log;
-  /** the time limit of a call with retries at all members; default 10 s */
+  /** the timeout of a call with retries at all members; default 10 s */
   readonly callTimeoutMs?: number;
   /** true to refuse all calls once the store has lost writes that we saw */
   readonly checksHistory?: boolean;
@@ -121,7 +121,7 @@ export class GrpcEtcdClient implements EtcdClient {
     return answer;
   }
 
-  /** Throws if an answer is older than what we knew before the call. */
+  /** Throws if a response is older than what we knew before the call. */
   #checkRevision(key: string, revision: number, known: number, kind: EtcdErrorKind): void {
     this.#history?.saw(revision);
     if (revision >= known) return;

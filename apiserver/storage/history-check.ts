@@ -8,9 +8,10 @@ const retryDelayMs = 200;
 const failuresMax = 2;
 
 /**
- * Notices that the store has lost writes, as after a restore of older data. Caches and clients would then keep objects
- * that are gone, and miss new ones whose revisions they think they know. The store must still have the newest revision
- * that we saw, and the newest put, because other clients may have raised its revision again.
+ * Detects that the store has lost writes, as after a restore of older data. Caches and clients would then keep objects
+ * that are gone, and miss new objects that reuse old revisions. It checks that the store's revision is at least the
+ * newest one that we saw. Other clients' writes may have raised the revision again, so it also checks that the newest
+ * put that we saw still exists.
  */
 export class HistoryCheck {
   readonly #read: (request: RangeRequest) => Promise<RangeResponse>;
@@ -49,7 +50,7 @@ export class HistoryCheck {
         if (now.revision >= revision && (put === undefined || (await this.#has(put)))) return;
         failures++;
       } catch (error) {
-        // after a compaction we cannot tell, but then watches list again
+        // a compaction makes the check impossible, but it also forces watches to relist
         if (!(error instanceof EtcdError) || error.kind !== 'unavailable') return;
       }
       await sleep(retryDelayMs);

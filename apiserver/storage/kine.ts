@@ -9,7 +9,7 @@ export const isKineError = (error: unknown): boolean =>
 
 /**
  * kine reports itself as etcd, so we probe with a read-only transaction that kine rejects.
- * False if the store does not answer.
+ * False if the store does not respond.
  */
 export async function isKine(transport: Pick<EtcdTransport, 'unary'>, timeoutMs: number): Promise<boolean> {
   const probe = encodeWrite({ guards: [{ key: '/registry/health', modRevision: 0 }], operations: [] });

@@ -65,7 +65,7 @@ void t.test('LatestVersions', async (t) => {
     t.strictSame(reads, [`${prefix}a`, `${prefix}new`]);
   });
 
-  await t.test('does not use an earlier request’s answer', async (t) => {
+  await t.test('sends a new request for a caller that arrives while one is in flight', async (t) => {
     const { of, asked } = await setUp();
     const first = of('a');
     await Promise.resolve();
@@ -83,7 +83,7 @@ void t.test('LatestVersions', async (t) => {
     );
   });
 
-  await t.test('retries a request after a lost answer, and reports other errors', async (t) => {
+  await t.test('retries a request after a lost response, and reports other errors', async (t) => {
     const { of, reads, fail } = await setUp();
     fail(new EtcdError('unknown-outcome', 'lost'));
     t.match(await of('a'), { stored: { key: `${prefix}a` } });

@@ -25,7 +25,7 @@ const comparisonsMax = 100;
 /**
  * Confirms the latest versions of single objects with a quorum, without transferring them: the store compares their
  * revisions with those of the cache, in one transaction for many callers. Callers that arrive during a transaction wait
- * for the next, because the running one may already have its answer.
+ * for the next, because the running one may already have its response.
  */
 export class LatestVersions {
   readonly #client: EtcdClient;
@@ -73,7 +73,7 @@ export class LatestVersions {
           ? { cached: known[i] }
           : this.#read(lookups[i]!.key);
     } catch (error) {
-      // this is a read, so we can retry it after a lost answer
+      // this is a read, so we can retry it after a lost response
       const isLost = error instanceof EtcdError && error.kind === 'unknown-outcome';
       answerOf = (i) => (isLost ? this.#read(lookups[i]!.key) : Promise.reject(error));
     }

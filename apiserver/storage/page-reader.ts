@@ -1,7 +1,7 @@
 import type { EtcdClient, RangeRequest, RangeResponse } from './etcd-client.ts';
 
-/** Even with the largest objects, such a page fits into memory. */
-const firstKeys = 64;
+/** The number of keys in the first page, which fits into memory even with the largest objects. */
+const firstPageKeys = 64;
 const keysMax = 2_000;
 const wantedBytes = 8 * 1024 * 1024;
 const growth = 8;
@@ -11,7 +11,7 @@ const growth = 8;
  */
 export class PageReader {
   readonly #client: EtcdClient;
-  #keys = firstKeys;
+  #keys = firstPageKeys;
 
   constructor(client: EtcdClient) {
     this.#client = client;

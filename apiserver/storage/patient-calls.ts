@@ -2,7 +2,7 @@ import { startTimeout } from '../../base/time/timeout.ts';
 import { grpcCode, GrpcError } from '../../wire/grpc/server.ts';
 import type { EtcdTransport } from './etcd-transport.ts';
 
-/** A member that sends this much within one time limit is making progress. Answers to pings are far smaller. */
+/** A member that sends this much within one timeout is making progress. Responses to pings are far smaller. */
 const busyBytes = 16 * 1024;
 /** We cannot see how much of a request has arrived, so we assume a link of at least 1 Mbit/s. */
 const sentBytesPerMs = 125;
@@ -13,7 +13,7 @@ const sentBytesPerMs = 125;
  */
 export class PatientCalls {
   readonly #transport: EtcdTransport;
-  /** the size of all requests without an answer */
+  /** the size of all requests without a response */
   #requestBytes = 0;
 
   constructor(transport: EtcdTransport) {

@@ -133,7 +133,7 @@ export class ResourceStore {
     throw tooLarge;
   }
 
-  /** After a lost answer, the cache's events show at which revisions to look for the write. */
+  /** After a lost response, the cache's events show at which revisions to look for the write. */
   #commit(change: Commit): Promise<CommitResult> {
     const { cache } = this;
     const before = Math.max(cache.revision, change.expected);

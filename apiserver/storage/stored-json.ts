@@ -10,18 +10,18 @@ export interface StoredJson {
 }
 
 const metadataStart = '"metadata":{';
-/** This cannot match inside a JSON string, where each quote is escaped. */
+/** Marks the end of managedFields. It cannot match inside a JSON string, where each quote is escaped. */
 const managedEnd = '}],"name":"';
 const managedStart = /^\{"metadata":\{(?:"resourceVersion":"\d+",)?(?="managedFields":\[\{)/;
 const startPattern = /^\{"kind":"([\w.-]+)","apiVersion":"([\w./-]+)","metadata":\{$/;
-/** the longest start that we look at: names of kinds and groups have at most 63 and 253 characters */
+/** the longest prefix with kind and apiVersion that we parse: kinds and groups have at most 63 and 253 characters */
 const startBytesMax = 400;
 const startsMax = 10_000;
 const quote = 0x22;
 /** Joining the parts in this buffer yields one flat string. V8 would flatten a concatenation later, for each reader. */
 const joined = Buffer.allocUnsafeSlow(16 * 1024);
 
-/** the types by the start of their JSON, so that all objects of a kind share one */
+/** caches kind and apiVersion by the JSON prefix that contains them, so that all objects of a kind share one object */
 const typesByStart = new Map<string, StoredJson['type'] | undefined>();
 
 function typeOfStart(start: string): StoredJson['type'] | undefined {

@@ -48,7 +48,7 @@ void t.test('a subscriber of one object gets only its events and the reset', asy
   t.strictSame(heard, ['all: reset', 'second: reset', 'none: reset']);
 });
 
-void t.test('a revision is not reached while the conversion of an earlier object fails', async (t) => {
+void t.test('the cache does not advance its revision past an object whose conversion has failed', async (t) => {
   const client = new MemoryEtcd().client();
   let fail: (why: Error) => void = () => {};
   const failing = new Promise<never>((_, reject) => (fail = reject));
@@ -95,7 +95,7 @@ void t.test('a long batch of events is applied whole, before later ones', async 
   );
 });
 
-void t.test('a late watch gets old versions as they were, although they are packed', async (t) => {
+void t.test('a watch from an old version gets the original objects, even if they were packed', async (t) => {
   const client = new MemoryEtcd().client();
   const cache = await startCache(t, { client });
   // only every other version was sent to a watch

@@ -230,7 +230,7 @@ export class WatchCache {
     });
   }
 
-  /** Repeats progress requests while callers wait, because an answer may be lost with a connection. */
+  /** Repeats progress requests while callers wait, because a response may be lost with a connection. */
   #askProgress(): void {
     if (this.#cancelProgress !== undefined || this.#stopped) return;
     this.#watch?.requestProgress();

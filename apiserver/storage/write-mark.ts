@@ -29,9 +29,9 @@ function readBits(value: Uint8Array, at: number): number | undefined {
 const checksumOf = (json: Uint8Array): number | undefined => (zlib as Partial<typeof zlib>).crc32?.(json);
 
 /**
- * Encodes JSON for the store. After it come spaces and tabs, which JSON ignores: 32 random bits, which show us if a
- * stored value comes from this write or from another one with the same content, and the checksum of the JSON, which
- * shows if somebody has changed it since.
+ * Encodes JSON for the store, and appends a mark of spaces and tabs, which JSON parsers ignore. The mark encodes 32
+ * random bits and a checksum. The random bits distinguish this write from others with the same content. The checksum
+ * shows whether another program has changed the JSON.
  *
  *     {"kind":"ConfigMap",…}\n␉␠␠␉…
  */

@@ -84,7 +84,9 @@ export class SpdyClient {
     else if ((flags & flagFin) !== 0 && payload.length >= 4) this.#ended(payload.readUInt32BE(0) & ~controlBit);
   }
 
-  /** Answers a ping, unless output is waiting. Otherwise a peer that never reads could fill the memory with answers. */
+  /**
+   * Answers a ping, unless output is waiting. Otherwise a peer that never reads could fill the memory with responses.
+   */
   #answerPing(payload: Buffer): void {
     if (this.#socket.writableLength <= frameBytesMax) this.#socket.write(controlFrame(frameType.ping, payload));
   }

@@ -1,6 +1,6 @@
 import { Session } from 'node:inspector/promises';
 
-/** tap observes every asynchronous call with these functions. */
+/** tap's async hooks, which run for every asynchronous call and are not counted. */
 const functionsOfTap: ReadonlySet<string> = new Set(['init', 'debug', 'destroy']);
 
 export interface Called {
@@ -9,8 +9,8 @@ export interface Called {
 }
 
 /**
- * Returns the function that this thread calls most often during `work`.
- * Work on an object calls some function for each field, so this shows which thread does it, on any machine.
+ * Returns the function that this thread calls most often during `work`. Processing an object calls some function once
+ * per field, so the count shows whether this thread did the work, regardless of the machine's speed.
  */
 export async function mostCalled(work: () => Promise<unknown>): Promise<Called> {
   const session = new Session();

@@ -86,13 +86,13 @@ function configMap(name: string, data: Record<string, string>): object {
 
 const padding = ' '.repeat(100_000);
 
-/** Returns the answer without the values that differ for each write, such as uids and timestamps. */
+/** Returns the response without the values that differ for each write, such as uids and timestamps. */
 function answerOf({ status, headers, text }: RestAnswer): object {
   const own = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d{4}-\d\d-\d\dT[\d:]+Z/g;
   return { status, warning: headers.get('warning'), text: text.replaceAll(own, '…') };
 }
 
-void t.test('bodies get the same answer from the other thread', async (t) => {
+void t.test('bodies get the same response from the other thread', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const { admin } = server;
@@ -135,7 +135,10 @@ void t.test('the other thread writes large objects as correct protobuf and YAML'
 });
 
 const fields = 5000;
-/** Allocators visit each port of a Service. Decoding, defaulting and validating a field takes far more calls. */
+/**
+ * Allows a few calls per field, because allocators visit each port of a Service on the event loop.
+ * Decoding, defaulting and validating there would take far more.
+ */
 const callsMax = 10 * fields;
 const text = 'x'.repeat(50);
 const items = <T>(count: number, item: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => item(i));

@@ -100,7 +100,7 @@ async function checked(
 }
 
 /**
- * Runs a step. A refusal becomes an answer, with the warnings before it.
+ * Runs a step. A refusal becomes a response, with the warnings before it.
  * Any other exception is a bug, and is rethrown.
  */
 export async function runStep(entry: ResourceEntry, input: BodyStep | ObjectStep): Promise<StepOutput> {

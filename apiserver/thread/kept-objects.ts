@@ -1,4 +1,4 @@
-/** the maximum number of JSON characters to cache, besides the objects that the last call wanted */
+/** the maximum number of JSON characters to cache, not counting the objects that the latest call needs */
 const charactersMax = 64 * 1024 * 1024;
 
 interface Kept<T> {

@@ -1,4 +1,4 @@
-/** Sends malformed HTTP over TLS. Each case must get an answer or be closed, while other clients are still served. */
+/** Sends malformed HTTP over TLS. Each case must get a response or be closed, while other clients are still served. */
 import { connect as connectHttp2 } from 'node:http2';
 import { connect, type TLSSocket } from 'node:tls';
 import t from 'tap';
@@ -8,7 +8,7 @@ import { startTestServer, type TestServer } from '../testing/test-server.ts';
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const timeoutMs = 20_000;
 
-/** Sends bytes and returns the answer. */
+/** Sends bytes and returns the response. */
 function exchange(
   server: TestServer,
   protocol: string,
@@ -97,7 +97,7 @@ const http2: Readonly<Record<string, readonly Buffer[]>> = {
   'an even stream ID': [preface, settings, frame(1, 5, 2, request)],
 };
 
-void t.test('broken HTTP', async (t) => {
+void t.test('malformed HTTP gets an error or a closed connection, and other clients are still served', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const isWell = async (t: Test, name: string): Promise<void> => {

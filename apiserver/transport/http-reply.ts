@@ -6,7 +6,7 @@ import type { RequestEnd } from './request-end.ts';
 import type { OpenAnswer, SlowReaders } from './slow-readers.ts';
 import { headerText, warningHeaders } from '../request/warning-headers.ts';
 
-/** smaller answers are not compressed, as in kube-apiserver */
+/** smaller responses are not compressed, as in kube-apiserver */
 const compressedBytesMin = 128 * 1024;
 const warningsMax = 256;
 
@@ -15,7 +15,7 @@ export interface HttpReplyOptions {
   readonly end: Pick<RequestEnd, 'signal' | 'over'>;
   readonly onStream: (stream: ReplyStream) => void;
   readonly takesGzip: boolean;
-  /** tracks the answer from its start */
+  /** tracks the response from its start */
   readonly slowReaders: Pick<SlowReaders, 'add'>;
   /** how long the client may stall without reading */
   readonly timeoutMs: number;

@@ -91,7 +91,7 @@ void t.test('HttpServer', async (t) => {
     t.equal(await http2(identity, 10, true, {}), '200');
     t.strictSame(bodies.slice(-3), [10, 10, 10], 'also a body without Content-Type and Content-Length');
   });
-  await t.test('answers other requests of a connection while large answers wait for the client', async (t) => {
+  await t.test('answers other requests of a connection while large responses wait for the client', async (t) => {
     const session = connectHttp2(`https://127.0.0.1:${patient.port}`, tls(identity));
     const waiting = Array.from({ length: 4 }, () => session.request({ ':path': '/large' }));
     for (const stream of waiting) stream.pause().on('error', () => {});

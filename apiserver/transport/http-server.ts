@@ -33,7 +33,7 @@ export interface HttpServerOptions extends IntakeOptions {
   readonly headersTimeoutMs?: number;
   /** the limit for a connection without requests */
   readonly idleTimeoutMs?: number;
-  /** how long a client may stall without reading a pending answer; 0 for no limit */
+  /** how long a client may stall without reading a pending response; 0 for no limit */
   readonly takingTimeoutMs?: number;
   readonly streamsPerConnection?: number;
   /** the share of HTTP/2 requests after which the client must reconnect */

@@ -61,7 +61,7 @@ export class Http1Requests {
     const app = fastify({
       serverFactory: (handler) => this.#serverFor(handler),
       bodyLimit: maxRequestBytes,
-      return503OnClosing: false, // the client gets its answer, and `Connection: close`
+      return503OnClosing: false, // the client gets its response, and `Connection: close`
       schemaController: { compilersFactory: noSchemas },
       clientErrorHandler: refuseUnreadable,
       frameworkErrors: (error, request, reply) => this.#refuse(request, reply, error),
@@ -158,7 +158,7 @@ export class Http1Requests {
     else this.#intake.refuse(arrival, messageOf(error));
   }
 
-  /** Handles an upgrade. A handler may take over the connection; otherwise the client gets an HTTP answer. */
+  /** Handles an upgrade. A handler may take over the connection; otherwise the client gets an HTTP response. */
   #answerUpgrade(request: IncomingMessage, socket: Socket, head: Buffer): void {
     const response = new ServerResponse(request);
     response.shouldKeepAlive = false;

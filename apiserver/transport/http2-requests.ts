@@ -13,7 +13,7 @@ import { RequestStream } from './http2-stream.ts';
 import { ResponseWriter } from './http2-writer.ts';
 import { maxRequestBytes, unknownBodyBytesMax, type Intake } from './intake.ts';
 
-/** new requests are refused while more unread answers are queued */
+/** new requests are refused while more unread responses are queued */
 const queuedBytesMax = 256 * 1024 * 1024;
 /** new bodies are refused while incomplete ones take more memory */
 const unfinishedBytesMax = 64 * 1024 * 1024;
@@ -75,7 +75,7 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
     this.#options = options;
     const nowMs = (): number => systemClock.monotonicMs();
     this.#idleSinceMs = nowMs();
-    // run after all resolved promises, so that their answers share one write
+    // flush after all pending promise callbacks, so that their responses share one socket write
     this.#writer = new ResponseWriter(
       socket,
       (action) => process.nextTick(action),
@@ -142,7 +142,7 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
     this.#streams.set(id, stream);
     this.#idleSinceMs = Infinity;
     if (this.#options.goawayChance > 0 && systemRandom.next() < this.#options.goawayChance) {
-      // the client still gets all answers to its requests
+      // send GOAWAY only after this response; the other running requests still finish
       stream.onceOver(() => this.leave());
     }
     stream.arrival = {
@@ -197,7 +197,7 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
 
   receive(stream: RequestStream, data: Buffer, _frameBytes: number, endStream: boolean): void {
     if (endStream) stream.halfClosed = true;
-    if (stream.state !== 'reading') return; // the answer does not need the body
+    if (stream.state !== 'reading') return; // the response does not need the body
     stream.parts.push(data);
     stream.partsBytes += data.length;
     this.#unfinishedBytes += data.length;
@@ -255,7 +255,7 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
     this.#bodyIsOver(stream);
     stream.state = 'over';
     if (this.size === 0) this.#idleSinceMs = systemClock.monotonicMs();
-    // runs after the write that contains the end of the answer
+    // runs after the write that contains the end of the response
     process.nextTick(() => {
       stream.over();
       if (this.#isLeaving && this.size === 0) this.#socket.end();

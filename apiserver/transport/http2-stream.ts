@@ -14,7 +14,7 @@ export interface StreamOutlet {
 
 export type RequestState = 'reading' | 'answering' | 'over';
 
-/** An HTTP/2 request, from its headers to the end of its answer. The connection uses the fields. */
+/** An HTTP/2 request, from its headers to the end of its response. The connection uses the fields. */
 export class RequestStream extends SendingStream implements ServedStream, Outlet {
   readonly method: string;
   /** the size of the body according to the headers */
@@ -30,7 +30,7 @@ export class RequestStream extends SendingStream implements ServedStream, Outlet
   /** false once we know that the body must not be read */
   isAdmitted = true;
   headSent = false;
-  /** the answer ends after the queued data */
+  /** the response ends after the queued data */
   isEnding = false;
   readonly #outlet: StreamOutlet;
   #progressMs = 0;
@@ -93,7 +93,7 @@ export class RequestStream extends SendingStream implements ServedStream, Outlet
     else this.#onOver.push(listener);
   }
 
-  /** Call it when the whole answer is written, or if the client has cancelled. */
+  /** Call it when the whole response is written, or if the client has cancelled. */
   over(): void {
     this.state = 'over';
     this.parts = [];

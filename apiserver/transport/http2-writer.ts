@@ -17,14 +17,14 @@ function dateNow(): string {
   return date.text;
 }
 
-/** False for answers to HEAD and for some statuses (RFC 9110, section 6.4.1). */
+/** False for responses to HEAD and for some statuses (RFC 9110, section 6.4.1). */
 const hasBody = (method: string, code: number): boolean => method !== 'HEAD' && code !== 204 && code !== 304;
 
-/** Writes the answers to requests. */
+/** Writes the responses to requests. */
 export class ResponseWriter extends FrameWriter<RequestStream> {
   readonly #onDone: (stream: RequestStream) => void;
 
-  /** Calls `onDone` after the last frame of an answer. */
+  /** Calls `onDone` after the last frame of a response. */
   constructor(socket: Socket, soon: (action: () => void) => void, onDone: (stream: RequestStream) => void) {
     super(socket, soon);
     this.#onDone = onDone;

@@ -44,7 +44,7 @@ export interface Arrival {
 export interface IntakeOptions {
   /** handles every request; must not throw */
   readonly handle: (ctx: RequestContext, reply: HttpReply) => Promise<void>;
-  /** Checks the credentials before a large body is read. Without it, all are valid. */
+  /** Checks the credentials before a large body is read. If it is absent, the body is read without that check. */
   readonly knows?: (ctx: RequestContext) => Promise<boolean>;
   /** answers invalid requests */
   readonly refuse: (ctx: RequestContext, error: unknown) => void;
@@ -56,7 +56,7 @@ export interface IntakeOptions {
  */
 export class Intake {
   readonly #options: IntakeOptions;
-  /** how long a client may stall without reading a pending answer */
+  /** how long a client may stall without reading a pending response */
   readonly #takingTimeoutMs: number;
   readonly #certificates = new WeakMap<TLSSocket, ShownCertificate>();
   readonly #streams = new Set<ReplyStream>();
@@ -84,7 +84,7 @@ export class Intake {
 
   /**
    * True if the server may read the body.
-   * It checks credentials before a large body, because headers can contain anything.
+   * For a large body, it first verifies the credentials, because any client can send an Authorization header.
    */
   mayHaveBody(arrival: Arrival): true | Promise<boolean> {
     const { knows } = this.#options;

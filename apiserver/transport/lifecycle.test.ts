@@ -12,7 +12,7 @@ import { startTestServer } from '../testing/test-server.ts';
 import { HttpServer } from './http-server.ts';
 import { requestDeadline } from '../request/request-deadline.ts';
 
-void t.test('requestDeadline', async (t) => {
+void t.test('requestDeadline fails slow requests with 504, except watches', async (t) => {
   const stage = requestDeadline(30);
   const slow = (): Promise<void> => sleep(10_000);
   const late = {
@@ -70,7 +70,7 @@ void t.test('answers and connections', async (t) => {
       request.end();
     });
 
-  await t.test('large answers are compressed if the client supports it', async (t) => {
+  await t.test('large responses are compressed if the client supports it', async (t) => {
     const compressed = await get('/large', 'deflate, gzip;q=1.0, *;q=0.5');
     t.equal(compressed.encoding, 'gzip');
     t.match(compressed.vary, /Accept-Encoding/);
@@ -83,7 +83,7 @@ void t.test('answers and connections', async (t) => {
     t.equal((await get('/small', 'gzip')).encoding, undefined, 'small ones are not worth it');
   });
 
-  await t.test('a client that must reconnect gets its answer and GOAWAY', async (t) => {
+  await t.test('a client that must reconnect gets its response and GOAWAY', async (t) => {
     const session = connectHttp2(`https://127.0.0.1:${server.port}`, { ca: ca.cert });
     t.teardown(() => session.destroy());
     const goaway = once(session, 'goaway');

@@ -4,9 +4,9 @@ import { systemClock } from '../../base/clock.ts';
 
 export type AnswerHeaders = Readonly<Record<string, string | readonly string[]>>;
 
-/** The destination of an answer, for any protocol. */
+/** The destination of a response, for any protocol. */
 export interface Outlet {
-  /** true if the client has disconnected or already has its answer */
+  /** true if the client has disconnected or already has its response */
   readonly isClosed: boolean;
   writeHead(code: number, headers: AnswerHeaders): void;
   /** Sends the headers now, before there is a body. */
@@ -20,13 +20,13 @@ export interface Outlet {
   readonly waitsSinceMs: number | undefined;
   /** Resolves when the client has read most of the data, or has disconnected. */
   drained(): Promise<void>;
-  /** Ends the answer so that the client notices that it is incomplete. */
+  /** Ends the response so that the client notices that it is incomplete. */
   cut(): void;
   /** Calls `listener` when the client has read everything, or has disconnected, even if that has already happened. */
   onceOver(listener: () => void): void;
 }
 
-/** The unfinished answers of each connection. Node.js notifies only the first of them when the connection closes. */
+/** The unfinished responses of each connection. Node.js notifies only the first of them when the connection closes. */
 const openAnswers = new WeakMap<Socket, Set<() => void>>();
 
 function openAnswersOf(socket: Socket): Set<() => void> {
@@ -42,7 +42,7 @@ function openAnswersOf(socket: Socket): Set<() => void> {
 export class ResponseOutlet implements Outlet {
   readonly #raw: ServerResponse;
   readonly #socket: Socket;
-  /** undefined once the answer is over */
+  /** undefined once the response is over */
   #onOver: Set<() => void> | undefined = new Set();
   #waiting = 0;
   #progressMs = 0;

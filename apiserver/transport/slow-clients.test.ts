@@ -47,13 +47,13 @@ void t.test('slow clients', async (t) => {
   const ca = await TestCa.make();
   const { bodies, names } = new Seen();
   const server = await startServer(ca, new Seen(), { headersTimeoutMs: limitMs, idleTimeoutMs: limitMs });
-  // a busy machine is slower than those limits
+  // a second server with the default timeouts, because valid requests on a busy machine can exceed the short ones
   const patient = await startServer(ca, { bodies, names });
   t.teardown(() => Promise.all([server.close(0), patient.close(0)]));
   const tls = (protocol: string, { port } = server): Socket =>
     connectTls({ port, host: '127.0.0.1', ca: ca.cert, ALPNProtocols: [protocol] });
 
-  /** Sends `more` repeatedly until the server hangs up, and returns the answer. */
+  /** Sends `more` repeatedly until the server hangs up, and returns the response. */
   const received = (socket: Socket, first: string, more: string): Promise<string> =>
     new Promise((resolve) => {
       let answer = '';
@@ -77,7 +77,10 @@ void t.test('slow clients', async (t) => {
     'nothing but pings': [() => tls('h2'), preface, '\0\0\x08\x06\0\0\0\0\x0012345678'],
   };
   for (const [name, [connect, first, more]] of Object.entries(cases)) {
-    await t.test(`${name}: cut`, async () => void (await received(connect(), first, more)));
+    await t.test(
+      `the server closes the connection: ${name}`,
+      async () => void (await received(connect(), first, more)),
+    );
   }
 
   const post = (token: string, length: string): string =>

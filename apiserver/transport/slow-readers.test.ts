@@ -95,7 +95,7 @@ void t.test('clients that read nothing', async (t) => {
   };
   for (const [way, ask] of Object.entries(ways)) {
     for (const path of ['/answer', '/stream']) {
-      await t.test(`${way}, ${path}: cut`, async () => {
+      await t.test(`the server aborts the unread response: ${way}, ${path}`, async () => {
         asked.clear();
         const socket = ask(path);
         await eventually('the request arrives', async () => asked.has(path));
@@ -105,7 +105,7 @@ void t.test('clients that read nothing', async (t) => {
     }
   }
 
-  await t.test('a slow client gets the whole answer', async (t) => {
+  await t.test('a slow client gets the whole response', async (t) => {
     const { port } = await start(generousMs);
     const session = connectHttp2(`https://127.0.0.1:${port}`, { ca: ca.cert });
     const stream = session.request({ ':path': '/stream', authorization: 'x' });
@@ -122,10 +122,10 @@ void t.test('clients that read nothing', async (t) => {
   });
 });
 
-void t.test('an unread list counts as a request in flight until its time limit', async (t) => {
+void t.test('an unread list counts as a request in flight until its timeout', async (t) => {
   const etcd = new MemoryEtcd();
   const maps = '/api/v1/namespaces/default/configmaps';
-  // the first large write is slow, and on a busy machine exceeds the short time limit below
+  // the first large write is slow, and on a busy machine exceeds the short timeout below
   const writer = await startTestServer({ etcdClient: etcd.client() });
   t.teardown(() => writer.stop());
   for (let i = 0; i < 14; i++) {

@@ -1,12 +1,12 @@
 import { systemClock } from '../../base/clock.ts';
 
-/** An answer that the client has not completely read. */
+/** A response that the client has not completely read. */
 export interface OpenAnswer {
   /** when the client last made progress on pending data; undefined if it has read everything */
   readonly waitsSinceMs: number | undefined;
   /** how long the client may stall without reading; Infinity for no limit */
   readonly timeoutMs: number;
-  /** ends the answer. A second call closes the connection, if the client did not even read the end */
+  /** ends the response. A second call closes the connection, if the client did not even read the end */
   cut(): void;
 }
 
@@ -14,8 +14,8 @@ const checksPerLimit = 4;
 const periodMsMax = 5_000;
 
 /**
- * Answers occupy memory until clients have read them, so this disconnects clients that read nothing for too long.
- * One periodic check of all answers is cheaper than a timer for each.
+ * Responses occupy memory until clients have read them, so this disconnects clients that read nothing for too long.
+ * One periodic check of all responses is cheaper than a timer for each.
  */
 export class SlowReaders {
   readonly #answers = new Set<OpenAnswer>();

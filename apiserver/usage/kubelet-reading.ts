@@ -1,4 +1,4 @@
-/** The CPU and memory usage in a kubelet's answer to GET /metrics/resource. */
+/** The CPU and memory usage in a kubelet's response to GET /metrics/resource. */
 export interface Use {
   /** since the start */
   readonly cpuSeconds: number;

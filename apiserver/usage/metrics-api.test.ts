@@ -131,7 +131,7 @@ void t.test('kubectl top shows what simulated pods and nodes use', async (t) => 
   }
 });
 
-void t.test('the metrics API steps aside for an APIService that claims its group', async (t) => {
+void t.test('the built-in metrics API is not served if an APIService claims its group', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const groups = async (): Promise<string> => (await server.admin.request('GET', '/apis')).text;

@@ -50,7 +50,7 @@ void t.test('NodeReadings asks a kubelet once for simultaneous requests', async 
   t.strictSame(asked.sort(), ['a', 'a', 'b', 'b']);
 });
 
-void t.test('a kubelet that does not answer is asked again after ten seconds', async (t) => {
+void t.test('a kubelet that does not respond is asked again after ten seconds', async (t) => {
   const { asked, readings, pass } = setUp((node) => node !== 'dead');
   const both = await readings.of(['dead', 'alive']);
   t.equal(both.get('dead')?.node, undefined);

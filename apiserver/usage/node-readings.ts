@@ -5,16 +5,19 @@ import { usageBetween } from './usage-between.ts';
 import type { NodeUsage } from './usage-between.ts';
 
 export interface NodeReadingsOptions {
-  /** asks a kubelet. Rejects if it does not answer */
+  /** asks a kubelet. Rejects if it does not respond */
   readonly read: (node: string) => Promise<KubeletReading>;
   readonly clock: Clock;
 }
 
 /** How long a reading is reused. Autoscalers ask every 15 s, so they get a new one each time. */
 const newForMs = 10_000;
-/** An older reading would give an average that hides the current usage. */
+/** The maximum age of a reading that is used for an average. A longer window would hide the current usage. */
 const windowMsMax = 60_000;
-/** The time between two readings if there is no recent one. A kubelet gives the same answer again for a second. */
+/**
+ * The time between two readings if there is no recent one.
+ * It exceeds the second for which a kubelet caches its response.
+ */
 const firstWindowMs = 1_100;
 /** How many kubelets are asked at a time. */
 const readersMax = 32;
@@ -22,7 +25,7 @@ const nothing: NodeUsage = { node: undefined, containers: new Map() };
 
 interface Known {
   readonly askedMs: number;
-  /** the latest reading; undefined if the kubelet did not answer */
+  /** the latest reading; undefined if the kubelet did not respond */
   readonly reading: KubeletReading | undefined;
   readonly usage: NodeUsage;
 }
@@ -45,7 +48,7 @@ export class NodeReadings {
     this.#options = options;
   }
 
-  /** Returns the usage of these nodes. Nodes that do not answer have none. */
+  /** Returns the usage of these nodes. Nodes that do not respond have none. */
   async of(names: readonly string[]): Promise<ReadonlyMap<string, NodeUsage>> {
     this.#forgetOld();
     const found = new Map<string, NodeUsage>();

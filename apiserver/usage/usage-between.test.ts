@@ -2,7 +2,7 @@ import t from 'tap';
 import { kubeletReading } from './kubelet-reading.ts';
 import { usageBetween } from './usage-between.ts';
 
-/** A kubelet's answer: `container` has used `cpu` seconds at `second`, and started at `started`. */
+/** A kubelet's response: `container` has used `cpu` seconds at `second`, and started at `started`. */
 const answer = (second: number, cpu: number, started = 0, bytes = 1000): string => {
   const labels = '{container="c",namespace="shop",pod="web"}';
   return [

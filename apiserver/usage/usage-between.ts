@@ -20,7 +20,8 @@ export interface NodeUsage {
 export const windowMsMin = 500;
 
 /**
- * Compares two readings of the same container. One that started between them counts from its start:
+ * Returns the average usage between two readings of a container.
+ * If the container started between the readings, the window begins at its start:
  *
  *     reading  |-------------------|      before: none, or more time than now
  *     container        |-----------|      window: from its start

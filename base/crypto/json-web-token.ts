@@ -22,7 +22,7 @@ const keyId = (key: KeyObject): string =>
     .update((key.type === 'private' ? createPublicKey(key) : key).export({ type: 'spki', format: 'der' }))
     .digest('base64url');
 
-/** kube-apiserver accepts such RSA keys, and jose refuses them. */
+/** True for short RSA keys, which kube-apiserver accepts but jose refuses. */
 const isShort = (key: KeyObject): boolean => (key.asymmetricKeyDetails?.modulusLength ?? Infinity) < 2048;
 
 export async function signToken(key: KeyObject, claims: JWTPayload): Promise<string> {
@@ -41,7 +41,7 @@ export function unverifiedClaims(token: string): JWTPayload | undefined {
   }
 }
 
-/** A key with its id, which takes longer to compute than checking a signature. */
+/** A key with its cached id. Computing the id takes longer than checking a signature. */
 export interface VerifyingKey {
   readonly key: KeyObject;
   readonly id: string;

@@ -14,13 +14,13 @@ export const allowPartialTrustChain = true;
 export const trustingContext = (options: SecureContextOptions): SecureContext =>
   createSecureContext(options.ca === undefined ? options : { ...options, allowPartialTrustChain });
 
-/** Node's servers ignore `allowPartialTrustChain` when they create their context. */
+/** Private fields of a TLS server. We replace its context, because Node's servers ignore `allowPartialTrustChain`. */
 interface ServerContext {
   _sharedCreds: SecureContext;
   readonly sessionIdContext: string;
 }
 
-/** Use this instead of `server.setSecureContext`, and after the creation of a server. */
+/** Call this after creating a server, and instead of `server.setSecureContext`. */
 export function setTrustingContext(server: Pick<Server, 'setSecureContext'>, options: SecureContextOptions): void {
   server.setSecureContext(options);
   if (options.ca === undefined) return;

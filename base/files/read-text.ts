@@ -22,7 +22,7 @@ export function readText(path: string, bytesMax: number): string {
     }
     throw new UserError(`${path}: the file has more than ${bytesMax / mebibyte} MiB`);
   } catch (error) {
-    // errors after the file is open do not name it
+    // add the path, because Node's read errors do not include it
     throw Object.assign(error as NodeJS.ErrnoException, { path });
   } finally {
     closeSync(file);

@@ -22,8 +22,8 @@ export interface WholeOptions {
 /** The name is random, because processes in different namespaces can have the same pid. */
 const temporaryOf = (path: string): string => `${path}.${randomInt(2 ** 47)}.tmp`;
 
-/** The error of a write does not name the file. */
-const naming = (error: unknown, path: string): Error => Object.assign(error as Error, { path });
+/** Adds the path to an error, because Node's write errors do not include it. */
+const withPath = (error: unknown, path: string): Error => Object.assign(error as Error, { path });
 
 /** Replaces the file at `path`, whose folder must exist. */
 export async function writeWhole(
@@ -43,7 +43,7 @@ export async function writeWhole(
     await rename(temporary, path);
   } catch (error) {
     await rm(temporary, { force: true }).catch(() => {});
-    throw naming(error, path);
+    throw withPath(error, path);
   }
   if (isDurable) await syncDirectory(dirname(path));
 }
@@ -66,7 +66,7 @@ export function writeWholeSync(
     renameSync(temporary, path);
   } catch (error) {
     rmSync(temporary, { force: true });
-    throw naming(error, path);
+    throw withPath(error, path);
   }
   if (isDurable) changedFolders.forEach(syncToDisk);
 }

@@ -4,9 +4,9 @@ import type { Duplex } from 'node:stream';
  * Makes Node's HTTP/1.1 server read a connection through its stream.
  * Call it after the server has accepted the connection.
  *
- * By default the parser reads directly from TLS. If a request arrives before a large answer counts as sent, the server
- * pauses the parser, but TLS still passes on the records that it has, and the valid request fails with HPE_PAUSED. A
- * stream buffers them.
+ * By default the parser reads directly from TLS. If a request arrives before a large response counts as sent, the
+ * server pauses the parser. TLS still passes on the records that it has, so the valid request fails with HPE_PAUSED.
+ * A stream buffers these records.
  */
 export function parseFromStream(socket: Duplex): void {
   socket.on('data', () => {});

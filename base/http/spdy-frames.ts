@@ -47,8 +47,8 @@ function storedBlock(bytes: Buffer): Buffer {
 }
 
 /**
- * Returns headers as a stored block of zlib, and an empty one that flushes it. That is legal and needs no dictionary.
- * The first block of a connection opens the zlib stream.
+ * Encodes headers as an uncompressed zlib block, followed by an empty block that flushes it. This is valid zlib data
+ * and needs no SPDY dictionary. The first header block of a connection also has the zlib header.
  */
 export function headerBlock(headers: Readonly<Record<string, string>>, isFirst: boolean): Buffer {
   const entries = Object.entries(headers);

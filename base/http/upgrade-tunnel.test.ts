@@ -32,7 +32,7 @@ void t.test('a connection that breaks before it has a listener harms no other', 
   t.ok(answer.socket.destroyed);
 });
 
-void t.test('an endless answer stops when its client disconnects', async (t) => {
+void t.test('an endless response stops when its client disconnects', async (t) => {
   const { url, connection, close } = await listen('HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n1\r\nx\r\n');
   t.teardown(close);
   const client = new AbortController();

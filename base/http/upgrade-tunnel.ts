@@ -18,7 +18,7 @@ export interface UpgradeRequest {
     readonly servername?: string;
     readonly allowPartialTrustChain?: boolean;
   };
-  /** the limit for connecting and the answer */
+  /** the timeout for connecting and receiving the response */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
   /** resolves names; default: the system */
@@ -31,7 +31,7 @@ export interface Upgraded {
   readonly kind: 'upgraded';
   readonly answer: IncomingMessage;
   readonly socket: Duplex;
-  /** the first bytes after the answer */
+  /** the first bytes after the response */
   readonly head: Buffer;
 }
 
@@ -42,7 +42,7 @@ export interface NotUpgraded {
   readonly body: IncomingMessage;
 }
 
-/** Requests an upgrade. Rejects if no answer comes in time. */
+/** Requests an upgrade. Rejects if no response comes in time. */
 export function dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgraded> {
   const { url, method, headers, tls, timeoutMs, signal, lookup, agent = false } = options;
   const send = url.protocol === 'https:' ? httpsRequest : httpRequest;

@@ -37,7 +37,7 @@ const cases = [
   { cidr: '::/0', family: 'IPv6', size: 2n ** 128n, second: '::1', subnet: '8000::/2', length: 2 },
 ];
 for (const { cidr, family, size, second, subnet, length } of cases) {
-  void t.test(`IpBlock counts in ${cidr}`, (t) => {
+  void t.test(`IpBlock computes the size, addresses and subnets of ${cidr}`, (t) => {
     const own = block(cidr);
     t.equal(own.family, family);
     t.equal(own.size, size);

@@ -9,7 +9,7 @@ const isShort = (path: string): boolean => Buffer.byteLength(path) <= socketPath
 
 /**
  * Returns the path or, if it is too long for a socket, a short, stable path in the temporary folder.
- * Without this, the kernel gets only the beginning of the path, which other sockets may share.
+ * A longer path would be truncated, and could then collide with the path of another socket.
  */
 export function socketPathFor(path: string): string {
   if (isShort(path)) return path;

@@ -24,14 +24,16 @@ export function cgroupMountsIn(text: string): CgroupMounts {
 
 /**
  * The child of a delegated cgroup that holds the processes of nodes.
- * Version 2 limits only cgroups whose parents have no processes of their own, so containers get siblings of it.
+ * In cgroups v2, limits work only if the parent cgroup has no processes of its own.
+ * So the nodes move into this child, and the containers' cgroups become its siblings.
  */
 export const agentsCgroup = 'kuorum-agents';
 
 /**
- * A shell that enters `agentsCgroup` below its current cgroup, enables the controllers for its siblings, and execs the
- * command in its arguments. For `systemd-run --user --scope --property=Delegate=yes sh -c SCRIPT sh COMMAND…`. Since
- * version 258, systemd replaces `$$` and `${NAME}` in it, so it has neither.
+ * A shell script that enters `agentsCgroup` below its current cgroup, enables the controllers for its siblings, and
+ * execs the command in its arguments. For
+ * `systemd-run --user --scope --property=Delegate=yes sh -c SCRIPT sh COMMAND…`. Since version 258, systemd replaces
+ * `$$` and `${NAME}` in the script, so the script must not use them.
  */
 export const enterAgentsCgroup = `
 own=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)
@@ -92,9 +94,9 @@ export async function findCgroupParent({ controllers, unified }: CgroupMounts, o
 export const ownCgroupIn = (text: string): string => /^0::(.*)$/m.exec(text)?.[1] ?? '/';
 
 /**
- * Moves this process into `agentsCgroup` if it is alone in a cgroup that it may write to, as the main process of a unit
- * with `Delegate=yes` is. A system unit of an ordinary user cannot ask systemd for a scope, so its containers get their
- * cgroups inside the unit.
+ * Moves this process into `agentsCgroup` if it is alone in a writable cgroup, like the main process of a systemd unit
+ * with `Delegate=yes`. A system unit that runs as an ordinary user cannot request a scope from systemd, so the
+ * containers' cgroups are created inside the unit.
  */
 export async function enterDelegatedCgroup(root = '/sys/fs/cgroup', ownFile = '/proc/self/cgroup'): Promise<void> {
   try {
@@ -103,6 +105,6 @@ export async function enterDelegatedCgroup(root = '/sys/fs/cgroup', ownFile = '/
     await mkdir(join(own, agentsCgroup), { recursive: true });
     await writeFile(join(own, agentsCgroup, 'cgroup.procs'), String(process.pid));
   } catch {
-    // version 1, or a cgroup that is not delegated. Nodes report it if their containers have no limits
+    // cgroups v1, or a cgroup that is not delegated. If containers get no limits as a result, the nodes report that
   }
 }

@@ -6,8 +6,9 @@ import { endSignals } from './end-signals.ts';
 const cleanUpMs = 15_000;
 
 /**
- * Waits until its input closes, which the kernel does when the command ends in any way. Then it ends each process that
- * has the variable `$1`: by SIGTERM, and after 3 s by SIGKILL. A line of input releases it.
+ * A script that waits until its stdin closes, which happens however the command ends.
+ * It then sends SIGTERM to each process with the environment variable `$1`, and SIGKILL 3 s later.
+ * If it reads a line, it exits without killing anything.
  */
 const guardScript = `
 read -r _ && exit
@@ -25,7 +26,7 @@ done`;
 export interface Guard {
   /** the variable that marks the processes. A process that must outlive this one must not inherit it */
   readonly variable: string;
-  /** lets the processes that still run continue */
+  /** stops the guard, so that the remaining processes may outlive this one */
   release(): void;
 }
 

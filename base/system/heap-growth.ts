@@ -7,7 +7,7 @@ import { setFlagsFromString } from 'node:v8';
 export const growHeapSlowly = (): void => setFlagsFromString('--heap-growing-percent=60');
 
 /**
- * Lets the heap grow fourfold between collections. A member of the store keeps its records outside a heap of a few
- * megabytes, which V8 would otherwise mark every two seconds under load.
+ * Lets the heap grow fourfold between collections. A store member keeps its records off the heap, so its heap is only a
+ * few megabytes, and V8 would otherwise run a full collection every two seconds under load.
  */
 export const growHeapFast = (): void => setFlagsFromString('--heap-growing-percent=300');

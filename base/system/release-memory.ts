@@ -9,7 +9,9 @@ const idleCpuMsMax = 6_000;
 const grownBytesMin = 32 * 1024 * 1024;
 /** The collection of a larger heap would delay heartbeats. */
 const heapBytesMax = 192 * 1024 * 1024;
-/** Caches and the store's history expire within this many periods after the last work. */
+/**
+ * The number of periodic collections after the process has grown. Caches and the store's history expire in that time.
+ */
 const collectionsAfterWork = 8;
 
 let collect: (() => void) | undefined;

@@ -21,7 +21,7 @@ const depthMax = 10_000;
 /** Checks the next character and returns the state after it. Throws if the character is not allowed. */
 type State = (splitter: Scan, c: number) => State;
 
-/** the context of a value */
+/** where a value appears: as a key, in an object, or in an array */
 const inKey = 0;
 const inObject = 1;
 const inArray = 2;

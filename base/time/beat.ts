@@ -1,6 +1,6 @@
 /** The unit of all periods. */
 const beatMs = 100;
-/** In beats. Longer periods start at multiples of these, so that they coincide with each other. */
+/** Alignments in beats. A task starts at a multiple of one of these, so that tasks with long periods run together. */
 const steps = [100, 50, 10, 5, 1];
 /** Node.js counts a timer from the start of the current turn, so it may fire this much too early. */
 const earlyMs = 15;

@@ -2,7 +2,7 @@ import type { Clock } from '../clock.ts';
 
 /** the shortest time between two checks, even if deadlines are closer */
 const pauseMs = 100;
-/** The limit of Node.js timers is 24 days, and an extra check costs nothing. */
+/** The longest timer delay. Node.js allows at most 24 days, and waking early for an extra check is harmless. */
 const restMsMax = 24 * 60 * 60 * 1000;
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Lets a command say what it waits for.
- * The code that waits names the reason, and only the command decides where that is printed.
+ * Reports what a slow command is waiting for.
+ * The waiting code supplies the reason, and the command decides where it is printed.
  */
 import { systemClock } from '../clock.ts';
 import type { Clock } from '../clock.ts';
@@ -15,7 +15,7 @@ interface Wait {
 }
 
 export class LongWaits {
-  /** gets a line such as `Waiting for replica-2 to become ready`. Without it, waits cost nothing */
+  /** receives a line such as `Waiting for replica-2 to become ready`. If it is unset, waits are not tracked */
   tell: ((line: string) => void) | undefined;
   readonly #clock: Pick<Clock, 'after'>;
   readonly #waits = new Set<Wait>();

@@ -32,7 +32,7 @@ export class Slices {
 
 /**
  * Starts one piece of work per turn of the event loop. Otherwise, many writes that arrive together would all run before
- * any other client gets an answer, which is slow in code that is not compiled yet.
+ * any other client gets a response. That delay is longest before V8 has optimized the code.
  */
 export class OnePerTurn {
   readonly #clock: Pick<Clock, 'soon'>;
@@ -52,13 +52,13 @@ const heavyWork = new OnePerTurn();
 
 /**
  * Resolves in a turn of the event loop that other heavy work does not share. Await it before each piece of work on a
- * large object, such as parsing 1 MB of JSON: together, several pieces would delay heartbeats and answers.
+ * large object, such as parsing 1 MB of JSON: together, several pieces would delay heartbeats and responses.
  */
 export const ownTurn = (): Promise<void> => heavyWork.next();
 
 /**
  * Starts about 10 ms of work in each turn of the event loop, and the rest in the next turns. Controllers send
- * hundreds of writes at once, which would otherwise delay all other answers.
+ * hundreds of writes at once, which would otherwise delay all other responses.
  */
 export class SharedTurns {
   readonly #clock: SliceClock;
@@ -100,7 +100,7 @@ export class SharedTurns {
     this.#awaitWork();
   }
 
-  /** Waits for the work that has just started, because only then do we know how long it takes. */
+  /** Lets the work that has just started run first, and then starts the next piece if this turn has time left. */
   #awaitWork(): void {
     this.#isBeginning = true;
     queueMicrotask(() =>

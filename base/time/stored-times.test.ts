@@ -32,7 +32,7 @@ void t.test('the age of a stored time follows the monotonic clock after it is fi
   }
 });
 
-void t.test('StoredTimes keeps only the times of the last run of each owner', async (t) => {
+void t.test('StoredTimes keeps only the times that each owner used last', async (t) => {
   const { at, clock } = stillClock();
   const times = new StoredTimes(clock);
   const storedMs = at.wallMs;

@@ -32,7 +32,10 @@ export class StoredTimes {
     this.#clock = clock;
   }
 
-  /** Begins a run for an owner. If the run corrects any time, the owner's other times are forgotten. */
+  /**
+   * Returns the function that corrects times during one reconcile of `owner`.
+   * If that function is called, the owner's times from earlier reconciles are forgotten unless they are used again.
+   */
   of(owner: string): CorrectTime {
     const before = this.#owners.get(owner);
     let seen: Map<string, Sighting> | undefined;

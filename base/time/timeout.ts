@@ -4,14 +4,14 @@ import type { Clock } from '../clock.ts';
 type Timers = Pick<Clock, 'after' | 'monotonicMs'>;
 
 const steps = 5;
-/** A step that ends this late was hit by a stall. */
+/** An interval whose timer fires at least this late counts as stalled. */
 const stallMs = 100;
 
 /**
- * Runs `action` when this process has been able to work for `timeoutMs`, and returns a function that cancels it. An
- * exchange of several steps, such as connect, handshake and request, cannot advance while the process stalls, and the
- * peer is not to blame for that. The time passes in five steps. Up to five stalled steps do not count, so a process
- * that always lags still sees its timeouts.
+ * Runs `action` after `timeoutMs`, not counting the time in which this process was stalled. Returns a function that
+ * cancels it. A stall also delays our side of a connect, handshake or request, so it must not count against the peer.
+ * The timeout is split into five intervals, and a stalled interval is repeated. There are at most five repeats, so the
+ * timeout still fires in a process that always lags.
  */
 export function startTimeout(timeoutMs: number, action: () => void, clock: Timers = systemClock): () => void {
   const stepMs = timeoutMs / steps;

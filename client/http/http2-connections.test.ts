@@ -88,7 +88,7 @@ void t.test('an aborted request is cancelled at the server, and does not affect 
   test.equal(await textOf(other), 'fine');
 });
 
-void t.test('requests that the server never processed are distinguished from those that it may have', async (test) => {
+void t.test('the error shows whether the server may have processed the request', async (test) => {
   const { connections, sessions } = await start(test, 100, (stream, path) => {
     if (path === '/refused') stream.close(constants.NGHTTP2_REFUSED_STREAM);
     else if (path === '/broken') stream.session?.destroy();
@@ -106,7 +106,7 @@ void t.test('requests that the server never processed are distinguished from tho
   test.equal(sessions.length, 2);
 });
 
-void t.test('an incomplete answer is an error, whichever side ends the connection', async (test) => {
+void t.test('an incomplete response is an error, whichever side ends the connection', async (test) => {
   const { connections, sessions } = await start(test, 100, (stream) => {
     stream.respond({ ':status': 200 });
     stream.write('half');

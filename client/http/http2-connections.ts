@@ -38,7 +38,7 @@ export class Http2Connections {
   }
 
   /**
-   * Returns the answer; undefined if the server only supports HTTP/1.1.
+   * Returns the response; undefined if the server only supports HTTP/1.1.
    * Rejects with NotSentError if the server is unreachable.
    */
   async send(request: HttpRequest): Promise<HttpAnswer | undefined> {
@@ -60,7 +60,7 @@ export class Http2Connections {
     return undefined;
   }
 
-  /** Pings the server on all connections; rejects if one does not answer. Returns false if there are none. */
+  /** Pings the server on all connections; rejects if one does not respond. Returns false if there are none. */
   async ping(signal: AbortSignal): Promise<boolean> {
     if (this.#open.size === 0) return false;
     const answers = [...this.#open.keys()].map((connection) => connection.ping());
@@ -71,8 +71,8 @@ export class Http2Connections {
   /** Returns undefined if no connection can accept another request. */
   #sendNow(request: HttpRequest): Promise<HttpAnswer> | undefined {
     for (const [connection, context] of this.#open) {
-      // after a certificate renewal, old connections only finish their requests, because the server checks the expiry
-      // with each request
+      // after a certificate renewal, old connections get no new requests: the server checks on each request that the
+      // connection's certificate has not expired
       if (connection.hasRoom && context === this.#context()) return connection.send(request);
     }
     return undefined;

@@ -2,8 +2,8 @@ import type { Duplex } from 'node:stream';
 import { Client } from 'undici';
 
 /**
- * Opens a connection to `target` through an HTTP or HTTPS proxy, for protocols that the client's own connections do not
- * carry.
+ * Opens a connection to `target` through an HTTP or HTTPS proxy.
+ * It is for callers that need a raw socket, such as for a WebSocket.
  */
 export async function proxyTunnel(proxyUrl: string, target: URL, signal: AbortSignal): Promise<Duplex> {
   const { origin, protocol, username, password } = new URL(proxyUrl);

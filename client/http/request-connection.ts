@@ -26,10 +26,10 @@ const headerListBytesMax = 256 * 1024;
 /** The client's half of one request. */
 class Exchange extends SendingStream implements ServedStream, ReceivingStream {
   readonly body: AnswerBody;
-  /** False, because an exchange is forgotten once the server has finished. */
+  /** Always false, because the connection drops an exchange as soon as the response has ended. */
   readonly halfClosed = false;
   owedBytes = 0;
-  /** Undefined once the answer has begun. */
+  /** The callbacks of the caller that waits for the response headers; undefined once they have arrived. */
   waiting: { answer(head: AnswerHead): void; fail(error: Error): void } | undefined;
   stopListening = (): void => {};
 
@@ -55,7 +55,7 @@ interface AnswerHead {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** Reads the first header block of an answer. Throws StreamError if it has no status. */
+/** Reads the first header block of a response. Throws StreamError if it has no status. */
 function answerHead(streamId: number, fields: HeaderFields): AnswerHead {
   const headers: Record<string, string> = Object.create(null) as Record<string, string>;
   for (let i = 0; i < fields.length; i += 2) {

@@ -104,7 +104,7 @@ export class ServerConnection {
   }
 
   async #askLivez(signal: AbortSignal): Promise<void> {
-    // Send it like a watch, because hanging requests may use all other sockets.
+    // Use the connection pool for watches, because hanging requests may occupy all sockets of the ordinary pool.
     const { body } = await this.send({ method: 'GET', path: `${this.basePath}/livez`, headers: {}, signal }, true);
     for await (const _ of body) void _;
   }

@@ -27,7 +27,9 @@ export class Position {
     }
   }
 
-  /** Returns a filter that removes lines that were already read from a response that begins at `sinceTime`. */
+  /**
+   * Returns a filter that drops the lines that we have already read. Apply it to a response that begins at `sinceTime`.
+   */
   filter(): (line: LogLine) => boolean {
     const lastMs = this.#lastMs;
     let known = this.#linesAtLastMs;

@@ -50,7 +50,7 @@ class Follower {
   /** `position` is where reading continues in a log that existed before following began. */
   begin(source: LogSource, previous: boolean, position?: Position): void {
     this.#known.set(keyOf(source), source.isRunning);
-    if (position !== undefined && !source.isRunning) return; // it is complete
+    if (position !== undefined && !source.isRunning) return; // the log has no further lines
     const { onSource, onProblem, sourcesMax = sourcesMaxDefault } = this.#options;
     if (this.#open >= sourcesMax) {
       if (!this.#isFull) onProblem?.(`more than ${sourcesMax} containers match; the logs of further ones are left out`);

@@ -27,7 +27,7 @@ export class FakeStatus extends Error {
   }
 }
 
-/** Lets a test refuse requests: return an error as the answer, or nothing to continue. */
+/** Lets a test refuse requests: return an error as the response, or nothing to continue. */
 export type Intercept = (method: string, path: string) => FakeStatus | undefined;
 
 /**

@@ -35,7 +35,7 @@ export interface UsageHistory {
   /** the time between two samples: 15 for the last hour, 300 for the last day */
   readonly periodSeconds: number;
   readonly series: readonly UsageSeries[];
-  /** nodes without a history: other kubelets, and those that do not answer */
+  /** nodes without a history: other kubelets, and those that do not respond */
   readonly silent: readonly string[];
 }
 

@@ -38,7 +38,7 @@ const cases: Readonly<Record<string, readonly [condition: Condition<never>, why:
 };
 
 for (const [name, [condition, why]] of Object.entries(cases)) {
-  void t.test(`missing says what differs: ${name}`, async (t) => {
+  void t.test(`missing() describes the unmet condition: ${name}`, async (t) => {
     const found = await missing(deployment, condition);
     if (why instanceof RegExp) t.match(found, why);
     else t.equal(found, why);

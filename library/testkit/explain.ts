@@ -31,7 +31,8 @@ export async function explainObject(
   const { record } = reading;
   const top = record.named({ kind: kindId(ref.resource, ref.group), namespace, name });
   const family = [...record.objects.values()].filter((each) => top && [each, ...record.ownersOf(each)].includes(top));
-  // another problem of the namespace, such as a crashed operator, may be why the object is missing or does not change
+  // if the object has no problem of its own, report those of the whole cluster: a crashed operator, for example, may
+  // explain why the object is missing or unchanged
   const own = top && (await problemsText(client, reading, { namespace, uid: top.link.uid }));
   const problems = own || (await problemsText(client, reading, { namespace: '' }));
   const object = await client

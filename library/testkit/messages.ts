@@ -3,7 +3,7 @@ import type { ListOptions, Target } from './types.ts';
 
 /** The state of an object, as a waiting test sees it. */
 export interface Sighting {
-  /** undefined: it does not exist */
+  /** undefined if the object does not exist */
   readonly object?: KubeObject | undefined;
   /** changes with each state of the object; `absent` if it does not exist, `unknown` if the API cannot answer */
   readonly version: string;

@@ -81,7 +81,7 @@ export class ObjectServer implements ObjectCalls {
     const { ref, name, namespace: targetNamespace } = await this.#names.target(target, namespace);
     const write = (subresource: string): Promise<KubeObject> =>
       this.#client.resource(ref).patch(name, 'merge', { status }, targetNamespace, subresource);
-    // a custom resource without the subresource has its status in the object
+    // if a custom resource has no status subresource, patch the main resource instead
     return typed((await ifFound(write('status'))) ?? (await write('')), ref);
   }
 

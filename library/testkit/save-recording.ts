@@ -2,7 +2,9 @@ import { execFile } from 'node:child_process';
 import { UserError } from '../../base/user-error.ts';
 import { ownProgram } from '../../cluster/process.ts';
 
-/** Runs `kuorum record`, which only failed tests need, so that the cluster's process does not load its code. */
+/**
+ * Runs `kuorum record` as a child process. Only failed tests need it, so the cluster's process does not load its code.
+ */
 export function saveRecording(dataDir: string, target: string): Promise<void> {
   const { file, flags } = ownProgram();
   const args = [...flags, file, 'record', '--data-dir', dataDir, target];

@@ -45,7 +45,7 @@ function namespaceIn(call: string, options: TargetOptions): string | undefined {
 
 const nothing = (): string => '';
 
-/** Why an object that should be gone is still there. */
+/** Describes why an object is not gone yet; undefined if it is gone. */
 function presence({ object, version, absence }: Sighting): string | undefined {
   if (object === undefined) return version === 'absent' ? undefined : absence;
   const { deletionTimestamp, finalizers = [] } = object.metadata ?? {};
@@ -58,8 +58,8 @@ const withDetails = (text: string, details: string): Error =>
   new Error(details === '' ? text : `${text}\n\n${details}`);
 
 /**
- * The helpers of a running cluster. `ask` calls the cluster's process, and `missing` runs the test's functions
- * here.
+ * The object helpers of a running cluster. They send their calls to the cluster's process through `ask`.
+ * Conditions are evaluated in the test's process, because they can be functions.
  */
 export class TestKit implements ObjectHelpers {
   readonly #ask: (request: ObjectRequest) => Promise<unknown>;

@@ -64,7 +64,7 @@ export interface ListOptions {
 }
 
 export interface WaitOptions extends TargetOptions {
-  /** 30,000 by default. Your test runner needs a longer time limit, or it ends the test before the explanation */
+  /** 30,000 by default. Your test runner needs a longer timeout, or it ends the test before the explanation */
   readonly timeoutMs?: number;
 }
 
@@ -109,7 +109,7 @@ export interface ObjectHelpers {
   delete(target: Target, options?: TargetOptions): Promise<void>;
   /**
    * Waits until the object exists and fulfills the condition, and resolves with it.
-   * After the time limit, the error shows what differs, the object, its events, and the logs of its pods.
+   * After the timeout, the error shows what differs, the object, its events, and the logs of its pods.
    */
   waitFor<T = KubernetesObject>(
     target: Target,

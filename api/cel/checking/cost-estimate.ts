@@ -118,10 +118,11 @@ class Estimator {
   }
 
   /**
-   * cel-go drops the first step of a path, which is a variable's name.
-   * For a value that the expression creates, there is no name, so its first step leads to the root.
+   * Returns the schema location one step below `place`. cel-go assumes that a path starts with a variable name, and
+   * drops that step. A value that the expression creates has no such name, so its first real step is dropped and leads
+   * to the root.
    */
-  #below(place: SchemaLocation, stepDown: (shape: Shape | undefined) => Shape | undefined): SchemaLocation {
+  #childLocation(place: SchemaLocation, stepDown: (shape: Shape | undefined) => Shape | undefined): SchemaLocation {
     return { shape: place === undefined ? this.#root : stepDown(place.shape) };
   }
 
@@ -163,7 +164,7 @@ class Estimator {
     if (expr.testOnly) return operand;
     this.#places.set(
       expr,
-      this.#below(this.#placeOf(expr.operand), (shape) => fieldOf(shape, expr.field)),
+      this.#childLocation(this.#placeOf(expr.operand), (shape) => fieldOf(shape, expr.field)),
     );
     const { kind } = this.#typeOf(expr.operand);
     return kind === 'map' || kind === 'struct' ? sumOf(operand, one) : operand;
@@ -239,7 +240,7 @@ class Estimator {
         const within = this.#placeOf(expr.args[0]!);
         this.#places.set(
           expr,
-          this.#below(within, (shape) => childOf(shape, 'value')),
+          this.#childLocation(within, (shape) => childOf(shape, 'value')),
         );
       }
       size ??= this.#sizeOf(expr);
@@ -251,7 +252,7 @@ class Estimator {
   #loopVariable(range: Expr, step: Step): Local {
     const entries = this.#entriesOf(range);
     return {
-      place: this.#below(this.#placeOf(range), (shape) => childOf(shape, step)),
+      place: this.#childLocation(this.#placeOf(range), (shape) => childOf(shape, step)),
       size: step === 'value' ? entries?.value : entries?.key,
     };
   }

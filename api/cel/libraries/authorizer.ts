@@ -38,8 +38,8 @@ export interface CheckResult {
 }
 
 /**
- * Returns the result synchronously.
- * It may throw an error other than EvaluationError, so that the expression is evaluated again later.
+ * Returns the result synchronously. If the result is not known yet, it throws an error other than EvaluationError, and
+ * the caller evaluates the expression again later.
  */
 export type Authorize = (check: Check) => CheckResult;
 

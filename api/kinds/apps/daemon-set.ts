@@ -121,7 +121,7 @@ const templateOf = (object: DaemonSet): unknown => object.spec?.template;
 const templateGeneration = 'deprecated.daemonset.template.generation';
 
 function daemonSetDefaults(set: DaemonSet): void {
-  // set on create, so that the creator manages the annotation
+  // set as a default, so that managedFields lists the creating client as the annotation's manager
   set.metadata = { ...set.metadata, annotations: { [templateGeneration]: '0', ...set.metadata?.annotations } };
   const spec = set.spec;
   if (spec === undefined) return;

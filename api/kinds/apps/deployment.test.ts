@@ -5,7 +5,7 @@ import { validateStatusUpdate, validateUpdate } from '../validate.ts';
 
 const deployment = gvkOf('Deployment', 'apps');
 
-void t.test('Deployments: selector, strategy and counts', (t) => {
+void t.test('Deployment validation checks the selector, the strategy and the counts', (t) => {
   const spec = (labels: Json, selector: Json | null, more: Json = {}): Json =>
     completeObject(deployment, {
       spec: {

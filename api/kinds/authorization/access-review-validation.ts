@@ -48,7 +48,7 @@ function validateAttributes(attributes: ResourceAttributes | undefined): FieldEr
   const labels: LabelSelectorAttributes | undefined = attributes.labelSelector;
   return [
     ...validateSelector(fields, `${at}.fieldSelector`, validateFieldRequirement),
-    // operators of newer versions are accepted
+    // accept unknown operators, which newer Kubernetes versions may send
     ...validateSelector(labels, `${at}.labelSelector`, (requirement, requirementAt) =>
       validateLabelRequirement(requirement, requirementAt, true),
     ),

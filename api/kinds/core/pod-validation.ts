@@ -30,7 +30,7 @@ export function validatePod(pod: Pod): FieldError[] {
   ];
 }
 
-/** Admission has set the service account by now. Without one, no token can be issued. */
+/** Refuses token projections in a pod without a service account. Admission has already set the default account. */
 const tokensWithoutAccount = (spec: PodSpec): FieldError[] =>
   each(spec.volumes, 'spec.volumes', (volume, at) =>
     each(volume.projected?.sources, `${at}.projected.sources`, (source, sourceAt) =>

@@ -5,7 +5,7 @@ import { validateUpdate } from '../validate.ts';
 
 const service = gvkOf('Service');
 
-void t.test('Services: ports, addresses and types', (t) => {
+void t.test('Service validation checks ports, addresses and types', (t) => {
   const spec = (more: Json): Json =>
     completeObject(service, {
       spec: { clusterIP: '10.0.0.1', clusterIPs: ['10.0.0.1'], ports: [{ port: 80 }], ...more },

@@ -194,7 +194,7 @@ function checkNode(node: string, request: AdmissionRequest): void {
 }
 
 /** Returns the claim without the fields that a kubelet may change after a volume's expansion. */
-function claimRest({ metadata, status, ...rest }: PersistentVolumeClaim): object {
+function claimWithoutKubeletFields({ metadata, status, ...rest }: PersistentVolumeClaim): object {
   const { resourceVersion: _, managedFields: __, ...kept } = metadata ?? {};
   const {
     capacity: ___,
@@ -209,8 +209,8 @@ function claimRest({ metadata, status, ...rest }: PersistentVolumeClaim): object
 function checkClaim(node: string, request: AdmissionRequest): void {
   if (request.subresource !== 'status') throw refusal(request, 'may only update PVC status');
   if (request.operation !== 'UPDATE') throw refusal(request, `unexpected operation ${operationText(request)}`);
-  const now = claimRest(request.object as unknown as PersistentVolumeClaim);
-  if (semanticEqual(now, claimRest(request.old as unknown as PersistentVolumeClaim))) return;
+  const now = claimWithoutKubeletFields(request.object as unknown as PersistentVolumeClaim);
+  if (semanticEqual(now, claimWithoutKubeletFields(request.old as unknown as PersistentVolumeClaim))) return;
   const what = 'is not allowed to update fields other than status.quantity and status.conditions';
   throw refusal(request, `node ${quoted(node)} ${what}`);
 }

@@ -21,12 +21,12 @@ const storeWith = (resource: string, ...objects: KubeObject[]): FakeStore => {
   return store;
 };
 
-void t.test('AlwaysDeny', async (t) => {
+void t.test('AlwaysDeny refuses a write with 403', async (t) => {
   const message = 'pods "p" is forbidden: admission control is denying all modifications';
   await t.rejects(admit(alwaysDeny, admissionRequest('pods', pod())), { message, code: 403 });
 });
 
-void t.test('NamespaceExists and NamespaceAutoProvision', async (t) => {
+void t.test('NamespaceExists refuses a missing namespace, and NamespaceAutoProvision creates it', async (t) => {
   const store = new FakeStore();
   const request = admissionRequest('pods', pod());
   await t.rejects(admit(namespaceExists(store), request), { message: 'namespaces "default" not found', code: 404 });
@@ -36,7 +36,7 @@ void t.test('NamespaceExists and NamespaceAutoProvision', async (t) => {
   await t.resolves(admit(namespaceExists(store), request));
 });
 
-void t.test('LimitPodHardAntiAffinityTopology', async (t) => {
+void t.test('LimitPodHardAntiAffinityTopology allows only the hostname as topology key', async (t) => {
   const apart = (topologyKey: string) =>
     pod({ affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey }] } } });
   const run = (key: string): Promise<void> =>
@@ -48,7 +48,7 @@ void t.test('LimitPodHardAntiAffinityTopology', async (t) => {
   });
 });
 
-void t.test('ExtendedResourceToleration', async (t) => {
+void t.test('ExtendedResourceToleration adds a toleration for each requested extended resource', async (t) => {
   const requests = { cpu: '1', 'example.com/gpu': '1', 'a.example.com/b': '1' };
   const request = admissionRequest('pods', pod({ containers: [{ name: 'c', resources: { requests } }] }));
   await admit(extendedResourceToleration, request);
@@ -58,7 +58,7 @@ void t.test('ExtendedResourceToleration', async (t) => {
   ]);
 });
 
-void t.test('DenyServiceExternalIPs', async (t) => {
+void t.test('DenyServiceExternalIPs refuses new external IPs, and allows existing ones', async (t) => {
   const service = (...externalIPs: string[]) => ({ metadata: { name: 's' }, spec: { externalIPs } });
   const run = (now: object, old?: object): Promise<void> =>
     admit(denyServiceExternalIps, admissionRequest('services', now, old && { old }));
@@ -69,7 +69,7 @@ void t.test('DenyServiceExternalIPs', async (t) => {
   });
 });
 
-void t.test('PodNodeSelector', async (t) => {
+void t.test('PodNodeSelector adds the namespace’s selector, and refuses a conflicting one', async (t) => {
   const annotations = { 'scheduler.alpha.kubernetes.io/node-selector': 'zone=a, disk=ssd' };
   const store = storeWith('namespaces', { metadata: { name: 'default', annotations } });
   const request = admissionRequest('pods', pod({ nodeSelector: { own: 'x' } }));
@@ -96,7 +96,7 @@ void t.test('PodTopologyLabels copies zone and region from the node', async (t) 
   t.equal(bound.object.metadata?.labels?.['topology.kubernetes.io/zone'], 'a');
 });
 
-void t.test('OwnerReferencesPermissionEnforcement', async (t) => {
+void t.test('OwnerReferencesPermissionEnforcement refuses owner references without permission', async (t) => {
   const user = { name: 'u', groups: [] };
   const may = (...verbs: string[]): Authorizer => ({
     authorize: (_, info: RequestInfo) => ({
@@ -120,7 +120,7 @@ void t.test('OwnerReferencesPermissionEnforcement', async (t) => {
   });
 });
 
-void t.test('PodResizeValidator', async (t) => {
+void t.test('PodResizeValidator refuses a resize that exceeds the node’s allocatable resources', async (t) => {
   const node = { metadata: { name: 'n' }, status: { allocatable: { cpu: '2', memory: '1Gi' } } };
   const resize = (cpu: string, nodeName = 'n'): Promise<void> => {
     const resized = pod({ nodeName, containers: [{ name: 'c', resources: { requests: { cpu } } }] });

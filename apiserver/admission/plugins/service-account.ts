@@ -11,7 +11,10 @@ const volumePrefix = 'kube-api-access-';
 const suffixLength = 5;
 /** the folder where client libraries expect the token, the CA and the namespace */
 const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
-/** an hour plus seven seconds. By this number, the issuer recognizes tokens that old clients may use for longer */
+/**
+ * An hour plus seven seconds. The token issuer recognizes pod tokens by this lifetime, and may extend them for old
+ * clients that never reload their token.
+ */
 const tokenSeconds = 3607;
 const enforceAnnotation = 'kubernetes.io/enforce-mountable-secrets';
 /** how many times we look up the default account of a new namespace, which a controller creates */

@@ -174,7 +174,7 @@ void t.test('ValidatingAdmissionPolicy', async (t) => {
       t.match(missing.json['message'], new RegExp(`denied request: ${why}$`));
     });
 
-    await t.test('selectors, names and the authorizer', async (t) => {
+    await t.test('applies only to objects that its selectors match, and can call the authorizer', async (t) => {
       await install(server, 'Validating', 'guard', {
         spec: {
           matchConstraints: {
@@ -213,7 +213,7 @@ void t.test('ValidatingAdmissionPolicy', async (t) => {
       t.equal((await post({ guarded: 'yes' }, 'kube-system')).status, 201);
     });
 
-    await t.test('custom resources, as subjects and as params', async (t) => {
+    await t.test('validates custom resources, and uses them as params', async (t) => {
       const schema = { type: 'object', properties: { max: { type: 'integer' }, size: { type: 'integer' } } };
       const definition = {
         apiVersion: 'apiextensions.k8s.io/v1',

@@ -59,7 +59,7 @@ class WebhookServer {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** `/path` answers with `{uid, ...what(review)}` */
+  /** `/path` responds with `{uid, ...what(review)}` */
   at(path: string, what: Respond): void {
     this.#paths.set(path, (review) => {
       const response = { uid: review.request.uid, ...what(review) };

@@ -97,7 +97,7 @@ const textMap = (value: unknown): Record<string, string> =>
     ),
   );
 
-/** Reads a webhook's answer. Throws if it is invalid. */
+/** Reads a webhook's response. Throws if it is invalid. */
 export const readReview = (review: Review, answer: unknown, mutating: boolean): ReviewAnswer => {
   const { uid, version } = review;
   const json = isObject(answer) ? answer : {};

@@ -70,7 +70,7 @@ void t.test('validating webhooks', async (t) => {
     await removeAll(setup);
   });
 
-  await t.test('that do not answer follow their failurePolicy', async (t) => {
+  await t.test('that do not respond follow their failurePolicy', async (t) => {
     const failing = async (name: string, change: object, wanted: RegExp): Promise<void> => {
       await install(setup, 'validating', name, change);
       const answer = await refused('a');
@@ -265,7 +265,7 @@ void t.test('mutating webhooks', async (t) => {
     await removeAll(setup);
   });
 
-  await t.test('with invalid answers are refused', async (t) => {
+  await t.test('with invalid responses are refused', async (t) => {
     const cases: readonly (readonly [string, object, RegExp])[] = [
       ['untyped', { allowed: true, patch: 'W10=' }, /webhook returned response.patch but not response.patchType$/],
       [

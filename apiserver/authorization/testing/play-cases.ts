@@ -50,7 +50,7 @@ interface HttpResult {
 
 /** Returns the status code, the result of an access review, or the impersonated identity. */
 function verdictOf({ path }: Call, { code, body }: HttpResult): string {
-  // handlers of other paths differ in the methods that they accept
+  // on non-resource paths, the two servers accept different methods, so we only compare whether access is allowed
   if (code !== 403 && !/^\/apis?\/.*v1\//.test(path)) return code === 400 ? '400' : 'yes';
   if (code !== 201 || !path.endsWith('reviews')) return String(code);
   const { status } = JSON.parse(body) as { status: { allowed?: boolean; userInfo?: UserInfo } };
@@ -106,8 +106,8 @@ export class CasePlayer {
   }
 
   /**
-   * Authorizers see the changes of each kind in order.
-   * So once a later role and binding are in effect, the policy is too.
+   * Waits until the policy is in effect. It writes a marker role and binding, and waits until they grant access.
+   * Authorizers see the changes of each kind in order, so all earlier writes are then in effect too.
    */
   async #awaitCaches(namespace: string, seed: number): Promise<void> {
     const kind = namespace === '' ? 'ClusterRole' : 'Role';
@@ -148,14 +148,17 @@ export class CasePlayer {
   }
 }
 
-/** Both servers refuse it, but they check the right to create and the role in another order (see divergence.md). */
-const isOtherRefusal = ({ method, body }: Case, ours?: string, real?: string): boolean =>
+/**
+ * True for a known difference: both servers refuse a PUT of a binding to a missing role, but with different codes,
+ * because they run their checks in a different order (see divergence.md).
+ */
+const isKnownDifference = ({ method, body }: Case, ours?: string, real?: string): boolean =>
   method === 'PUT' && ours === '403' && real === '404' && (body as Partial<RoleBinding>).roleRef?.name === 'missing';
 
 /** Describes the cases with different verdicts. */
 export const differences = (seed: number, ours: readonly string[], real: readonly string[]): string[] =>
   casesOf(seed).cases.flatMap((each, i) =>
-    ours[i] === real[i] || isOtherRefusal(each, ours[i], real[i])
+    ours[i] === real[i] || isKnownDifference(each, ours[i], real[i])
       ? []
       : [`seed ${seed}, case ${i}: ${ours[i]} instead of ${real[i]} for ${JSON.stringify(each)}`],
   );

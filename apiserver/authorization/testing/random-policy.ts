@@ -25,7 +25,7 @@ export const userNames = [
 ];
 export const groupNames = [...new Set(Object.values(clients).flat()), 'system:authenticated', 'system:unauthenticated'];
 export const namespaces = ['a', 'b'];
-/** Objects of all kinds have these names, roles and bindings too. */
+/** The names of the objects of all kinds, including roles and bindings. */
 export const names = ['one', 'two'];
 export const paths = ['/healthz', '/healthz/ping', '/version', '/apis', '/apis/apps', '/x', '/x/', '/x/y', '/xy'];
 
@@ -108,7 +108,10 @@ function randomSubject(dice: Dice, isClusterWide: boolean): Subject {
   return { kind: 'ServiceAccount', name: 'one', namespace };
 }
 
-/** It selects no role, because only Kuorum aggregates rules without a controller. */
+/**
+ * An aggregation rule that selects no role.
+ * Otherwise the verdicts would differ: Kuorum aggregates rules itself, but kube-apiserver needs a controller for that.
+ */
 export const aggregationRule = { clusterRoleSelectors: [{ matchLabels: { nobody: 'has-this' } }] };
 
 export const rbacCollection = (kind: string, namespace: string): string =>
@@ -128,14 +131,14 @@ export const roleRefOf = (namespace: string, name: string): object => ({
   name,
 });
 
-/** Returns a policy. All policies have the same objects, so each replaces the one before. */
+/** Returns a random policy. All policies use the same object names, so writing one replaces the previous one. */
 export function randomPolicy(dice: Dice): KubeObject[] {
   return ['', ...namespaces].flatMap((namespace) => {
     const isClusterWide = namespace === '';
     const kind = isClusterWide ? 'ClusterRole' : 'Role';
     const roles = names.map((name) => {
       const rules = dice.several(7, () => randomRule(dice, isClusterWide));
-      // without the right to write, no request would reach the checks of escalation
+      // often allow writes of roles and bindings, because otherwise no request would reach the escalation checks
       if (dice.chance(0.5))
         rules.push({ verbs: words('create update patch'), apiGroups: [rbacGroup], resources: ['*'] });
       if (dice.chance(0.05)) rules.push({ verbs: ['*'], apiGroups: ['*'], resources: ['*'] });

@@ -15,7 +15,7 @@ const bindingKind = { group: '', version: 'v1', kind: 'Binding' };
 
 function checkTarget(binding: Binding): void {
   const errors = validateBinding(binding);
-  // kube-apiserver answers 500 here, not 422
+  // kube-apiserver responds 500 here, not 422
   if (errors.length > 0) throw new StatusError(500, '', aggregateText(errors));
 }
 
@@ -36,5 +36,5 @@ export async function bind(request: ResourceRequest): Promise<void> {
   sendAny(ctx, 201, created, form);
 }
 
-/** The answer of subresources that return no object. */
+/** The response of subresources that return no object. */
 export const created: KubeObject = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 };

@@ -2,7 +2,7 @@ import { gunzipSync } from 'node:zlib';
 import t from 'tap';
 import { gzipChunk } from './gzip-chunk.ts';
 
-void t.test('chunks of a stream, each a gzip file', async (t) => {
+void t.test('gzipChunk turns each chunk into a flushed gzip file', async (t) => {
   const texts = ['{"type":"ADDED"}\n', '', 'ä'.repeat(100_000), 'x'.repeat(4095)];
   const files = await Promise.all(texts.map((text) => Promise.resolve(gzipChunk(Buffer.from(text)))));
   t.equal(gunzipSync(Buffer.concat(files)).toString(), texts.join(''));

@@ -1,11 +1,12 @@
 import { constants, crc32, deflateRaw } from 'node:zlib';
 
 const header = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff]);
-/**
- * An empty block, at which Go's reader returns the data that it has read. zlib ends flushed data with the same block.
- */
+/** An empty deflate block, like the one that a zlib flush writes. It makes Go's reader return the data before it. */
 const flush = Buffer.from([0, 0, 0, 0xff, 0xff]);
-/** An empty last block. Go's reader waits for the next file before it returns data from a last block. */
+/**
+ * An empty final block.
+ * The data must not be in the final block, because Go's reader would hold it back until the next gzip file begins.
+ */
 const end = Buffer.from([1, 0, 0, 0xff, 0xff]);
 const trailerBytes = 8;
 /** shorter chunks are not worth compressing */

@@ -36,7 +36,7 @@ void t.test('list', async (t) => {
     t.equal(last.metadata.continue, undefined);
   });
 
-  await t.test('a compacted page answers 410 with a token to continue', async (t) => {
+  await t.test('a compacted page responds 410 with a token to continue', async (t) => {
     const first = await get('limit=2');
     await admin.request('POST', path, { body: { metadata: { name: 'f' } } });
     etcd.compact(etcd.revision);
@@ -47,7 +47,7 @@ void t.test('list', async (t) => {
     t.equal(namesOf(await get(`continue=${expired.metadata.continue ?? ''}`)), 'bbdef');
   });
 
-  await t.test('selectors', async (t) => {
+  await t.test('label and field selectors filter the items', async (t) => {
     t.equal(namesOf(await get('labelSelector=name+in+(a,d)')), 'ad');
     t.equal(namesOf(await get('fieldSelector=metadata.name%3De')), 'e');
     const page = await get('labelSelector=name&limit=1');
@@ -55,7 +55,7 @@ void t.test('list', async (t) => {
     t.ok(page.metadata.continue);
   });
 
-  await t.test('a future version is refused after a time limit', async (t) => {
+  await t.test('a future version is refused after a timeout', async (t) => {
     const answer = await admin.request('GET', `${path}?resourceVersion=999999&resourceVersionMatch=NotOlderThan`);
     t.equal(answer.status, 504);
     t.match(answer.text, /Too large resource version/);

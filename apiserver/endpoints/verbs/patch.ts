@@ -19,8 +19,11 @@ import type { BodyContext } from '../../request/body-context.ts';
 
 const utf8 = new TextDecoder();
 
-/** Removes the managed fields, which are computed from the live object. Only a patch that names them needs them. */
-function unmanaged(object: KubeObject): KubeObject {
+/**
+ * Returns the object without managedFields.
+ * They are computed again after the patch, so the patch's input needs them only if the patch mentions them.
+ */
+function withoutManagedFields(object: KubeObject): KubeObject {
   if (object.metadata?.managedFields === undefined) return object;
   const { managedFields: _, ...metadata } = object.metadata;
   return { ...object, metadata };
@@ -34,7 +37,8 @@ function patchKindOf(ctx: Pick<BodyContext, 'headers'>, custom: object | undefin
   const mediaType = mediaTypeOf(ctx);
   const kind = patchMediaTypes[mediaType];
   if (kind !== undefined && (custom === undefined || customPatchTypes.includes(mediaType))) return kind;
-  // like kube-apiserver, where the router rejects the type for built-in kinds, and the handler for custom kinds
+  // the errors differ as in kube-apiserver, where the router refuses the type for built-in kinds, but the handler
+  // refuses it for custom kinds
   if (custom !== undefined) throw newUnsupportedMediaType([...customPatchTypes, applyMediaType]);
   throw new StatusError(415, 'UnsupportedMediaType', '415: Unsupported Media Type', {});
 }
@@ -52,7 +56,7 @@ export function patcherOf(
   const patch = parsePatch(ctx.body, kind);
   const namesManaged = utf8.decode(ctx.body).includes('managedFields');
   return (current) => {
-    const shown = namesManaged ? current : unmanaged(current);
+    const shown = namesManaged ? current : withoutManagedFields(current);
     const { object, warnings } = applyPatch(kind, shown, patch, gvk, validation, custom);
     for (const warning of warnings) ctx.reply.warn(warning);
     return object;

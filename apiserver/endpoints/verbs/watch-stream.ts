@@ -25,8 +25,8 @@ export class WatchStream {
   readonly #queue: { readonly frame: () => Frame; readonly bytes: number }[] = [];
   #queuedBytes = 0;
   #initial: Iterator<() => Frame> | undefined;
-  /** the frame after those that were just sent */
-  #later: Promise<Uint8Array> | undefined;
+  /** a frame that another thread is still encoding; it is sent next */
+  #pendingFrame: Promise<Uint8Array> | undefined;
   #pumping = false;
   #ended = false;
   #endWhenSent = false;
@@ -64,7 +64,7 @@ export class WatchStream {
     this.#queue.length = 0;
     this.#queuedBytes = 0;
     this.#initial = undefined;
-    this.#later = undefined;
+    this.#pendingFrame = undefined;
     this.#stream.end();
   }
 
@@ -101,8 +101,8 @@ export class WatchStream {
   }
 
   #chunk(): Frame | undefined {
-    const later = this.#later;
-    this.#later = undefined;
+    const later = this.#pendingFrame;
+    this.#pendingFrame = undefined;
     if (later !== undefined) return later;
     const frames: Uint8Array[] = [];
     let bytes = 0;
@@ -114,7 +114,7 @@ export class WatchStream {
       if (frame instanceof Promise) {
         if (frames.length === 0) return frame;
         frame.catch(() => {}); // the next chunk waits for it and handles the error
-        this.#later = frame;
+        this.#pendingFrame = frame;
         break;
       }
       frames.push(frame);

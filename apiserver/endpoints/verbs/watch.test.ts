@@ -48,7 +48,7 @@ const brief = (seen: Frame[]): string[] => seen.map(({ type, object }) => `${typ
 
 void t.test('watch', async (t) => {
   const etcd = new MemoryEtcd();
-  // The store returns data that is older than the cache.
+  // Advance the store's revision before the server starts, so that version 1 is older than its watch cache.
   for (const key of ['/x/1', '/x/2']) {
     await etcd.client().write({ guards: [], operations: [{ put: { key, value: new Uint8Array() } }] });
   }
@@ -125,7 +125,7 @@ void t.test('watch', async (t) => {
       t.strictSame(brief(seen), ['ADDED d', 'DELETED d', 'ADDED d'], 'no events for the other object');
   });
 
-  await t.test('in its old form with a name shows only that object', async (t) => {
+  await t.test('through the legacy /watch/ path with a name shows only that object', async (t) => {
     const old = '/api/v1/watch/namespaces/default/configmaps/b?timeoutSeconds=1&resourceVersion=0';
     const seen: Frame[] = [];
     for await (const frame of admin.watch(old)) seen.push(frame);

@@ -53,8 +53,9 @@ export async function watch(request: ResourceRequest): Promise<void> {
 }
 
 /**
- * Returns undefined if the watch has ended with an error. Long-lived objects must not refer to `Start`: neither the
- * frame of `watch`, nor the closures of `run`. Otherwise every watch would keep all initial objects in memory.
+ * Starts the watch. Returns undefined if it has ended with an error. Neither the local variables of `watch` nor the
+ * closures of `run` may refer to the `Start`: they live as long as the watch, and would keep all initial objects in
+ * memory.
  */
 function begin(
   request: ResourceRequest,

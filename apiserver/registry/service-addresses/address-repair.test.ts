@@ -17,7 +17,7 @@ const reserved = (ip: string, name: string, change: Partial<IPAddress['metadata'
   return { ...address, metadata: { ...address.metadata, ...change } };
 };
 
-void t.test('planRepairs', (t) => {
+void t.test('planRepairs reserves the unreserved addresses of Services, and releases unused reservations', (t) => {
   const web = serviceOf('web', '10.96.0.7', 'fd00::7');
   const repairs = (services: Service[], ...addresses: IPAddress[]): string[] =>
     planRepairs(services, addresses, nowMs).map(({ ip, service }) => `${ip} ${service?.metadata?.name ?? '-'}`);

@@ -75,7 +75,7 @@ export function startAddressRepairer(options: AddressRepairerOptions): () => voi
   };
 
   const stopPeriod = clock.every(periodMs, run);
-  // the caches are filled by then
+  // delay the first check, so that the caches can fill
   cancelCheck = clock.after(deletionDelayMs, run);
   return () => {
     stopPeriod();

@@ -56,8 +56,8 @@ function notServed(spec: ServiceSpec, served: readonly string[]): FieldError[] {
   return errors;
 }
 
-/** True if the Service keeps its families. It does not change when the cluster gains or loses one. */
-const isLeftAlone = (spec: ServiceSpec, before: ServiceSpec | undefined): boolean =>
+/** True if an update leaves a PreferDualStack Service's families alone, even if the cluster has gained or lost one. */
+const keepsFamilies = (spec: ServiceSpec, before: ServiceSpec | undefined): boolean =>
   before?.ipFamilyPolicy === 'PreferDualStack' &&
   spec.ipFamilyPolicy === 'PreferDualStack' &&
   spec.type === before.type &&
@@ -71,7 +71,7 @@ const isLeftAlone = (spec: ServiceSpec, before: ServiceSpec | undefined): boolea
  */
 export function settleIpFamilies(service: Service, old: Service | undefined, served: readonly string[]): void {
   const { spec } = service;
-  if (spec === undefined || spec.type === 'ExternalName' || isLeftAlone(spec, old?.spec)) return;
+  if (spec === undefined || spec.type === 'ExternalName' || keepsFamilies(spec, old?.spec)) return;
   const isFree = spec.clusterIP === 'None' && Object.keys(spec.selector ?? {}).length === 0;
   spec.ipFamilyPolicy ??= old?.spec?.ipFamilyPolicy ?? (isFree ? 'RequireDualStack' : 'SingleStack');
   const refuseAny = (errors: readonly FieldError[]): void => {

@@ -55,7 +55,7 @@ export class EncryptingEtcdClient implements EtcdClient {
     return transformer;
   }
 
-  /** the name of the encryption key for a new value of this key */
+  /** Returns the name of the encryption key that a write to this store key would use. */
   formOf(key: string): string {
     return this.#transformerOf(key)?.form ?? '';
   }

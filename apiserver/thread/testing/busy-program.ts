@@ -1,4 +1,4 @@
-/** A program for a thread, which computes until the shared flag is set, or ends without an answer. */
+/** A program for a thread, which computes until the shared flag is set, or ends without a response. */
 import { parentPort } from 'node:worker_threads';
 
 interface Message {

@@ -81,7 +81,7 @@ export function http2Client(port: number, credentials: Credentials): RawClient {
   };
 }
 
-/** Returns the answer; undefined if the client has disconnected. */
+/** Returns the response; undefined if the client has disconnected. */
 export async function perform(client: RawClient, call: Call): Promise<{ code: number; body: Buffer } | undefined> {
   const { method, path, body, leavesAfter } = call;
   const length = call.hasLength && { 'content-length': String(body.length) };
