@@ -28,7 +28,7 @@ import type { Scenario } from './scenario/scenario.ts';
 import { pause, unlessAborted } from './waits.ts';
 
 export interface ChaosOptions extends Surroundings {
-  /** with only those faults that the cluster allows */
+  /** reduced to the faults that the cluster supports */
   readonly scenario: Scenario;
   readonly seed: number;
   /** Infinity: until the command or the list of faults ends */
@@ -53,7 +53,7 @@ const stopWithinMs = 5000;
 const closeWithinMs = 2000;
 const waitingNoteMs = 5000;
 
-/** One run: the set-up, then the faults beside the load, then the checks. */
+/** One run: first the set-up, then the faults while the load runs, then the checks. */
 class ChaosRun {
   clients: ClientLoad | undefined;
   web: WebLoad | undefined;
@@ -92,7 +92,7 @@ class ChaosRun {
     this.checks.push(...(await unlessAborted(Promise.all(this.#parts.map((part) => part.finish(faults))), signal)));
   }
 
-  /** The result does not wait long for connections to a cluster that may be unhealthy. */
+  /** Closes the connections with a short timeout, so that an unhealthy cluster does not delay the result. */
   async close(): Promise<void> {
     const closed = Promise.allSettled([...this.#parts.map(async (part) => part.close?.()), this.run.sampler.stop()]);
     await Promise.race([closed, pause(closeWithinMs)]);
@@ -102,7 +102,7 @@ class ChaosRun {
     const { scenario, clients, seed } = this.#options;
     const { cluster } = this.run;
     if (!(await this.run.untilServing())) throw new Error('the cluster does not work even without a fault');
-    // without a set-up, nodes would have nothing to lose
+    // node faults need pods to hit, so deploy our own if the scenario has no set-up
     const needsPods = clients !== undefined && hasFaultOf(scenario, 'node') && scenario.setUp.length === 0;
     if (needsPods && cluster.nodeNames.length > 1 && cluster.layout.config.nodes.runtime === 'oci')
       this.web = await WebLoad.start(cluster.layout.kubeconfig);
@@ -143,7 +143,7 @@ class ChaosRun {
       const problems = runner.records.flatMap(({ fault, problem }) => (problem ? [`${fault}: ${problem}`] : []));
       if (scenario.faults.length > 0) this.checks.push(checkFaultsHappened(scenario, runner, ending));
       const recovery = checkOf('the cluster recovers', [...problems, ...unhealed]);
-      // an interruption leaves too little time to call that a failure
+      // after an interruption the cluster has had too little time to heal, so that does not count as a failure
       this.checks.push(signal.aborted && problems.length === 0 ? { ...recovery, outcome: 'not tried' } : recovery);
     }
   }

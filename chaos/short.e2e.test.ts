@@ -46,7 +46,7 @@ async function shortRun(t: Test, duration: string): Promise<RunResult> {
 }
 
 void t.test('kuorum chaos: kills, pauses and partitions violate no guarantee, and the report lists them', async (t) => {
-  // each kill waits until the last victim is back, so on a busy machine few faults fit into a short time
+  // each kill waits until the previous victim has recovered, so on a busy machine a short run has few faults
   let result = await shortRun(t, '22s');
   if (result.faults.length < 3) result = await shortRun(t, '150s');
   t.ok(result.faults.length >= 3, `${result.faults.length} faults`);

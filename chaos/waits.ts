@@ -31,5 +31,5 @@ export async function until(
   return true;
 }
 
-/** `1.5 s` */
+/** Formats milliseconds as seconds, such as `1.5 s`. */
 export const secondsText = (ms: number): string => `${Number((ms / 1000).toFixed(ms < 1000 ? 3 : 1))} s`;

@@ -18,7 +18,7 @@ export interface Placed {
 /** The maximum number of unexplained revisions for which a report names the probable operation. */
 const explainedMax = 10;
 
-/** An event that may have made a revision: a client's unanswered operation, or a lease expiry. */
+/** A possible cause of a revision: a client's unanswered operation, or a lease expiry. */
 interface Candidate {
   readonly operation?: Operation;
   readonly lease?: LeaseName;
@@ -27,9 +27,10 @@ interface Candidate {
 }
 
 /**
- * Assigns unanswered operations and lease expiries to the revisions that no answer accounts for. Each makes at
- * most one revision, with the same events, and was called before anybody saw that revision. This is a perfect matching
- * by augmenting paths: if a revision's candidate is taken, the other revision looks for a new one.
+ * Assigns unanswered operations and lease expiries to the revisions that no response accounts for. A candidate fits a
+ * revision if it produces the same events, and was called before any client saw that revision. Each candidate creates
+ * at most one revision. This is bipartite matching by augmenting paths: if a revision's candidate is taken, the
+ * revision that has it looks for another one.
  */
 export function attribute(
   timeline: Timeline,
@@ -64,8 +65,8 @@ export function attribute(
 }
 
 /**
- * Returns the time by which revision `first + i` must have existed: when it was applied, or when an answer first showed
- * it or a later one.
+ * Returns, at index `i`, the time by which revision `first + i` must have existed: when it was applied, or when a
+ * response first showed it or a later revision.
  */
 export function seenAt(timeline: Timeline, placed: readonly Placed[]): number[] {
   const { first, last } = timeline;
@@ -102,14 +103,12 @@ function match(
   return owners;
 }
 
-/**
- * Returns the keys that an operation may put. Undefined if it may delete or read ranges, so that any key is possible.
- */
-function touched(step: TxnStep): readonly Key[] | undefined {
+/** Returns the keys that an operation may write. Undefined if it may delete a range, so that any key is possible. */
+function writtenKeys(step: TxnStep): readonly Key[] | undefined {
   if (step.kind === 'put') return [step.key];
   if (step.kind === 'range') return [];
   if (step.kind === 'delete') return step.rangeEnd ? undefined : [step.key];
-  const lists = [...step.success, ...step.failure].map(touched);
+  const lists = [...step.success, ...step.failure].map(writtenKeys);
   return lists.some((list) => list === undefined) ? undefined : lists.flatMap((list) => list ?? []);
 }
 
@@ -127,7 +126,7 @@ class CandidateIndex {
       if (request.kind === 'lease-revoke') this.#anyKey.push({ operation, earliest });
       if (request.kind !== 'put' && request.kind !== 'delete' && request.kind !== 'txn') continue;
       const candidate: Candidate = { operation, earliest };
-      const keys = touched(request);
+      const keys = writtenKeys(request);
       if (keys === undefined) this.#anyKey.push(candidate);
       else for (const key of new Set(keys)) addToGroup(this.#byKey, key, candidate);
     }
@@ -157,7 +156,7 @@ class CandidateIndex {
     let ends = this.#ends.get(lease);
     if (ends === undefined) {
       const grants = this.#leases.of(lease);
-      // a lease that is older than the history has no grant in it
+      // a lease that was granted before the history began may expire at any time
       ends =
         grants.length > 0
           ? grants.map(({ endEarliest }) => ({ lease, earliest: endEarliest }))

@@ -73,8 +73,8 @@ export class ByRevision {
   check(operations: readonly Operation[], leases: LeaseTimes): Claims {
     const seen = seenAt(this.#timeline, this.#placed);
     const isRevoke = ({ operation }: Placed): boolean => operation.request.kind === 'lease-revoke';
-    // a revocation's answer does not say whether it deleted keys.
-    // So it made the revision only if no other operation did
+    // a revocation's response does not say whether it deleted keys. So check revocations last: one has created its
+    // revision only if no other operation did
     const placed = [
       ...this.#placed.filter((one) => !isRevoke(one)).map((one) => this.#checkPosition(one, one.writes)),
       ...this.#placed.filter(isRevoke).map((one) => this.#checkPosition(one, this.#revoked(one, seen))),
@@ -154,7 +154,10 @@ export class ByRevision {
     this.#violation('Durable', `acknowledged write is lost: its revision ${revision} ${lost}`, operation);
   }
 
-  /** If an operation begins after the end of one at revision r, it must read r or later, and write a later revision. */
+  /**
+   * Checks real-time order: if an operation begins after another has ended at revision r, it must read r or later, and
+   * write a revision after r.
+   */
   #checkRealTime(placed: readonly Placed[]): void {
     const byCall = [...placed].sort((a, b) => a.operation.call - b.operation.call);
     const byReturn = [...placed].sort((a, b) => endOf(a) - endOf(b));

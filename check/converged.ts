@@ -9,7 +9,9 @@ export interface LivenessLimits {
   readonly answerMax?: number;
 }
 
-/** Checks that all members end at the same revision, and with the same content if they kept the same history. */
+/**
+ * Checks that all members end at the same revision, and that members with the same compaction have the same content.
+ */
 export function checkConverged(members: readonly MemberState[], findings: Findings): void {
   const [first, ...others] = [...members].sort((a, b) => b.revision - a.revision);
   if (first === undefined) return;

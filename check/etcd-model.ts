@@ -32,7 +32,7 @@ export class EtcdState implements View {
   readonly compactRevision: number;
   readonly kvs: ReadonlyMap<Key, Kv>;
   readonly leases: ReadonlySet<LeaseName>;
-  /** a hash of the revisions so far */
+  /** a hash of all revisions so far */
   readonly trail: number;
   /** the state before the newest revision */
   readonly before: EtcdState | undefined;
@@ -131,7 +131,9 @@ function withoutEvents(
   }
 }
 
-/** The etcd store as a model for the search. It knows the true history of revisions as far as that is recorded. */
+/**
+ * The etcd store as a model for the linearizability search. It also knows the true revisions, where they are recorded.
+ */
 export class EtcdModel implements Model<EtcdState, ModelOperation> {
   readonly #initial: EtcdState;
   readonly #revisions: ReadonlyMap<number, readonly Event[]> | undefined;

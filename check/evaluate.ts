@@ -45,7 +45,7 @@ export type Effect =
   | { readonly result: Result; readonly events: readonly Event[] }
   | { readonly error: StateError; readonly id?: Key };
 
-/** A member's own operation: a lease expired, and one revision deletes all its keys. */
+/** An operation that a member starts itself: a lease has expired, and one revision deletes all its keys. */
 export interface LeaseEndRequest {
   readonly kind: 'lease-end';
   readonly lease: LeaseName;
@@ -117,7 +117,7 @@ const operands: Readonly<Record<Compare['target'], (kv: Kv | undefined) => strin
   lease: (kv) => kv?.lease ?? noLease,
 };
 
-/** Lease ids are decimal strings, so it compares them as numbers. */
+/** Compares a key's field with the operand. Lease ids are decimal strings, but are compared as numbers. */
 function difference(compare: Compare, kv: Kv | undefined): number {
   const found = operands[compare.target](kv);
   if (compare.target !== 'lease') return sign(found, compare.operand);

@@ -284,7 +284,9 @@ export interface MemberState {
 export interface LockTaken {
   readonly name: string;
   readonly key: Key;
-  /** the answer's revision, or a later one, at which the key may be gone: then `created` identifies the key */
+  /**
+   * the revision of the response, or a later one. At a later one the key may be gone, so `created` identifies the key
+   */
   readonly revision: number;
   /** the key's create revision */
   readonly created?: number;

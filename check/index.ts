@@ -54,9 +54,9 @@ export interface Report {
 }
 
 /**
- * Runs every check for which the history has the data. If `revisions` is absent, the check derives them from the
- * acknowledged writes. If unanswered writes made some of them, only the search and the checks without a true
- * history remain, and `stats.byRevision` says so. Watches that show later revisions then stay unchecked.
+ * Runs every check for which the history has the data. If `revisions` is absent, derives them from the acknowledged
+ * writes. That fails if unanswered writes created some revisions. Then only the search and the checks that need no
+ * revision records run, and `stats.byRevision` is `undecided`. Watches that show later revisions stay unchecked.
  */
 export function checkHistory(history: History, options: CheckOptions = {}): Report {
   const findings = new Findings();
@@ -91,7 +91,10 @@ function fill(timeline: Timeline, history: History, findings: Findings): boolean
   return true;
 }
 
-/** Returns the highest revision that a watch shows. An unanswered write may have made it, so that no answer has it. */
+/**
+ * Returns the highest revision in any watch response. If an unanswered write created it, no operation's response has
+ * it.
+ */
 const highestWatchedRevision = ({ watches = [] }: History): number =>
   watches.flatMap(({ responses }) => responses).reduce((high, { revision }) => Math.max(high, revision), 0);
 

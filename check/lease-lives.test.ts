@@ -63,7 +63,7 @@ const cases: Readonly<Record<string, Case>> = {
 };
 
 for (const [name, { operations, end, says }] of Object.entries(cases)) {
-  void t.test(`${name} is ${says === undefined ? 'let pass' : 'found'}`, (t) => {
+  void t.test(`${name} is ${says === undefined ? 'accepted' : 'reported'}`, (t) => {
     const { violations } = checkHistory({
       unitsPerSecond: second,
       operations: [grant, write, ...operations],

@@ -118,7 +118,7 @@ void t.test('checkLinearizability returns the longest order and the operations t
   t.end();
 });
 
-void t.test('checkLinearizability reports that its budget is used up', (t) => {
+void t.test('checkLinearizability gives up when it reaches its step limit', (t) => {
   const operations = Array.from({ length: 14 }, (_, i) => w('x', i + 1, 0, 100));
   operations.push(r('x', 99, 101, 102));
   t.equal(checkLinearizability(registers, operations, { stepsMax: 500 }).verdict, 'unknown');

@@ -26,8 +26,8 @@ export interface Model<S, O> {
   /** Returns an integer below 2^52, which is equal for equal states and almost always different for others. */
   hash(state: S): number;
   /**
-   * Returns the state's position (`at`) right after the operation, if the outcome reveals it.
-   * Positions never decrease, so the search drops a state that is beyond the position of a remaining operation.
+   * Returns the position that the state has right after the operation (see `at`), if the outcome reveals it. Positions
+   * never decrease, so the search prunes a state whose position is past that of a remaining operation.
    */
   position?(op: O): number | undefined;
   at?(state: S): number;
@@ -42,7 +42,7 @@ export type Verdict<O> =
       readonly linearized: readonly O[];
       readonly stuck: readonly O[];
     }
-  /** The search used up its budget. */
+  /** The search has reached `stepsMax`. */
   | { readonly verdict: 'unknown'; readonly steps: number };
 
 export interface SearchOptions {
@@ -236,7 +236,7 @@ class Positions {
   readonly #positions: readonly (number | undefined)[];
   readonly #rank = new Map<number, number>();
   readonly #taken: boolean[];
-  /** all lower ranks are taken */
+  /** all operations with a lower rank are already linearized */
   #low = 0;
 
   constructor(positions: readonly (number | undefined)[]) {
@@ -298,7 +298,7 @@ function takeOut(entry: Entry): void {
   if (entry.after !== undefined) entry.after.before = entry.before;
 }
 
-/** Puts entries back in the opposite order of `takeOut`, which keeps the entry's own links. */
+/** Reinserts an entry. Entries must return in the reverse order of `takeOut`, which leaves their own links intact. */
 function putBack(entry: Entry): void {
   if (entry.before !== undefined) entry.before.after = entry;
   if (entry.after !== undefined) entry.after.before = entry;

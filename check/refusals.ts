@@ -5,8 +5,8 @@ import type { History, LeaseName, Operation, Request, StateError } from './histo
 import type { LeaseTimes } from './lease-times.ts';
 
 /**
- * Checks compactions and leases, which revisions do not show. Each rule reports only answers that no order can explain,
- * so it reports no false violation. The search has the exact rules.
+ * Checks the errors about compactions and leases, which revisions do not show. Each rule reports only responses that no
+ * order of operations can explain, so there are no false positives. The linearizability search applies the exact rules.
  */
 export class Refusals {
   readonly #leases: LeaseTimes;
@@ -17,7 +17,9 @@ export class Refusals {
   readonly #compactedByOthers: boolean;
   /** the leases in the state before the history */
   readonly #old: ReadonlySet<LeaseName>;
-  /** the highest revision answered so far, for each operation with a revision, in the order of returns */
+  /**
+   * for each response with a revision, in order of arrival: its time, and the highest revision in any response so far
+   */
   readonly #answered: readonly { readonly time: number; readonly revision: number }[];
 
   constructor(history: History, leases: LeaseTimes, findings: Findings) {
@@ -92,7 +94,7 @@ export class Refusals {
           : `refused because lease ${lease} exists, which nobody granted`;
       }
       default:
-        return undefined; // the search checks this one
+        return undefined; // the linearizability search checks the other errors
     }
   }
 

@@ -8,8 +8,8 @@ import type { Findings } from './report.ts';
 import type { Timeline } from './timeline.ts';
 
 /**
- * Serializable reads may be stale, but not invented. Each must show the state at its revision, which must exist
- * already. While a member runs, its reads must not go back in time (operations with a `session`).
+ * Checks serializable reads. They may be stale, but each must show the true state at its revision, and that revision
+ * must already exist. Between two restarts of a member (one `session`), its reads must not go back in time.
  */
 export function checkSerializable(
   timeline: Timeline,

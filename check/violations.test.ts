@@ -545,7 +545,7 @@ void t.test('an expired lease may delete its keys at any later time', (t) => {
 });
 
 void t.test(
-  'compactions that the history does not hold explain refusals, missing previous values and cancellations',
+  'with compactedByOthers, unrecorded compactions explain refusals, missing previous values and cancellations',
   (t) => {
     const story = tellStory();
     Object.assign(operation(story, 18).request, { revision: 6 });

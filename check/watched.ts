@@ -16,7 +16,7 @@ export interface Truth {
   readonly claims: Claims;
   /** true if compactions outside the history may explain missing events */
   readonly compactedByOthers: boolean;
-  /** Returns the highest compaction that may have happened by that time. */
+  /** Returns the highest compaction revision that may have been applied by that time. */
   compactedAt(time: Time): number;
 }
 
@@ -45,7 +45,7 @@ export class Watched {
   readonly watch: Watch;
   readonly truth: Truth;
   readonly delivered: readonly Delivered[];
-  /** The first revision that the watch wants. Undefined if the watch was never created. */
+  /** The first revision that the watch requests. Undefined if the watch was never created. */
   readonly start: number | undefined;
   /** The last revision that arrived completely, or the one before the start. */
   readonly lastComplete: number;

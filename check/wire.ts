@@ -15,9 +15,9 @@ import type {
 } from './history.ts';
 
 /**
- * Converts a history's requests to etcd's messages, and etcd's answers to a history's results. Absent fields are
- * written as undefined, and no field follows a spread. Otherwise Node.js 20 gives each object its own shape, which
- * slows down all its readers.
+ * Converts a history's requests to etcd's messages, and etcd's responses to a history's results. Absent fields are
+ * written as undefined, and no field follows a spread. Otherwise Node.js 20 gives each object its own hidden class,
+ * which slows down all code that reads them.
  */
 
 export const bytesOf = (text: string): Uint8Array => {
@@ -218,7 +218,10 @@ const stateErrors: readonly (readonly [string, StateError])[] = [
 export const stateErrorOf = (text: string): StateError | undefined =>
   stateErrors.find(([part]) => text.includes(part))?.[1];
 
-/** Errors of requests that certainly had no effect: refused before the proposal, or when applied. */
+/**
+ * Errors of requests that certainly had no effect, because they were refused before the Raft proposal or while applying
+ * it.
+ */
 const refusals = [
   'too many requests',
   'request is too large',

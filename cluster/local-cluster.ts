@@ -93,12 +93,14 @@ export class Cluster {
     return withRun(layout, { ...options, what: '`kuorum upgrade`' }, async (run) => {
       if (observe(layout, layout).outdated.length > 0) {
         await run.lease.hold().catch((error: unknown) => {
-          // without a majority there is no lease, and no service to lose
+          // without a majority nobody can take the lease, but the cluster is not serving either, so a restart does no
+          // harm
           if (allowsOutage) return run.say(`Other machines will not wait for this upgrade: ${messageOf(error)}`);
           throw new UserError(`Nothing was changed: ${messageOf(error)}. To restart anyway, add --allow-outage`);
         });
       }
-      const now = Cluster.open(layout.dataDir); // the previous change may have removed a machine
+      // read it again: the change that held the lease may have removed a machine
+      const now = Cluster.open(layout.dataDir);
       const { steps } = await now.planUpgrade(allowsOutage);
       await performSteps(steps, { ...run, layout: now.layout });
       return steps.length > 0;
@@ -110,7 +112,7 @@ export class Cluster {
     return runPlan(this.layout, planned, options);
   }
 
-  /** Milliseconds until the component was ready. */
+  /** Starts a component. Resolves with the milliseconds until it was ready. */
   async startComponent(name: string): Promise<number> {
     return this.#halt(name, undefined) ? 0 : startOne(this.layout, name);
   }
@@ -192,7 +194,7 @@ export class Cluster {
   /** Deletes the files of a stopped cluster. Other files in its folder stay. */
   async delete(): Promise<void> {
     const { dataDir, stateFile } = this.layout;
-    await unmountBelow(dataDir); // real pods may have volumes in memory
+    await unmountBelow(dataDir); // real pods may have tmpfs volumes mounted there
     const own = readdirSync(dataDir).filter((name) => isOfCluster(name) && join(dataDir, name) !== stateFile);
     const nodes = own.filter((name) => name.startsWith('node-')).map((name) => join(dataDir, name));
     if (process.getuid?.() !== 0 && nodes.some((node) => existsSync(join(node, 'kubelet')))) {

@@ -4,7 +4,7 @@ import type { KubeEvent, KubeHistory, KubeRead, KubeWatchLog, KubeWrite } from '
 
 const violation = (checker: string, text: string): Violation => ({ checker, text, operations: [] });
 
-/** The writes of one object by their numbers. */
+/** The writes to one object, keyed by their sequence numbers. */
 type Numbered = ReadonlyMap<number, KubeWrite>;
 
 function writesByObject(writes: readonly KubeWrite[]): Map<string, Map<number, KubeWrite>> {
@@ -17,7 +17,7 @@ function writesByObject(writes: readonly KubeWrite[]): Map<string, Map<number, K
   return objects;
 }
 
-/** Returns the highest write that was answered before `beforeMs`, or 0. */
+/** Returns the highest number of a write that was answered before `beforeMs`, or 0 if there is none. */
 function lastDone(writes: Numbered, beforeMs: number): number {
   let last = 0;
   for (const { number, outcome, endMs } of writes.values()) {
@@ -144,9 +144,12 @@ function* objectProblems(log: KubeWatchLog, events: readonly KubeEvent[], writes
   yield* deletionProblems(log, events, writes);
 }
 
-/** Checks that the event of an acknowledged deletion came between those of the states before and after it. */
+/**
+ * Checks that the event of an acknowledged deletion came after the events of earlier writes, and before those of later
+ * writes.
+ */
 function* deletionProblems(log: KubeWatchLog, events: readonly KubeEvent[], writes: Numbered): Generator<string> {
-  if (log.gaps.length > 0) return; // the deletion may be in a gap, because its answer has no version
+  if (log.gaps.length > 0) return; // the response to a deletion has no version, so its event may have been in a gap
   for (const { object, number, kind, outcome } of writes.values()) {
     if (kind !== 'delete' || outcome !== 'ok') continue;
     const after = events.findIndex((event) => event.type !== 'DELETED' && event.number > number);

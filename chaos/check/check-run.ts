@@ -7,7 +7,7 @@ import type { RunResult } from '../report/run-result.ts';
 import { checkKubeHistory } from './check-kube.ts';
 import { Projection } from './projection.ts';
 
-/** Revisions give the order here, so the search only confirms short histories. */
+/** The linearizability search runs only up to this many operations. It only confirms the check by revisions. */
 const searchOperationsMax = 2000;
 
 export interface CheckedRun {
@@ -18,8 +18,8 @@ export interface CheckedRun {
 }
 
 /**
- * Adds to each revision the time at which a client first saw it. A later request cannot have created that revision. (An
- * answer that shows the revision counts too, but the checker finds those itself.)
+ * Adds to each revision the time at which a watch first delivered it. A request that began later cannot have created
+ * that revision. (Responses that show the revision give such a time too, but the checker finds those itself.)
  */
 export function withTimes(records: readonly RevisionRecord[], watches: readonly Watch[]): RevisionRecord[] {
   const seen = new Map(records.map(({ revision, time }) => [revision, time ?? Infinity]));

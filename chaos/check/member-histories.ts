@@ -13,8 +13,7 @@ const convergeMs = 30_000;
 const readMs = 20_000;
 
 /**
- * Waits until all members have applied the same revision, and returns their hashes.
- * It omits members that do not answer.
+ * Waits until all members have applied the same revision, and returns their hashes. Omits members that do not answer.
  */
 export async function memberStates(cluster: LoadedCluster): Promise<{ states: MemberState[]; problems: string[] }> {
   const clients = cluster.layout.replicas.map((replica) => new StoreClient(cluster.layout, replica));

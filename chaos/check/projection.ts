@@ -84,7 +84,10 @@ export class Projection {
     };
   }
 
-  /** Converts the revisions in a comparison. They touched a key, so their order and equality remain. */
+  /**
+   * Converts the revision of a key in a comparison. Such revisions touched keys of the load, so the conversion keeps
+   * their order and equality.
+   */
   #compare(compare: Compare): Compare {
     const isRevision = compare.target === 'mod' || compare.target === 'create';
     return isRevision && compare.operand !== 0
@@ -124,7 +127,7 @@ export class Projection {
 
   #watch(watch: Watch): Watch {
     const { startRevision = 0 } = watch.request;
-    // begin at the first revision from there on that touched a key
+    // begin at the first revision at or after `startRevision` that touched a key of the load
     const start = startRevision === 0 ? 0 : this.revision(startRevision - 1) + 1;
     return {
       ...watch,
@@ -132,7 +135,7 @@ export class Projection {
       responses: watch.responses.map((response): WatchResponse => ({
         ...response,
         revision: this.revision(response.revision),
-        // a watch may have needed a compacted revision that touched no key, which counts as the next one that did
+        // the compacted revision may have touched no key of the load, so round it up to the next revision that did
         ...(response.compactRevision && { compactRevision: this.revision(response.compactRevision) + 1 }),
         ...(response.events && { events: response.events.map((event) => this.#event(event)) }),
       })),

@@ -37,7 +37,7 @@ export interface ChaosClusterOptions {
 /** Small, so that members often make, send and load snapshots, and lagging members find the log compacted. */
 export const snapshotCount = 100;
 const catchUpEntries = 50;
-/** Longer than a kubelet needs for a restart on a busy machine. */
+/** The time until a silent node counts as unreachable. A kubelet's restart on a busy machine takes less. */
 const nodeGraceMs = 15_000;
 const tolerationSeconds = '5';
 const endPollMs = 20;
@@ -60,7 +60,9 @@ function configOf({ replicas, nodes, runtime, movesPodsSoon, dataDir }: ChaosClu
   });
 }
 
-/** The cluster under test: a new one, with our own links between the replicas, or the user's. */
+/**
+ * The cluster under test: either a new cluster with our proxies between the replicas, or the user's running cluster.
+ */
 export class ChaosCluster {
   /** absent in the user's cluster */
   readonly network: PeerNetwork | undefined;
@@ -106,7 +108,7 @@ export class ChaosCluster {
     return cluster;
   }
 
-  /** Opens the user's cluster. Throws a UserError unless all of it runs. */
+  /** Opens the user's cluster. Throws a UserError if a component is down, paused or cut off. */
   static open(dataDir: string, progress: ChaosClusterOptions['progress']): ChaosCluster {
     const cluster = Cluster.open(dataDir);
     const unhealthy = componentsOf(cluster.layout).filter(
@@ -170,7 +172,7 @@ export class ChaosCluster {
     return place;
   }
 
-  /** Returns the number of starts, which identifies the run of a replica. */
+  /** Returns how often the replica was started. The number identifies its current process. */
   runOf(name: string): number {
     return this.#starts.get(name) ?? 0;
   }
@@ -188,7 +190,7 @@ export class ChaosCluster {
     this.#downByFault.add(name);
   }
 
-  /** Removes the mark if the component did not exit. */
+  /** Undoes `expectEnd`, for a component that did not exit after all. */
   forgiveEnd(name: string): void {
     this.#downByFault.delete(name);
   }
@@ -216,9 +218,9 @@ export class ChaosCluster {
     if (this.isRunning(name) || this.nodeNames.includes(name)) await this.#cluster.resume(name);
   }
 
-  /** Starts a component. Returns at once; the sampler sees when it works. */
+  /** Starts a component without waiting for it. The `Sampler` detects when the component works. */
   start(name: string): void {
-    if (this.#closed) return; // a fault ends after the run was aborted
+    if (this.#closed) return; // a fault may heal after the run was aborted
     this.#starts.set(name, this.runOf(name) + 1);
     this.#cluster.launch(name).catch((error: unknown) => this.#progress(`${name} did not start: ${messageOf(error)}`));
     this.#downByFault.delete(name);
@@ -233,8 +235,8 @@ export class ChaosCluster {
   }
 
   /**
-   * Restarts the replicas that an incomplete fault has affected.
-   * A fault point may be set even though the request got no answer.
+   * Restarts the replicas that a failed injection has marked with `expectEnd`. The restart clears their fault points,
+   * which may be set even though the request to set them got no response.
    */
   async recover(names: readonly string[]): Promise<void> {
     for (const name of names.filter((each) => this.isExpectedDown(each))) {
@@ -258,9 +260,9 @@ export class ChaosCluster {
     this.#downByFault.delete(name);
   }
 
-  /** Kills a replica, and drops all that it has not synced. */
+  /** Kills a replica, and discards all writes that it has not synced to its disk. */
   async cutPower(name: string): Promise<void> {
-    // kill it first, because a sync that overlaps the cut can succeed and still be lost
+    // kill the replica first, because an fsync that overlaps the power cut can succeed and still lose its data
     await this.kill(name);
     await this.#disks.get(name)?.cutPower();
   }
@@ -269,7 +271,7 @@ export class ChaosCluster {
     return this.#programs[name] !== undefined;
   }
 
-  /** Switches between this version and the other one, from the replica's next start on. */
+  /** Switches a replica between this Kuorum version and the one of `--mix-with`. Takes effect at its next start. */
   switchVersion(name: string): void {
     this.#programs[name] = this.runsOtherVersion(name) ? undefined : this.#otherProgram;
   }

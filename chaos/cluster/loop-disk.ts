@@ -19,7 +19,7 @@ async function run(program: string, ...args: string[]): Promise<void> {
   await promisify(execFile)(program, args, { env });
 }
 
-/** A replica's folder on an ext4 file system of its own, which can lose all that was not synced. */
+/** A replica's folder on its own ext4 file system, on which a simulated power cut loses all unsynced writes. */
 export class LoopDisk {
   readonly #dir: string;
   readonly #image: string;
@@ -51,7 +51,7 @@ export class LoopDisk {
     return disk;
   }
 
-  /** Drops all that was not synced, and mounts the disk again. No process may use it. */
+  /** Discards all unsynced writes, and mounts the disk again. No process may be using the disk. */
   cutPower(): Promise<void> {
     return this.#inTurn(async () => {
       await run('perl', '-e', shutdown, this.#dir);

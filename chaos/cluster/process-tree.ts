@@ -2,7 +2,7 @@ import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { hasProc } from '../../base/system/process-table.ts';
 
 /** Returns an empty list without /proc, or if the read fails, because a process may exit at any time. */
-function orNothing<T>(read: () => T[]): T[] {
+function orEmptyList<T>(read: () => T[]): T[] {
   try {
     return hasProc ? read() : [];
   } catch {
@@ -11,8 +11,8 @@ function orNothing<T>(read: () => T[]): T[] {
 }
 
 const threadsOf = (pid: number): string[] =>
-  orNothing(() => readdirSync(`/proc/${pid}/task`).map((thread) => `/proc/${pid}/task/${thread}`));
-const textOf = (file: string): string => orNothing(() => [readFileSync(file, 'utf8')]).join();
+  orEmptyList(() => readdirSync(`/proc/${pid}/task`).map((thread) => `/proc/${pid}/task/${thread}`));
+const textOf = (file: string): string => orEmptyList(() => [readFileSync(file, 'utf8')]).join();
 
 /** Returns all descendants of a process. Linux lists the children of each thread separately. */
 export const descendantsOf = (pid: number): number[] =>
@@ -31,9 +31,9 @@ const listening = '0A';
 /** True if one of these processes listens on a fixed (not ephemeral) TCP port. */
 export function listensOnFixedPort(pids: readonly number[]): boolean {
   const files = pids.flatMap((pid) =>
-    orNothing(() => readdirSync(`/proc/${pid}/fd`).map((fd) => `/proc/${pid}/fd/${fd}`)),
+    orEmptyList(() => readdirSync(`/proc/${pid}/fd`).map((fd) => `/proc/${pid}/fd/${fd}`)),
   );
-  const open = new Set(files.flatMap((file) => orNothing(() => [readlinkSync(file)])));
+  const open = new Set(files.flatMap((file) => orEmptyList(() => [readlinkSync(file)])));
   return ['tcp', 'tcp6']
     .flatMap((table) => textOf(`/proc/self/net/${table}`).split('\n'))
     .map((line) => line.trim().split(/\s+/))
@@ -49,7 +49,7 @@ export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void
     try {
       process.kill(pid, signal);
     } catch {
-      // it has ended, or leads no group
+      // the process has ended, or is not the leader of a process group
     }
   }
 }

@@ -18,9 +18,9 @@ export interface ProgramOptions {
 }
 
 const lineCharactersMax = 2000;
-/** After SIGTERM, the program has this time to clean up. */
+/** The time that the program gets to clean up after SIGTERM. */
 const endWithinMs = 5000;
-/** Programs that it leaves behind may keep its output open. */
+/** How long to wait for the end of the output after the program exits. Its child processes may keep the pipes open. */
 const outputWithinMs = 500;
 const lastLinesMax = 5;
 
@@ -57,7 +57,10 @@ export function runProgram([program = '', ...args]: readonly string[], options: 
   });
 }
 
-/** Runs a `run:` of the scenario in its folder. If it fails, resolves with the reason and its last lines. */
+/**
+ * Runs a scenario's `run:` script in the scenario's folder. If the script fails, resolves with the reason and the last
+ * lines of its output.
+ */
 export async function runScript(
   { env, scenario, signal }: Run,
   script: string,

@@ -45,7 +45,7 @@ function chooseReplicas(planned: PlannedFault, facts: Facts, free: readonly stri
   return [first, ...followers.filter((name) => name !== first)].slice(0, wanted);
 }
 
-/** Returns the targets of a fault, or why it has none now. It skips those that have a fault already. */
+/** Returns the targets of a fault, or the reason why it has none now. Skips targets that have an active fault. */
 export function chooseVictims(planned: PlannedFault, facts: Facts): readonly string[] | string {
   const { hits } = faultKindOf(planned.fault);
   const { target, namespace = 'default', count = 1, atMs } = planned.entry;

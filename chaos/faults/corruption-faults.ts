@@ -26,12 +26,12 @@ import { partition } from './network-faults.ts';
 
 /** The maximum time until a damaged member refuses to start. */
 const refusalMs = 30_000;
-/** After this time, a member has shown that it does not need a damaged file. */
+/** A member that still runs this long after its start has shown that it does not need the damaged file. */
 const acceptanceMs = 2000;
 /** The maximum time for the writes that make a member lag, and for its snapshot to arrive. */
 const lagMs = 15_000;
 const lagWriters = 20;
-/** The others may be electing a leader when healing begins. */
+/** The time limit for healing. It allows for a leader election among the other members. */
 const healingMs = 60_000;
 
 function newest(dir: string, suffix: string): string {
@@ -78,10 +78,10 @@ async function writePastSnapshots({ cluster, victims }: Strike): Promise<void> {
 }
 
 /**
- * A member deletes a snapshot once it is in place.
- * So this cuts the member off until it needs a snapshot, and kills it before it loads the snapshot.
+ * Leaves a snapshot file on a stopped member. A member deletes a snapshot once it has loaded it. So this cuts the
+ * member off until it needs a snapshot, and kills it before it loads the snapshot.
  */
-async function endAmidSnapshot(strike: Strike, victim: string): Promise<void> {
+async function killBeforeSnapshotLoad(strike: Strike, victim: string): Promise<void> {
   const { cluster } = strike;
   await arm(strike, victim, 'raftBeforeApplySnap', 'panic');
   cluster.expectEnd(victim);
@@ -103,7 +103,7 @@ async function damageStopped(
   const { cluster } = strike;
   const victim = victimOf(strike);
   const dir = join(cluster.place(victim).dir, 'raft', folder);
-  if (folder === 'snap') await endAmidSnapshot(strike, victim);
+  if (folder === 'snap') await killBeforeSnapshotLoad(strike, victim);
   else {
     newest(dir, '.wal');
     await cluster.kill(victim);
@@ -146,7 +146,7 @@ async function healDamaged({ cluster }: Strike, victim: string, file: string, { 
 
 const flipped = 'a bit of it is flipped';
 
-/** Flips a bit in acknowledged data before intact records, which no crash can explain. */
+/** Flips a bit in an acknowledged record that intact records follow. A crash cannot cause such damage. */
 function flipInLog({ planned }: Strike, file: string): { detail: string; undo: () => void } {
   const lastSound = Math.floor(recordsEnd(file, readFileSync(file)) / 2);
   if (lastSound < segmentHeaderBytes + 2 * recordHeaderBytes) throw new NotNowError(`${file} is too short`);
@@ -162,7 +162,7 @@ export const flippedLog: Inject = (strike) =>
     return { detail, heal: () => healDamaged(strike, victim, file, { what: flipped, undo, isNeeded: true }) };
   });
 
-/** The log is not restored, so the replica must join as a new member. */
+/** Damages the write-ahead log and does not restore it, so the replica must join as a new member. */
 export const lastingDamage: Inject = async (strike) => {
   const { cluster } = strike;
   if (cluster.runsOtherVersion(victimOf(strike))) throw new NotNowError('the other version may not heal');
@@ -196,7 +196,10 @@ export const flippedSnapshot: Inject = (strike) =>
     };
   });
 
-/** Shortens a snapshot. A file gets its name only when it is complete and durable, so a crash cannot explain this. */
+/**
+ * Truncates a snapshot. A crash cannot cause this, because the file gets its final name only when it is complete and
+ * durable.
+ */
 export const tornSnapshot: Inject = (strike) =>
   damageStopped(strike, 'snap', (victim, file) => {
     const bytes = readFileSync(file);

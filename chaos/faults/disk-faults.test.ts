@@ -29,7 +29,7 @@ const cases: Readonly<Record<string, [hits: number, ends: boolean, problem: RegE
 };
 
 for (const [name, [hits, ends, problem, expected]] of Object.entries(cases)) {
-  void t.test(`full-disk: a member that ${name} is ${problem ? 'a violation' : 'none'}`, async (t) => {
+  void t.test(`full-disk: a member that ${name} is ${problem ? 'a violation' : 'no violation'}`, async (t) => {
     const { cluster, done } = clusterOf(hits, ends);
     const planned = { strength: 0.2 } as PlannedFault;
     const injected = await fullDisk({ cluster, victims: ['replica-1'], planned } as unknown as Strike);

@@ -11,9 +11,9 @@ import { mayLeave } from './pod-moves.ts';
 import type { FaultRecord } from './fault-record.ts';
 
 export interface FaultRunnerOptions extends Pick<Strike, 'load' | 'web'> {
-  /** ends the active faults and the plan */
+  /** aborts the active faults and the rest of the plan */
   readonly signal: AbortSignal;
-  /** runs when the targets of a fault work again. The next fault waits for it, unless it overlaps */
+  /** runs when the targets of a fault work again. The next fault waits for this callback, unless it may overlap */
   readonly afterFault?: (record: FaultRecord) => Promise<void>;
 }
 
@@ -74,7 +74,7 @@ export class FaultRunner {
       if (signal.aborted) break;
       if (typeof victims === 'string') {
         this.#skip(planned, victims);
-        await pause(100, signal); // a plan without gaps must not spin
+        await pause(100, signal); // avoid a busy loop if the plan has no gaps between its faults
         continue;
       }
       const strike = this.#attempt(planned, victims).finally(() => this.#inFlight.delete(strike));
@@ -109,7 +109,7 @@ export class FaultRunner {
     const { hits } = faultKindOf(fault);
     if (hits === 'pods') return runningPods(client, entry);
     if (hits !== 'node') return cluster.names.filter((name) => cluster.isRunning(name));
-    // a fault on an empty node would test little
+    // prefer nodes with pods, because a fault on an empty node would test little
     const all = entry.target === undefined ? await allPods(client) : undefined;
     const busy = cluster.nodeNames.filter(
       (name) => !this.struck.includes(name) && all?.some((pod) => mayLeave(pod, name)),
@@ -122,7 +122,10 @@ export class FaultRunner {
     this.#run.tell('fault', `${fault} left out: ${reason}`);
   }
 
-  /** A listed fault that is impossible for the moment gets more attempts, because the run is incomplete without it. */
+  /**
+   * Injects a fault. If the scenario lists it and it is impossible right now, retries it, because the run is incomplete
+   * without it.
+   */
   async #attempt(planned: PlannedFault, victims: readonly string[], number = 1): Promise<void> {
     await this.#strike(planned, victims);
     const { signal } = this.#options;
@@ -166,7 +169,7 @@ export class FaultRunner {
     if (afterFault) await returned.then(() => afterFault(record));
   }
 
-  /** Waits until the targets work again. */
+  /** Reports the end of a fault, after waiting until its targets work again. */
   async #reportEnd({ fault, victims, detail, problem }: FaultRecord): Promise<void> {
     const { cluster, tell } = this.#run;
     if (problem !== undefined) return tell('fault', `${fault} went wrong: ${problem}`);

@@ -18,7 +18,8 @@ export interface FaultSettings extends Placed {
   readonly durationMs?: TimeRange;
   readonly weight: number;
   /**
-   * true if it only accompanies the scenario's own faults. It never comes first, and a run with it alone is incomplete
+   * true if the fault only accompanies the scenario's main faults. It never comes first, and a run with only extra
+   * faults is incomplete
    */
   readonly isExtra: boolean;
 }
@@ -27,7 +28,7 @@ export interface FaultSettings extends Placed {
 export interface FaultDraw {
   readonly number: number;
   readonly entry: FaultSettings;
-  /** true if a replica fault without a target should hit the leader */
+  /** true if the fault should hit the leader, in case it hits replicas and the scenario names no target */
   readonly prefersLeader: boolean;
   /** a number in [0, 1) that chooses among the possible targets */
   readonly pick: number;

@@ -32,7 +32,7 @@ export interface FaultKind {
   readonly verb?: string;
   /** true if the replica is only degraded, and so still counts toward the majority */
   readonly soft?: boolean;
-  /** true if it never overlaps with another fault, like those that hit all replicas */
+  /** true if it never overlaps with another fault. Faults that hit all replicas never overlap either */
   readonly alone?: boolean;
 }
 

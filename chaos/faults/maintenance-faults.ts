@@ -58,11 +58,11 @@ const undisturbed =
     return { detail, heal: async () => undefined };
   };
 
-/** Crashes the replica at the fault point, and returns the details. */
+/** Crashes the replica at the fault point, and returns the details for the report. */
 async function crashAtPoint(maintenance: Maintenance, strike: Strike): Promise<string> {
   const { cluster } = strike;
   await runAtVictim(maintenance, strike).catch(() => {});
-  // the database is written after the answer
+  // wait for the crash, because the member writes its database only after it has responded
   const isHit = await cluster.ended(victimOf(strike), writeBehindMs);
   await cluster.kill(victimOf(strike));
   return `${isHit ? 'at' : 'did not reach'} ${maintenance.point}`;

@@ -26,7 +26,7 @@ const onLinks =
   };
 
 const others = ({ cluster, victims }: Strike): string[] => othersThan(cluster, victims);
-const oneOther = (strike: Strike): string => {
+const otherReplicaOf = (strike: Strike): string => {
   const candidates = others(strike);
   return candidates[Math.floor(strike.planned.strength * candidates.length)] ?? victimOf(strike);
 };
@@ -48,7 +48,7 @@ export const partition: Inject = async (strike) => {
 };
 export const deaf = onLinks((strike) => across(others(strike), strike.victims), 'drop');
 export const mute = onLinks((strike) => across(strike.victims, others(strike)), 'drop');
-export const noLink = onLinks((strike) => bothWays([victimOf(strike)], [oneOther(strike)]), 'drop');
+export const noLink = onLinks((strike) => bothWays([victimOf(strike)], [otherReplicaOf(strike)]), 'drop');
 export const slowLink = onLinks(
   (strike) => bothWays(strike.victims, others(strike)),
   'delay',

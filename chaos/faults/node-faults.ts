@@ -20,7 +20,7 @@ async function firstProblem(steps: readonly (() => Promise<string | undefined>)[
   return undefined;
 }
 
-/** Waits until a node works again, and nothing is left of its fault. */
+/** Waits until a node works again, and its fault has no remaining effects. */
 const recovered = (web: WebLoad, node: string): Promise<string | undefined> =>
   firstProblem([
     () => web.untilNodeReady(node),
@@ -30,8 +30,8 @@ const recovered = (web: WebLoad, node: string): Promise<string | undefined> =>
   ]);
 
 /**
- * Lists the pods before a node fault. The returned function reports which of them have moved since.
- * With `waits`, it first waits until the node is marked unreachable and its pods have moved, as far as they can.
+ * Lists the pods before a node fault. The returned function reports which of them have moved since. With `waits`, that
+ * function first waits until the node is marked unreachable and all pods that can move have moved.
  */
 async function followPods(strike: Strike, waits: boolean): Promise<Injected['linger']> {
   const { client, cluster, signal } = strike;
@@ -83,7 +83,7 @@ export const powerCut = silencing(
   ({ cluster }, node) => cluster.startNode(node),
 );
 
-/** When the node returns, it must remove the remains of the pods that have moved. */
+/** Pauses a node. When the node resumes, it must clean up the pods that have moved to other nodes meanwhile. */
 export const pauseNode = silencing('SIGSTOP to the kubelet and all containers', suspend, resume);
 
 const cutNetwork = silencing(
@@ -92,7 +92,10 @@ const cutNetwork = silencing(
   ({ cluster }, node) => cluster.shellOf(node).join(),
 );
 
-/** A simulated node has no network. To the cluster, it looks the same if it is paused. */
+/**
+ * Cuts a node off. A simulated node has no network to cut, so it is paused instead, which looks the same to the
+ * cluster.
+ */
 export const cutNode: Inject = (strike) =>
   (strike.cluster.shellOf(victimOf(strike)).exists ? cutNetwork : pauseNode)(strike);
 

@@ -9,14 +9,11 @@ import { RestClient } from '../../client/rest-client.ts';
 import { NotNowError } from './injector.ts';
 import type { Inject } from './injector.ts';
 
-/** Together, more writers than a member can queue (`pendingCommandsMax`). */
+/** All connections together have more writers than a member can queue (`pendingCommandsMax`). */
 const connections = 10;
 const writersPerConnection = 1000;
 const kubeClients = 16;
-/**
- * The clients of the flood give up early and try again at once, so the cluster also does work for callers that are
- * gone.
- */
+/** The flood's clients time out early and retry at once, so the cluster also does work for callers that are gone. */
 const floodTimeoutMs = 2000;
 const value = new Uint8Array(100);
 const key = bytesOf('flood');
@@ -67,7 +64,7 @@ async function recoveryProblem(cluster: ChaosCluster, name: string, beforeMs: nu
   }
 }
 
-/** Starts one task each millisecond, so that this process can send the first calls while it makes the others. */
+/** Starts one task each millisecond, so that this process can send the first calls while it creates the others. */
 const times = (length: number, start: () => Promise<unknown>): Promise<unknown> =>
   Promise.all(Array.from({ length }, (_, n) => sleep(n).then(start)));
 

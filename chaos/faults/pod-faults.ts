@@ -39,7 +39,10 @@ export const killPods: Inject = async (strike) => {
 
 type Undo = () => Promise<unknown>;
 
-/** Returns a fault that does something to each pod on its node. `begin` returns how to undo it. */
+/**
+ * Returns a fault that calls `begin` for each pod, on the pod's node. `begin` returns a function that undoes its
+ * effect.
+ */
 const onNodes =
   (detail: string, begin: (pod: Pod, node: NodeShell) => Promise<Undo>): Inject =>
   async (strike) => {
@@ -53,7 +56,7 @@ const onNodes =
         if (!node.exists || (await node.signalContainers(containersOf(pod), '0')) === 0)
           throw new NotNowError(`${name} has no process on this machine: it is simulated, or its containers are down`);
         const undo = await begin(pod, node);
-        // a power cut of the node ends the fault, too
+        // a power cut of the node has already ended the fault, so undo it only if the node still runs
         undos.push(async () => node.exists && undo());
       }
     } catch (error) {
@@ -69,7 +72,7 @@ const containersOf = ({ status }: Pod): string[] =>
   );
 
 export const pausePods = onNodes('SIGSTOP to all processes', async (pod, node) => {
-  // twice, because a process may have started another one meanwhile
+  // signal twice, because a process may have forked meanwhile
   await node.signalContainers(containersOf(pod), 'STOP');
   await node.signalContainers(containersOf(pod), 'STOP');
   return () => node.signalContainers(containersOf(pod), 'CONT');

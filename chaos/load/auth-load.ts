@@ -56,7 +56,8 @@ export class AuthLoadClient {
 
   async run(): Promise<void> {
     for (let round = 1; !this.#stopped; round++) {
-      await this.#round(`auth/${round}`).catch(() => {}); // a fault hit a change, so the permissions are unknown
+      // if a change of permissions fails during a fault, the permissions are unknown, so abandon the round
+      await this.#round(`auth/${round}`).catch(() => {});
       await sleep(roundPauseMs);
     }
     for (const client of this.#clients) client.close();

@@ -7,7 +7,7 @@ export const prefix = 'chaos/';
 export const prefixEnd = 'chaos0';
 const keyCount = 24;
 
-/** The state that a client has seen, from which it builds meaningful requests. */
+/** The state that a client has seen. The client uses it to build requests that refer to existing data. */
 export interface Memory {
   readonly client: number;
   /** the revision of the last answer */

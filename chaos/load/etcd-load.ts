@@ -77,8 +77,9 @@ function remember(memory: Memory, request: Request, response: Response): void {
 }
 
 /**
- * A client of the etcd API, which sends one call after another to its own replica, or to the next one if that does not
- * answer. The clients stay spread over the replicas. So if none gets an answer, the cluster is down.
+ * A client of the etcd API that sends one call after another to its assigned replica, and fails over to the next
+ * replica if that one does not respond. The clients stay spread over the replicas, so if no client gets a response, the
+ * cluster is down.
  */
 export class EtcdLoadClient {
   readonly #context: LoadContext;
@@ -86,7 +87,7 @@ export class EtcdLoadClient {
   readonly #memory: Memory;
   readonly #periodMs: number;
   readonly #home: number;
-  /** until when to avoid each replica */
+  /** for each replica, the time until which the client avoids it */
   readonly #avoidUntilMs: number[];
   #stopped = false;
 
@@ -115,8 +116,8 @@ export class EtcdLoadClient {
   }
 
   /**
-   * Chooses the client's own replica or the next one that did not fail recently.
-   * If all did, chooses the one that failed first.
+   * Chooses the client's assigned replica, or the next one that did not fail recently. If all have failed recently,
+   * chooses the one whose failure is oldest.
    */
   #choose(): number {
     const nowMs = this.#context.activity.nowMs();

@@ -17,8 +17,8 @@ export function holdConnections(load: (name: string) => unknown, host: string): 
   const waitsFrom: number[] = [];
   const hold = (at: number): void => {
     waitsFrom[at] = now();
-    // If a pod acknowledges a request and is cut off before it answers, the client has nothing to send again. Only
-    // keep-alives can end that connection, in any cluster.
+    // If a pod acknowledges a request at the TCP level and is cut off before it responds, the client has nothing to
+    // retransmit. Only TCP keep-alives can end such a connection, in any cluster.
     const socket = net.connect({ host, port: 80, keepAlive: true, keepAliveInitialDelay: 1000 });
     const ask = (): void => {
       if (socket.destroyed) return;
@@ -27,7 +27,7 @@ export function holdConnections(load: (name: string) => unknown, host: string): 
     };
     socket.on('connect', ask);
     socket.on('data', () => {
-      if (waitsFrom[at] === Infinity) return; // the rest of an answer
+      if (waitsFrom[at] === Infinity) return; // the rest of a response that has already been counted
       waitsFrom[at] = Infinity;
       setTimeout(ask, pauseMs);
     });

@@ -54,7 +54,7 @@ export interface KubeWatchLog {
   /** the watcher must get all events after this version, except in the gaps */
   readonly startVersion: number;
   readonly events: readonly KubeEvent[];
-  /** ranges (from, to] whose history the server had lost, so that the watcher listed again */
+  /** version ranges (from, to] that the watcher skipped by listing again, because the server had lost that history */
   readonly gaps: readonly (readonly [from: number, to: number])[];
   /** the version up to which the watcher certainly has all events */
   readonly syncedVersion: number;

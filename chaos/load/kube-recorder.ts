@@ -56,7 +56,10 @@ export class KubeRecorder {
     return { writes, reads, increments, watches, counters };
   }
 
-  /** Sends a request and counts it. Undefined if there is no answer, or one that leaves the outcome unknown (5xx). */
+  /**
+   * Sends a request and counts it. Returns undefined if there is no response, or if the response leaves the outcome
+   * unknown (5xx).
+   */
   async ask(
     rest: RestClient,
     method: 'GET' | 'POST' | 'PUT' | 'DELETE',
@@ -92,7 +95,10 @@ export class KubeRecorder {
     return view;
   }
 
-  /** Lists consistently, which counts as a read of each of `names`. Returns false without an answer. */
+  /**
+   * Lists the objects with a consistent read, and records a read of each of `names`. Returns false if there is no
+   * response.
+   */
   async list(rest: RestClient, names: Iterable<string>): Promise<boolean> {
     const wanted = [...names];
     const startMs = this.activity.nowMs();

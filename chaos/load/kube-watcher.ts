@@ -12,7 +12,7 @@ interface WireEvent {
 const reopenAfterMs = 100;
 const watchStartMs = 5000;
 const goneStatus = 410;
-/** Watches reconnect after this time, as clients do, and because a paused server never closes a connection. */
+/** Watches reconnect after this time, as those of real clients do. A paused server would never close the connection. */
 const connectionSeconds = 4;
 
 /** Watches all ConfigMaps. If its connection ends, it continues at the same version. */

@@ -84,7 +84,7 @@ export class ObjectWriter implements KubeLoadClient {
   async #create(object: Owned, index: number): Promise<void> {
     const number = ++object.number;
     const made = await this.#write(object, 'create', number, 'POST', collection, configMap(object.name, number));
-    // the create may still arrive after a later deletion, so use a new name
+    // a create without a response may still be applied after a later deletion, so switch to a new name
     if (made.outcome === 'unknown') this.#objects[index] = this.#newObject();
   }
 

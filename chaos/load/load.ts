@@ -145,8 +145,8 @@ export class Load {
   }
 
   /**
-   * Ends all clients when the cluster works again, after a last read of all objects, and when watches have reached the
-   * last write. Returns the problems that remain after a minute.
+   * Stops all clients once the cluster works again, all objects have been read a last time, and the watches have
+   * reached the last write. Returns the problems that remain after a minute.
    */
   async finish(): Promise<string[]> {
     this.#stopping.abort();

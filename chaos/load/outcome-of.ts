@@ -17,7 +17,7 @@ export function outcomeOfError(error: unknown): Outcome {
   const { details, message = String(error) } = error as { details?: string; message?: string };
   const reason = details ?? message;
   const known = stateErrors[reason];
-  // the API servers compact too, which the history does not contain, so this error cannot be checked
+  // the history lacks the API servers' own compactions, so the checker cannot verify this error
   if (known === 'compacted') return { status: 'failed', reason };
   if (known !== undefined) return { status: 'error', error: known };
   return { status: neverApplied.some((pattern) => pattern.test(reason)) ? 'failed' : 'unknown', reason };

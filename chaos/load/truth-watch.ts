@@ -9,9 +9,9 @@ const reopenAfterMs = 50;
 const silentMsMax = 3000;
 
 /**
- * A watch on all keys of the load, which stays open for the whole run. It gives the order of revisions with which the
- * history is compared. If it were wrong itself, it would contradict acknowledged writes and the members' own history at
- * the end.
+ * A watch on all keys of the load, which stays open for the whole run. It records the order of revisions against which
+ * the history is checked. An error in this watch would be noticed too: it would contradict acknowledged writes, or the
+ * members' own histories at the end.
  */
 export class TruthWatch {
   readonly records: RevisionRecord[] = [];

@@ -9,7 +9,7 @@ import type { OpenWatch } from './watch-stream.ts';
 
 const openMs: readonly [number, number] = [1500, 10_000];
 const reopenAfterMs = 100;
-/** How long to wait for a progress notification before a watch closes. It reveals missing events. */
+/** How long to wait for a progress notification before closing a watch. The notification reveals missing events. */
 const drainMs = 300;
 const askEveryMs = 200;
 

@@ -71,7 +71,7 @@ const clients: DaemonSet = {
             name: 'client',
             image: 'kuorum.dev/hello',
             imagePullPolicy: 'IfNotPresent',
-            // compilers may wrap functions in a call of __name
+            // define __name, because the compiler may have wrapped functions in calls of it
             command: [
               'node',
               '-e',

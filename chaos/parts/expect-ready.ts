@@ -96,10 +96,10 @@ export async function expectReady(run: Run, expected: ReadyExpectation): Promise
   const informer = factory.informer<Pod>(pods, { namespace, labelSelector });
   factory.start();
   await factory.synced();
-  /** by the monotonic clock; the last one may have no end yet */
+  /** the periods with too few ready pods, by the monotonic clock; the last one may have no end yet */
   const dips: { fromMs: number; toMs?: number; fewest: number; states: string[] }[] = [];
   const openDip = () => (dips.at(-1)?.toMs === undefined ? dips.at(-1) : undefined);
-  const first = informer.lister.list(); // these name the owners even if no pod is left
+  const first = informer.lister.list(); // the initial pods identify the owners, even if no pod is left later
   const note = (): void => {
     const all = informer.lister.list();
     const count = all.filter(counts).length;

@@ -18,7 +18,7 @@ export async function expectWrites(run: Run, { writesResumeWithinMs, place }: Wr
   const rest = RestClient.of(run.cluster.layout.kubeconfig);
   const name = `kuorum-chaos-${nameSuffix(5)}`;
   const closing = new AbortController();
-  /** by the monotonic clock, each with the last error before it */
+  /** the successful writes, each with its time on the monotonic clock and the last error before it */
   const writes: { atMs: number; error?: string }[] = [];
   let error: string | undefined;
   let count = 0;

@@ -18,7 +18,7 @@ const setUpMs = 600_000;
 const commandMs = 60_000;
 const againMs = 1000;
 
-/** Adds file and line to the errors of `work`. */
+/** Adds the scenario's file name and line number to the errors of `work`. */
 const at = <T>({ place }: SetUpStep | Expectation, work: Promise<T>): Promise<T> =>
   work.catch((cause: unknown) => Promise.reject(new UserError(`${place}: ${messageOf(cause)}`, 2, { cause })));
 

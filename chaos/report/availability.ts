@@ -7,7 +7,7 @@ export interface Outage {
 }
 
 export interface Availability {
-  /** the share of the time in which writes succeeded, from 0 to 1 */
+  /** the fraction of the time in which writes succeeded, from 0 to 1 */
   readonly available: number;
   /** periods longer than `outageMinMs` without an acknowledged write of any client */
   readonly outages: readonly Outage[];
@@ -17,7 +17,7 @@ export interface Availability {
   readonly writes: number;
 }
 
-/** Several clients write continuously, but a shorter gap between writes is still normal. */
+/** A gap between writes counts as an outage from this length on. Shorter gaps are normal, even under constant load. */
 export const outageMinMs = 300;
 
 /**
@@ -33,7 +33,7 @@ function* gaps(times: readonly number[]): Generator<Outage> {
   for (let i = 1; i < times.length; i++) yield { fromMs: times[i - 1]!, toMs: times[i]! };
 }
 
-/** Faults are much shorter, and always leave or restore a majority. So writes must continue before this time. */
+/** The longest outage that passes. Faults are much shorter than this, and always leave or restore a majority. */
 const outageMaxMs = 60_000;
 
 /** `allowedMs` is the time for which the user's faults or pauses may stop writes. */
@@ -66,12 +66,12 @@ export interface FaultSummary {
   readonly fault: string;
   readonly count: number;
   readonly leaderHits: number;
-  /** the longest time without an acknowledged write that began during the fault or shortly after it */
+  /** the median, over the faults, of the longest gap between writes that began during a fault or shortly after it */
   readonly medianMs: number;
   readonly longestMs: number;
 }
 
-/** A fault may have its effect after its end, when a replica returns and disturbs the others. */
+/** How long after its end a fault can still cause an outage, as when a returning replica disturbs the others. */
 const aftermathMs = 2000;
 
 /** Attributes a gap to a single fault: among the faults around it, the one that started closest to the gap's start. */
@@ -129,7 +129,7 @@ export function throughputOf(done: readonly Done[], endMs: number): Throughput {
   for (const { endMs: at, ok } of done) {
     if (ok && at < endMs) counts[Math.min(last, Math.floor(at / bucketMs))]!++;
   }
-  // the remaining milliseconds belong to the last bucket, because their own rate would mean nothing
+  // add the leftover milliseconds to the last bucket, because a rate over so short a time would be meaningless
   const lengthMs = (bucket: number): number => (bucket < last ? bucketMs : Math.max(1, endMs - last * bucketMs));
   return { bucketMs, rates: counts.map((count, bucket) => Math.round((count * 1000) / lengthMs(bucket))) };
 }

@@ -10,7 +10,7 @@ export interface Entry {
   readonly text: string;
 }
 
-/** One claim of a run, such as an expectation. It is a line of the verdict, and a test case in JUnit. */
+/** One thing that a run verifies, such as an expectation. It is a line of the verdict, and a test case in JUnit. */
 export interface Check {
   readonly name: string;
   /** `file:line` of an expectation */
@@ -40,12 +40,12 @@ export interface ChaosResult extends Partial<ClientFigures> {
   readonly durationMs: number;
   /** the user's command; with our own clients, the command that repeats the run */
   readonly command: string;
-  /** of the user's command */
+  /** the exit code of the user's command */
   readonly exitCode?: number;
   readonly verdict: 'passed' | 'failed' | 'incomplete' | 'interrupted';
   readonly isInterrupted: boolean;
   readonly checks: readonly Check[];
-  /** of all checks */
+  /** the problems of all checks */
   readonly problems: readonly string[];
   readonly faults: readonly FaultRecord[];
   readonly timeline: readonly Entry[];

@@ -10,7 +10,7 @@ import type { ChaosResult, Check } from './run-result.ts';
 const faultsHappen = 'the faults happen';
 const problemsShownMax = 5;
 
-/** `ending` says what has ended the faults, and when. */
+/** Checks that the scenario's required faults have happened. `ending` says which event stopped the faults, and when. */
 export function checkFaultsHappened(
   scenario: Scenario,
   { happened, skipped }: Pick<FaultRunner, 'happened' | 'skipped'>,
@@ -37,7 +37,10 @@ export function checkFaultsHappened(
   return { name: faultsHappen, outcome: problems.length === 0 ? 'passed' : 'not tried', problems, measured };
 }
 
-/** If faults are missing, a check without problems has not passed either, because it was not tried with them. */
+/**
+ * Returns the run's verdict. If the run was interrupted or a required fault did not happen, checks without problems
+ * count as `not tried` instead of `passed`.
+ */
 export function judge(
   given: readonly Check[],
   isInterrupted: boolean,

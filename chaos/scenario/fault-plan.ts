@@ -15,10 +15,10 @@ function weighted(random: Random, entries: readonly FaultEntry[]): FaultEntry {
 }
 
 /**
- * Draws entries endlessly. One of the scenario's own faults comes first.
- * Each comes once before any comes again, so that a short run covers as many as possible. Then the weights decide.
+ * Draws entries endlessly. The first is never an extra fault (`isExtra`). Each entry comes once before any is repeated,
+ * so that a short run covers as many as possible. After that, entries are drawn by their weights.
  */
-function* drawn(all: readonly FaultEntry[], random: Random): Generator<FaultEntry, void> {
+function* drawEntries(all: readonly FaultEntry[], random: Random): Generator<FaultEntry, void> {
   let unseen = all;
   for (let choices = all.filter(({ isExtra }) => !isExtra); choices.length > 0;) {
     const entry = weighted(random, choices);
@@ -31,7 +31,7 @@ function* drawn(all: readonly FaultEntry[], random: Random): Generator<FaultEntr
 /** Yields the faults of a scenario. Equal seeds give equal plans. */
 export function* planFaults(scenario: Scenario, replicas: number, random: Random): Generator<PlannedFault, void> {
   let number = 0;
-  for (const entry of scenario.isRandom ? drawn(scenario.faults, random) : scenario.faults) {
+  for (const entry of scenario.isRandom ? drawEntries(scenario.faults, random) : scenario.faults) {
     yield {
       number: ++number,
       fault: entry.fault,
@@ -55,8 +55,8 @@ export const coolDownMs = 2000;
 const shownMax = 100;
 
 /**
- * Describes the faults that would fit into a run if the cluster recovered at once.
- * Throws a UserError if required ones would not.
+ * Describes the faults that would fit into a run if the cluster recovered at once. Throws a UserError if a required
+ * fault would not fit.
  */
 export function planLines(run: {
   scenario: Scenario;

@@ -157,7 +157,7 @@ export function parseScenario(text: string, name: string, folder: string): Scena
   };
 }
 
-/** Returns the text of one of our scenarios, or of a file. */
+/** Returns the text of a built-in scenario, or of a scenario file. */
 export function scenarioText(name: string): string {
   const text = builtInScenarios.get(name);
   if (text !== undefined) return text;

@@ -16,9 +16,9 @@ export interface ReadyExpectation extends Placed {
   /** `deployment/web`, or a label selector */
   readonly ready: string;
   readonly namespace: string;
-  /** default: the workload's desired number of pods */
+  /** the minimum number of ready pods; default: the workload's desired number */
   readonly atLeast?: number;
-  /** how long fewer pods may be ready */
+  /** how long the number of ready pods may stay below `atLeast` */
   readonly withinMs: number;
 }
 export interface RunExpectation extends Placed {
@@ -30,7 +30,7 @@ export type Expectation = WritesExpectation | ReadyExpectation | RunExpectation;
 
 /** The content of a scenario file. docs/reference/chaos.md describes each key. */
 export interface Scenario {
-  /** the file as the user has named it, or the name of one of ours */
+  /** the file's path as the user gave it, or the name of a built-in scenario */
   readonly name: string;
   /** the base folder for relative paths and commands */
   readonly folder: string;
@@ -54,7 +54,7 @@ export interface Scenario {
 export interface Offer {
   readonly replicas: readonly string[];
   readonly nodes: readonly string[];
-  /** the needs that it does not meet, each with a phrase that follows "needs" in the message */
+  /** the needs that the cluster does not meet, each with a phrase that follows "needs" in the error message */
   readonly lacks: Readonly<Partial<Record<Need, string>>>;
 }
 
@@ -85,8 +85,8 @@ function lackOf({ fault, target }: FaultEntry, { replicas, nodes, lacks }: Offer
 }
 
 /**
- * Returns the scenario without the faults that the cluster does not allow, and reports which they are.
- * Throws a UserError if a fault is listed in order or has a target, or if none of the scenario's own faults remains.
+ * Returns the scenario without the faults that the cluster does not support, and reports which ones it has dropped.
+ * Throws a UserError if such a fault is part of an ordered list or names a target, or if only extra faults remain.
  */
 export function fitScenario(scenario: Scenario, offer: Offer, tell: (text: string) => void): Scenario {
   const faults = scenario.faults.filter((entry) => lackOf(entry, offer) === undefined);

@@ -75,7 +75,7 @@ export class YamlValue {
     return String(this.#node.value).trim() || this.refuse('is empty');
   }
 
-  /** Returns the word as `known` spells it. */
+  /** Matches the value against `known` in any letter case, and returns the spelling from `known`. */
   oneOf<T extends string>(known: readonly T[]): T {
     const text = this.text();
     const word = known.find((each) => each.toLowerCase() === text.toLowerCase());

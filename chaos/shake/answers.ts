@@ -63,7 +63,10 @@ function portAnswerOf(item: YamlValue, fromStep: number): PortAnswer {
   };
 }
 
-/** Puts the answers of a file before the `earlier` ones, since the first match wins. Errors name file and line. */
+/**
+ * Returns the answers of a file followed by the `earlier` ones. The first match wins, so the file takes precedence.
+ * Errors name file and line.
+ */
 export function withAnswers(earlier: Answers, text: string, file: string, fromStep: number): Answers {
   const { exec, ports } = YamlValue.parse(text, file, 'a file of answers').fields(['exec', 'ports']);
   return {

@@ -37,8 +37,8 @@ const mainOf = (containers: readonly Container[]): Container | undefined =>
   containers[0];
 
 /**
- * Returns the variables that a pod of the Deployment would get.
- * It leaves out those whose source the setup lacks, with a note.
+ * Returns the environment variables that a pod of the Deployment would get. If the setup lacks a variable's source,
+ * omits the variable and reports that.
  */
 export async function deploymentEnv(
   { metadata = {}, spec }: Deployment,

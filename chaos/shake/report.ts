@@ -5,7 +5,7 @@ import type { ShakeFinding, ShakePlan, ShakeResult } from '../../library/shake-t
 
 const differencesMax = 8;
 
-/** The lines below a finding's sentence. `program` is how the user calls Kuorum. */
+/** Returns the lines below a finding's summary. `program` is the command with which the user calls Kuorum. */
 export function findingDetails({ step, differences, recording, repeat }: ShakeFinding, program: string): string[] {
   const more = differences.length - differencesMax;
   return [

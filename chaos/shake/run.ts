@@ -4,7 +4,7 @@ import type { KubeObject } from '../../client/types.ts';
 export interface Named {
   readonly kind: string;
   readonly namespace: string;
-  /** a generated suffix is `*` */
+  /** the object's name, with `*` in place of a generated suffix */
   readonly name: string;
 }
 
@@ -21,7 +21,9 @@ export interface Write extends Named {
   readonly paths: readonly string[];
 }
 
-/** Something that must not happen more often than without a fault, even if the state looks right afterwards. */
+/**
+ * An action of the operator that must not happen more often than in a clean run, even if the final state looks right.
+ */
 export interface Act extends Named {
   readonly step: number;
   /** `rekeyed`: a value of a Secret is replaced */
@@ -31,7 +33,9 @@ export interface Act extends Named {
 /** A past state that a lagging API server may show. */
 export interface Moment {
   readonly step: number;
-  /** the state after the n-th turn of this kind in the step, see `Change.isTurn`. Absent: the end of the step */
+  /**
+   * the state after the n-th significant change (`Change.isTurn`) of this kind in the step. Absent: the end of the step
+   */
   readonly turn?: number;
 }
 
@@ -54,7 +58,7 @@ export interface StepOutcome {
   readonly objects: readonly KubeObject[];
   /** paths by the id of their object: fields that never stop changing */
   readonly restless: readonly (readonly [id: string, path: string])[];
-  /** the number of turns of each kind that has changed */
+  /** for each kind that has changed, the number of its significant changes (`Change.isTurn`) */
   readonly turns: Readonly<Record<string, number>>;
   /** the quiet time before the operator's first write */
   readonly reactionMs: number;
@@ -67,21 +71,21 @@ export interface Difference {
   readonly symptom: string;
   /** such as `ConfigMap shop is never made` */
   readonly text: string;
-  /** true if waiting cannot undo it */
+  /** true if the difference is permanent, so that waiting longer would not help */
   readonly isFinal: boolean;
-  /** true if the run has not got as far as the reference, which a late timer in the reference cannot explain */
+  /** true if the run has made less progress than the reference. A late timer in the reference cannot explain that */
   readonly isBehind?: boolean;
 }
 
 export interface Run {
-  /** undefined for steps during which a fault lasts */
+  /** the outcome of each step; undefined if a fault was still active at the step's end */
   readonly steps: readonly (StepOutcome | undefined)[];
   readonly writes: readonly Write[];
   readonly acts: readonly Act[];
   /** all objects that were created */
   readonly created: readonly Named[];
   readonly watched: readonly Watched[];
-  /** such as `list /apis/policy/v1beta1/poddisruptionbudgets: 404 …`, without the answers that every client expects */
+  /** such as `list /apis/policy/v1beta1/poddisruptionbudgets: 404 …`. Omits the errors that every client gets */
   readonly failedRequests: readonly string[];
   /** the lines of the operator's output that report errors; only in runs for the reference */
   readonly errorLines: readonly string[];

@@ -49,16 +49,16 @@ const symptomOf = ({ differences }: Mismatch): string => differences[0]!.symptom
 const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** Matches an id or a short prefix. A full id must not match the ids of later occurrences, which begin with it. */
-const isMeant = ({ id }: Plan, wanted: string): boolean =>
+const matchesId = ({ id }: Plan, wanted: string): boolean =>
   id === wanted || (id.startsWith(`${wanted}:`) && wanted.split(':').length < 4);
 
-/** Runs the plans of one reference. judge/order.ts chooses them, and judge/verdict.ts judges them. */
+/** Runs the plans that were derived from one reference. judge/order.ts picks them, and judge/verdict.ts judges them. */
 export class Search {
   readonly #settings: SearchSettings;
   readonly #runExperiment: RunExperiment;
   readonly #clean: Run[];
   readonly #possible: readonly Plan[];
-  /** those that the user has asked for */
+  /** the plans that the user has selected */
   readonly #plans: readonly Plan[];
   readonly #waiting: Set<Plan>;
   readonly #turns: Turn[] = [];
@@ -68,9 +68,9 @@ export class Search {
   readonly #outcomes = new Map<Plan, Omit<ShakePlan, 'id' | 'text'>>();
   /** by step: a clean run that waits there for late changes */
   readonly #observations = new Map<number, Promise<void>>();
-  /** by symptom: the repetitions, which run one after the other */
+  /** for each symptom, the repetitions of its suspect plans, which run one after the other */
   readonly #repetitions = new Map<string, Promise<void>>();
-  /** `TYPE SYMPTOM` of symptoms that go away with time */
+  /** the symptoms that disappear with a longer wait, as `TYPE SYMPTOM` */
   readonly #slow = new Set<string>();
   /** symptoms that also appeared in further clean runs */
   readonly #byChance = new Set<string>();
@@ -83,7 +83,7 @@ export class Search {
     this.#reference = referenceOf(clean, settings.ignored);
     this.#possible = plansOf(clean, settings.scenario.steps, this.#reference.naming);
     const wanted = settings.plans;
-    this.#plans = this.#possible.filter((plan) => wanted.length === 0 || wanted.some((one) => isMeant(plan, one)));
+    this.#plans = this.#possible.filter((plan) => wanted.length === 0 || wanted.some((one) => matchesId(plan, one)));
     this.#waiting = new Set(this.#plans);
   }
 
@@ -98,10 +98,10 @@ export class Search {
     return { findings: structuredClone([...this.#findings.values()]), plans };
   }
 
-  /** `untilMs` only bounds the estimate of the time left. */
+  /** Runs the plans, `jobs` at a time. `untilMs` does not stop them; it only caps the estimate of the time left. */
   async run(jobs: number, untilMs: number): Promise<void> {
     const { note, onPlan, plans: wanted } = this.#settings;
-    const unknown = wanted.find((one) => !this.#plans.some((plan) => isMeant(plan, one)));
+    const unknown = wanted.find((one) => !this.#plans.some((plan) => matchesId(plan, one)));
     if (unknown !== undefined) {
       const ids = this.#possible.map(({ id }) => id).sort();
       throw new UserError([`there is no plan ${unknown}. These steps have:`, ...ids].join('\n  '));
@@ -166,7 +166,7 @@ export class Search {
     return confirmation;
   }
 
-  /** Decides a suspect plan. It runs again, unless its symptom is known. */
+  /** Confirms or clears a suspect plan by running it again, unless its symptom is already known. */
   async #confirm(plan: Plan, first: Mismatch): Promise<void> {
     const sort = `${plan.fault.type} ${symptomOf(first)}`;
     if (this.#isOver) return;
@@ -188,11 +188,11 @@ export class Search {
     const [run] = await Promise.all([repeat(), this.#observe(first)]);
     if (run.mismatch === undefined) return run;
     await this.#observe(run.mismatch);
-    // a further clean run has had this symptom, too, and the reference allows it now
+    // repeat once more if a further clean run has shown the same symptom, because the reference now allows it
     return run.mismatch.differences.some(({ symptom }) => this.#byChance.has(symptom)) ? repeat() : run;
   }
 
-  /** Makes sure that the operator has no timer that changes the reference of this step. */
+  /** Checks with a clean run that the operator has no late timer that changes the state of this step. */
   #observe({ step, differences: [first] }: Mismatch): Promise<void> {
     if (first?.isFinal || first?.isBehind) return Promise.resolve();
     const { timing, ignored } = this.#settings;

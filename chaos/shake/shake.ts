@@ -11,7 +11,7 @@ import { podPortRanges } from './testbed/pod-ports.ts';
 import type { TestbedOptions } from './testbed/testbed.ts';
 
 interface TimedSettings extends SearchSettings {
-  /** the limit of the whole run. Only the first clean run may take longer, since there is no result without it */
+  /** the time limit of the whole run. Only the first clean run may exceed it, because there is no result without it */
   readonly timeMs: number;
   readonly signal: AbortSignal;
 }
@@ -56,7 +56,7 @@ async function startTestbeds(pool: TestbedPool, settings: ShakeSettings): Promis
   return { run, others: [] };
 }
 
-/** Makes the reference and runs its plans, until they are done, the time is over, or the signal aborts. */
+/** Builds the reference and runs the plans, until they are done, the time is up, or the signal aborts. */
 export async function shakeOn(starting: Promise<Testbeds>, settings: TimedSettings): Promise<ShakeResult> {
   const { scenario, ignored, timeMs, signal, note } = settings;
   const beganMs = systemClock.monotonicMs();

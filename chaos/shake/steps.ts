@@ -36,7 +36,7 @@ export interface Scenario {
 /** Kinds that install an operator. */
 const installing =
   /^(Namespace|CustomResourceDefinition|ServiceAccount|(Cluster)?Role(Binding)?|\w+WebhookConfiguration|StorageClass)$/;
-/** Projects list objects for these add-ons beside their operator, which runs without them. */
+/** API groups of add-ons. Projects ship objects for these add-ons with their operator, which also runs without them. */
 const addOns = new Set(['cert-manager.io', 'monitoring.coreos.com']);
 
 const answersBytesMax = 4 * 1024 * 1024;
@@ -152,7 +152,7 @@ export async function readScenario(folder: string, account: string | undefined, 
   for (const [index, { name, action, objects }] of files.entries()) {
     const isInstall = numberOf(name) <= 0 && actionOf(name) === undefined;
     const isFirst = action === 'apply' && steps.length === 0;
-    // if the last file has such kinds, it is a step, for an operator that watches them
+    // the last file is always a step, even if it has such kinds, because the operator may watch them
     const mayInstall = isFirst && actionOf(name) === undefined && index < files.length - 1;
     const own: Manifest[] = [];
     for (const object of objects) {

@@ -27,7 +27,7 @@ export class TestbedPool {
   readonly #ends = new Map<ChildProcess, Promise<string>>();
   readonly #free: ChildProcess[] = [];
   readonly #waiting: ((testbed: ChildProcess) => void)[] = [];
-  /** receives each warning of the API about the steps once */
+  /** called once for each warning that the API returns for the steps' objects */
   readonly #warn: (text: string) => void;
   readonly #warnings = new Set<string>();
   #isClosed = false;
@@ -56,7 +56,7 @@ export class TestbedPool {
         testbed.once('exit', () => resolve(errors)).on('error', ({ message }) => resolve(message)),
       ),
     );
-    // its first experiment reports a failed start
+    // if the start fails, the testbed's first experiment reports the error
     await this.#ask(testbed);
     this.#release(testbed, 'unshift');
   }
@@ -91,7 +91,7 @@ export class TestbedPool {
     });
   }
 
-  /** A new testbed takes the next experiment. */
+  /** Hands the testbed to the next waiting experiment, or marks it as free. With `unshift`, it is used next. */
   #release(testbed: ChildProcess, place: 'push' | 'unshift' = 'push'): void {
     const next = this.#waiting.shift();
     if (next === undefined) this.#free[place](testbed);

@@ -72,9 +72,9 @@ export function corruptPerhaps<H extends History>(random: Random, history: H): H
   const i = random.below(history.operations.length);
   const change = perhapsWrong[random.below(perhapsWrong.length)]!;
   const operation = change(history.operations[i]!, history.operations, random);
-  // an operation with an outcome needs a return
-  const isOpen = operation.outcome.status === 'ok' || operation.outcome.status === 'error';
-  return replaced(history, i, isOpen ? { ...operation, return: operation.return ?? Infinity } : operation);
+  // an operation with a known outcome needs a return time
+  const hasOutcome = operation.outcome.status === 'ok' || operation.outcome.status === 'error';
+  return replaced(history, i, hasOutcome ? { ...operation, return: operation.return ?? Infinity } : operation);
 }
 
 /** Returns the history with one wrong answer, and that operation's id, or undefined if the change fits no operation. */

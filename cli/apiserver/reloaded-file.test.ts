@@ -3,7 +3,7 @@ import t from 'tap';
 import { silentLog } from '../../base/log.ts';
 import { ReloadedFile } from './reloaded-file.ts';
 
-void t.test('a changed file takes effect only when admit accepts it, and is retried until then', async (t) => {
+void t.test('a changed file takes effect only when admit() accepts it, and is retried until then', async (t) => {
   let text = 'old';
   let admitted = '';
   const file = new ReloadedFile({

@@ -16,7 +16,7 @@ export interface ReloadedFileOptions<T> {
   readonly log: Log;
   /** false if the file is read only once */
   readonly reloads?: boolean;
-  /** rejects if a changed text must not take effect yet. It is called again in each period */
+  /** rejects if the changed content must not take effect yet. It is then called again in each period */
   readonly admit?: ((text: string) => Promise<void>) | undefined;
   /** a multiple of 100 ms; default 5 s */
   readonly periodMs?: number;

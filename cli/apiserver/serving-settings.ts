@@ -26,7 +26,7 @@ async function pathsFrom(values: FlagValues): Promise<Pair> {
     throw new UserError('--tls-cert-file and --tls-private-key-file go together');
   }
   const dir = values.text('cert-dir');
-  // the paths that earlier versions used
+  // the paths that earlier versions of Kuorum used
   const earlier = { cert: join(dir, 'apiserver', 'cert.pem'), key: join(dir, 'apiserver', 'key.pem') };
   const names = { cert: 'apiserver.crt', key: 'apiserver.key' };
   const present = Object.values(names).filter((name) => existsSync(join(dir, name)));

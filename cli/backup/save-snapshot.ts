@@ -61,7 +61,7 @@ async function receive(
     const hash = createHash('sha256');
     let version = '';
     let bytes = 0;
-    // the hash does not include itself
+    // hold back the last bytes: they are the SHA-256, which must not be hashed
     let tail: Uint8Array = new Uint8Array(0);
     for await (const message of connection.snapshot(signal)) {
       version = message.version;

@@ -49,7 +49,7 @@ interface Loaded {
   readonly state: StoreState;
 }
 
-/** Finds members of another cluster, and members with the same revisions but different values. */
+/** Finds members that belong to another cluster, and members whose data differs at the same revision. */
 function differences(loaded: readonly Loaded[]): Fault[] {
   const [first, ...others] = loaded;
   if (first === undefined) return [];

@@ -5,7 +5,7 @@ import t from 'tap';
 import { createProgram } from '../program.ts';
 import { dataDirOf } from '../../cluster/state/project/find-folder.ts';
 
-void t.test('--data-dir selects the cluster, else its configuration file does', (t) => {
+void t.test('--data-dir selects the cluster; without it, the configuration file does', (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'kuorum-place-'));
   t.teardown(() => rmSync(dir, { recursive: true, force: true }));
   const file = join(dir, 'ci.yaml');

@@ -26,7 +26,7 @@ export const withKubeAccess = (command: Command): Command =>
 export function clusterOf(access: KubeAccess): UsersCluster {
   const { kubeconfig, context, dataDir, file } = access;
   const isNamed = dataDir !== undefined || file !== undefined;
-  // this folder's cluster has only one context
+  // the folder's own cluster has only one context, so `--context` alone refers to another kubeconfig
   const own = isNamed || (kubeconfig ?? context) === undefined ? join(dataDirOf(access), 'kubeconfig') : undefined;
   const paths = chosenKubeconfigs(kubeconfig ?? (isNamed ? own : undefined), own);
   try {

@@ -84,7 +84,7 @@ async function runWith(command: readonly string[], settings: ChaosSettings, flag
   const guard = endTogether(couldNotRun);
   const env = { ...process.env };
   const isOwn = settings.newCluster !== undefined;
-  // the components that we restart in the user's cluster must outlive us
+  // components that chaos restarts in the user's cluster must keep running after this process exits
   if (!isOwn) delete process.env[guard.variable];
   if (settings.clients !== undefined) print(settings.repeat);
   const cluster = await clusterFor(settings, flags, signal);

@@ -84,7 +84,8 @@ export async function start(dataDir: string, target: string): Promise<void> {
   try {
     if (!isRejoining(cluster.layout, component)) return await startWithoutHealing(dataDir, component);
   } catch (error) {
-    const isHealed = healingsOf(cluster.layout)[component]?.at !== before; // the balancer may have healed it first
+    // the balancer may have healed the replica in the meantime
+    const isHealed = healingsOf(cluster.layout)[component]?.at !== before;
     if (!isHealed && !replicasToHeal(cluster.layout).includes(component)) throw error;
     print(`${component} needs a new member, because its data is damaged or lost`);
   }
@@ -118,7 +119,7 @@ async function startWithoutHealing(dataDir: string, component: string): Promise<
 export async function down(dataDir: string): Promise<void> {
   await changeCluster(dataDir, async (layout) => {
     await longWaits.during('the components to stop', new Cluster(layout).stop());
-    noteStarted(layout); // the command that started them may have died before this step
+    noteStarted(layout); // the command that started the replicas may have died before it recorded their start
     print(`${layout.config.name} stopped; its data is kept in ${layout.dataDir}`);
   });
 }

@@ -49,8 +49,8 @@ export interface RemovalFlags extends ClusterPlace {
 const lifeMsMax = 168 * 3_600_000;
 const pollMs = 200;
 /**
- * Allows for two pending dials to stale addresses to time out first: one to the machine that was found, and one to a
- * machine with the same address.
+ * The time limit for connecting to a machine that was found. Two pending dials to stale addresses may have to time out
+ * first: one to that machine, and one to another machine with the same address.
  */
 const connectMs = 15_000;
 const undoMs = 5000;

@@ -37,7 +37,7 @@ export async function deleteCluster(folder: string, printsResult = true): Promis
   const projects = [folder, originOf(dataDir).links ?? folder].filter(
     (each) => linkTarget(each) !== undefined && isSameFile(dataBehind(each), dataDir),
   );
-  // a halted machine may be a copy, whose original must stay in the cluster
+  // a halted machine may be a copy of another machine, and that original must stay in the cluster
   const isHalted = haltOf(dataDir) !== undefined;
   const { config } = await withClusterLock(dataDir, async () => {
     const layout = loadStateOrDefaults(dataDir);

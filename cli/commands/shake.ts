@@ -36,7 +36,7 @@ export interface ShakeFlags {
 }
 
 const jobsDefaultMax = 8;
-/** Longer than the usual requeue interval. */
+/** The default of `--patience`. Longer than the usual requeue interval of operators. */
 const timeoutMsDefault = 20_000;
 /** Longer than the minute that kopf waits before it retries a failed handler. */
 const retryTimeoutMsDefault = 65_000;
@@ -82,7 +82,7 @@ async function settingsOf(
   const { ignore, jobs, time, patience } = flags;
   const note = (text: string): void => say(pc.dim(text));
   const timeoutMs = patience === undefined ? undefined : timeOf('--patience', patience, 100, dayMs);
-  // plans mostly wait. Without /proc, an operator that is starved of CPU looks like an idle one
+  // plans mostly wait, so run several at once. But without /proc, an operator that is starved of CPU looks idle
   const jobsDefault = hasProc ? Math.min(jobsDefaultMax, availableParallelism() + 1) : 1;
   return {
     command,

@@ -37,13 +37,13 @@ import { printHeading, printProgress, printSteps } from './plan-text.ts';
 import { ProgressLine } from '../progress-line.ts';
 
 const statusPeriodMs = 2000;
-/** Long enough for another `up` to start the cluster. */
+/** The lock timeout. Long enough for another `up` to start the cluster. */
 const timeoutMs = 200_000;
 
 /** Reads the cluster again, because `kuorum scale` may have changed it. */
 const current = ({ layout }: Cluster): Cluster => new Cluster(findState(layout.dataDir) ?? layout);
 
-/** The key `d` opens the dashboard. Its code loads only then. */
+/** Lets the key `d` open the dashboard. The dashboard's code is loaded only at that key press. */
 async function listenForDashboard({ layout }: Cluster): Promise<void> {
   const { listenToKeys } = await import('../dashboard/terminal-keys.ts');
   let open: (() => Promise<void>) | undefined;

@@ -26,7 +26,7 @@ export async function upgrade(dataDir: string, { allowOutage = false, dryRun = f
     const hasChanged = await cluster.upgrade(allowOutage, { progress: printProgress, say: print });
     if (hasChanged) print(`${name} runs kuorum ${version}`);
     else isCurrent();
-    // an interrupted upgrade leaves a replica stopped
+    // report stopped replicas, because an interrupted upgrade leaves one stopped
     const running = runningComponents(layout);
     const stopped = layout.replicas.map((replica) => replica.name).filter((each) => !running.includes(each));
     if (stopped.length > 0) print(`Not running: ${stopped.join(', ')}. See \`kuorum status\`, or run \`kuorum up\``);

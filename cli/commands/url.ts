@@ -49,7 +49,7 @@ async function find(client: KubeClient, layout: Layout, text: string, namespace:
     const paths = (ingress.spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? []).map(({ path = '/' }) => path);
     const hasRoot = ingress.spec?.defaultBackend !== undefined || paths.includes('/') || paths.length === 0;
     if (!hasRoot) process.stderr.write(`kuorum: its rules answer only below ${[...new Set(paths)].join(', ')}\n`);
-    // a Service with the same name gets the host name without the prefix
+    // if a Service has the same name, it gets the plain host name, and the Ingress needs the prefix `ingress.`
     return { urls: [`http://${service === undefined ? '' : 'ingress.'}${name}.${namespace}.localhost:${namesPort}`] };
   }
   const labelSelector = `kubernetes.io/service-name=${name}`;

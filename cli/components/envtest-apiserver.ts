@@ -32,7 +32,9 @@ const deletedPodController: ControllerFactory = (context) =>
     },
   });
 
-/** These only finish deletions. The protection controllers remove the finalizers that the API server adds. */
+/**
+ * These controllers only finish deletions. The protection controllers remove the finalizers that the API server adds.
+ */
 const factories: ControllerFactories = {
   'garbage-collector-controller': garbageCollectorController,
   'namespace-controller': namespaceController,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { chosenKubeconfigs } from './chosen-kubeconfig.ts';
 
-void t.test('chosenKubeconfigs prefers what the user has named', (t) => {
+void t.test('chosenKubeconfigs prefers the kubeconfig that the user has named', (t) => {
   const folder = t.testdir({ own: '' });
   mkdirSync(join(folder, 'home'));
   const own = join(folder, 'own');

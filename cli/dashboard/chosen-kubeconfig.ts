@@ -3,8 +3,8 @@ import { resolve } from 'node:path';
 import { kubeconfigPaths } from '../../cluster/files.ts';
 
 /**
- * Chooses the cluster: a named kubeconfig, then $KUBECONFIG, then the cluster of this folder, and last kubectl's own
- * file. So kubectl and the dashboard show the same cluster wherever the user has told kubectl which one.
+ * Chooses the kubeconfig, in this order: the one that the user has named, $KUBECONFIG, the one of this folder's
+ * cluster, kubectl's default file. So if the user has selected a cluster for kubectl, the dashboard shows the same one.
  */
 export function chosenKubeconfigs(
   named: string | undefined,

@@ -5,7 +5,7 @@ import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { openBrowser } from './open-browser.ts';
 
-void t.test("the browser's arguments do not contain the link", async (t) => {
+void t.test("the browser's arguments do not contain the secret URL", async (t) => {
   const browser = join(
     t.testdir({ browser: '#!/bin/sh\necho "$@" > "$0.new"; mv "$0.new" "$0.arguments"\n' }),
     'browser',

@@ -7,8 +7,8 @@ const daysPerYear = 365;
 const fileNames = { cert: 'cert.pem', key: 'key.pem' };
 
 /**
- * Returns a self-signed certificate, which stays in `dir` for later starts. No trusted CA signs it, so it
- * encrypts the connection, but does not prove the server's identity.
+ * Returns a self-signed certificate, and keeps it in `dir` for later starts. It encrypts the connection, but does not
+ * prove the server's identity.
  */
 export async function selfSigned(
   dir: string,
@@ -24,7 +24,7 @@ export async function selfSigned(
   const ca = await createCa('kuorum self-signed', days);
   const subject = { commonName: 'kuorum', names: [...new Set(hosts)], usages: ['client', 'server'] as const };
   const pair = await issueCertificate(ca, subject, days);
-  rmSync(paths.cert, { force: true }); // it would not match the new key
+  rmSync(paths.cert, { force: true }); // remove the old certificate first, because it would not match the new key
   writeWholeSync(paths.key, pair.key);
   writeWholeSync(paths.cert, `${pair.cert}${ca.cert}`, { mode: 0o644 });
   return paths;

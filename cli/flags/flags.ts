@@ -36,7 +36,7 @@ export class FlagValues {
     this.#given = given;
   }
 
-  /** Throws for an unknown name. Otherwise a misspelt one would look like a flag that is not set. */
+  /** Throws for an unknown name. Otherwise a misspelt name would look like a flag that is not set. */
   #valueOf(name: string): FlagValue {
     if (!this.#known.has(name)) throw new Error(`this command has no flag --${name}`);
     return this.#values.get(name);

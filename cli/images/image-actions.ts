@@ -41,7 +41,7 @@ function warnAboutOwnership({ keepsOwnership }: ImageStore): void {
 }
 
 async function loadInto(store: ImageStore, { content, name, done }: ImageSource): Promise<StoredImage[]> {
-  // prefer the error of the program that saves the image
+  // if both fail, report the error of the program that exports the image
   const [loaded, saved] = await Promise.allSettled([store.load(content, name), done]);
   if (saved.status === 'rejected') throw saved.reason;
   if (loaded.status === 'rejected') throw loaded.reason;

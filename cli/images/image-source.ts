@@ -15,7 +15,7 @@ const engines = ['docker', 'podman'];
 export interface ImageSource {
   /** a path, or the bytes of an archive */
   readonly content: string | Readable;
-  /** the name as the user typed it, because Podman adds `localhost/` */
+  /** the name as the user typed it. The name in the archive may differ, because Podman adds `localhost/` */
   readonly name?: string;
   /** rejects if the program that writes `content` fails */
   readonly done?: Promise<void>;

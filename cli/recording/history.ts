@@ -6,7 +6,7 @@ import { fieldChanges } from './field-changes.ts';
 /** One write to an object. */
 export interface ObjectChange {
   readonly revision: number;
-  /** the store records no timestamps, so this is the latest one seen in any object so far; '' before the first */
+  /** the store records no times, so this is the latest timestamp in any object so far; '' before the first */
   readonly time: string;
   readonly verb: 'created' | 'changed' | 'deleted' | 'was there';
   readonly object: KubeObject;
@@ -159,8 +159,8 @@ export function* historyText(backup: BackupFile, target?: string, marks = ''): G
 }
 
 /**
- * Returns the revision for `--at`: a revision, or a time such as `04:37:10` or `2026-01-02T04:37:10Z`, which stands for
- * the last change until then. Undefined if the text is neither, or earlier than all changes.
+ * Returns the revision for `--at`. The value is a revision, or a time such as `04:37:10` or `2026-01-02T04:37:10Z`,
+ * which selects the last change up to that time. Undefined if the value is neither, or is earlier than all changes.
  */
 export function revisionAt(changes: Iterable<ObjectChange>, moment: string): number | undefined {
   if (/^\d+$/.test(moment)) return Number(moment);

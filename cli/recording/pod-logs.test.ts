@@ -2,7 +2,7 @@ import t from 'tap';
 import { lastPart, logsOf } from './pod-logs.ts';
 import { selectLines } from './recorded-nodes.ts';
 
-void t.test('logsOf asks for each container that has run, and for the run before a restart', (t) => {
+void t.test('logsOf lists the log of each container that has run, and the previous log after a restart', (t) => {
   const pod = {
     metadata: { namespace: 'shop', name: 'web' },
     spec: { containers: [] },

@@ -9,7 +9,7 @@ import type { RecordedFile } from './recording-file.ts';
 const podsMax = 200;
 const containerBytesMax = 256 * 1024;
 const concurrency = 8;
-/** A node that is gone does not answer. */
+/** The timeout for reading a log, because a node that is gone never responds. */
 const timeoutMs = 5_000;
 
 interface WantedLog {

@@ -65,7 +65,7 @@ async function* blocksOf(files: Iterable<RecordedFile>, mtime: number): AsyncGen
     try {
       const { size } = await handle.stat();
       yield* headerOf(path, size, mtime);
-      // a log may grow meanwhile
+      // read only `size` bytes, because a log may grow meanwhile
       if (size > 0) yield* handle.createReadStream({ end: size - 1, autoClose: false }) as AsyncIterable<Buffer>;
       yield Buffer.alloc(paddingOf(size));
     } finally {
@@ -110,7 +110,7 @@ class Unpacker {
     this.found.add(path);
   }
 
-  /** The content ends with the padding, which is not part of the file. */
+  /** Writes a chunk of the current file. Drops the tar padding at the end, which is not part of the file. */
   content(part: Buffer): void {
     const own = part.subarray(0, this.#left);
     this.#left -= own.length;

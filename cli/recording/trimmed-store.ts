@@ -50,7 +50,7 @@ const revisionOf = (key: Uint8Array): string => Buffer.from(key).toString('hex')
 
 interface Kept {
   readonly compacted: number;
-  /** the entries at or before the compaction that are the last state of their key */
+  /** the last entry of each key at or before the compaction revision */
   readonly states: ReadonlySet<string>;
 }
 

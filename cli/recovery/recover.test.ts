@@ -26,12 +26,12 @@ void t.test(
     await cluster.stopMember(4);
     await cluster.leader();
     await client.call('KV/Put', { key: bytes('k'), value: bytes('2') });
-    await cluster.settled(); // the write needs only three of five members, so wait for the others
+    await cluster.settled(); // only three of five members had to acknowledge the write, so wait for the others
     client.close();
     await Promise.all([0, 1, 2, 3].map((i) => cluster.stopMember(i)));
     const said = t.capture(process.stdout, 'write', () => true);
     const dirs = [4, 3].map((i) => cluster.optionsOf(i).dataDir);
-    // as --wal-dir does it
+    // move the log to another folder, as --wal-dir does
     const inside = join(dirs[1]!, 'raft', 'wal');
     const elsewhere = join(dirname(dirs[1]!), 'elsewhere');
     renameSync(inside, elsewhere);

@@ -17,8 +17,8 @@ export interface ServiceOptions {
 }
 
 /**
- * The environment variables to copy into the unit. They locate programs, clusters and images.
- * Others may hold secrets, and all users can read a unit.
+ * The environment variables to copy into the unit. They locate programs, clusters and images. Other variables are not
+ * copied, because they may hold secrets and all users can read a unit.
  */
 const keptVariables = ['PATH', 'KUORUM_IMAGES', 'XDG_STATE_HOME', 'XDG_CACHE_HOME', 'XDG_DATA_HOME'];
 
@@ -48,7 +48,7 @@ const scopeOf = (isSystem: boolean): string[] => (isSystem ? [] : ['--user']);
 const commandText = (isSystem: boolean, ...args: string[]): string =>
   ['systemctl', ...scopeOf(isSystem), ...args].join(' ');
 
-/** Returns the reason if it fails. */
+/** Runs systemctl. Returns the error message if it fails. */
 function systemctl(isSystem: boolean, ...args: string[]): string | undefined {
   const { status, stderr, error } = spawnSync('systemctl', [...scopeOf(isSystem), ...args], { encoding: 'utf8' });
   return status === 0 ? undefined : `\`${commandText(isSystem, ...args)}\` failed: ${error?.message ?? stderr.trim()}`;

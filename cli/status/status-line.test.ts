@@ -10,7 +10,7 @@ const status = {
   pulls: [{ name: 'docker.io/library/nginx:1', receivedBytes: 30e6, totalBytes: 70e6 }],
 } as unknown as ClusterStatus;
 
-void t.test('statusLine is never wider than the terminal, and leaves out the least important first', (t) => {
+void t.test('statusLine is never wider than the terminal, and drops the least important parts first', (t) => {
   const whole = '●  replicas 3/3  leader replica-1 (term 12)  revision 123456  nodes 1/2 ready  pulling nginx:1 (42 %)';
   t.equal(stripVTControlCharacters(statusLine(status)), whole);
   for (let columns = 1; columns <= 120; columns++) {

@@ -16,7 +16,7 @@ const linesFor = (...repairs: (string | null | undefined)[]): string[] =>
     }),
   ).map((line) => stripVTControlCharacters(line).trim());
 
-void t.test('damageLines promises healing only to replicas that need no command', (t) => {
+void t.test('damageLines announces automatic healing only for replicas that need no repair command', (t) => {
   t.strictSame(linesFor(undefined, undefined, undefined), []);
   t.strictSame(linesFor(null, undefined, undefined), [
     'replica-1 will join as a new member when the other replicas are healthy: a bad log',

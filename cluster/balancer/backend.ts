@@ -4,13 +4,13 @@ import type { PassedConnection } from './passed-connection.ts';
 export interface BackendPlace extends Pick<BackendHealth, 'isRemote'> {
   readonly port: number;
   /**
-   * Returns true if its process is stopped (SIGSTOP), or its machine is silent.
-   * Called only while the API server is silent.
+   * Returns true if the API server's process is stopped (SIGSTOP), or its machine does not respond. Called only while
+   * the API server does not answer pings.
    */
   isPaused(): boolean;
   /**
-   * Returns true if its process runs.
-   * Absent if the operating system cannot report that cheaply; then the balancer relies on pings.
+   * Returns true if the API server's process runs. Absent if the operating system cannot report that cheaply; then the
+   * balancer relies on pings.
    */
   runs?(): boolean;
 }
@@ -29,7 +29,7 @@ export const newBackend = (place: BackendPlace): Backend => ({
   isRemote: place.isRemote,
   isPaused: () => place.isPaused(),
   runs: () => place.runs?.() === true,
-  failures: 1, // it counts as failed until it is ready
+  failures: 1, // the backend counts as failed until it is ready
   silences: 0,
   connections: new Set(),
 });

@@ -47,7 +47,7 @@ interface Answer {
   readonly bytes: number;
 }
 
-/** GET over the agent's one connection; rejects if the connection is cut. */
+/** Sends a GET over the agent's single connection. Rejects if the connection is cut. */
 function get(port: number, path: string, agent: Agent): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const sent = request({ host: '127.0.0.1', port, path, ca: ca.cert, agent }, (answer) => {
@@ -150,7 +150,7 @@ void t.test(
   },
 );
 
-void t.test('the balancer passes on large answers completely, also through its unix socket', async (t) => {
+void t.test('the balancer forwards large responses completely, also through its unix socket', async (t) => {
   const { servers, ask, connection, socket } = await start(t);
   t.equal((await ask('/large', connection())).bytes, 100_000_000);
   const createConnection = () => connectTls({ socket: connectUnix(socket), ca: ca.cert, host: '127.0.0.1' });

@@ -33,7 +33,7 @@ export interface Balancer {
 
 const connectionsMax = 10_000;
 /**
- * TCP's keep-alive detects clients that disappeared silently, which the API servers cannot see from behind the
+ * Enables TCP keep-alive to detect clients that vanished silently. The API servers cannot detect that from behind the
  * balancer.
  */
 const socketOptions = { noDelay: true, allowHalfOpen: true, keepAlive: true, keepAliveInitialDelay: 180_000 };
@@ -44,7 +44,7 @@ class TcpBalancer {
   /** the prober shares this list */
   readonly #backends: Backend[];
   readonly #server: Server;
-  /** the same server at the unix socket */
+  /** a second listener with the same handler, on the unix socket */
   readonly #inner: Server;
   readonly #outer: Server;
   #removeSocket = (): void => {};
@@ -118,7 +118,7 @@ class TcpBalancer {
     new PassedConnection(client, this.#options.host, waits).passTo(chooseBackend(this.#backends, this.#next++));
   }
 
-  /** Moves clients of a silent API server to a better one. */
+  /** Moves or cuts the connections of an API server that does not answer pings, if another server does answer. */
   #release(backend: Backend): void {
     const others = this.#backends.filter((other) => other.silences === 0);
     if (backend.silences === 0 || others.length === 0) return;

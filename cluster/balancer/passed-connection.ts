@@ -19,8 +19,8 @@ interface Target {
 }
 
 /**
- * A client connection that is proxied to an API server. Until the server first responds, another
- * server can take over. It gets the client's hello again, and the client does not notice.
+ * A client connection that is proxied to an API server. Until that server first responds, another server can take over:
+ * the balancer replays the TLS ClientHello to it, and the client does not notice.
  */
 export class PassedConnection {
   readonly #client: Socket;
@@ -104,7 +104,7 @@ export class PassedConnection {
   /** Called if the API server refuses or closes the connection. */
   #closed(): void {
     if (this.isMovable && this.#untried.length > 0) this.passTo(this.#untried);
-    else this.#client.destroySoon(); // after the server's last data is sent
+    else this.#client.destroySoon(); // closes once the server's last data is sent
   }
 
   #join(upstream: Socket): void {

@@ -11,11 +11,14 @@ const restingPeriodMs = 2_000;
 /** An idle API server is probed less often, because each request wakes it. */
 const restingRoundsPerReadiness = 5;
 const readyTimeoutMs = 1000;
-/** /version does not need the store, so an API server that does not answer in time is busy, paused or dead. */
+/** The timeout of a ping. /version does not need the store, so an API server that misses it is busy, paused or dead. */
 const pingTimeoutMs = 350;
 /** A probe that has timed out keeps its connection this long. */
 const lateMsMax = 10_000;
-/** A new connection to another machine takes four round trips. The link notices sooner if that machine is silent. */
+/**
+ * The probe timeout for another machine, where a new connection takes four round trips. If that machine goes silent,
+ * the link detects it sooner.
+ */
 const remoteTimeoutMs = 3000;
 
 export interface ProberOptions {
@@ -110,8 +113,8 @@ export class Prober {
     const cancelTimeout = systemClock.after(backend.isRemote === true ? remoteTimeoutMs : timeoutMs, () =>
       done(undefined),
     );
-    // A server accepts one connection per turn of its event loop.
-    // A new connection for each probe would crowd out its clients.
+    // Skip the probe if the same one is unanswered. A server accepts one connection per turn of its event loop, so a
+    // new connection for each probe would crowd out its clients.
     if (this.#unanswered.has(probeKey)) return;
     this.#unanswered.add(probeKey);
     const { host } = this.#options;

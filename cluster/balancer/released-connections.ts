@@ -11,10 +11,10 @@ interface Releasable {
 }
 
 /**
- * Chooses the connections to move or cut when an API server is silent. Connections that have had no response yet move
- * to another server. The others stay while its process runs, because it is only busy. A paused process may never
- * continue, so its waiting clients are cut off and can connect to another server. Idle ones, such as watches without
- * events, stay longer.
+ * Chooses the connections to move or cut when an API server does not answer pings. Connections that have had no
+ * response yet move to another server. The other connections stay while the server's process runs, because it is only
+ * busy. A paused process may never resume, so its waiting clients are cut off and can reconnect to another server. Its
+ * idle connections, such as watches without events, are cut later.
  */
 export function releasedConnections<C extends Releasable>(
   backend: Pick<Backend, 'silences' | 'isPaused'> & { readonly connections: Iterable<C> },

@@ -9,16 +9,17 @@ import { renewKubeconfigs } from '../state/kubeconfig/merged-contexts.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
 
 /**
- * The shortest certificate lifetime is a day, and renewal begins when a third of it remains. That leaves eight periods.
+ * How often certificates are checked. The shortest lifetime is a day, and renewal begins when a third of it remains,
+ * which leaves eight attempts.
  */
 const periodMs = 3_600_000;
 
 async function renew({ dataDir }: Layout, log: Log): Promise<void> {
   try {
     const change = async (now: Layout): Promise<void> => {
-      noteStarted(now); // a command that started a replica may have died before this step
+      noteStarted(now); // a command that started a replica may have died before it recorded the start
       const renewed = await ensurePki(now);
-      renewKubeconfigs(now); // another command may have renewed the certificates
+      renewKubeconfigs(now); // always do this, because another command may have renewed the certificates
       if (renewed.length > 0) log.info({ renewed }, 'renewed certificates');
     };
     await changeCluster(dataDir, change, (line) => log.info({}, line));

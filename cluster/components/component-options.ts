@@ -26,7 +26,7 @@ export interface ComponentSettings {
   readonly loops?: LoopSettings;
 }
 
-/** Gets the changed text of the encryption configuration, and rejects if an API server must not use it yet. */
+/** Receives the changed encryption configuration, and rejects if an API server must not use it yet. */
 export type AdmitKeys = (text: string) => Promise<void>;
 
 /** Reads flags like the real components. Throws a UserError that names an invalid one. */

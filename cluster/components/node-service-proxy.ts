@@ -44,7 +44,7 @@ export async function serviceProxyOf(
     return { name: 'NetworkPolicies', stop };
   }
   const machineRange = machineRangeOf(layout);
-  // CoreDNS may replace the built-in nameserver, which answers again when CoreDNS has no pod
+  // CoreDNS may take over these addresses. The built-in nameserver answers at them whenever CoreDNS has no pod
   const answeredElsewhere = layout.dnsServiceAddresses;
   const options = { client, nodeName: name, podCidrs, machineRange, answeredElsewhere, families, log: own };
   const start = (): ServiceProxy => startServiceProxy(options);

@@ -45,7 +45,7 @@ async function simulatedNode(layout: Layout, node: NodePlace, settings: KubeletS
  * Nodes in this machine's network share their addresses, so they use any free port instead.
  */
 const kubeletPort = 10_250;
-/** Less than the time that a process gets to stop. */
+/** How long pods get to terminate when the node stops. Less than the grace period of the node's process. */
 const podsEndWithinMs = 5000;
 
 /** Returns the options of a node with real containers. It has its own namespaces, which end when the node stops. */
@@ -75,7 +75,7 @@ export interface StartedNode {
  * own namespaces.
  */
 export async function startNode(layout: Layout, node: NodePlace, inNode: boolean, log: Log): Promise<StartedNode> {
-  // each process loads only its own code, which saves memory
+  // import lazily, so that other processes do not load this code, which saves memory
   const { createKubeClient } = await import('../../client/kube-client.ts');
   const { ClientMetrics } = await import('../../client/client-metrics.ts');
   const { startKubelet } = await import('../../node/kubelet/kubelet.ts');
@@ -89,7 +89,7 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
   });
   const server = await kubeletServerOf(layout, node.name, log);
   const configured = kubeletConfigurationOf(node);
-  // `up` gives a node its taints, too, but a pod could arrive before that
+  // register with the taints: `up` also sets them, but a pod could be scheduled before that
   const { taints } = marksOf(layout.config.nodes.groups, node.name);
   const settings = { ...configured, registerWithTaints: [...configured.registerWithTaints, ...taints] };
   const anyAddress = familiesOf(node.podCidr).includes('IPv6') ? '::' : '0.0.0.0';
@@ -102,7 +102,7 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
     nodeName: node.name,
     podCidr: node.podCidr,
     sharedVolumesFolder: join(layout.dataDir, 'node-volumes'),
-    // the key distinguishes this machine from a later one with the same name, which would not have its volumes
+    // include the key, so that a later machine with the same name is not assumed to have this machine's volumes
     sharedVolumesGroup:
       own?.isFirst === false ? `${own.name}-${Buffer.from(own.key, 'base64url').toString('hex', 0, 4)}` : undefined,
     labels: own && { [machineLabel]: own.name },

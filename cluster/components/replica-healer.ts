@@ -12,8 +12,8 @@ import { notedDamageOf, stateOf } from '../processes/processes.ts';
 const periodMs = 3000;
 
 /**
- * True if a replica has ended because of damage, or if a healing is unfinished.
- * A new member that a user has stopped stays down.
+ * True if a replica has exited because of damaged data, or if a healing is unfinished. A new member that a user has
+ * stopped does not count, so that it stays down.
  */
 const hasWork = (layout: Layout): boolean =>
   layout.replicas.some(({ name, dir }) =>
@@ -23,8 +23,8 @@ const hasWork = (layout: Layout): boolean =>
   );
 
 /**
- * Heals replicas that find damage while they run, or that had no healthy majority at their start.
- * Only the balancer does this.
+ * Heals replicas that detect damaged data while they run, or that could not heal at their start for lack of a healthy
+ * majority. Only the balancer does this.
  */
 export function replicaHealer(layout: Layout, log: Log): Part {
   const { dataDir } = layout;
@@ -51,6 +51,6 @@ export function replicaHealer(layout: Layout, log: Log): Part {
   const run = async (): Promise<void> => {
     for (;;) await sleep(periodMs, systemClock, ending.signal).then(heal);
   };
-  run().catch(() => {}); // the stop aborts the sleep
+  run().catch(() => {}); // `stop` aborts the sleep, which rejects
   return { name: 'healing of replicas', stop: () => Promise.resolve(ending.abort()) };
 }

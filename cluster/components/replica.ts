@@ -36,7 +36,7 @@ const ownFirst = (layout: Layout, replica: ReplicaPlace): ReplicaPlace[] => [
   ...allReplicas(layout).filter((other) => other.name !== replica.name),
 ];
 
-/** A cluster of one can grow to seven at once. */
+/** Allows a cluster of one replica to grow to seven in one step. */
 const maxLearners = 6;
 /** Grace periods for in-flight requests: when the process stops, and when only its API server stops. */
 const stopGraceMs = 1000;
@@ -89,7 +89,7 @@ async function startMember(
     grpcServer: grpcServerFrom(process.env),
     clientTls: tls,
     peerTls: tls,
-    // if a user turns authentication on, the API server's certificate identifies it
+    // if a user enables etcd authentication, the store identifies the API server by its certificate's common name
     auth: { trustCommonName: true },
     unsafeNoFsync: !isDurable,
     log: log.child({ part: 'store' }),
@@ -99,7 +99,7 @@ async function startMember(
   return { member, port };
 }
 
-/** Starts the controllers after this process' API server. They need it, and their start would delay it. */
+/** Starts the controllers after this process' API server is up. They depend on it, and would slow down its start. */
 function controllersAfter(started: Promise<void>, start: () => Promise<Part[]>): Part {
   let starting: Promise<Part[]> | undefined;
   let stopped = false;
@@ -115,7 +115,10 @@ function controllersAfter(started: Promise<void>, start: () => Promise<Part[]>):
   return { name: 'controllers and scheduler', stop, failed };
 }
 
-/** Undefined if an older version created the cluster. The next `kuorum up` adds the certificate. */
+/**
+ * Returns the front proxy's settings. Undefined if an older version created the cluster; the next `kuorum up` then adds
+ * the certificate.
+ */
 async function frontProxyOf(
   layout: Layout,
   log: Log,
@@ -135,7 +138,10 @@ async function frontProxyOf(
   };
 }
 
-/** Undefined if an older version created the cluster, in which kubelets had no port. */
+/**
+ * Returns the settings for calling kubelets. Undefined if an older version created the cluster, in which kubelets had
+ * no port.
+ */
 async function kubeletClientOf(layout: Layout, log: Log): Promise<Pick<ApiServerOptions, 'kubeletClient'>> {
   if (!existsSync(join(layout.pkiDir, 'apiserver-kubelet-client.crt'))) return {};
   const latest = latestLayout(layout);
@@ -153,9 +159,9 @@ async function kubeletClientOf(layout: Layout, log: Log): Promise<Pick<ApiServer
 }
 
 /**
- * Returns the connections to the nodes. Nodes with real containers have their own network, and the balancer connects it
- * with this machine's. Pods reach all API servers at one address, and API servers reach nodes, pods and Services
- * through a proxy.
+ * Returns the settings that connect the API server with the nodes. Nodes with real containers have their own network,
+ * which the balancer connects with this machine's. Pods reach all API servers at one address, and API servers reach
+ * nodes, pods and Services through a proxy.
  */
 function networkOf(
   layout: Layout,
@@ -174,7 +180,7 @@ function networkOf(
   };
 }
 
-/** Lets the API server call its own member without a connection, as the user in its certificate. */
+/** Lets the API server call the member in its own process directly, as the user named in its certificate. */
 function ownMemberOf(port: InProcessPort, certificate: string): Pick<ApiServerOptions, 'ownMember'> {
   if (!port.isOpen) return {}; // the user has chosen another gRPC server
   const commonName = /^CN=(.*)$/m.exec(new X509Certificate(certificate).subject)?.[1];

@@ -1,4 +1,6 @@
 import { runRouter } from './router.ts';
 
-/** A separate program, because loading the rest of the code would use more memory than the router itself needs. */
+/**
+ * The router is a separate program, because loading the rest of Kuorum would use more memory than the router itself.
+ */
 void runRouter(process.argv[2] ?? '');

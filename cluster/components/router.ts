@@ -33,7 +33,7 @@ export async function runRouter(dataDir: string): Promise<void> {
       userAgent,
     });
   const client = await clientOf('kube-proxy', 'kuorum-dns');
-  // kube-proxy may not read pods
+  // use the controller manager's identity, because kube-proxy's user may not read pods
   const portsClient = await clientOf('controller-manager', 'kuorum-host-ports');
   const source = new KnownNames(client, log);
   const { podCidr, serviceCidr, nodeCidr } = layout.config.network;
@@ -56,7 +56,7 @@ export async function runRouter(dataDir: string): Promise<void> {
     log,
   });
   const { services } = source;
-  const startAgain = (): void => void process.kill(process.pid, 'SIGTERM'); // a shell starts it again
+  const startAgain = (): void => void process.kill(process.pid, 'SIGTERM'); // the supervising shell restarts it
   const latest = latestLayout(layout);
   const hostPorts = new HostPorts({
     client: portsClient,

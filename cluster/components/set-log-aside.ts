@@ -14,8 +14,8 @@ function readFrom(path: string, start: number): Buffer {
 }
 
 /**
- * Copies a log longer than `bytesMax` to `<path>.1`, and empties the original in place.
- * The process that writes it has it open as its stderr, which Node.js also uses for fatal errors.
+ * Copies a log longer than `bytesMax` to `<path>.1`, and truncates the original. A rename would not work: the writing
+ * process has the file open as its stderr, which Node.js also uses for fatal errors.
  */
 export async function setLogAside(path: string, bytesMax: number): Promise<void> {
   if (sizeOf(path) <= bytesMax) return;

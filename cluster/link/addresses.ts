@@ -5,7 +5,10 @@ import { readLinkFile } from '../state/config/machine-table.ts';
 import type { Place } from './port.ts';
 import { hostsMax, isCount, isHost, isKey, isPort, list, machinesMax, object } from './shapes.ts';
 
-/** Where a machine listens. Machines pass these records on, and the highest stamp wins, so they need no quorum. */
+/**
+ * The addresses at which a machine listens. Machines gossip these records, and the highest stamp wins, so no quorum is
+ * needed.
+ */
 export interface Address extends Place {
   readonly key: string;
   readonly stamp: number;

@@ -5,7 +5,7 @@ import type { Machine, MachineTable } from '../state/config/machine-table.ts';
 export interface RecoveryNews {
   /** the time since another machine recovered alone */
   readonly recoveredAgoMs: number;
-  /** the time since this machine last served without that one; Infinity if it never did */
+  /** the time since this machine last served without the recovered machine; Infinity if it never did */
   readonly servedAgoMs: number;
   readonly isServing: boolean;
   /** false if the report comes from a worker, which cannot stop another machine */
@@ -13,8 +13,9 @@ export interface RecoveryNews {
 }
 
 /**
- * A recovery assumes that the majority is gone. If that majority has served since, the assumption was wrong, and the
- * recovered side must stop. Otherwise this machine is behind.
+ * Decides how to react to another machine's recovery. A recovery assumes that the majority is gone. If the majority,
+ * including this machine, has served since, the assumption was wrong and the recovered side must stop. Otherwise this
+ * machine is outdated, and stops.
  */
 export function answerToRecovery(news: RecoveryNews): 'overrule' | 'wait' | 'stop' {
   if (news.isServing) return 'overrule';
@@ -22,8 +23,8 @@ export function answerToRecovery(news: RecoveryNews): 'overrule' | 'wait' | 'sto
 }
 
 /**
- * True if a majority still works without `sender`, the machine that tells this one to stop.
- * After a real removal, the other machines would disconnect too.
+ * True if a majority still works without `sender`, the machine that tells this one to stop. Then its claim is wrong,
+ * because after a real removal the other machines would disconnect too.
  */
 export const isOutvoted = (table: MachineTable, sender: Machine, works: (machine: Machine) => boolean): boolean =>
   isMajority(table, (machine) => machine.key !== sender.key && works(machine));
@@ -36,6 +37,9 @@ export interface TwinNews {
   readonly isAccepted: boolean;
 }
 
-/** Of two machines with one key, the one that started later stops, and so does one that no other machine accepts. */
+/**
+ * True if this machine must stop in favour of a twin with the same key: it started later than the twin, or no other
+ * machine accepts it.
+ */
 export const yieldsToTwin = ({ ownAgeMs, twinAgeMs, isAccepted }: TwinNews): boolean =>
   !isAccepted || ownAgeMs < twinAgeMs;

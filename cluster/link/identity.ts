@@ -7,7 +7,9 @@ import { writeWholeSync } from '../../base/files/write-whole.ts';
 import type { KeyPair } from '../state/pki/certificate.ts';
 import { readPair } from '../state/pki/cluster-pki.ts';
 
-/** A machine's key. Its certificate only carries the key through TLS, so neither names nor clocks matter. */
+/**
+ * A machine's key. The certificate only transports the key in TLS, so its names and validity period are not checked.
+ */
 export interface Identity {
   readonly key: string;
   readonly pair: KeyPair;
@@ -16,7 +18,7 @@ export interface Identity {
 
 export const hashOf = (bytes: Uint8Array | string): string => createHash('sha256').update(bytes).digest('base64url');
 
-/** 32 random bytes, in the form of a hash. */
+/** Returns 32 random bytes in base64url, the same format as a key's hash. */
 export const newSecret = (): string => randomBytes(32).toString('base64url');
 
 const keyIn = ({ publicKey }: X509Certificate): string => hashOf(publicKey.export({ type: 'spki', format: 'der' }));

@@ -21,7 +21,8 @@ const waitMs = 60_000;
 t.setTimeout(10 * waitMs);
 
 /**
- * Three links on loopback. `a` has a replica, and learns the others' addresses only from them, so it cannot dial first.
+ * Starts three links on loopback. `a` has a replica. It learns the others' addresses only when they connect, so it
+ * cannot dial first.
  */
 async function threeLinks(t: Test) {
   const folder = t.testdir();
@@ -88,7 +89,7 @@ async function listening(t: Test, serve: (socket: Socket) => unknown): Promise<n
   return (server.address() as AddressInfo).port;
 }
 
-void t.test('streams of a pool reuse one connection, however they end', async (t) => {
+void t.test('streams of a pool reuse one connection, no matter how they end', async (t) => {
   const dial = (port: unknown) => connect({ host, port: Number(port), allowHalfOpen: true }).on('error', () => {});
   const echo = await listening(t, (socket) => socket.pipe(socket));
   const rude = await listening(t, (socket) => socket.resetAndDestroy());
@@ -123,7 +124,7 @@ void t.test('a removed machine loses its streams at once, and is only told that 
   t.equal(await text(socket), '');
 });
 
-void t.test('a copy of a connected machine is refused and named, and a restarted machine is not', async (t) => {
+void t.test('a copy of a connected machine is refused and reported, and a restarted machine is not', async (t) => {
   const { a, b, c, machines, folder, start } = await threeLinks(t);
   await start(1, 'copy');
   await eventually('the copy has halted', () => haltOf(join(folder, 'copy')) !== undefined, waitMs);

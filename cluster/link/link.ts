@@ -56,9 +56,9 @@ export interface LinkOptions {
   serveStranger(socket: Socket, key: string, opening: Opening): void;
   /** false if none of this machine's replicas runs */
   hasVote?(): boolean;
-  /** called repeatedly while a machine says that a recovery has removed this one */
+  /** called repeatedly while another machine claims that a recovery has removed this machine */
   onRecovered?(sender: Machine, agoMs: number): void;
-  /** called when a machine that a recovery has removed says that it still serves */
+  /** called when a machine that a recovery has removed reports that it still serves */
   onOverruled?(name: string): void;
   /** called when the table has changed, or a machine has started or stopped answering */
   onChange(): void;
@@ -143,7 +143,7 @@ export class Link {
     return why;
   }
 
-  /** Tells a machine that follows a recovery that the former majority still serves. */
+  /** Tells a machine that has adopted a recovery's table that the former majority still serves. */
   async overrule({ key }: Machine): Promise<void> {
     const socket = await this.#dial(key);
     sendMessage(socket, { service: 'overrule', name: this.#name });
@@ -177,25 +177,27 @@ export class Link {
     return readAnswer<T>(await this.open(machine, request), timeoutMs);
   }
 
-  /** Adopts a newer table, and passes it on. Machines that are not in it lose their connections at once. */
+  /**
+   * Adopts a newer table, and forwards it to the other machines. Machines that are not in it are disconnected at once.
+   */
   adopt({ id, version, machines, removed, recovery }: MachineTable): void {
     if (id !== this.#table.id || version <= this.#table.version) return;
     const table = { id, version, machines, removed, ...(recovery && { recovery }), own: this.#table.own };
     try {
       saveTable(this.#options.dataDir, table);
     } finally {
-      this.#table = table; // also on a full disk
+      this.#table = table; // even if the save has failed, as on a full disk
       this.#followTable();
     }
   }
 
-  /** Merges newer addresses, rechecks this machine's addresses, and passes changes on. */
+  /** Merges newer addresses, rechecks this machine's addresses, and forwards changes to the other machines. */
   learn(heard: readonly Address[]): void {
     const { dataDir, host, log } = this.#options;
     const hosts = hostsOf(this.#file, host === undefined ? interfaceHosts() : [host]);
     const port = this.#port?.port ?? this.#file.port;
     const own = { key: this.#table.own, hosts, port, ...(this.#options.hasVxlan?.() === true && { hasVxlan: true }) };
-    // `kuorum status` asks whether the machines that a recovery assumed lost are really gone
+    // keep the addresses of machines that a recovery assumed lost, so that `kuorum status` can check that they are gone
     const lost = this.#table.recovery?.lost.toReversed() ?? [];
     const keys = [...this.#table.machines.map(({ key }) => key), ...lost].slice(0, machinesMax);
     const addresses = mergeAddresses([...this.#file.addresses, ...heard], keys, own);
@@ -307,7 +309,7 @@ export class Link {
       if (service === 'channel') sendMessage(socket, { isRemoved: true });
     } else if (service === 'overrule') this.#options.onOverruled?.(checked(isMachineName, opening['name']));
     else if (service === 'channel') {
-      // older versions would obey `isRemoved` even while they serve
+      // do not send `isRemoved`, because older versions would obey it even while they serve
       sendMessage(socket, { recoveredAgoMs: Math.max(0, Math.round(systemClock.nowMs() - recovery.atMs)) });
     }
     socket.destroySoon();

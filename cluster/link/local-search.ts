@@ -8,14 +8,14 @@ import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
 import { sleep } from '../../base/clock.ts';
 
-/** Long enough for a link to notice that it is alone, and open its port. */
+/** The number of broadcasts. They last long enough for a link to notice that it is alone, and open its search port. */
 const rounds = 8;
 const roundMs = 500;
 const echoesMax = 8;
 /** Queries and echoes differ, so that two links never echo each other. */
 const queryOf = (key: string): string => `kuorum? ${key}`;
 const echoOf = (key: string): string => `kuorum! ${key}`;
-/** The UDP port with the link's own number belongs to VXLAN. */
+/** Searches use the next port, because VXLAN uses the UDP port with the link's own number. */
 const searchPortOf = (linkPort: number): number => (linkPort % 65_535) + 1;
 
 /**

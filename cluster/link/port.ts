@@ -14,12 +14,12 @@ const ALPNProtocols = ['kuorum-link/1'];
 /** The time for a handshake and the first message. */
 export const openingMs = 10_000;
 /**
- * Beyond this number, the oldest connection that has not shown a known key is closed.
- * So unknown clients cannot lock machines out with idle connections.
+ * The maximum number of connections that have not presented a known key. Beyond it the oldest is closed, so that
+ * unknown clients cannot lock machines out with idle connections.
  */
 export const strangersMax = 256;
 const connectionsMax = 20_000;
-/** The head start of each address over the next one. */
+/** The delay between connection attempts to successive addresses. */
 const staggerMs = 100;
 
 export interface Place {
@@ -94,7 +94,7 @@ export async function openPort(options: PortOptions): Promise<Port> {
     const why = messageOf(error).includes('EADDRINUSE') ? 'another program uses it' : messageOf(error);
     throw new UserError(`cannot open port ${options.port} for other machines: ${why}. Choose another with --port`);
   });
-  server.on('error', () => {}); // a failed accept concerns one connection
+  server.on('error', () => {}); // a failed accept affects only that connection
   const stop = (): void => {
     server.close();
     for (const socket of all) socket.destroy();

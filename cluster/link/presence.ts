@@ -1,11 +1,11 @@
 /**
- * A machine is silent after this many ticks without a message.
- * Ticks, unlike time, do not pass while this process is stalled.
+ * A machine counts as silent after this many ticks without a message. Ticks are used instead of time, because they do
+ * not pass while this process is stalled.
  */
 export const silentTicks = 5;
 /**
- * Each silence costs new handshakes, which would keep a busy machine silent.
- * So the limit doubles after each short silence, up to this maximum.
+ * The limit doubles after each short silence, up to this maximum. Each silence causes new TLS handshakes, whose load
+ * would otherwise keep a busy machine silent.
  */
 const silentTicksMax = 4 * silentTicks;
 const pauseTicksMax = 10;
@@ -13,7 +13,7 @@ const pauseTicksMax = 10;
 /** `silent`: its channels are open, but carry nothing. `closed`: it has no channel. */
 export type PresenceState = 'up' | 'silent' | 'closed';
 
-/** Whether another machine answers, since when, and when to dial it. Pure. */
+/** Tracks whether another machine responds, since when, and when to dial it next. Pure. */
 export class Presence {
   state: PresenceState = 'closed';
   /** ticks since the machine started or stopped answering */
@@ -26,7 +26,7 @@ export class Presence {
     return this.state !== 'up' && this.ticks >= this.#dialAtTick;
   }
 
-  /** Halves the limit again after every `calmTicks` ticks without a silence. */
+  /** Counts a tick. Halves `silentTicks` again after every `calmTicks` ticks without a silence. */
   tick(calmTicks: number): void {
     this.ticks++;
     if (this.state === 'up' && this.ticks % calmTicks === 0) {

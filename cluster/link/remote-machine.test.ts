@@ -24,7 +24,7 @@ async function connectedRemote(t: Test, onChange: (trouble: string | undefined) 
   return { remote, arriving };
 }
 
-void t.test('an invalid message is named as the reason why the connection ended', async (t) => {
+void t.test('an invalid message is reported as the reason why the connection ended', async (t) => {
   const troubles: (string | undefined)[] = [];
   const { remote, arriving } = await connectedRemote(t, (trouble) => troubles.push(trouble));
   arriving.write(Buffer.alloc(4));
@@ -32,7 +32,7 @@ void t.test('an invalid message is named as the reason why the connection ended'
   t.strictSame(troubles, [undefined, 'a message of 0 bytes is not allowed']);
 });
 
-void t.test('a machine gets more time after short silences, and less again after a stable period', async (t) => {
+void t.test('the silence timeout grows after short silences, and shrinks again after a stable period', async (t) => {
   const { remote, arriving } = await connectedRemote(t);
   const ping = async (): Promise<void> => {
     sendMessage(arriving, {});

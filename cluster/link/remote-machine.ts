@@ -7,21 +7,25 @@ import { messageBytesMax, readMessage, sendMessage } from './messages.ts';
 import { openingMs } from './port.ts';
 import { Presence, silentTicks } from './presence.ts';
 
-/** Streams outlast shorter silences. client-go gives up on a silent connection after the same time. */
+/** Streams end after this long a silence. client-go gives up on a silent connection after the same time. */
 const giveUpMs = 30_000;
 const callBacksMax = 1000;
 
-/** A connection for pings and for updates of the table and the addresses. One in either direction is enough. */
+/**
+ * A control connection for pings and for updates of the table and the addresses. One is enough, dialed by either side.
+ */
 interface Channel {
   readonly socket: TLSSocket;
   /** true if this machine has dialed it */
   readonly isDialed: boolean;
   readonly path: string;
-  /** the other side's process, and its start on this machine's monotonic clock. Older versions send neither */
+  /**
+   * the id of the other side's process, and its start on this machine's monotonic clock. Older versions send neither
+   */
   readonly run: unknown;
   readonly startedMs: number;
   missedTicks: number;
-  /** the highest challenge that it has answered */
+  /** the highest ping number (`challenge`) that the other side has echoed */
   echoed: number;
 }
 
@@ -31,7 +35,7 @@ export interface RemoteMachineOptions {
   dial(host?: string): Promise<TLSSocket>;
   /** identifies this process, so that others can tell it from a twin */
   run(): { readonly run: string; readonly ageMs: number };
-  /** the table and the addresses, with which a channel begins */
+  /** returns the table and the addresses, which a new channel sends first */
   news(): object;
   onNews(news: Record<string, unknown>): void;
   /** called when a second machine with the same key was refused */
@@ -149,11 +153,11 @@ export class RemoteMachine {
     else sendMessage(socket, message);
   }
 
-  /** Returns false if the machine was removed meanwhile. */
+  /** Registers a stream. Returns false if it is already closed, or the machine was removed meanwhile. */
   #keep(socket: Socket): boolean {
     if (this.#isStopped) socket.destroy();
     if (socket.destroyed) return false;
-    this.#streams.set(socket.setKeepAlive(true, giveUpMs), pathOf(socket)); // NAT forgets quiet connections
+    this.#streams.set(socket.setKeepAlive(true, giveUpMs), pathOf(socket)); // NAT drops idle connections
     socket.once('close', () => this.#streams.delete(socket));
     return true;
   }
@@ -162,7 +166,7 @@ export class RemoteMachine {
     for (const [socket, path] of this.#streams) if (!isKept(path)) socket.destroy();
   }
 
-  /** `ending` tells why the last channel has ended. */
+  /** `ending` is the reason why the last channel has ended. */
   #updatePresence(ending = 'the connection has ended'): void {
     const stateWithoutAnswer = this.#channels.size > 0 ? 'silent' : 'closed';
     const state = this.#live().length > 0 ? 'up' : stateWithoutAnswer;
@@ -194,8 +198,8 @@ export class RemoteMachine {
   }
 
   /**
-   * Adds a channel, and ends the silent ones.
-   * Streams end if no channel has their path, or if the other side has abandoned them.
+   * Adds a channel, which replaces silent ones and the one that was dialed in the same direction. Closes the streams
+   * whose address pair no channel uses any more, and all streams if the other side has abandoned them (a new epoch).
    */
   #add(channel: Channel, epoch: unknown): void {
     for (const old of this.#channels) {
@@ -226,12 +230,13 @@ export class RemoteMachine {
     return undefined;
   }
 
-  /** Tells a machine that its twin is connected already. */
+  /** Refuses a connection, and tells its machine that a twin with the same key is already connected. */
   async #refuse(socket: TLSSocket, twin: Channel): Promise<void> {
     const host = remoteHostOf(socket);
     const ageMs = Math.round(systemClock.monotonicMs() - twin.startedMs);
     sendMessage(socket, { twin: { host: remoteHostOf(twin.socket), ageMs } });
-    await readMessage(socket, openingMs); // without an answer, the connection was left by a former process
+    // wait for a confirmation. Without one, this was only a stale connection of an earlier process
+    await readMessage(socket, openingMs);
     this.#options.onCopy(host);
   }
 
@@ -262,7 +267,7 @@ export class RemoteMachine {
         if ('challenge' in message) this.#send(channel, { echo: message['challenge'] });
         if ('echo' in message) channel.echoed = Number(message['echo']);
         if ('table' in message || 'twin' in message) this.#options.onNews(message);
-        // if this fails, the other side's wait ends with an error
+        // errors can be ignored here, because the other side then stops waiting with its own error
         if ('callBack' in message && isDialed) this.#answerCallBack(socket, message['callBack']).catch(() => {});
       }
     } catch (error) {

@@ -25,8 +25,8 @@ const drained = (socket: Socket): Promise<void> =>
   });
 
 /**
- * Passes bytes at the pace of the slower side, until both sockets have closed.
- * Then the connection is free, unless it has ended.
+ * Copies bytes in both directions with backpressure, until the sockets at both ends have closed. The connection can
+ * then be reused, unless it has ended.
  */
 async function carry(connection: Socket, socket: Socket): Promise<void> {
   const send = (frame: Buffer): boolean => !connection.writable || connection.write(frame);

@@ -2,8 +2,8 @@ import { UserError } from '../../base/user-error.ts';
 import { hostsMax, isCount, isHost, isKey, isPort, list, object, yesOrNo } from './shapes.ts';
 
 /**
- * The content of a token of `kuorum invite`.
- * The inviter has its own record of role and expiry, so a changed token gains nothing.
+ * The content of a token of `kuorum invite`. The inviter keeps its own record of the role and the expiry, so tampering
+ * with a token has no effect.
  */
 export interface Token {
   readonly hosts: readonly string[];
@@ -53,6 +53,6 @@ export interface Invitation {
   readonly untilMs: number;
   /** the key of the machine that has used it. Only that machine may use it again, to continue its join */
   readonly usedBy?: string;
-  /** true once that machine has connected, which shows that it has everything it needs */
+  /** true once that machine's link has connected, which shows that its join is complete */
   readonly hasArrived?: boolean;
 }

@@ -30,7 +30,8 @@ export function noteCopy(dataDir: string, of: string, host: string): void {
 }
 
 /**
- * Returns a former address of this machine at which its key still answers. Call it before this machine opens its port.
+ * Returns a former address of this machine at which another machine with the same key responds. Call it before this
+ * machine opens its port.
  */
 export async function findOriginal(identity: Identity, file: AddressFile): Promise<string | undefined> {
   const own = file.addresses.find(({ key }) => key === identity.key);

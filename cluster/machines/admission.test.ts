@@ -68,7 +68,7 @@ void t.test('a join refuses a wrong clock (k3s#5163) and addresses in the ranges
   t.end();
 });
 
-void t.test("a machine takes the cluster's settings, and keeps those of its nodes", (t) => {
+void t.test("a joining machine adopts the cluster's settings, but keeps its own node settings", (t) => {
   const cluster = parseClusterConfig('port: 7000\nnodes: {count: 5, hideHome: true}\nschedulerConfig: s.yaml', '/a');
   const own = parseClusterConfig('port: 8000\nnodes: {count: 1}\nnetwork: {openOn: [all]}', '/b');
   const { port, nodes, network, dataDir, schedulerConfig } = joinedConfig(cluster, own, false);

@@ -53,7 +53,10 @@ const place = { hosts: list(isHost, hostsMax), port: isPort };
 const isProbed = object<Probed>({ ...place, key: isKey });
 const probeMs = 5000;
 
-/** Each replica signs certificates and tokens, so that the cluster needs no particular machine. */
+/**
+ * Every machine with a replica gets these files and can sign certificates and tokens, so that the cluster depends on no
+ * particular machine.
+ */
 const authorityFiles = [
   'ca.crt',
   'ca.key',
@@ -105,7 +108,7 @@ export async function offer(host: Host, key: string, opening: Opening): Promise<
   const unreachedBy =
     probed && isReplica ? await probeFromAll(host, { key, hosts: probed.hosts, port: probed.port }) : undefined;
   const { table } = planAdmission(key, opening, { ...observeInviter(host, opening), unreachedBy });
-  // the headers for a collector may hold secrets
+  // do not share the OTLP headers, because they may hold secrets
   const shared = { ...config, otlp: { ...config.otlp, headers: [] }, machines: undefined };
   const keys = isReplica ? await keysInUse(layout) : undefined;
   return { version, nowMs: systemClock.nowMs(), config: shared, founders: foundersOf(dataDir), keys, table };

@@ -25,7 +25,7 @@ export async function claimsOn(layout: Layout, machine: string): Promise<string[
         : [];
     });
   } catch {
-    return []; // the removal reports the cause
+    return []; // the removal itself will report why the API does not respond
   } finally {
     await client.close();
   }

@@ -14,8 +14,8 @@ import type { Host } from './admission.ts';
 const servedFileOf = ({ dataDir }: Layout): string => linkFileOf(dataDir, 'served');
 
 /**
- * Records that the cluster serves while a machine with a replica is away, because that machine may recover alone
- * meanwhile.
+ * Records that the cluster serves while a machine with a replica is unreachable. That machine may run `kuorum recover`
+ * meanwhile, and the record shows that the majority was not lost.
  */
 export async function noteServing({ layout, link }: Host): Promise<void> {
   const isAway = (machine: Machine): boolean => machine.replicas.length > 0 && !link.isUp(machine);
@@ -29,11 +29,14 @@ const servedAgoMs = (layout: Layout): number =>
 const toKeep = ({ dataDir }: Layout, others: string): string =>
   `Its data is unchanged: to continue with it instead, stop ${others}, delete ${haltFileOf(dataDir)}, and run \`kuorum up\`. Without a majority of its own, it also needs \`kuorum recover\``;
 
-/** Answers a machine that says that a recovery has removed this one. Rejects if neither side can stop yet. */
+/**
+ * Responds to a machine that claims that a recovery has removed this machine. Rejects if it is not yet clear which side
+ * must stop.
+ */
 export async function answerRecovery({ layout, link }: Host, sender: Machine, recoveredAgoMs: number): Promise<void> {
   if (layout().replicas.length === 0) return;
   const news = { recoveredAgoMs, servedAgoMs: servedAgoMs(layout()), isFromReplica: sender.replicas.length > 0 };
-  // a machine that has not served since must stop before it can form a majority with another such machine
+  // a machine that has not served since the recovery must stop before it can form a majority with another such machine
   const mayServe = news.servedAgoMs < recoveredAgoMs || link.ageMs > recoveredAgoMs;
   const answer = answerToRecovery({ ...news, isServing: mayServe && (await isServing(layout())) });
   if (answer === 'overrule') return link.overrule(sender);
@@ -47,7 +50,7 @@ export async function answerRecovery({ layout, link }: Host, sender: Machine, re
 
 /** Stops this machine, because the majority that its recovery assumed lost is still serving. */
 export function yieldToMajority({ layout, link }: Host, name: string): void {
-  // a recovered cluster that has gained new voters has its own majority
+  // keep running if the recovered cluster has gained new voters, because it has its own majority then
   if (otherMachines(link.table).filter(isVoting).length > (layout().replicas.length > 0 ? 0 : 1)) return;
   link.halt(
     `this machine has stopped, because it follows a \`kuorum recover\` while ${name} still serves with the majority. ` +

@@ -1,6 +1,6 @@
 /**
- * A background task of a machine's link. Each duty checks the table first, so it costs an idle cluster nothing.
- * Each is safe to repeat.
+ * A duty is a background task of a machine's link. Each duty checks the table first, so it costs an idle cluster
+ * nothing. Each is safe to repeat.
  */
 import { sleep, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
@@ -41,8 +41,8 @@ function endLink(layout: Layout): void {
   process.kill(process.pid, 'SIGTERM');
 }
 
-/** Plans first without the lease, because there is seldom anything to do. */
-async function fulfil(host: Host, wish: MemberRequest, what: string, log: Log): Promise<void> {
+/** Performs a membership change. Plans it first without the lease, because there is seldom anything to do. */
+async function performMemberRequest(host: Host, wish: MemberRequest, what: string, log: Log): Promise<void> {
   const options = {
     ...optionsOfLink(host, what),
     turnTimeoutMs: retryMs,
@@ -55,13 +55,13 @@ async function fulfil(host: Host, wish: MemberRequest, what: string, log: Log): 
 const chooseVoters: Duty = (host, own, log) => {
   const change = nextVoterChange(host.link.table, (machine) => host.link.isUp(machine));
   if (change?.by !== own) return undefined;
-  const choose = (): Promise<void> => fulfil(host, { do: 'choose-voters' }, 'the choice of voters', log);
+  const choose = (): Promise<void> => performMemberRequest(host, { do: 'choose-voters' }, 'the choice of voters', log);
   return change.do === 'promote' ? choose() : withLock(host.layout(), log, choose);
 };
 
 const removeLeftovers: Duty = async (host, _, log) => {
   const what = 'the removal of former members';
-  await fulfil(host, { do: 'tidy' }, what, log);
+  await performMemberRequest(host, { do: 'tidy' }, what, log);
   await withRun(host.layout(), optionsOfLink(host, what), (run) => performSteps([{ do: 'remove-nodes' }], run));
 };
 
@@ -73,7 +73,7 @@ const tidyInvitations: Duty = async (host) => {
     if (key !== undefined && !hasArrived && host.link.isUp({ key })) {
       saveInvitation(dataDir, { ...invitation, hasArrived: true });
     } else if (systemClock.nowMs() >= untilMs) {
-      // a link that has ever run has stamped its own address
+      // the machine's link has run at least once if its address record has a stamp
       const hasRun = host.link.addresses.some((address) => address.key === key && address.stamp > 0);
       if (key !== undefined && !hasArrived && !hasRun) await removeMachine(host, key);
       deleteInvitation(dataDir, invitation);
@@ -81,7 +81,7 @@ const tidyInvitations: Duty = async (host) => {
   }
 };
 
-/** Closes the port if the cluster is as it was before the first invitation. */
+/** Closes the link's port if no other machine is left or invited, and this machine has all replicas again. */
 const closeIfAlone: Duty = ({ layout, link }, own, log) => {
   const isAlone = (): boolean => otherMachines(link.table).length === 0 && invitationsIn(layout().dataDir).length === 0;
   if (!own.isFirst || own.replicas.length !== layout().config.replicas || !isAlone()) return undefined;

@@ -112,7 +112,7 @@ async function checkOffer(identity: Identity, wish: Request, options: JoinOption
   return { layout, config, founders: offer.founders, listening: listeningOf(options, config.port), steps };
 }
 
-/** Opens this machine's port during a request, because the cluster checks that it reaches the port. */
+/** Opens this machine's port for the duration of a request, because the cluster checks that it can reach the port. */
 async function withPort<T>(identity: Identity, listening: Listening, ask: (place: Place) => Promise<T>): Promise<T> {
   const { port } = listening;
   const probed = await openPort({ identity, port, isKnown: () => false, accept: (socket) => socket.destroy() });
@@ -182,7 +182,7 @@ export async function joinCluster(options: JoinOptions, say: Say): Promise<Layou
   const folder = join(dataDir, linkName);
   const asked = askedFileOf(dataDir);
   const wasAsked = hasAsked(dataDir, options.token);
-  // the cluster may have removed the key of an interrupted join
+  // an interrupted join with another token has left a key. The cluster may have removed that key, so start afresh
   if (existsSync(asked) && !wasAsked)
     for (const path of [layout.pkiDir, folder]) rmSync(path, { recursive: true, force: true });
   try {

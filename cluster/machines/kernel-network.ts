@@ -15,7 +15,7 @@ import { ip } from './pod-device.ts';
 /** One end of a pair. */
 export interface End {
   readonly address: string;
-  /** the number of the machine's first node, which no other machine has */
+  /** the number of the machine's first node, which identifies the machine */
   readonly node: number;
 }
 
@@ -27,7 +27,9 @@ export interface KernelTunnel {
 
 /** Marks the devices, so that one command removes those that an earlier link left behind. */
 const group = 0x6b;
-/** No interface has these addresses. They only select the hardware address of the other end. */
+/**
+ * The next hops of the tunnels' routes. No interface has these addresses; they only select the other end's MAC address.
+ */
 const nextHop = '169.254.3.1';
 const nextHopV6 = 'fe80::1';
 

@@ -126,7 +126,7 @@ export class Mirror {
       typeof at === 'string'
         ? await listenUnix(server, at)
         : void (await once(server.listen(at, '127.0.0.1'), 'listening'));
-    server.on('error', () => {}); // a failed accept concerns one connection
+    server.on('error', () => {}); // a failed accept affects only that connection
     return () => void (remove?.(), server.close());
   }
 }

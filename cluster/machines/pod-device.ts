@@ -9,11 +9,14 @@ const device = 'kuorum-link';
 const deviceAddress = '169.254.2.1';
 const socketAddress = '169.254.2.2';
 const port = 4789;
-/** All machines' devices have this address, so they need no ARP. */
+/** The devices of all machines have this MAC address, so they need no ARP. */
 const hardwareAddress = '02:6b:00:00:00:01';
-/** The last byte of the sender's hardware address. A device drops packets that come from its own address. */
+/**
+ * The offset of the last byte of the source MAC address. It must be changed, because a device drops packets that come
+ * from its own address.
+ */
 const senderByteAt = 19;
-/** The kernel lowers it to net.core.rmem_max. */
+/** The size of the socket's buffers. The kernel caps them at net.core.rmem_max and wmem_max. */
 const bufferBytes = 4 * 1024 * 1024;
 const sendsMax = 1000;
 
@@ -82,7 +85,8 @@ export class PodDevice {
         handed,
         unlessEnds(holder, (resolve) => holder.stdout?.once('data', resolve)),
       ]);
-      await ip(outer, [`link delete ${device}`]).catch(() => {}); // the kernel removes the previous link's device with a delay
+      // the device of an earlier link process may still exist, because the kernel removes it with a delay
+      await ip(outer, [`link delete ${device}`]).catch(() => {});
       // without these checksum options, packets arrive with partial checksums
       const vxlan = `id 1 dstport ${port} remote ${socketAddress} nolearning udpcsum remcsumtx remcsumrx`;
       await ip(holder.pid!, [
@@ -107,7 +111,7 @@ export class PodDevice {
     }
   }
 
-  /** True while the device exists in the network of this process. */
+  /** True while the device exists in the network namespace of the process `outer`. */
   serves(outer: number | undefined): boolean {
     return outer === this.#outer && this.#holder.exitCode === null && this.#holder.signalCode === null;
   }

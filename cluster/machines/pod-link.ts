@@ -81,7 +81,10 @@ export class PodLink {
     return nodes.flatMap((number) => rangesOf(nodePlace(config, number)));
   }
 
-  /** Both machines reach the same result, because they use the same address records and connection. */
+  /**
+   * Returns the VXLAN tunnel to a machine, or undefined if the pair cannot use one. Both machines reach the same
+   * result, because they use the same address records and connection.
+   */
   #kernelTunnel(machine: Machine, ranges: readonly string[]): KernelTunnel | undefined {
     const { link } = this.#host;
     const endOf = ({ key, nodes: [node] }: Machine, address = ''): End | undefined => {
@@ -96,7 +99,8 @@ export class PodLink {
   }
 
   /**
-   * Two machines that cannot dial each other send through one with a replica. A packet takes at most one such detour.
+   * Sends a packet. Two machines that cannot dial each other relay through a machine with a replica. A packet is
+   * relayed at most once.
    */
   #send(packet: Buffer, mayDetour: boolean): void {
     const { link } = this.#host;
@@ -110,7 +114,7 @@ export class PodLink {
       if (waiting.length < waitingMax) waiting.push(packet);
     } else if (stream.writableLength < queueBytesMax) {
       if (stream.writableCorked === 0) {
-        stream.cork(); // the packets of one turn of the event loop share a write
+        stream.cork(); // batch the packets of one event loop turn into one write
         setImmediate(() => stream.uncork());
       }
       for (const part of framed(packet)) stream.write(part);

@@ -43,7 +43,7 @@ async function askingStep(layout: Layout, gone: Machine): Promise<Step> {
   const request = { service: 'plan-removal', key: gone.key };
   const steps = await askLink<string[]>(layout, remover, request, planMs).catch((error: unknown) => {
     if (error instanceof UserError) throw error;
-    return []; // older versions end the connection
+    return []; // older versions do not know this request, and close the connection
   });
   return { do: 'ask-to-remove', remover, gone, steps };
 }
@@ -72,7 +72,7 @@ export async function planLeave(layout: Layout): Promise<Step[]> {
   }
   const own = ownMachine(machines);
   if (own === undefined) return [];
-  refuseRemoved(layout.config); // a copy must not remove its original
+  refuseRemoved(layout.config); // a copy of a machine must not remove the original
   const nodes = layout.nodes.map(({ name }) => name).filter((name) => stateOf(layout, name).state === 'running');
   return [...(nodes.length > 0 ? [{ do: 'drain', nodes } as const] : []), await askingStep(layout, own)];
 }

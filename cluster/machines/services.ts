@@ -34,8 +34,8 @@ export type Service = (socket: Socket, from: Machine, opening: Opening) => void;
 const simulatedSocket = ({ runDir }: Layout): string => socketIn(runDir, 'simulated');
 
 /**
- * Returns the socket through which a node's pods are reached.
- * Pods may outlive their kubelet; then this is the router's socket.
+ * Returns the socket through which a node's pods are reached. If the kubelet is down, its pods may still run, and this
+ * is the router's socket.
  */
 function socketOfNode(layout: Layout, name: string): string | undefined {
   const node = layout.nodes.find((each) => each.name === name);
@@ -69,7 +69,7 @@ export function servicesOf(host: Host, images: ImageFetcher, pods: PodLink): Map
       probe: call((from, opening) => (from.replicas.length > 0 ? probe(host, opening) : undefined)),
       'plan-removal': call((_, { key }) => describeRemoval(host, checked(isKey, key))),
       remove: call((_, { key }) => removeMachine(host, checked(isKey, key))),
-      // a newcomer is in the table before it has saved it
+      // a newcomer whose join was interrupted may already be in the table, so known machines can call these too
       offer: call(({ key }, opening) => offer(host, key, opening)),
       admit: call(({ key }, opening) => admit(host, key, opening)),
     }),

@@ -1,6 +1,6 @@
 /**
  * `kuorum image load` keeps the archive in the cluster's folder, and the other machines fetch it from there: at once,
- * or when they next connect. For each name the last load wins.
+ * or when they next connect. For each image name, the last load wins.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -80,7 +80,7 @@ export async function shareArchive(
   alias = '',
 ): Promise<string[]> {
   const before = loadedAt(layout);
-  // later than each known load, even if this machine's clock is behind
+  // choose a time after all known loads of these names, even if this machine's clock is behind
   const atMs = Math.max(systemClock.nowMs(), ...names.map((name) => (before.get(name) ?? 0) + 1));
   const archive = { id: newSecret(), names, alias, atMs };
   makeFolderSync(folderOf(layout), 0o700);
@@ -115,7 +115,7 @@ async function load(stream: Socket, { alias }: Archive): Promise<void> {
   });
   let stderrTail = '';
   child.stderr.on('data', (chunk: Buffer) => (stderrTail = `${stderrTail}${chunk.toString()}`.slice(-2000)));
-  pipeline(stream, child.stdin).catch(() => {}); // the program reports a short archive
+  pipeline(stream, child.stdin).catch(() => {}); // the child process reports a truncated archive
   const [code] = await once(child, 'close').finally(() => stream.destroy());
   if (code !== 0)
     throw new Error(
@@ -165,7 +165,7 @@ export class ImageFetcher {
       try {
         await load(await link.open(machine, { service: 'image', id: archive.id }), archive);
         noteLoaded(layout(), archive);
-        fault = undefined; // the caller waits for the newest
+        fault = undefined; // only the result of the newest archive matters to the caller
       } catch (error) {
         fault = new Error(`${archive.names.join(', ')}: ${messageOf(error)}`);
       }

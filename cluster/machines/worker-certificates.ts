@@ -1,6 +1,6 @@
 /**
- * A worker generates its own keys, and a machine with a replica signs them.
- * That machine alone decides what the certificates say.
+ * A worker generates its own keys, and a machine with a replica signs the certificates. Only the signing machine
+ * decides their contents.
  */
 import { generateKeyPairSync } from 'node:crypto';
 import { UserError } from '../../base/user-error.ts';

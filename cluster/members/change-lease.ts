@@ -15,12 +15,12 @@ import type { Say } from './set-aside.ts';
 import { StoreAdmin } from './store-admin.ts';
 
 const key = Buffer.from('/kuorum/change');
-/** Outlasts the restart of the holder's link. */
+/** Long enough for the lease to survive a restart of the holder's link. */
 const ttlSeconds = 30;
 const renewMs = 5000;
 const pollMs = 500;
 const releaseMs = 5000;
-/** Enough for six other machines that upgrade first. */
+/** How long a change waits for the lease. Enough for six other machines to upgrade first. */
 export const turnTimeoutMs = 900_000;
 /** etcd's enum values for the targets of a comparison */
 const targets = { createRevision: 1, value: 3 };
@@ -31,7 +31,7 @@ interface Holder {
   readonly what: string;
   readonly pid: number;
   readonly started: string | undefined;
-  /** tells the changes of one process apart */
+  /** distinguishes the changes of one process */
   readonly id: string;
 }
 
@@ -57,7 +57,7 @@ export interface LeaseOptions {
   /** describes the change to other commands that wait for it */
   readonly what: string;
   readonly say: Say;
-  /** 0 refuses at once if another change is under way */
+  /** how long to wait for the lease; with 0, fails at once if another change is in progress */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -79,21 +79,21 @@ export class ChangeLease {
     this.#value = Buffer.from(JSON.stringify(this.#own));
   }
 
-  /** Takes the lease, or confirms that it is still held. A worker has no vote to lose, and needs none. */
+  /** Takes the lease, or confirms that it is still held. A worker needs no lease, because it has no voting member. */
   async hold(): Promise<void> {
     if (this.#layout.config.machines === undefined || this.#layout.replicas.length === 0) return;
     if (this.#stopRenewals === undefined) {
       await inTurn(() => this.#take(), this.#options.say, this.#options.timeoutMs);
       this.#stopRenewals = this.#renewRegularly();
     } else if (!(await this.#replace(this.#value))) {
-      // the plan may be out of date, because another change may have run meanwhile
+      // the lease has expired, so another change may have run and made the plan out of date
       throw new UserError(
         `this machine was out of reach for ${ttlSeconds} s, so the change stopped. Run the command again`,
       );
     }
   }
 
-  /** Never rejects: a key that stays behind expires. */
+  /** Releases the lease. Never rejects, because a key that is left behind expires anyway. */
   async release(): Promise<void> {
     if (this.#stopRenewals === undefined) return;
     this.#stopRenewals();
@@ -112,7 +112,7 @@ export class ChangeLease {
       isRenewing = true;
       this.#replace(this.#value, renewMs)
         .finally(() => (isRenewing = false))
-        .catch(() => {}); // the next `hold` notices a loss
+        .catch(() => {}); // the next `hold` detects a lost lease
     });
   }
 

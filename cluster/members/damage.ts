@@ -16,7 +16,7 @@ interface StoreError extends Error {
 /**
  * Describes the damage if this error of a member proves that its data is damaged. A full disk, missing permissions, a
  * newer format and the data of another cluster do not count as damage: a new member would not fix their cause.
- * `isInTable` means that the table of machines wants this replica as a member.
+ * `isInTable` means that the table of machines lists this replica as a member.
  */
 export function damageIn(error: unknown, isInTable = false): string | undefined {
   if (!(error instanceof Error)) return undefined;
@@ -49,11 +49,11 @@ export function healingsOf(layout: Layout): Readonly<Record<string, Healing>> {
   try {
     return JSON.parse(readFileSync(fileOf(layout), 'utf8')) as Record<string, Healing>;
   } catch {
-    return {}; // without the record, `kuorum up` still finishes the join
+    return {}; // `kuorum up` finishes the join even without the record
   }
 }
 
-/** Undefined deletes the record. */
+/** Records a replica's healing. Undefined deletes the record. */
 export function noteHealing(layout: Layout, replica: string, healing: Healing | undefined): void {
   const all = healingsOf(layout);
   if (healing !== all[replica]) writeWholeSync(fileOf(layout), JSON.stringify({ ...all, [replica]: healing }, null, 2));

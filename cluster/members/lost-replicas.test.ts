@@ -46,7 +46,7 @@ void t.test('beginStart refuses a replica that was removed', async (t) => {
   });
 });
 
-void t.test('lostReplicas: in a cluster of an older version all replicas count as started if one has a log', (t) => {
+void t.test('lostReplicas: in an older version’s cluster, all replicas count as started if one has a log', (t) => {
   const layout = newCluster(t);
   const { started: _, ...old } = JSON.parse(readFileSync(layout.stateFile, 'utf8')) as Record<string, unknown>;
   writeFileSync(layout.stateFile, JSON.stringify(old));
@@ -67,7 +67,7 @@ const majorities: readonly [string, number, number[], number[], boolean][] = [
 ];
 
 for (const [name, replicas, removed, lost, isLeft] of majorities) {
-  void t.test(`checkMajorityLeft: ${name} lost: ${isLeft ? 'the others go on' : 'refused'}`, (t) => {
+  void t.test(`checkMajorityLeft ${isLeft ? 'accepts' : 'refuses'} the loss of ${name}`, (t) => {
     const layout = newCluster(t, replicas);
     begin(layout, ...layout.replicas.map((_, i) => i + 1));
     noteStarted(layout);

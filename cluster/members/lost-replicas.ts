@@ -29,13 +29,14 @@ export function noteStarted(layout: Layout): readonly string[] {
   return started;
 }
 
-/** True if a replica of a restored cluster has no store. An empty one would belong to another cluster. */
+/** True if a replica of a restored cluster has no store. If it started empty, it would belong to another cluster. */
 const hasLostStore = ({ dataDir }: Layout, { dir }: ReplicaPlace): boolean =>
   isRestored(dataDir) && !existsSync(join(dir, 'store'));
 
 /**
- * Returns members whose log is gone. They would vote without regard to their earlier promises. If 1 and 2 of
- * three have acknowledged a write, and 2 returns empty, it may elect 3, which has never seen that write.
+ * Returns the members whose log is gone. They must not start, because they have forgotten their votes and acknowledged
+ * writes. For example, if replicas 1 and 2 of three have acknowledged a write and 2 restarts empty, it may elect 3,
+ * which has never seen that write.
  */
 export function lostReplicas(layout: Layout, started = noteStarted(layout)): ReplicaPlace[] {
   if (!hasOwnStore(layout.config)) return [];
@@ -63,7 +64,7 @@ const recoveryAdvice =
 /** Throws if the remaining replicas are not a majority. */
 export function checkMajorityLeft(layout: Layout, lost: readonly string[], voters: readonly string[]): void {
   if (!costsMajority(lost, voters)) return;
-  // an interrupted removal has taken the member out of the store, but not yet out of the table
+  // others may still serve if an interrupted removal has taken the member out of the store, but not out of the table
   const ifServing =
     '. If another machine still serves, remove this one there with `kuorum machine remove`, and join again';
   throw new UserError(

@@ -20,8 +20,8 @@ export function missingMajority(layout: Layout): string | undefined {
 }
 
 /**
- * Tells why the cluster would not serve while `component` restarts; undefined if it would.
- * The link's restart cuts this machine off.
+ * Returns why the cluster would not serve while `component` restarts; undefined if it would. Restarting the link
+ * disconnects all replicas of this machine.
  */
 export function restartObstacle(
   layout: Layout,

@@ -5,9 +5,9 @@ import { isVoting, otherMachines, ownMachine } from '../state/config/machine-tab
 import type { Layout } from '../state/layout/layout.ts';
 
 /**
- * The special roles of replicas, in <data-dir>/membership.json. A 'removed' one has left the cluster and never starts.
- * One that 'joins' has no data, and `kuorum up` adds it to the running ones.
- * One that 'leaves' may still be a member, and runs no API server.
+ * The special roles of replicas, in <data-dir>/membership.json. `removed`: the replica has left the cluster and never
+ * starts. `joins`: it has no data, and `kuorum up` adds it to the running members. `leaves`: it may still be a member,
+ * but runs no API server.
  */
 export type ReplicaRole = 'removed' | 'joins' | 'leaves';
 export type ReplicaRoles = Readonly<Record<string, ReplicaRole>>;

@@ -12,9 +12,9 @@ import type { ReachedMember, StoreReach } from './store-reach.ts';
 
 const callTimeoutMs = 8000;
 const pauseMs = 200;
-/** Long enough for a learner, and for a member to count as healthy, which requires being connected for 5 s. */
+/** Long enough to add a learner, and for a member to count as healthy, which requires being connected for 5 s. */
 const defaultTimeoutMs = 30_000;
-/** A learner shows no progress while it receives a snapshot. */
+/** The timeout without progress. It is long, because a learner shows no progress while it receives a snapshot. */
 const catchUpTimeoutMs = 600_000;
 
 export const hexId = (id: bigint): string => id.toString(16).padStart(16, '0');
@@ -49,7 +49,7 @@ export class StoreAdmin {
   readonly #reach: StoreReach;
   readonly #timeoutMs: number;
 
-  /** A layout means the replicas of this machine. */
+  /** With a layout as `store`, it connects through `localReach`. */
   constructor(store: Layout | StoreReach, timeoutMs = defaultTimeoutMs) {
     this.#timeoutMs = timeoutMs;
     if ('config' in store) requireOwnStore(store.config, 'a command for members', 'Use `etcdctl member`');
@@ -73,7 +73,7 @@ export class StoreAdmin {
     }
   }
 
-  /** `replica` is the member's own replica, which is called last. */
+  /** Removes a member. `replica` is that member's own replica, which is tried last. */
   async remove(ID: bigint, replica?: Placed): Promise<void> {
     try {
       await this.#call('MemberRemove', { ID }, replica);
@@ -150,7 +150,7 @@ export class StoreAdmin {
     return this.call(`Cluster/${method}`, request, last);
   }
 
-  /** Calls a method of etcd's API, such as `KV/Range`. A call may arrive twice. */
+  /** Calls a method of etcd's API, such as `KV/Range`. With retries, the store may receive a call twice. */
   call<Res>(method: string, request: object, last?: Placed): Promise<Res> {
     const isLast = ({ peerUrl }: ReachedMember): number => Number(peerUrl === last?.peerUrl);
     return this.#repeat(async () => {
@@ -185,7 +185,7 @@ export class StoreAdmin {
         }
       }
     };
-    // calls with a shorter limit run in the background
+    // do not report waits of calls with a shorter limit, because they run in the background
     return limitMs < defaultTimeoutMs ? repeat() : longWaits.during(() => `the store${lastError}`, repeat());
   }
 }

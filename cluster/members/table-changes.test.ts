@@ -26,7 +26,7 @@ void t.test('a second replica stays a learner until a third has joined (k3s#3723
   t.end();
 });
 
-void t.test('a newcomer gets the lowest free numbers, once', (t) => {
+void t.test('a newcomer gets the lowest free numbers, and keeps them if it joins again', (t) => {
   const newcomer = { name: 'n', key: 'n', isReplica: true, nodeCount: 2 };
   const table = withMachine(withoutMachine(tableOf('A B C'), 'b'), newcomer, network);
   t.strictSame(table.machines.at(-1), {

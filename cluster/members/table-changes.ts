@@ -72,12 +72,13 @@ export const withChanged = (table: MachineTable, keys: readonly string[], change
 });
 
 export type VoterChange =
-  /** `by` is the machine that does it */
+  /** `by` is the machine that performs the change */
   | { readonly do: 'promote'; readonly by: Machine; readonly machines: readonly Machine[] }
   | { readonly do: 'keep-one'; readonly by: Machine };
 
 /**
- * Returns the next step towards an odd number of voting machines with one replica each. Capitals vote:
+ * Returns the next step towards an odd number of voting machines with one replica each. In this example each letter is
+ * a replica, each word a machine, and capitals are voters:
  *
  *     AAA b  ──▶  AAA b c  ──promote──▶  AAA B C  ──keep one──▶  A B C  ──▶  A B C d
  */

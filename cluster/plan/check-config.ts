@@ -52,7 +52,7 @@ export function checkCanLink({ config, fleet }: Layout): void {
 
 /**
  * Refuses settings that do not fit the machine or the existing cluster. It runs before the first write, so that a
- * failed attempt does not pin the ports. It does not check an existing cluster's settings again.
+ * failed attempt does not fix the cluster's ports for good. It does not check an existing cluster's settings again.
  */
 export async function checkConfig(layout: Layout, existing: Layout | undefined, say: Say): Promise<void> {
   const { config } = layout;
@@ -100,7 +100,7 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
       throw new UserError(messageOf(error), 1, { cause: error });
     });
   }
-  // check a named runtime for a new cluster, or if it replaces another one
+  // check an explicitly named runtime only for a new cluster, or if it replaces another runtime
   const isNew = existing?.config.nodes.runtime !== runtime;
   if (isNew && count > 0 && runtime !== 'auto') await chooseRuntime(runtime);
   await checkStore(config, existing, say);

@@ -39,15 +39,18 @@ export async function adoptKeys(layout: Layout): Promise<void> {
   if (keys !== undefined && !isDeepStrictEqual(keys, noted)) noteKeysInUse(layout, keys);
 }
 
-/** Long enough for the machine's other replicas to poll the file twice. */
+/** How long the lease is kept after a reload: long enough for the machine's other replicas to poll the file twice. */
 const siblingsMs = 10_000;
-/** Short, because a replica that waits here does not notice that another one has admitted the keys. */
+/**
+ * How long to wait for the lease. Short, because a waiting replica does not notice that another one has already
+ * admitted the keys.
+ */
 const turnMs = 2000;
 
 /**
  * Runs in a replica before its API server reloads the keys, and rejects while they are incompatible with those of the
- * other machines. Two concurrent edits can each be compatible with the other machine's old keys but not with its new
- * ones, so the deciding check runs under the lease.
+ * other machines. Concurrent edits on two machines can each be compatible with the other's old keys but not with its
+ * new ones, so the final check runs under the lease.
  */
 export async function admitReloadedKeys(layout: Layout, text: string): Promise<void> {
   const wanted = await keysInText(text);

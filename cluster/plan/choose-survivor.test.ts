@@ -117,7 +117,7 @@ const refusals: readonly [string, readonly (readonly [string, Given | string])[]
 ];
 
 for (const [name, survivors, expected] of refusals) {
-  void t.test(`chooseSurvivor does nothing where ${name}`, (t) => {
+  void t.test(`chooseSurvivor chooses no member if ${name}`, (t) => {
     const { base, report } = plan(...survivors);
     t.equal(base, undefined);
     t.match(report.join('\n'), expected);
@@ -125,7 +125,7 @@ for (const [name, survivors, expected] of refusals) {
   });
 }
 
-void t.test('chooseSurvivor refuses a survivor that is alone only because of an uncommitted entry', (t) => {
+void t.test('chooseSurvivor recovers a survivor that is alone only because of an uncommitted entry', (t) => {
   const { base } = plan(['a', { ...usual, members: 'a', committed: 'ab', last: [6, 2] }]);
   t.equal(base?.memberId, idOf('a'));
   t.end();

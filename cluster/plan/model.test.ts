@@ -1,4 +1,7 @@
-/** Checks the five rules for commands under random commands and faults. KUORUM_SEEDS=FIRST-LAST runs other seeds. */
+/**
+ * Checks the five rules of docs/internals/machines.md under random commands and faults. KUORUM_SEEDS=FIRST-LAST runs
+ * other seeds.
+ */
 import t from 'tap';
 import { messageOf } from '../../base/user-error.ts';
 import { ModelRun } from './testing/model-run.ts';

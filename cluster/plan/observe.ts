@@ -22,20 +22,20 @@ import type { RunState } from '../processes/processes.ts';
  */
 export type Membership = ReplicaRole | 'lost' | 'heals' | 'left';
 
-/** The state of a cluster's parts on this machine. */
+/** The state of a cluster's components on this machine. */
 export interface Observed {
   /** the configuration of the last start; undefined if there is no cluster */
   readonly stored: ClusterConfig | undefined;
   /** the number of replicas, including those that are leaving; 0 if there is no cluster */
   readonly places: number;
   readonly unfinished: Work | undefined;
-  /** by component, also for former nodes. Absent components are stopped */
+  /** the state of each component, including former nodes. Components without an entry are stopped */
   readonly processes: Readonly<Record<string, RunState>>;
   /** the running components that an older version has started, and that cannot follow a change of the replicas */
   readonly older: readonly string[];
   /** the running components that were started from a different installation of Kuorum */
   readonly outdated: readonly string[];
-  /** by replica. Absent replicas are ordinary voters */
+  /** the membership of each replica. Replicas without an entry are ordinary voters */
   readonly members: Readonly<Record<string, Membership>>;
   /** the replicas whose join was interrupted after they got a log. They may vote already */
   readonly halfJoined?: readonly string[];
@@ -45,7 +45,7 @@ export interface Observed {
   readonly isRestored: boolean;
   /** true if a node has run real containers, whose pods need the router */
   readonly needsRouter: boolean;
-  /** true if the nodes may run real containers. Each finds out at its start */
+  /** true if the nodes may run real containers. Each node finds that out at its start */
   readonly mayNeedRouter: boolean;
   /** the certificates that are missing or need renewal */
   readonly dueCertificates: readonly string[];

@@ -81,7 +81,9 @@ const clockGapMsMax = 30_000;
 export const isOwnKey = (key: string): boolean =>
   /^(nodes\.|otlp\.|flags\.kubelet$|network\.(sharedPorts|openOn|vxlan)$)/.test(key);
 
-/** Returns the cluster's settings with this machine's own. A worker gets none of those that name files of replicas. */
+/**
+ * Returns the cluster's settings merged with this machine's own. A worker gets no settings that name files of replicas.
+ */
 export function joinedConfig(cluster: ClusterConfig, own: ClusterConfig, isReplica: boolean): ClusterConfig {
   const ownValues = Object.entries(valuesOf(own)).filter(([key]) => isOwnKey(key));
   const config = { ...withValues(cluster, Object.fromEntries(ownValues)), dataDir: own.dataDir };

@@ -13,7 +13,9 @@ import type { Step } from './steps/steps.ts';
 export type MemberRequest =
   | { readonly do: 'add' | 'promote' | 'remove' | 'replace'; readonly replica: string }
   | { readonly do: 'remove-machine'; readonly key: string }
-  /** `tidy` makes the members and the table agree, and `choose-voters` keeps the number of voting machines odd */
+  /**
+   * `tidy` reconciles the store's members with the table, and `choose-voters` keeps the number of voting machines odd
+   */
   | { readonly do: 'heal' | 'tidy' | 'choose-voters' };
 
 export interface StoreMember {
@@ -27,7 +29,7 @@ export interface StoreMember {
 export interface ObservedMembers {
   /** as reported by a majority */
   readonly members: readonly StoreMember[];
-  /** by name. Members of other tools are not asked */
+  /** each member's status, by name. Members that other tools have added are not asked */
   readonly views: Readonly<Record<string, Asked<MemberView>>>;
   /** the roles of this machine's replicas, and of leaving replicas on other machines */
   readonly roles: ReplicaRoles;
@@ -74,7 +76,7 @@ function orderOfRemoval(observed: ObservedMembers, leaving: readonly string[]): 
       throw refusal(`without ${name}, the healthy replicas would be no majority. ${startAdvice(observed, down)}`);
     }
   }
-  // leaving replicas run no API server, and get one again only after their member is removed
+  // refuse if all voters are leaving: they run no API server, and get one again only after their member is removed
   if (order.length > 0 && voters.every((name) => observed.roles[name] === 'leaves')) {
     throw refusal(
       `the replacement of ${voters.join(', ')} was interrupted. First finish it with \`kuorum up\` on its machine`,
@@ -113,7 +115,7 @@ function add(observed: ObservedMembers, replica: string): Step[] {
   if (member?.isLearner === false && role === undefined) {
     throw new UserError(`${replica} is already a member; see \`kuorum member list\``);
   }
-  // the data of a former member cannot start again
+  // a former member's data cannot be reused, so remove it first
   const hasOldData = role === 'leaves' || replica in observed.damaged || (member === undefined && role === undefined);
   return [
     ...(hasOldData ? remove(observed, replica, 'joins') : []),
@@ -132,8 +134,8 @@ function promote(observed: ObservedMembers, replica: string): Step[] {
 }
 
 /**
- * All damaged members leave first.
- * Then their replicas join one after another, because older versions allow one learner.
+ * Removes all damaged members first. Then their replicas join one after another, because older versions allow only one
+ * learner at a time.
  */
 function heal(observed: ObservedMembers): Step[] {
   const { damaged, healing, views } = observed;
@@ -189,7 +191,7 @@ function tidy(observed: ObservedMembers, { machines }: Machines): Step[] {
   return [...orderOfRemoval(observed, left).map(removeElsewhere), ...(promoted.length > 0 ? [record] : [])];
 }
 
-/** Several votes on one machine would make the cluster depend on it. */
+/** Removes all but one of this machine's replicas, because with several votes its failure could cost the majority. */
 function keepOneReplica(observed: ObservedMembers, own: Machine): Step[] {
   const voters = votersIn(observed);
   const kept = replicasOf(own).find(
@@ -228,17 +230,17 @@ function chooseVoters(observed: ObservedMembers, table: Machines): Step[] {
  * Returns the steps that carry out the request.
  * Throws a UserError with the cause and the fix if they would harm the cluster.
  */
-export function planMembers(wish: MemberRequest, observed: ObservedMembers): Step[] {
+export function planMembers(request: MemberRequest, observed: ObservedMembers): Step[] {
   const { table } = observed;
-  switch (wish.do) {
+  switch (request.do) {
     case 'add':
-      return add(observed, wish.replica);
+      return add(observed, request.replica);
     case 'promote':
-      return promote(observed, wish.replica);
+      return promote(observed, request.replica);
     case 'remove':
-      return remove(observed, wish.replica, 'removed');
+      return remove(observed, request.replica, 'removed');
     case 'replace': {
-      const { replica } = wish;
+      const { replica } = request;
       return [
         ...remove(observed, replica, 'joins'),
         ...admit(observed, replica, true),
@@ -248,13 +250,13 @@ export function planMembers(wish: MemberRequest, observed: ObservedMembers): Ste
     case 'heal':
       return heal(observed);
     case 'remove-machine':
-      return table ? removeMachine(observed, table, wish.key) : [];
+      return table ? removeMachine(observed, table, request.key) : [];
     case 'tidy':
       return table ? tidy(observed, table) : [];
     case 'choose-voters':
       return table ? chooseVoters(observed, table) : [];
     default:
-      return wish satisfies never;
+      return request satisfies never;
   }
 }
 

@@ -29,7 +29,7 @@ export interface Plan {
   readonly isNew: boolean;
 }
 
-/** Running processes read all other keys of cluster.yaml only at their start. */
+/** The keys of cluster.yaml that take effect without a restart. Processes read all other keys only at their start. */
 const keysWithoutRestart = ['replicas', 'nodes.count', 'nodes.groups', 'restartComponents'];
 
 const stateIn = ({ processes }: Observed, component: string): RunState => processes[component] ?? 'stopped';
@@ -73,7 +73,10 @@ function processSteps(layout: Layout, observed: Observed): Step[] {
 /** Returns the layout while the plan runs, which still includes the replicas that are leaving. */
 export const layoutDuring = (config: ClusterConfig, places = 0): Layout => layoutOf(config, placesOf(config, places));
 
-/** Returns the running components that must stop. A fleet reads its nodes only at its start. */
+/**
+ * Returns the running components that must stop. A fleet must restart for a new node count, which it reads only at its
+ * start.
+ */
 function surplusOf(layout: Layout, observed: Observed): string[] {
   const stays = (name: string): boolean =>
     name === fleetName
@@ -82,7 +85,10 @@ function surplusOf(layout: Layout, observed: Observed): string[] {
   return runningIn(observed).filter((name) => !stays(name));
 }
 
-/** The replicas and the balancer join the nodes' network only if nodes exist when they start. */
+/**
+ * Returns the restarts that the first node needs. The replicas and the balancer connect to the nodes' network only if
+ * nodes exist when they start.
+ */
 function restartsForFirstNode(observed: Observed): Step[] {
   if (!observed.mayNeedRouter || observed.stored?.nodes.count !== 0) return [];
   return runningIn(observed)
@@ -102,7 +108,10 @@ function notesOn(observed: Observed, changed: readonly string[], undrained: read
   return [...(unapplied.length > 0 ? [settings] : []), ...(undrained.length > 0 ? [drain] : [])];
 }
 
-/** In older versions, the balancer does not notice new replicas, and members accept only one learner. */
+/**
+ * Refuses a resize while components of an older version run: their balancer does not notice new replicas, and their
+ * members accept only one learner.
+ */
 function checkCanResize({ older }: Observed): void {
   const behind = older.filter((name) => name === 'front' || name.startsWith('replica-'));
   if (behind.length === 0) return;

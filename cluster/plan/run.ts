@@ -46,7 +46,7 @@ export async function withRun<T>(
     outcome: new StartOutcome({ members: voters, quorum: quorumOf(layout.config, voters), isNew, progress }),
     starts: new Map(),
     oldData: new Map(),
-    // the holder of the lock may be waiting for the lease
+    // release the lease first, because the holder of the lock may be waiting for it, which would deadlock
     withLock: (locked) => (withLock ? lease.release().then(() => withLock(locked)) : locked()),
     client: () => (connected ??= adminClient(layout, servers, 'kuorum-up')),
     heal: () => heal({ ...run, progress: quiet }),
@@ -160,7 +160,7 @@ export async function runPlan(given: Layout, planned: Plan, options: RunOptions)
   const faults = await withRun(layout, options, (run) => performStart(planned, run), planned);
   if (planned.steps.at(-1)?.do !== 'finish') return faults;
   const now = loadState(layout.dataDir);
-  // a finished recovery has changed the table of machines
+  // reload the table of machines, which finishing a recovery changes
   const config = { ...wanted.config, ...(now.config.machines && { machines: now.config.machines }) };
   const again = { ...given, ...layoutDuring(config, now.replicas.length) };
   return runPlan(again, plan({ ...wanted, config }, observe(again, now)), options);

@@ -17,7 +17,8 @@ export interface Resize {
 
 /** Compares the existing replicas with those that `layout.config` wants. */
 export function resizeOf({ config, replicas }: Layout, { stored, places, members }: Observed): Resize {
-  if (config.machines !== undefined) return { added: [], leaving: [] }; // the links decide
+  // on several machines, the links choose the replicas
+  if (config.machines !== undefined) return { added: [], leaving: [] };
   const names = replicas.map(({ name }) => name);
   const kept = names.slice(0, config.replicas);
   const leaving = names.slice(config.replicas).reverse();
@@ -38,7 +39,7 @@ export function resizeOf({ config, replicas }: Layout, { stored, places, members
 export function memberSteps(layout: Layout, { members }: Observed, { leaving }: Resize): Step[] {
   const { machines, replicas } = layout.config;
   const kept = layout.replicas.slice(0, machines ? undefined : replicas).map(({ name }) => name);
-  // a link finishes the removals that reduce a machine to one replica
+  // on several machines, the link itself finishes the removals that reduce a machine to one replica
   const isLinksWork = machines !== undefined && kept.length > 1 && machines.machines.filter(isVoting).length >= 3;
   // the member of an interrupted removal may be gone, so the removal must finish before the replica joins again
   const again = kept.filter((name) => !isLinksWork && (members[name] === 'leaves' || members[name] === 'left'));

@@ -22,7 +22,10 @@ export interface UpOptions extends ClusterPlace, Choices {
 /** `--port 0` asks for any free port. An existing cluster keeps its own. */
 const anyPort = 0;
 
-/** A name or a port asks for a cluster of this folder, even inside a project that has one. */
+/**
+ * Returns the folder for `up`. With a name or a port, it uses the current folder, even inside a project that has a
+ * cluster.
+ */
 export const folderToStart = (options: UpOptions): FoundFolder =>
   findFolder(options, (options.name ?? options.port) === undefined ? 'project' : 'here');
 

@@ -1,15 +1,16 @@
 /** Settings for Node.js and its libraries in the environment of each component. */
 export const componentEnvironment = {
-  // fsyncs must not wait for the store's background writes
+  // more threads, so that fsyncs do not queue behind the store's background writes
   UV_THREADPOOL_SIZE: '8',
   GRPC_VERBOSITY: 'NONE',
-  // glibc's default. Without a fixed value, each freed large buffer raises the limit, and a replica keeps 15 MB more
+  // glibc's default. Unless it is set explicitly, each freed large buffer raises the threshold, and a replica keeps 15
+  // MB more
   MALLOC_TRIM_THRESHOLD_: '131072',
 };
 
 /**
- * With NODE_EXTRA_CA_CERTS, Node.js parses all CA certificates at startup, which takes longer than the rest of its
- * startup. Nodes need them only for image pulls, which read the variable themselves. So their processes start with it
+ * With NODE_EXTRA_CA_CERTS, Node.js parses all CA certificates at startup, which more than doubles its startup time. A
+ * cluster's nodes need them only for image pulls, which load the file themselves. So their processes get the variable
  * under another name.
  */
 export const postponedCaCerts = (): Record<string, string | undefined> => ({

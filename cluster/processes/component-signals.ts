@@ -40,7 +40,7 @@ export const pauseComponent = (layout: Layout, component: string): Promise<numbe
 export const resumeComponent = (layout: Layout, component: string): Promise<number> =>
   signalAll(layout, component, 'SIGCONT');
 
-/** The same signal as in nginx. Processes that do not handle it yet ignore it. */
+/** nginx uses the same signal for a similar purpose. A process without a handler ignores it. */
 const endClientsSignal = 'SIGWINCH';
 const endClientsTimeoutMs = 30_000;
 const pollMs = 50;

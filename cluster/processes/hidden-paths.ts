@@ -9,10 +9,10 @@ import type { Layout } from '../state/layout/layout.ts';
 import { clustersFolder } from '../state/project/state-home.ts';
 
 /**
- * Returns every path under which this machine has mounted `path`.
- * WSL2, for example, shows all files below /mnt/wslg/distro again.
+ * Returns every path under which this machine has mounted `path`. WSL2, for example, mounts all files a second time
+ * below /mnt/wslg/distro.
  */
-function everywhere(path: string): string[] {
+function mountedPathsOf(path: string): string[] {
   try {
     return allPathsOf(realpathSync(path), readFileSync('/proc/self/mountinfo', 'utf8'));
   } catch {
@@ -20,7 +20,10 @@ function everywhere(path: string): string[] {
   }
 }
 
-/** $HOME can differ from the home in /etc/passwd. Containers often have `/` there, or no line for the user. */
+/**
+ * Returns the user's home folders. $HOME can differ from the home in /etc/passwd, where containers often have `/` or no
+ * entry for the user.
+ */
 function homes(): string[] {
   const found = [homedir, () => userInfo().homedir].flatMap((homeOf) => {
     try {
@@ -29,7 +32,7 @@ function homes(): string[] {
       return [];
     }
   });
-  return found.filter((home) => home.startsWith('/') && home !== '/').flatMap(everywhere);
+  return found.filter((home) => home.startsWith('/') && home !== '/').flatMap(mountedPathsOf);
 }
 
 /** Returns the host paths that the volumes of this cluster's pods must not expose. */
@@ -37,7 +40,7 @@ export function hiddenPathsOf({ dataDir, config }: Layout): HiddenPaths {
   const { hideHome, readablePaths, writablePaths } = config.nodes;
   const ofKuorum = [dataDir, imagesFolder(), dirname(clustersFolder()), config.store.keyFile]
     .filter(Boolean)
-    .flatMap(everywhere);
+    .flatMap(mountedPathsOf);
   return {
     homes: homes(),
     linksToHidden: [clustersFolder()],

@@ -41,7 +41,7 @@ export interface ComponentState {
   readonly pid: number | undefined;
 }
 
-/** A larger log is renamed, which replaces the previous one. */
+/** A log above this size is rotated, which replaces the previous rotated log. */
 export const logBytesMax = 16 * 1024 * 1024;
 
 const runFileOf = (layout: Layout, component: string): string => join(layout.runDir, `${component}.json`);
@@ -69,7 +69,7 @@ export function stateOf(layout: Layout, component: string): ComponentState {
 function endRestarts(layout: Layout, component: string): void {
   const run = readRun(layout, component);
   if (run?.restarts !== true || processStartOf(run.pid) !== run.started) return;
-  process.kill(run.pid, 'SIGSTOP'); // stop the shell first, so that it cannot start another one
+  process.kill(run.pid, 'SIGSTOP'); // pause the shell first, so that it cannot restart the component
   try {
     noteStart(layout, component, stateOf(layout, component).pid, run.logBytes ?? 0);
   } finally {
@@ -135,7 +135,7 @@ export function programOf(layout: Layout, component: string): ComponentProgram {
       ...process.env,
       ...(other === undefined && (component === routerName || component.startsWith('node-')) && postponedCaCerts()),
       NOTIFY_SOCKET: undefined, // only `kuorum up` itself notifies systemd
-      // components cannot start others whose environment they do not know
+      // turn restarts off if components have individual environments, because the restarting process does not know them
       KUORUM_FRONT_HEALS: layout.environment === undefined ? '1' : undefined,
       ...layout.environment?.[component],
     },
@@ -291,7 +291,7 @@ export function lastLogLines(layout: Layout, component: string, count: number, f
   const path = logFileOf(layout, component);
   if (!existsSync(path)) return [];
   const content = readFileSync(path);
-  // a shorter log is a new one, because the old one was renamed at the start
+  // a log that is shorter than `from` was rotated at the start, so read all of it
   const since = content.length < from ? content : content.subarray(from);
   return since.toString().trimEnd().split('\n').slice(-count);
 }

@@ -86,7 +86,7 @@ async function startRouter(layout: Layout): Promise<void> {
   rmSync(begunFileOf(layout), { force: true });
   const shell = await namespacesOf(layout).ensureService(routerName, routerText(layout));
   noteStart(layout, routerName, shell, logBytes, true);
-  // the component counts as stopped until the shell has a child for it
+  // wait until the shell has started the router, because the component counts as stopped until then
   for (let polls = 0; polls < pollsMax && !existsSync(begunFileOf(layout)); polls++) await sleep(pollMs);
 }
 

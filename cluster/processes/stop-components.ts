@@ -35,7 +35,7 @@ export async function stopComponents(
   ]);
   const others = components.filter((name) => !names.includes(name) && name !== linkName);
   await stopProcesses(layout, others, graceMs);
-  // a replica hands its leadership over through the link
+  // stop the link last, because a replica transfers its leadership through it
   if (components.includes(linkName)) await stopProcesses(layout, [linkName], graceMs);
   await Promise.all(components.map((name) => namespaces.initOf(name).kill()));
   await endUnusedNamespaces(layout, graceMs);

@@ -69,8 +69,8 @@ async function createNamespace(kubectl: Kubectl, name: string): Promise<void> {
 
 void t.test('admission by kubectl', { skip }, async (t) => {
   const kubectl = await start(t);
-  // A new quota is recounted after two seconds, and that count misses objects that are charged but not created yet.
-  // So create the quota for the second test early.
+  // A new quota is recounted after two seconds, and the recount misses objects that were admitted but are not stored
+  // yet. So create the quota for the second test early.
   await createNamespace(kubectl, 'many');
   await kubectl('create quota five -n many --hard=pods=5');
 

@@ -101,7 +101,7 @@ async function garbage(t: Test, ports: readonly number[], client: WireClient): P
   for (const caller of callers) await caller.hangUp();
 }
 
-void t.test('a plain member', async (t) => {
+void t.test('a member without TLS survives invalid input', async (t) => {
   const store = await startEtcd({ program: 'kuorum' });
   t.teardown(() => store.stop());
   const [member] = store.members;
@@ -115,7 +115,7 @@ void t.test('a plain member', async (t) => {
   const incomplete = ports.map((port) => new Caller(port));
   for (const { socket } of incomplete) socket.write(preface.subarray(0, 10));
 
-  await t.test('random bytes on both ports', (t) => garbage(t, ports, client));
+  await t.test('random bytes on both ports do no harm', (t) => garbage(t, ports, client));
 
   await t.test('a frame above the size limit closes the connection', async (t) => {
     for (const port of ports) {
@@ -134,7 +134,7 @@ void t.test('a plain member', async (t) => {
     await answers(t, client, 'after the frame');
   });
 
-  await t.test('two thousand connections', async (t) => {
+  await t.test('the member keeps serving with two thousand connections', async (t) => {
     const limit = Number(execFileSync('sh', ['-c', 'ulimit -n'], { encoding: 'utf8' }).trim()) || 100_000;
     const count = Math.max(100, Math.min(2000, limit - 1000));
     const callers: Caller[] = [];
@@ -182,7 +182,7 @@ function greet(port: number, tls: Partial<ClientTls>, ca: string): Promise<strin
   });
 }
 
-void t.test('a member with mutual TLS', async (t) => {
+void t.test('a member with mutual TLS survives invalid input', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-strangers-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const ours = await CertificateFolder.create(join(folder, 'ours'), 'ours');
@@ -202,7 +202,7 @@ void t.test('a member with mutual TLS', async (t) => {
   // the header of a 512-byte TLS record whose body never arrives
   for (const { socket } of halfHandshakes) socket.write(Buffer.from([0x16, 0x03, 0x01, 0x02, 0x00, 0x01]));
 
-  await t.test('certificates', async (t) => {
+  await t.test('expired, foreign and missing client certificates are refused', async (t) => {
     const [clientPort = 0, peerPort = 0] = ports;
     t.equal(await greet(clientPort, good, ours.ca), '');
     for (const [name, port] of [
@@ -216,7 +216,7 @@ void t.test('a member with mutual TLS', async (t) => {
     await answers(t, client, 'after strangers');
   });
 
-  await t.test('random bytes, and plain HTTP, on both ports', async (t) => {
+  await t.test('random bytes and plain HTTP on both ports do no harm', async (t) => {
     await garbage(t, ports, client);
     for (const port of ports) {
       const caller = new Caller(port);

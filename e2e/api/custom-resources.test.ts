@@ -106,8 +106,8 @@ void t.test('@kubernetes/client-node', async (t) => {
   };
   t.match(listed.items, [{ kind: /^CronTab$/, apiVersion: `${group}/v1`, spec: { image: 'x' } }]);
   const events: string[] = [];
-  // start the watch from a list of the same server: the other one may have cached the kind for a shorter time, and
-  // reject the version as too old
+  // start the watch from a list of the same server. With a version from the other server, this one may reject the watch
+  // as too old, because its cache of the kind began later
   const here = (await config.makeApiClient(CustomObjectsApi).listNamespacedCustomObject(place)) as typeof listed;
   const { resourceVersion } = here.metadata;
   const watch = await new Watch(config).watch(

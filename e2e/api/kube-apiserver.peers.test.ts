@@ -33,7 +33,7 @@ const [kubectl] = kubectlBinaries();
 const lacks = [...(program === undefined ? ['kube-apiserver'] : []), ...(kubectl === undefined ? ['kubectl'] : [])];
 const skip = lacks.length > 0 && `${lacks.join(' and ')} not installed`;
 
-/** kube-apiserver compacts to the store's revision of one interval earlier */
+/** kube-apiserver compacts to the revision that the store had one interval earlier */
 const compactionInterval = '5s';
 const waitMsMax = 60_000;
 const mergePatch = 'application/merge-patch+json';
@@ -255,7 +255,7 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
 
   const others = ['kube-controller-manager', 'kube-scheduler'] as const;
   await t.test('the real controllers and scheduler work with it', { skip: lacking(...others) }, async (t) => {
-    // no kubelet says that the node is alive
+    // use a long grace period, because no kubelet sends heartbeats for the node
     const own = { 'kube-controller-manager': ['--node-monitor-grace-period=1h'], 'kube-scheduler': [] };
     const flags = [`--kubeconfig=${apiserver.kubeconfig}`, '--leader-elect=true', '--secure-port=0'];
     const running = others.map((name) =>

@@ -94,7 +94,7 @@ void t.test('proxies pass requests on', { skip: address === undefined && 'no add
   );
   const root = '/api/v1/namespaces/default';
 
-  await t.test('pods', async (t) => {
+  await t.test('pods/proxy forwards requests to a pod', async (t) => {
     const pod = `${root}/pods/web/proxy`;
     t.match(await ask('GET', pod), { code: 301, location: `${pod}/` });
     t.match(await ask('GET', `${pod}/a%2Fb?c=d?e`), {
@@ -114,7 +114,7 @@ void t.test('proxies pass requests on', { skip: address === undefined && 'no add
     });
     t.match(await ask('GET', `${root}/pods/none/proxy/`), { code: 404, body: /pods \\"none\\" not found/ });
   });
-  await t.test('services', async (t) => {
+  await t.test('services/proxy forwards requests to a Service', async (t) => {
     for (const name of ['web:http', 'web:80', 'http:web:80']) {
       t.match(await ask('GET', `${root}/services/${name}/proxy/x`), { code: 200, body: /"GET \/x"/ }, name);
     }
@@ -127,7 +127,7 @@ void t.test('proxies pass requests on', { skip: address === undefined && 'no add
       body: /no endpoints available for service \\"web\\"/,
     });
   });
-  await t.test('nodes', async (t) => {
+  await t.test('nodes/proxy forwards requests to a kubelet', async (t) => {
     t.match(await ask('GET', '/api/v1/nodes/n1/proxy/healthz'), { code: 200, body: 'ok' });
     t.match(await ask('GET', '/api/v1/nodes/n1/proxy/pods'), { code: 200, body: /"kind":"PodList"/ });
     t.match(await ask('GET', '/api/v1/nodes/n1:1/proxy/'), { code: 400, body: /address not allowed/ });

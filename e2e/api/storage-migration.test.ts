@@ -32,7 +32,7 @@ const definition = {
   },
 } as unknown as CustomResourceDefinition;
 
-void t.test('a migration writes objects in the new storage version and forgets the old one', async (t) => {
+void t.test('a migration rewrites objects in the new storage version and drops the old version', async (t) => {
   const etcd = new MemoryEtcd();
   const ca = await TestCa.make();
   const api = await startTestServer({ ca, etcdClient: etcd.client() });

@@ -73,7 +73,7 @@ void t.test(
   },
 );
 
-void t.test('without the feature, its controller does not hold up the others', async (t) => {
+void t.test('without the feature, the storage version controller does not block the other controllers', async (t) => {
   const { client } = await startAll(t, [], 'serviceaccount-controller');
   await eventually('another controller works', async () => {
     const { items } = await client.resource(serviceAccounts).list({ namespace: 'default' });

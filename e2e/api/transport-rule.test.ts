@@ -86,7 +86,7 @@ async function useClient(client: RawClient, random: Random): Promise<string[]> {
 async function openRequests(): Promise<number> {
   const { text } = await api.admin.request('GET', '/metrics');
   const gauges = text.match(/(?<=^apiserver_(longrunning|current_inflight)_requests\{.*\} )\S+/gm) ?? [];
-  // one of them is the request for the metrics
+  // subtract the request for the metrics itself
   return gauges.reduce((sum, value) => sum + Math.abs(Number(value)), 0) - 1;
 }
 
@@ -130,7 +130,7 @@ await t.test('HTTP/1.1: a large request that arrives during a large answer gets 
   t.strictSame(codes, [...Array.from({ length: 12 }, () => '200'), '201']);
 });
 
-await t.test('HTTP/1.1: watches that wait behind another one end with their connection', async () => {
+await t.test('HTTP/1.1: pipelined watches end when their connection closes', async () => {
   const socket = connect({ ...place, port: api.server.port, ca: api.ca.cert });
   socket.write(`${head('GET', `${configMaps}?watch=1`)}\r\n`.repeat(20));
   await eventually('all are open', async () => (await openRequests()) === 20);
@@ -138,6 +138,6 @@ await t.test('HTTP/1.1: watches that wait behind another one end with their conn
   await eventually('no request is open', async () => (await openRequests()) === 0);
 });
 
-await t.test('the heap holds none of these requests', async (t) => {
+await t.test('the heap retains none of the finished requests', async (t) => {
   t.ok(heldRequests() <= 3, `${heldRequests()} are held`);
 });

@@ -36,7 +36,7 @@ function temporaryFolder(t: Test): string {
   return folder;
 }
 
-/** Exit code 1, one error on stderr, and no stack trace. */
+/** Checks for exit code 1, the message on stderr, and no stack trace. */
 function refused(t: Test, outcome: Outcome, message: RegExp, name: string): void {
   t.equal(outcome.code, 1, `${name}: exit code 1`);
   t.match(outcome.stderr, message, name);
@@ -164,7 +164,7 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
   t.equal((await rest.request('POST', '/apis/nope.io/v1/bogus', { body: {} })).status, 404, 'an unknown group');
   await keeps(t);
 
-  await t.test('certificates', async (t) => {
+  await t.test('invalid client certificates are refused', async (t) => {
     const foreign = await createCa('foreign', 1);
     const options = { commonName: 'kubernetes-admin', organizations: ['system:masters'], usages: ['client'] } as const;
     const pair = await issueCertificate(foreign, { ...options, organizations: ['system:masters'] }, 1);
@@ -185,7 +185,7 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
     await deceived.close();
   });
 
-  await t.test('components', async (t) => {
+  await t.test('commands refuse unknown components and invalid arguments', async (t) => {
     const pid = (await cluster.status()).replicas[0]?.pid;
     const commandLines: readonly [string, readonly string[], RegExp][] = [
       [
@@ -217,7 +217,7 @@ function segmentOf(): string {
   return join(folder, newest);
 }
 
-void t.test('a damaged log', async (t) => {
+void t.test('a damaged log is repaired or refused', async (t) => {
   await t.test('a last record cut off by a crash is repaired', async (t) => {
     await cluster.run('kill', 'replica-1');
     const segment = segmentOf();
@@ -267,7 +267,7 @@ void t.test('a damaged log', async (t) => {
   await keeps(t); // nothing is lost once the files are restored
 });
 
-void t.test('a data directory of another cluster', async (t) => {
+void t.test('a data directory of another cluster is refused', async (t) => {
   await cluster.run('down');
   const other = await placeCluster(1);
   t.teardown(() => other.destroy());
@@ -294,7 +294,7 @@ void t.test('a data directory of another cluster', async (t) => {
   await keeps(t);
 });
 
-void t.test('a data directory in use by another process', async (t) => {
+void t.test('a data directory in use by another process is refused', async (t) => {
   const folder = temporaryFolder(t);
   const base = await freePortBlock(2);
   const flags = (n: number): string[] => {

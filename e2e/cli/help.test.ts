@@ -1,10 +1,10 @@
-/** Help texts come from a small part of the program. Other commands must still load the whole program. */
+/** Help texts come from a small separate bundle. Other commands must still load the whole program. */
 import t from 'tap';
 import { etcdHelp } from '../../cli/etcd/help.ts';
 import { createProgram } from '../../cli/program.ts';
 import { kuorum } from '../../testing/local-cluster.ts';
 
-void t.test('the small program prints the help of the whole one', async (t) => {
+void t.test('the help bundle prints the same help as the whole program', async (t) => {
   let general = '';
   createProgram()
     .configureOutput({ writeOut: (text) => (general += text), getOutHelpWidth: () => 80 })

@@ -20,7 +20,7 @@ const skip = lacking('npm', 'git', 'kubectl', ...(isRoot ? ['setpriv', 'unshare'
 /** Drops the settings of this test's own npm and of Kuorum's tests, which a user would not have. */
 const usual = Object.entries(process.env).filter(([name]) => !/^(npm_|KUORUM_|NODE_OPTIONS|TMPDIR)/i.test(name));
 
-/** The computer of an ordinary user, whose npm cache was made by root, as `sudo npm` does. */
+/** The home of an ordinary user whose npm cache belongs to root, as it does after `sudo npm`. */
 class Home {
   readonly path = mkdtempSync(join(tmpdir(), 'kuorum-install-'));
   readonly #t: Test;

@@ -100,7 +100,7 @@ void t.test('the project has only links, and its cluster follows cluster.yaml', 
   describe('shop', 'count: 1');
 });
 
-void t.test('KUBECONFIG names the cluster, but not for a deletion', async (t) => {
+void t.test('KUBECONFIG selects the cluster, except for a deletion', async (t) => {
   const env = { KUBECONFIG: at('shop', '.kuorum', 'kubeconfig') };
   t.equal(await runIn('.', 'kubeconfig --path', env), `${realpathSync(env.KUBECONFIG)}\n`);
   t.match(await tryIn('.', 'reset --yes', env), { code: 1, stderr: /no cluster in/ });
@@ -118,7 +118,7 @@ void t.test('a copy of the project never changes the original', async (t) => {
   t.equal(readFileSync(at('copy', '.kuorum', 'node-volumes', 'kept'), 'utf8'), 'rows');
 });
 
-void t.test('a deleted project stops its cluster, and prune spares a moved one that has started', async (t) => {
+void t.test('deleting a project stops its cluster, and prune keeps a moved, restarted project', async (t) => {
   rmSync(at('copy'), { recursive: true });
   renameSync(at('shop'), at('moved'));
   await eventually('the copy has stopped', async () => (await listed()).every(({ state }) => state === 'stopped'));

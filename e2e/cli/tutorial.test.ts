@@ -33,7 +33,7 @@ async function playTutorial(t: Test): Promise<void> {
     NO_COLOR: '1',
   };
   const run = (command: string) => {
-    // the reader's cluster has port 6443
+    // the page shows port 6443, so substitute the test's port
     const own = command
       .replace('kuorum up', `$& --port ${port}`)
       .replaceAll('npx kuorum', `${process.execPath} ${program}`);

@@ -7,8 +7,8 @@ import { failLeader } from '../../bench/workloads/kill-leader.ts';
 import { buildOnce } from '../../testing/local-cluster.ts';
 
 /**
- * Without the early election or the handover, an outage would exceed the election timeout of a second. On a busy
- * machine, the bound grows by the time of this many writes.
+ * Without an early election or a leadership transfer, an outage would exceed the election timeout of one second. On a
+ * busy machine, the limit grows by the duration of this many writes.
  */
 const extraWrites = 100;
 t.setTimeout(700_000); // only catches a hang; busy machines are slow

@@ -11,7 +11,7 @@ const path = '/api/v1/namespaces/default/configmaps';
 /** much longer than servers wait for a quorum; busy machines are slow */
 const timeoutMs = 60_000;
 
-/** The connection of a replica that was just killed may break during the first request. */
+/** Retries a request, because the connection to a replica that was just killed may break during the first attempt. */
 async function answered(ask: () => Promise<Answer>): Promise<Answer> {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -43,7 +43,7 @@ void t.test('five replicas', async (t) => {
   });
 
   await t.test(
-    'a third one killed: writes and reads are refused, clearly and in time, and nothing stale is read',
+    'after a third kill, writes and reads fail in time with a clear error, and no read is stale',
     async (t) => {
       await counting.stop();
       const [third = ''] = await running();

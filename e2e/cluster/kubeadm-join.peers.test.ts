@@ -23,7 +23,9 @@ const controlAddress = '192.168.1.10';
 const nodeAddress = '192.168.1.11';
 const page = readFileSync('docs/guides/kubeadm-nodes.md', 'utf8');
 
-/** The kubelet sets these for the whole kernel. It gets copies that have its values already. */
+/**
+ * The kubelet sets these sysctls for the whole kernel. To prevent that, it gets copies that already have these values.
+ */
 const sysctls = {
   'vm/overcommit_memory': 1,
   'vm/panic_on_oom': 0,
@@ -91,7 +93,7 @@ else {
 
       const [cluster = '', kubeadm = ''] = [...page.matchAll(/```yaml\n([^]*?)```/g)].map(([, text]) => text);
       const documents = kubeadm.split('---\n');
-      // kubeadm drops an empty list
+      // use `none`, because kubeadm drops an empty list
       const modest = { ...isolatedKubeletConfig, enforceNodeAllocatable: ['none'] };
       const forKubelet = stringify({ ...parse(documents.pop() ?? ''), ...modest });
       writeFileSync(join(folder, 'cluster.yaml'), `${cluster}replicas: 1\ntimeouts: { nodeGracePeriod: 5m }\n`);

@@ -33,7 +33,7 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
     t.match((await b.run(line)).stderr, /The token expired at .*kuorum invite/);
   });
 
-  await step('a refused join names cause and cure, and leaves nothing (k3s#5163, k3s#802)', async (t) => {
+  await step('a refused join names the cause and the fix, and leaves no files (k3s#5163, k3s#802)', async (t) => {
     const line = await a.ok('kuorum invite --replica');
     const refusal = async (words: string) => (await b.run(words)).stderr;
     await b.ok('cat >late.cjs', 'const { now } = Date; Date.now = () => now() - 3_600_000;');
@@ -73,7 +73,7 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
     );
   });
 
-  await step('a worker needs no open port, and gets no key of an authority', async (t) => {
+  await step('a worker needs no open port, and gets no CA key', async (t) => {
     d.firewall('tcp dport 6445 drop');
     await joinBy(b, d);
     t.equal(await d.ok('ls "$(dirname "$(kuorum kubeconfig --path)")"/pki | grep -E "ca\\.|sa\\.|etcd"'), 'ca.crt');
@@ -85,7 +85,7 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
   });
 
   await step('each machine upgrades while the others keep the majority', async (t) => {
-    // another copy of Node.js makes another installation
+    // with another copy of Node.js, Kuorum counts as another installation
     const upgrade = 'mkdir -p next; cp -nL bin/node next/; PATH=~/next:$PATH kuorum upgrade';
     await c.ok('kuorum stop replica-5');
     t.match((await b.run(upgrade)).stderr, /would cost the majority, because replica-5 is not healthy/);
@@ -97,7 +97,7 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
     t.match(await write(d), /created/);
   });
 
-  await step('a changed address needs no person (k3s#5991, rke2#5651, kind#1689)', async (t) => {
+  await step('a changed address needs no manual step (k3s#5991, rke2#5651, kind#1689)', async (t) => {
     a.changeAddress('198.51.100.21');
     t.match(await d.until('kuorum status', /^a +connected +voter +198.51.100.21:[^]*survives/m), survives);
     c.silence();
@@ -105,7 +105,7 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
     c.reconnect();
   });
 
-  await step('one command brings the machines together after all addresses have changed', async (t) => {
+  await step('one command reconnects the machines after all addresses have changed', async (t) => {
     const move = async (first: number): Promise<void> => {
       for (const [i, machine] of [c, a, b, d].entries()) machine.changeAddress(`198.51.100.${first + i}`);
       for (const machine of [a, b, c]) await machine.until('ss -Hlun', /:6446/);
@@ -140,7 +140,7 @@ void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, 
     await c.ok('kuorum up --detach');
   });
 
-  await step('a laptop that has slept needs no person', async (t) => {
+  await step('a laptop reconnects by itself after sleep', async (t) => {
     b.sleep();
     await write(d);
     await new Promise((resolve) => setTimeout(resolve, 35_000)); // long enough for the others to time out its streams

@@ -68,7 +68,7 @@ void t.test('pods on several machines', { skip: machinesLack(), timeout }, async
     ]);
     execFileSync('chmod', ['-R', 'a+rX', layout]);
     t.match(await a.ok('kuorum image load ./box/layout'), /Loaded box:1.*\n {2}b has it too\n {2}c has it too/);
-    // d and c cannot dial each other
+    // the firewall keeps d and c from dialing each other
     d.firewall('tcp dport 6445 drop', `ip saddr ${c.address} drop`);
     await joinBy(a, d);
     t.match(await d.until('kuorum image list', /box:1/), /box:1/);

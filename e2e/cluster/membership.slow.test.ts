@@ -13,7 +13,7 @@ t.teardown(() => cluster.destroy());
 const replicaDir = (name: string): string => join(cluster.dataDir, name);
 const asideOf = (name: string): string[] => readdirSync(cluster.dataDir).filter((file) => file.startsWith(`${name}.`));
 
-void t.test('replicas are replaced, removed and added while a writer counts', async (t) => {
+void t.test('replicas are replaced, removed and added while a client keeps writing', async (t) => {
   const counting = countingWriter(cluster.kubeconfig, 'counter');
   t.teardown(() => Promise.allSettled([counting.stop()]));
 

@@ -22,8 +22,7 @@ const skip =
     (charts === undefined && 'KUORUM_HELM_CHARTS names no checkout of prometheus-community/helm-charts'));
 
 /**
- * Queries that have no data in a small, healthy cluster, or that Kuorum has no numbers for: see
- * docs/guides/monitoring.md.
+ * Queries that have no data in a small, healthy cluster, or whose metrics Kuorum lacks: see docs/guides/monitoring.md.
  */
 const mayBeEmpty = new RegExp(
   [

@@ -33,7 +33,7 @@ void t.test('1 → 3 → 5 → 3 replicas without a failed write', async (t) => 
   t.equal(await voters(), 3);
   await cluster.run('scale', '--replicas', '5', '--nodes', '2');
   t.equal(await voters(), 5);
-  // these connect to the new replicas, too
+  // these writers also connect to the new replicas
   writers.push(...['d', 'e', 'f', 'g', 'h'].map((name) => strictWriter(cluster.kubeconfig, name, 300)));
   const file = join(cluster.dataDir, 'cluster.yaml');
   writeFileSync(file, JSON.stringify({ timeouts, replicas: 3 }));
@@ -75,7 +75,7 @@ void t.test('a drain respects disruption budgets', async (t) => {
   t.equal(await cluster.kubectl(['get', 'nodes', '-o', 'name']), 'node/node-1\n');
 });
 
-void t.test('an interrupted change continues, also after a stop, or is rolled back', async (t) => {
+void t.test('an interrupted change is resumed, also after a stop, or is rolled back', async (t) => {
   await interrupt(['--replicas', '1'], /replica-3 +removed/);
   await cluster.run('down');
   await cluster.run('up', '--detach');

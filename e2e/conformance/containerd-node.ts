@@ -70,7 +70,10 @@ function ourKubelet({ name, ip, folder, endpoint, dnsIp, clusterDomain }: NodeSe
   ]);
 }
 
-/** It also writes to /var/lib/kubelet and /var/log, which no flag can change. */
+/**
+ * Returns the real kubelet's command. That kubelet also writes to /var/lib/kubelet and /var/log, which no flag can
+ * change.
+ */
 async function realKubelet(settings: NodeSettings, identity: Identity): Promise<Command> {
   const { name, ip, endpoint, dnsIp, clusterDomain } = settings;
   const folder = join(settings.folder, name);

@@ -17,24 +17,24 @@ const hostTools = ['ip', 'iperf', 'nsenter', 'socat', 'ss'] as const;
 export const imagesLack = (): string[] =>
   [...programs, ...tools, ...hostTools, 'stress'].filter((name) => findPeer(name) === undefined);
 
-const ofTests = (name: string): string => `registry.k8s.io/e2e-test-images/${name}`;
+const testImage = (name: string): string => `registry.k8s.io/e2e-test-images/${name}`;
 /** A web server with nginx' folder and port. Tests only need its behaviour. */
 const web = ['sh', '-c', "trap 'exit 0' TERM QUIT; httpd -f -p 80 -h /usr/share/nginx/html & wait"];
 
 /** The names are those in test/utils/image/manifest.go of the suite's release. */
 const images: readonly Image<typeof layers>[] = [
   {
-    names: [ofTests('agnhost:2.66.1'), ofTests('agnhost:2.55')],
+    names: [testImage('agnhost:2.66.1'), testImage('agnhost:2.55')],
     layers: ['shell', 'tools', 'hostTools', 'bash', 'agnhost'],
     config: { Entrypoint: ['/agnhost'], Cmd: ['pause'] },
   },
   ...['nautilus', 'kitten'].map((name) => ({
-    names: [ofTests(`${name}:1.8`)],
+    names: [testImage(`${name}:1.8`)],
     layers: ['shell', 'tools', 'bash', 'agnhost', name as 'nautilus' | 'kitten'] as const,
     config: { Entrypoint: ['/agnhost'], Cmd: ['test-webserver'] },
   })),
-  { names: [ofTests('glibc-dns-testing:2.1.1')], layers: ['shell', 'tools', 'bash'], config: { Cmd: ['sh'] } },
-  { names: [ofTests('busybox:1.37.0-2')], layers: ['shell', 'tools'], config: { Cmd: ['sh'] } },
+  { names: [testImage('glibc-dns-testing:2.1.1')], layers: ['shell', 'tools', 'bash'], config: { Cmd: ['sh'] } },
+  { names: [testImage('busybox:1.37.0-2')], layers: ['shell', 'tools'], config: { Cmd: ['sh'] } },
   {
     names: ['registry.k8s.io/pause:3.10.2'],
     layers: ['shell'],
@@ -42,20 +42,20 @@ const images: readonly Image<typeof layers>[] = [
   },
   // the control plane's tests of DRA only use its shell
   { names: ['registry.k8s.io/sig-storage/hostpathplugin:v1.17.1'], layers: ['shell'], config: { Cmd: ['sh'] } },
-  { names: [ofTests('nonroot:1.5')], layers: ['shell', 'tools'], config: { User: '1234', Cmd: ['sh'] } },
-  { names: [ofTests('nonewprivs:1.4')], layers: ['shell', 'nonewprivs'], config: { Cmd: ['nnp'] } },
+  { names: [testImage('nonroot:1.5')], layers: ['shell', 'tools'], config: { User: '1234', Cmd: ['sh'] } },
+  { names: [testImage('nonewprivs:1.4')], layers: ['shell', 'nonewprivs'], config: { Cmd: ['nnp'] } },
   {
-    names: [ofTests('nginx:1.27.0-2'), ofTests('nginx:1.28.0-2')],
+    names: [testImage('nginx:1.27.0-2'), testImage('nginx:1.28.0-2')],
     layers: ['shell', 'tools', 'web'],
     config: { Cmd: web },
   },
   {
-    names: [ofTests('sample-apiserver:1.29.2')],
+    names: [testImage('sample-apiserver:1.29.2')],
     layers: ['shell', 'sampleApiServer'],
     config: { Entrypoint: ['/sample-apiserver'] },
   },
   {
-    names: [ofTests('resource-consumer:1.14')],
+    names: [testImage('resource-consumer:1.14')],
     layers: ['shell', 'consumer'],
     config: { Entrypoint: ['/consumer'] },
   },
@@ -83,7 +83,7 @@ const layers = {
     for (const name of ['sh', 'bash']) await symlink('/usr/local/bin/bash', join(root, 'bin', name));
   },
   async tools(root: string): Promise<void> {
-    // for `sh`, because busybox' shell drops variables such as `data-1`
+    // use bash as `sh`, because busybox' shell drops environment variables with names such as `data-1`
     await mkdir(join(root, 'usr', 'local', 'sbin'), { recursive: true });
     await symlink('/usr/local/bin/bash', join(root, 'usr', 'local', 'sbin', 'sh'));
     await placeTools(root, tools);
@@ -92,7 +92,7 @@ const layers = {
   nautilus: (root: string) => writeFile(join(root, 'data.json'), '{"image": "nautilus.jpg"}'),
   async kitten(root: string): Promise<void> {
     await writeFile(join(root, 'data.json'), '{"image": "kitten.jpg"}');
-    // the original is made from Alpine, and the test of image volumes looks for this file
+    // the original image is based on Alpine, and the test of image volumes looks for this file
     await mkdir(join(root, 'etc'));
     await writeFile(join(root, 'etc', 'os-release'), 'NAME="Alpine Linux"\n');
   },

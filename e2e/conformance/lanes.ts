@@ -15,7 +15,7 @@ async function runBatches(names: readonly string[], { count, run, isStopped }: L
   const waiting = [...names];
   const lane = async (): Promise<void> => {
     while (waiting.length > 0 && !isStopped()) {
-      // batches shrink, so that the lanes end at about the same time
+      // batches get smaller towards the end, so that the lanes finish at about the same time
       const size = count === 1 ? batchTestsMax : Math.ceil(waiting.length / count / 2);
       await run(waiting.splice(0, Math.min(size, batchTestsMax)));
     }
@@ -25,7 +25,7 @@ async function runBatches(names: readonly string[], { count, run, isStopped }: L
 
 /** Runs tests in several lanes, and then in one lane those that must run alone. */
 export async function runInLanes(names: readonly string[], lanes: Lanes): Promise<void> {
-  // the pods of one test of the autoscaler request most of a small cluster's CPU
+  // one autoscaler test also runs alone, because its pods request most of a small cluster's CPU
   const isAlone = (name: string): boolean => /\[(Serial|Feature:HPA)\]/.test(name);
   await runBatches(
     names.filter((name) => !isAlone(name)),

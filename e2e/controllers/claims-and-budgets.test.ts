@@ -32,7 +32,7 @@ async function defineRollouts(admin: KubeClient): Promise<ResourceRef> {
   return { group: 'example.com', version: 'v1', resource: 'rollouts', kind: 'Rollout', namespaced: true };
 }
 
-void t.test('a disruption budget knows how many pods a custom resource wants', async (t) => {
+void t.test('a disruption budget reads the desired replicas of a custom resource', async (t) => {
   const { admin } = await startControlledApi(t);
   const rollouts = admin.resource(await defineRollouts(admin));
   let owner: KubeObject | undefined;
@@ -67,7 +67,7 @@ void t.test(
     await eventually('the claim is there', async () => (await list(refs.resourceClaims)).length === 1);
     const [{ metadata: { name = '' } = {} } = {}] = await list(refs.resourceClaims);
 
-    // as the scheduler does
+    // allocate the device, as the scheduler would
     const results = [{ request: 'r', driver, pool: 'n1', device: 'gpu-1' }];
     await claims.patch(name, 'merge', { status: { allocation: { devices: { results } } } }, 'default', 'status');
     const reserved = async () => (await claims.get(name, 'default')).status?.reservedFor?.[0]?.name;

@@ -11,7 +11,7 @@ import { startControllerManager } from '../../controllers/manager/controller-man
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
-void t.test('a request waits for all slices of a pool, and fails for a pool that its answer cannot name', async (t) => {
+void t.test('a request waits for all slices of a pool, and fails for a pool with generation 0', async (t) => {
   const ca = await TestCa.make();
   const api = await startTestServer({
     ca,

@@ -61,7 +61,7 @@ const webServer = (name: string, port: number): (string | ArchiveEntry)[] => [
   ),
 ];
 
-const ofTests = 'e2e-test-images';
+const testImages = 'e2e-test-images';
 const ofCriTools = 'k8s-staging-cri-tools';
 
 /**
@@ -81,10 +81,10 @@ export async function critestImages(): Promise<ReadonlyMap<string, MadeImage>> {
   const tags = marked('test-image-tags');
   const pause = image({ Cmd: ['sleep', '2147483647'] });
   return new Map([
-    [`${ofTests}/busybox:1.29-2`, image({})],
-    [`${ofTests}/nginx:1.14-2`, image({ Cmd: ['nginx', 'master process'] }, ...webServer('nginx', 80))],
-    [`${ofTests}/httpd:2.4.39-4`, image({ Cmd: ['httpd'] }, ...webServer('httpd', 80))],
-    [`${ofTests}/nonewprivs:1.3`, image({ Cmd: ['effective-uid'] }, effectiveUid)],
+    [`${testImages}/busybox:1.29-2`, image({})],
+    [`${testImages}/nginx:1.14-2`, image({ Cmd: ['nginx', 'master process'] }, ...webServer('nginx', 80))],
+    [`${testImages}/httpd:2.4.39-4`, image({ Cmd: ['httpd'] }, ...webServer('httpd', 80))],
+    [`${testImages}/nonewprivs:1.3`, image({ Cmd: ['effective-uid'] }, effectiveUid)],
     ...['amd64', 'arm64'].map(
       (name) =>
         [

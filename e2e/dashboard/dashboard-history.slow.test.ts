@@ -1,4 +1,4 @@
-/** "What changed" under faults: it shows each write of the store once, and in order. */
+/** Tests the dashboard's view "What changed" under faults: it shows each write of the store once, and in order. */
 import { createRequire } from 'node:module';
 import t from 'tap';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';

@@ -74,7 +74,7 @@ void t.test(
     await page.locator('tbody tr', { hasText: 'Kiel' }).getByRole('link', { name: 'anna' }).click();
     await page.getByRole('button', { name: 'Edit' }).click();
     await page.getByText('harbour: Kiel').waitFor();
-    // the cursor is at the beginning, and `spec` at the end
+    // move the cursor to the end, where `spec` is
     await page.keyboard.press('Control+End');
     await page.keyboard.type('  sails: 2\n');
     await page.getByRole('button', { name: 'Review the change' }).click();

@@ -31,7 +31,7 @@ const podOf = (name: string, container: object, more: { annotations?: object; sp
   },
 });
 
-/** Five causes, with what the dashboard says and what it shows after a click. */
+/** Five causes of a pod that does not start, each with the dashboard's message and the detail that a click shows. */
 const causes = [
   {
     object: podOf('no-image', { image: 'shop/missing:1' }, { annotations: { 'kuorum.dev/simulate': 'pull=fail' } }),

@@ -55,7 +55,7 @@ for (const release of etcdReleases) {
     type Status = BackupStatus;
     const theirStatus = JSON.parse(await run(release.offline, 'snapshot', 'status', ours, '-w', 'json')) as Status;
     const ourStatus = JSON.parse(await succeed(kuorum(['snapshot', 'status', ours, '-w', 'json']))) as Status;
-    // 3.4 counts the keys of all buckets
+    // compare only these fields, because etcd 3.4 counts the keys of all buckets
     const { hash, revision, totalSize } = theirStatus;
     t.match(ourStatus, { hash, revision, totalSize });
     if (release.offline.includes('etcdutl')) t.match(ourStatus, theirStatus);

@@ -197,7 +197,7 @@ async function commands(t: Test, program: string): Promise<void> {
   });
 
   await t.test('member add, list and remove', async (t) => {
-    // always the same member: another may learn of a change a moment later
+    // always ask the same member, because another one may learn of a change a moment later
     const asked = { ...env, ETCDCTL_ENDPOINTS: hosts[0] ?? '' };
     const member = async (text: string): Promise<string> =>
       (await execute(program, ['member', ...text.split(' ')], { env: asked })).stdout;

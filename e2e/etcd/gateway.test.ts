@@ -111,7 +111,7 @@ void t.test('answers equal those of etcd 3.4 for requests that both support', { 
   const cases = gatewayCases.filter((one) => one.since === undefined);
   const [mine, etcds] = await Promise.all([askAll(ours, cases), askAll(theirs, cases)]);
   for (const [i, one] of cases.entries()) {
-    // its errors have one more field, and it returns 405 for some requests
+    // etcd 3.4's errors have one more field, and it returns 405 for some requests
     const code = (text: string): unknown => /"code":(\d+)/.exec(text)?.[1];
     const show = ({ status, text }: Answer) =>
       status === 200 ? { status, lines: comparable(text) } : { refused: true, code: code(text) };

@@ -86,7 +86,7 @@ async function runAndKill(t: Test, dataDir: string, snapshotCount: number): Prom
   t.ok(written >= writers * writesEach, `${written} writes; ${String((ends[0] as PromiseRejectedResult).reason)}`);
 }
 
-void t.test('kuorum verify after kill -9', async (t) => {
+void t.test('kuorum verify finds consistent data after each kill -9', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-verify-kill-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const dataDir = join(folder, 'm');

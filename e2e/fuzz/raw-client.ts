@@ -17,7 +17,7 @@ export interface RawRequest {
 }
 
 const timeoutMs = 120_000;
-/** How long to read an answer without an end, such as a watch. */
+/** How long to read a streaming response, such as a watch. */
 const enoughMs = 100;
 
 export class RawClient {

@@ -89,7 +89,7 @@ function named(target: Target, base: object, name: string): Json {
   return { apiVersion, kind, ...base, metadata: { ...metadata, name } };
 }
 
-/** Kinds whose names follow from their content. */
+/** Kinds whose names are derived from their content. */
 const namedByContent = new Set(['apiservices', 'customresourcedefinitions', 'ipaddresses', 'csidrivers']);
 
 /** Makes request `index` of a run. It is always the same, except for data from existing objects. */

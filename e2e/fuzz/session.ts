@@ -27,13 +27,14 @@ const cpuMsSince = (before?: NodeJS.CpuUsage): number => {
 };
 const checkPeriod = 8;
 
-/** Kinds whose objects refuse or redirect other requests. They are deleted at once. */
-const meddling: ReadonlySet<string> = new Set([
+/** Kinds whose objects make the server refuse or redirect other requests. The fuzzer deletes them at once. */
+const interferingGroups: ReadonlySet<string> = new Set([
   'admissionregistration.k8s.io',
   'apiregistration.k8s.io',
   'flowcontrol.apiserver.k8s.io',
 ]);
-const meddles = ({ group, resource }: Target): boolean => meddling.has(group) || resource === 'resourcequotas';
+const interferes = ({ group, resource }: Target): boolean =>
+  interferingGroups.has(group) || resource === 'resourcequotas';
 
 const tableForm = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 const protobufForm = 'application/vnd.kubernetes.protobuf';
@@ -57,7 +58,7 @@ function validObjects(): Map<string, object[]> {
   return found;
 }
 
-/** A server with its fuzzer in one process, so that damage to the process shows, too. */
+/** A server and its fuzzer in one process, so that the fuzzer also notices damage to the process. */
 export class FuzzSession {
   readonly #server: TestServer;
   readonly #client: RawClient;
@@ -127,9 +128,9 @@ export class FuzzSession {
   async #aftermath(index: number, request: FuzzRequest, answer: RawAnswer): Promise<string | undefined> {
     const { target, method } = request;
     if (answer.status >= 300 || method === 'GET' || method === 'HEAD') return undefined;
-    if (index % checkPeriod !== 0 && !meddles(target)) return undefined;
+    if (index % checkPeriod !== 0 && !interferes(target)) return undefined;
     const why = await this.readable(target);
-    if (meddles(target)) await this.#client.send({ method: 'DELETE', path: target.path });
+    if (interferes(target)) await this.#client.send({ method: 'DELETE', path: target.path });
     return why;
   }
 
@@ -150,7 +151,8 @@ export class FuzzSession {
     const items = jsonOf(json)['items'] as { metadata: { name: string } }[];
     const rows = jsonOf(table)['rows'] as unknown[];
     const { items: inYaml } = parse(yaml.body.toString(), { maxAliasCount: 0 }) as { items: unknown[] };
-    const isQuiet = target.group !== 'apiregistration.k8s.io'; // the server itself changes the status of APIServices
+    // the server itself changes the status of APIServices, so two reads may differ
+    const isQuiet = target.group !== 'apiregistration.k8s.io';
     if (isQuiet && JSON.stringify(inYaml) !== JSON.stringify(items)) return `${target.path}: YAML is not what JSON is`;
     if (rows.length !== items.length) return `${target.path}: ${rows.length} rows of ${items.length} objects`;
     if (answers.protobuf.status === 200) {

@@ -30,7 +30,7 @@ export interface ServerSettings {
 /** Cases that run in order, in their own namespace with a service account `default`. */
 export interface KindGroup {
   readonly name: string;
-  /** groups with the same object share a server */
+  /** groups that refer to the same settings object share a server */
   readonly server?: ServerSettings;
   /** true if the group tests managedFields. Otherwise they are not compared */
   readonly managedFields?: boolean;

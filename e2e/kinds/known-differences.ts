@@ -31,5 +31,5 @@ export const knownDifference = (group: string, title: string): string | undefine
 
 /** True for lines of `differences` that are never a mistake. */
 export const isKnownLine = (line: string): boolean =>
-  // the models have no descriptions for fields with a model as their type
+  // our OpenAPI models have no descriptions for fields whose type is another model
   /columnDefinitions\[\d+\]\.description: "",/.test(line);

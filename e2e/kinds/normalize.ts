@@ -15,7 +15,10 @@ const texts: readonly (readonly [RegExp, string])[] = [
   [/\b[23]\d{4}\b(?=: provided port)/g, '<port>'],
 ];
 
-/** A struct of Kubernetes' internal types in an error message. We show the fields of the API, in their own order. */
+/**
+ * Matches a struct of Kubernetes' internal types in an error message. Kuorum prints the API's fields instead, in their
+ * own order.
+ */
 const internalStruct =
   /(?:Invalid|Unsupported|Duplicate) value: (?:\[?\{.*"(?:[A-Z]\w+|managedFields|lastTransitionTime)":|<value>)/;
 const anyStruct = /((?:Invalid|Unsupported|Duplicate) value: )(?=[[{]|null|<value>)/;
@@ -36,8 +39,8 @@ function valueEnd(text: string, from: number): number {
 }
 
 /**
- * The diff between two versions of an object in an error message.
- * We only name the change, and a real server prints it line by line.
+ * Matches the diff between two versions of an object in an error message. Kuorum only names the change, and
+ * kube-apiserver prints it line by line.
  */
 const difference = /(immutable after creation[^\n"]*|pod updates may not change[^\n"]*)(\n|\\n)[^]*$/;
 
@@ -69,7 +72,7 @@ const varying: Readonly<Record<string, string>> = {
   healthCheckNodePort: '<port>',
 };
 
-/** Sorts entries by their content, because servers sort them by their times, which may be in different seconds. */
+/** Sorts managedFields entries by their content. Servers sort them by time, which may fall into different seconds. */
 function sortedEntries(entries: unknown[]): unknown[] {
   const key = (entry: unknown): string => {
     const { operation, manager, apiVersion, subresource } = entry as Readonly<Record<string, string | undefined>>;

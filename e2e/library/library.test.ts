@@ -18,7 +18,7 @@ import { execute, kuorum } from '../../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
-await kuorum(['--version']); // builds
+await kuorum(['--version']); // the first command builds dist/
 const path = fileURLToPath(new URL('../../dist/library.cjs', import.meta.url));
 const { startCluster } = createRequire(import.meta.url)(path) as typeof library;
 

@@ -19,7 +19,7 @@ import { kuorum } from '../../testing/local-cluster.ts';
 
 t.setTimeout(1_500_000); // busy machines are slow
 
-await kuorum(['--version']); // builds
+await kuorum(['--version']); // the first command builds dist/
 const path = fileURLToPath(new URL('../../dist/library.cjs', import.meta.url));
 const { startCluster } = createRequire(import.meta.url)(path) as typeof library;
 
@@ -122,7 +122,7 @@ for (const replicas of [1, 3] as const) {
       const path = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
       const selector = 'labelSelector=kubernetes.io/service-name%3Dkubernetes';
       const { items } = await client.request<KubeList<KubeObject>>('GET', `${path}?${selector}`);
-      return items.length === replicas; // their ports differ
+      return items.length === replicas; // each API server has its own slice, because their ports differ
     });
     const snapshot = await cluster.snapshot();
     const wanted = await contentOf(client);

@@ -16,7 +16,7 @@ import { kuorum } from '../../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
-await kuorum(['--version']); // builds
+await kuorum(['--version']); // the first command builds dist/
 const path = fileURLToPath(new URL('../../dist/library.cjs', import.meta.url));
 const { startCluster } = createRequire(import.meta.url)(path) as typeof library;
 
@@ -86,7 +86,7 @@ void t.test('restore returns to a snapshot, and running programs see ordinary ev
       if (type === 'ADDED' || type === 'DELETED') seen.push(`${type} ${object.metadata?.name}`);
   })();
 
-  // the leftovers of a failed test: no pods, a book that its finalizer keeps, a namespace
+  // simulate the leftovers of a failed test: no pods, a Book that is stuck on its finalizer, and a namespace
   await cluster.apply(web(0), { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'left' } });
   await client.request('DELETE', books);
   await eventually('no pods are left', async () => (await podsNow()).length === 0);
@@ -103,7 +103,7 @@ void t.test('restore returns to a snapshot, and running programs see ordinary ev
     [...names.map((name) => `ADDED ${name}`), ...names.map((name) => `DELETED ${name}`)],
   );
 
-  // controllers and nodes work with the restored objects, and made no others
+  // controllers and nodes work with the restored objects, and have created no others
   await cluster.apply(web(3));
   await eventually('three pods run', async () => {
     const { status } = await client.resource(deployments).get('web', 'default');

@@ -10,7 +10,7 @@ import { kuorum } from '../../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
-await kuorum(['--version']); // builds
+await kuorum(['--version']); // the first command builds dist/
 const path = fileURLToPath(new URL('../../dist/library.cjs', import.meta.url));
 const { startCluster } = createRequire(import.meta.url)(path) as typeof library;
 
@@ -129,7 +129,7 @@ void t.test('the library reports mistakes in tests', async (t) => {
   });
 });
 
-void t.test('the first snapshot has what pods need in each namespace', async (t) => {
+void t.test('the first snapshot has the objects that pods need in each namespace', async (t) => {
   const cluster = await startCluster({ nodes: 0 });
   t.teardown(() => cluster.stop());
   await cluster.snapshot();

@@ -70,7 +70,7 @@ export const commands: Record<string, (typing: Typing) => Promise<unknown>> = {
     check(code === 0, 2, `\`kuorum up\` did not continue: ${stdout}${stderr}`);
   },
   'upgrade on all at once': async ({ voters }) => {
-    // another copy of Node.js makes another installation
+    // with another copy of Node.js, Kuorum counts as another installation
     const folder = `node-${installations++ % 2}`;
     const stamp = 'while read -r line; do echo "$(date +%s%3N) $line"; done';
     const line = `set -o pipefail; mkdir -p ${folder}; cp -nL bin/node ${folder}/; PATH=~/${folder}:$PATH kuorum upgrade | ${stamp}`;

@@ -68,7 +68,9 @@ const faults: Record<string, (machine: TestMachine, restarts: () => void) => Pro
   },
 };
 
-/** Runs a random command. It may restart any replica at any moment, and `restarts` tells the load so. */
+/**
+ * Runs a random command. The command may restart any replica at any moment, and `restarts` announces that to the load.
+ */
 async function typeCommand(at: number, restarts: (at: number) => void): Promise<void> {
   const [name, command] = Object.entries(commands)[random.below(Object.keys(commands).length)]!;
   print(`${voters[at]!.name}: ${name}`);

@@ -10,7 +10,9 @@ t.setTimeout(700_000); // only catches hangs; busy machines are slow
 const cases = Object.values(allCases).flat();
 const answers = new Map(Object.keys(allCases).flatMap((name) => [...readAnswers(name)]));
 
-/** An older etcd runs only the cases that it answers like the current release. */
+/**
+ * True if a case runs on this release line. An older etcd runs only the cases that it answers like the current release.
+ */
 const isOn = ({ since }: ParityCase, line: string): boolean => since === undefined || since <= line;
 
 for (const [line, name] of Object.entries({ '3.7': 'etcd-3.7', '3.6': 'etcd-3.6', '3.4': 'etcd' })) {

@@ -89,7 +89,7 @@ export class Naming {
     return distance < 0 ? String(distance) : `+${distance}`;
   }
 
-  /** Returns only the revision if all other fields are right. */
+  /** Returns a response header's text: only the revision, if all other fields are as expected. */
   #header({ clusterId, memberId, revision, raftTerm }: Record<string, unknown>): string {
     const odd: string[] = [];
     if (clusterId !== this.#identity.clusterId) odd.push(clusterId === 0n ? 'no cluster' : 'another cluster');

@@ -14,7 +14,7 @@ interface FilterRequest {
   readonly NodeNames: readonly string[];
 }
 
-/** Pods with this annotation get as far as the binding, which fails. */
+/** Pods with this annotation pass the extender's filter and reach the binding, which the extender fails. */
 export const choosing = 'test/choose';
 
 export interface RecordingExtender {

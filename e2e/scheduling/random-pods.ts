@@ -73,7 +73,7 @@ export interface RandomPodOptions {
   readonly deviceClaims: readonly ResourceClaim[];
   /** a pod that already has a node */
   readonly nodeName?: string;
-  /** true if another pod of the node may have the same host ports */
+  /** true for a pod without host ports, which could conflict with those of another pod on its node */
   readonly withoutPorts?: boolean;
 }
 

@@ -67,7 +67,7 @@ export class ScratchApi {
     let stored = await resource.create(object, object.metadata?.namespace);
     const { status, spec } = object as Node;
     if (ref.resource === 'nodes') {
-      // new nodes are tainted until a controller finds them ready
+      // reset the taints, because a new node is tainted until a controller finds it ready
       const change = { spec: { taints: spec?.taints ?? null } };
       stored = await resource.patch(object.metadata?.name ?? '', 'merge', change);
     } else if (status !== undefined) {

@@ -202,7 +202,7 @@ const makers: readonly Maker[] = [
     const effect = pick(random, ['NoSchedule', 'NoExecute']);
     const run = async (client: KubeClient): Promise<void> => {
       await client.resource(nodes).patch(node, 'merge', { spec: { taints: [{ key: 'maintenance', effect }] } });
-      // Kubernetes counts misscheduled pods only when the DaemonSet itself changes
+      // Kubernetes recounts misscheduled pods only when the DaemonSet itself changes
       await touchDaemons(client);
     };
     return { text: `taint ${node} with ${effect}`, run };
@@ -220,7 +220,7 @@ const makers: readonly Maker[] = [
     const fails = random.below(3) === 0;
     const ending = template(`job-${step}`, { restartPolicy: 'Never' }) as { spec: { containers: object[] } };
     ending.spec.containers = [{ name: 'c', image: 'app:1', command: ['sh', '-c', `sleep 1; exit ${fails ? 1 : 0}`] }];
-    // if two pods fail at once, the second may either exit or be deleted
+    // run failing pods one at a time: if two fail at once, the second may either exit or be deleted
     const spec = { completions, parallelism: fails ? 1 : 2, backoffLimit: 0, template: ending };
     const run = (client: KubeClient): Promise<unknown> =>
       client.resource(jobs).create({ metadata: { name: `job-${step}` }, spec } as KubeObject, namespace);

@@ -15,7 +15,10 @@ export interface Trend extends Omit<Figure, 'value'> {
   readonly grows: boolean;
 }
 
-/** A level may rise by this much, or by 5%, because the work in progress differs from sample to sample. */
+/**
+ * How much a level may rise without counting as growth: this amount, or 5%. The work in progress differs from sample to
+ * sample.
+ */
 const slack: Readonly<Record<Unit, number>> = {
   'MB of memory': 8,
   descriptors: 8,

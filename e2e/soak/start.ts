@@ -47,7 +47,7 @@ async function killLeader(cluster: LocalCluster, survivor: string): Promise<void
 
 async function soak(cluster: LocalCluster): Promise<Figure[][]> {
   const { leaders } = await cluster.until('controllers run', (status) => !!status.leaders?.['kube-controller-manager']);
-  // this replica is never killed, so the controllers run for the whole time, too
+  // this replica is never killed, so its controllers also run for the whole time
   const survivor = /replica-\d+/.exec(leaders?.['kube-controller-manager'] ?? '')?.[0] ?? 'replica-1';
   const load = new Load(cluster);
   const samples: Figure[][] = [];
@@ -58,7 +58,7 @@ async function soak(cluster: LocalCluster): Promise<Figure[][]> {
     repeat('kills', 300_000, () => killLeader(cluster, survivor)),
     repeat('applications', 15_000, async (round) => {
       await load.application(round);
-      // between two applications, no pod is left
+      // measure between two applications, when no pod is left
       samples.push(await measure(cluster, survivor));
       const memory = samples.at(-1)?.filter(({ unit }) => unit === 'MB of memory') ?? [];
       if (round % 20 === 0) print(`MB of memory: ${memory.map(({ of, value }) => `${of} ${value}`).join(', ')}`);

@@ -21,7 +21,7 @@ function endMs(isOver: (quietMs: number) => boolean): number {
   return Infinity;
 }
 
-void t.test('isStepOver', async (t) => {
+void t.test('isStepOver decides when a step that is compared with the reference ends', async (t) => {
   const usual: StepFacts = {
     purpose: 'search',
     quietMs: 0,
@@ -49,7 +49,7 @@ void t.test('isStepOver', async (t) => {
     );
 });
 
-void t.test('isFaultOver', async (t) => {
+void t.test('isFaultOver decides when a lasting fault ends', async (t) => {
   const usual = { reactionMs: 100, isUp: true, keepsDown: false, changes: 0 };
   const cases: Record<string, [Partial<FaultFacts>, number]> = {
     'an operator that runs': [{}, 600],
@@ -65,7 +65,7 @@ void t.test('isFaultOver', async (t) => {
     );
 });
 
-void t.test('isCleanStepOver', async (t) => {
+void t.test('isCleanStepOver decides when a step of a reference run ends', async (t) => {
   const usual = {
     step: 1,
     hasStarted: true,
@@ -96,7 +96,7 @@ const old = (step: number): Fault => ({ type: 'old-state', step, moment: { step:
 const down = (step: number, lastStep = step): Fault => ({ type: 'down', step, lastStep });
 const mismatch = { step: 1, differences: [] };
 
-void t.test('firstVerdicts', async (t) => {
+void t.test('firstVerdicts judges each fault of a shared run', async (t) => {
   const cases: Record<string, [typeof crash, injected: number[], Run['mismatch'], string]> = {
     'all pass': [crash, [0, 1, 2], undefined, 'passed, passed, passed'],
     'no write comes': [crash, [], undefined, 'not reached, not reached, not reached'],
@@ -109,7 +109,7 @@ void t.test('firstVerdicts', async (t) => {
     t.equal(firstVerdicts([1, 2, 3].map(faultOf), { injected, mismatch: found }).join(', '), wanted, name);
 });
 
-void t.test('verdict', async (t) => {
+void t.test('verdict judges the repetition of a suspect plan', async (t) => {
   const cases: [injected: number[], Run['mismatch'], pauseMs: number, string][] = [
     [[0], mismatch, 5000, 'failed'],
     [[0], undefined, 3999, 'passed'],
@@ -148,7 +148,7 @@ void t.test('nextTurn rotates through the types, and runs each plan once', async
   t.equal(turns.flatMap((turn) => turn.plans).length, plans.length);
 });
 
-void t.test('nextTurn learns from symptoms', async (t) => {
+void t.test('nextTurn changes the order of plans after a run has shown a symptom', async (t) => {
   const found = planOf(crash(1), 0);
   const near = (fault: Fault, index: number): Plan => ({ ...planOf(fault, index), subject: found.subject });
   const next = (waiting: Plan[], isNew?: boolean): string | undefined => {

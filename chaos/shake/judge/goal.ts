@@ -29,8 +29,8 @@ function reasonOf(object: KubeObject, id: string, ignored: readonly Ignored[]): 
 }
 
 /**
- * The goal of the steps is that each of their custom resources is ready after at least one step. A single step may
- * leave a resource unready on purpose. `states` has the objects at the end of each step so far. Returns a line for each
+ * Checks the goal that each custom resource of the steps is ready after at least one step. (A single step may leave a
+ * resource unready on purpose.) `states` has the objects at the end of each step so far. Returns a line for each
  * resource that has never been ready.
  */
 export function missedGoals(

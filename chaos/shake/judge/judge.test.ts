@@ -79,7 +79,7 @@ for (const [name, [first, second, got, texts, acts = []]] of Object.entries(case
   });
 }
 
-void t.test('differencesOf does not expect an object of a missed step that has a successor', async (t) => {
+void t.test('differencesOf does not expect a missed step’s object that a later step has superseded', async (t) => {
   const old = object('Job', 'migrate-1');
   const current = object('Job', 'migrate-2');
   const clean = runOf([old, secret('x')]);
@@ -104,7 +104,7 @@ void t.test('parseIgnored names the line that it cannot read', async (t) => {
   t.throws(() => parseIgnored(['', 'Shop a b'], 'ignore.txt'), /ignore\.txt:2: write KIND/);
 });
 
-void t.test('unhealthy names pods that are not ready, and deleted objects that stay', async (t) => {
+void t.test('unhealthy names pods that are not ready, and objects that are stuck in deletion', async (t) => {
   const pod = object('Pod', 'a', { status: { conditions: [{ type: 'PodScheduled', message: 'no node fits' }] } });
   const stuck = object('Shop', 'a', {}, { deletionTimestamp: '2026-01-02T03:04:05Z', finalizers: ['x'] });
   t.strictSame(unhealthy([pod, stuck, secret('x')]), [
@@ -160,7 +160,7 @@ void t.test('uncompared names the fields that differ between clean runs, except 
   ]);
 });
 
-void t.test('plansOf ranks first the old state of a step that has deleted what the last step needs', async (t) => {
+void t.test('plansOf prefers old state from a step that deleted an object that the last step needs', async (t) => {
   const claim = object('PersistentVolumeClaim', 'data');
   const watched = ['Shop', 'Pod'].map((kind) => ({ resource: kind.toLowerCase(), kind, allowsOld: true }));
   const best = (deletingStep: number, ...states: [turns: number, objects: KubeObject[]][]): string | undefined => {

@@ -2,16 +2,16 @@
 import type { Fault } from '../run.ts';
 import type { Plan } from './plans.ts';
 
-/** A run of plans of one type, which may still be under way. */
+/** One run that tries plans of the same fault type. It may still be in progress. */
 export interface Turn {
   readonly plans: readonly Plan[];
-  /** the plan that has shown a symptom, and whether it was the first to show it */
+  /** the plan that has shown a symptom, and whether no earlier plan has shown that symptom */
   readonly suspect?: { readonly plan: Plan; readonly isNew: boolean };
 }
 
 /**
- * A type with the period 2 gets half as many turns as one with 1.
- * Published bugs of operators are mostly of the first three types.
+ * How often each fault type gets a turn: a type with period 2 gets half as many turns as a type with period 1. Most
+ * published bugs of operators are of the first three types.
  */
 const periods: Readonly<Record<Fault['type'], number>> = {
   'old-state': 1,
@@ -33,7 +33,10 @@ const turnPlansMax = 6;
 /** How far a plan's rank moves for each symptom that its subject has shown. */
 const ranksPerSymptom = 2;
 
-/** Returns when a type's next turn is due. A new symptom earns it a turn, and a known one costs it one. */
+/**
+ * Returns when a fault type's next turn is due. Each new symptom that the type has found brings that forward by one
+ * period, and each known symptom delays it by one.
+ */
 function dueOf(type: Fault['type'], turns: readonly Turn[]): number {
   const own = turns.filter(({ plans }) => plans[0]?.fault.type === type);
   const earned = own.filter(({ suspect }) => suspect?.isNew === true).length;
@@ -42,8 +45,8 @@ function dueOf(type: Fault['type'], turns: readonly Turn[]): number {
 }
 
 /**
- * Other faults around the subject of a symptom run sooner.
- * The same fault there would likely show the same symptom, and runs later.
+ * Returns a plan's rank, adjusted for the symptoms found at its subject. If a fault of the same type found one, the
+ * plan runs later, because it would likely repeat the symptom. If only other types found one, it runs sooner.
  */
 function rankOf({ rank, subject, fault }: Plan, turns: readonly Turn[]): number {
   const suspects = turns.flatMap(({ suspect }) => (suspect?.plan.subject === subject ? [suspect.plan] : []));
@@ -53,13 +56,13 @@ function rankOf({ rank, subject, fault }: Plan, turns: readonly Turn[]): number 
 
 const lastStepOf = (fault: Fault): number => ('lastStep' in fault ? fault.lastStep : fault.step);
 
-/** A step has one fault, or several restarts with old state after it. */
+/** True if two faults of one type can share a run: their steps do not overlap, or they are restarts with old state. */
 const canShare = (a: Fault, b: Fault): boolean =>
   a.type === 'old-state' || lastStepOf(a) < b.step || lastStepOf(b) < a.step;
 
 /**
- * Returns the plans of the next run, in the order of their steps.
- * They have one type, since a restart would hide the damage that another fault has left in the operator's memory.
+ * Returns the plans of the next run, in the order of their steps. They all have the same fault type, because a restart
+ * would hide the damage that another type of fault has left in the operator's memory.
  */
 export function nextTurn(waiting: readonly Plan[], turns: readonly Turn[]): Plan[] {
   const types = (Object.keys(periods) as Fault['type'][]).filter((type) =>

@@ -16,7 +16,10 @@ export interface Plan {
   readonly subject: string;
 }
 
-/** Without this limit, an operator that keeps a counter in its status would produce endless plans. */
+/**
+ * The maximum number of repetitions of one write that get plans. Without this limit, an operator that keeps a counter
+ * in its status would produce endless plans.
+ */
 const occurrencesMax = 4;
 /** How many steps an API server may lag behind. */
 const lagStepsMax = 3;
@@ -37,7 +40,7 @@ const writeFaults: Readonly<Record<WriteFault, (write: string) => string>> = {
 function writeText(write: Write, occurrence: number, naming: Naming): string {
   const noun = { create: 'creation', delete: 'deletion', deletecollection: 'deletion' }[write.verb] ?? write.verb;
   const words = [['', '', 'second', 'third', 'fourth'][occurrence], write.subresource, noun].filter(Boolean);
-  // two updates of one object differ in what they change
+  // name the changed field, which distinguishes two updates of one object
   const [first, ...more] =
     noun === 'deletion' ? [] : write.paths.filter((path) => path !== 'status.observedGeneration');
   const fields = first === undefined ? '' : ` (${first}${more.length > 0 ? ', …' : ''})`;
@@ -52,7 +55,8 @@ function writePlans(run: Run, naming: Naming): Plan[] {
     const occurrence = (counts.get(id) ?? 0) + 1;
     counts.set(id, occurrence);
     if (occurrence > occurrencesMax) return [];
-    // deletions cannot be undone, and a status or a repeated write rarely shows something new
+    // rank deletions first, because they cannot be undone. Rank status updates and repeated writes last, because they
+    // rarely reveal a new bug
     const sort = `${write.step} ${write.verb} ${write.resource} ${write.subresource}`;
     const delay = (write.verb.startsWith('delete') ? -1 : 0) + (write.subresource ? 2 : 0) + (seen.has(sort) ? 2 : 0);
     seen.add(sort);
@@ -73,7 +77,7 @@ const turnsOf = (run: Run, step: number, { kind }: Watched): number | undefined 
 function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
   const changed = run.watched.filter((watched) => turnsOf(run, step, watched) !== undefined);
   return changed.flatMap(({ resource, kind }): Plan[] => {
-    // without the step's only kind, the operator would just wait
+    // lag from the start only if the step has objects of another kind. Otherwise the operator would just wait
     const isFromStart = objects.some((object) => object.kind !== kind);
     const text = `after its cache of the kind ${kind} lags behind`;
     const plan = { id: `stale:${step}:${resource}`, text, rank: 0, subject: kind };
@@ -84,8 +88,9 @@ function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
 }
 
 /**
- * Old state is dangerous if it makes the operator delete something that is needed now. So the best moments are those of
- * a step with such a deletion, and the end of the step before. A later step has more to lose.
+ * Ranks a restart whose cache shows the state at `moment`. Old state is dangerous if it makes the operator delete an
+ * object that is needed now. So the best moments lie in a step with such a deletion, or at the end of the step before.
+ * Restarts after later steps rank better, because more objects can be lost.
  */
 function oldStateRank(run: Run, step: number, moment: Moment, of: Watched | undefined, naming: Naming): number {
   const objectsAfter = (one: number) => run.steps[one]?.objects ?? [];
@@ -93,7 +98,7 @@ function oldStateRank(run: Run, step: number, moment: Moment, of: Watched | unde
   const deletesNeeded = (during: number): boolean =>
     run.acts.some((act) => act.step === during && act.what === 'deleted' && needed.has(idOf(act, naming)));
   const stepsLeft = run.steps.length - 1 - step;
-  // an operator that sees no object does nothing
+  // rank a state without objects of the kind last, because the operator would do nothing
   const isEmpty =
     moment.turn === undefined && of !== undefined && !objectsAfter(moment.step).some(({ kind }) => kind === of.kind);
   if (isEmpty) return 4 + stepsLeft / 2;
@@ -144,7 +149,7 @@ function missedPlans(run: Run, step: number, steps: readonly Step[]): Plan[] {
         id: `${type}:${step}${lastStep > step ? `-${lastStep}` : ''}`,
         text: type === 'down' ? `after it is down during ${during}` : `after its watches miss the events of ${during}`,
         fault: { type, step, lastStep },
-        // an intermediate state that the operator never sees is the classic case
+        // rank faults that span several steps first, because a missed intermediate state is the classic cause of bugs
         rank: (lastStep > step ? 0 : 1) + (step === 1 ? 2 : 0),
         subject: `step ${step}`,
       }));

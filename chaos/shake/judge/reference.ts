@@ -14,9 +14,11 @@ export interface Reference {
   readonly written: ReadonlySet<string>;
   /** for each step, the states in which clean runs have ended it */
   readonly states: readonly (readonly State[])[];
-  /** `ID PATH` of fields that differ by chance: in their `value`, or also in their `presence` */
+  /**
+   * the fields that differ between clean runs, keyed by `ID PATH`: only in their `value`, or also in their `presence`
+   */
   readonly chance: ReadonlyMap<string, 'value' | 'presence'>;
-  /** the acts of each clean run */
+  /** the creations, deletions and Secret changes of each clean run */
   readonly acts: readonly (readonly Act[])[];
   readonly ignored: readonly Ignored[];
   /** the time within which the operator reacts to a step */
@@ -46,7 +48,7 @@ function learnChance(chance: Map<string, 'value' | 'presence'>, first: State, ot
   }
 }
 
-/** The first two runs are complete. */
+/** Builds the reference from clean runs. The first two must have run all steps. */
 export function referenceOf(runs: readonly Run[], ignored: readonly Ignored[]): Reference {
   const outcomes = runs.flatMap(({ steps }) => steps.filter((step) => step !== undefined));
   const created = new Set(runs.flatMap((run) => run.created.map(({ name }) => name)));
@@ -67,8 +69,8 @@ export function referenceOf(runs: readonly Run[], ignored: readonly Ignored[]): 
 }
 
 /**
- * Returns lines about the fields that differ by chance, because a race in the operator looks the same.
- * It omits passwords and certificates, which are expected to differ.
+ * Returns lines that list the fields that differ between clean runs. They are not compared, but the cause may be a race
+ * in the operator. Omits passwords and certificates, which are expected to differ.
  */
 export function uncompared({ chance }: Reference): string[] {
   const fields = [...chance.keys()].filter((key) => !/^Secret \S+ data\.|\.caBundle$/.test(key));
@@ -159,8 +161,8 @@ export interface StepRange {
 }
 
 /**
- * True if an object belongs to a state that the operator has not seen, and the last step has made its successor.
- * An operator that misses version 1 correctly creates only `migrate-2`, and not `migrate-1`.
+ * True if an object belongs to a step that the operator has missed, and the last step has created a newer object in its
+ * place. For example, an operator that misses version 1 correctly creates only `migrate-2`, and not `migrate-1`.
  */
 function isSuperseded({ states }: Reference, { from, to }: StepRange, id: string): boolean {
   const [before, missed, last] = [from - 1, to - 1, to].map((step) => states[step]?.[0]);

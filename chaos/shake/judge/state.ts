@@ -7,7 +7,7 @@ import type { Fields } from './fields.ts';
 /** The objects of a cluster by id. Objects with generated names share an id. */
 export type State = ReadonlyMap<string, readonly Fields[]>;
 
-/** The names that the operator generates, as clean runs show them. */
+/** How the operator names its objects, as learned from clean runs. */
 export interface Naming {
   /** names that all clean runs have */
   readonly stable: ReadonlySet<string>;
@@ -18,8 +18,8 @@ export interface Naming {
 export const noNaming: Naming = { stable: new Set(), prefixes: [] };
 
 /**
- * The cluster derives these from other objects or has them from its start, so they count only if the operator writes
- * them.
+ * Kinds that the cluster derives from other objects, or has from its start. They are compared only if the operator
+ * writes them.
  */
 const derived =
   /^(Endpoints|EndpointSlice|ReplicaSet|ControllerRevision|PersistentVolume|Node|CSINode|VolumeAttachment|ServiceCIDR|APIService|FlowSchema|PriorityLevelConfiguration|StorageVersion|ClusterTrustBundle|ClusterRole|ClusterRoleBinding|CustomResourceDefinition)$/;
@@ -41,7 +41,7 @@ export const matters = (object: KubeObject): boolean =>
 
 export function namedOf({ kind = '', metadata = {} }: KubeObject): Named {
   const { name = '', namespace = '', generateName } = metadata;
-  // the pods of a StatefulSet have a generateName, too
+  // check the name's form too, because the pods of a StatefulSet have a generateName but a fixed name
   const prefix = generateName?.slice(0, 58);
   const isGenerated = prefix !== undefined && (name === '' || name.slice(0, -5) === prefix);
   // mask timestamps in names, because parallel clean runs may get the same one
@@ -68,7 +68,7 @@ export function commonStart(a: string, b: string): string {
   return a.slice(0, length).replace(/[^.-]*$/, '');
 }
 
-/** Learns from the objects that each clean run has created. */
+/** Learns which names are stable and which are generated, from the objects that each clean run has created. */
 export function namingOf(runs: readonly (readonly Named[])[], existing: readonly string[]): Naming {
   const [first = [], second = []] = runs;
   const inBoth = first.map(({ name }) => name).filter((name) => second.some((other) => other.name === name));

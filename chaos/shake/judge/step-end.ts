@@ -1,15 +1,15 @@
 /** Decides when a step is over. All times are quiet times, as `QuietTimer` counts them. */
 
 export interface Timing {
-  /** ends a step of the reference, and a step whose state is wrong */
+  /** the quiet time that ends a step of the reference, and a step whose state is wrong */
   readonly settleMs: number;
   /** how long a wrong state must last to be a finding: `--patience` */
   readonly timeoutMs: number;
-  /** the same after a failed write, since retries have long timers */
+  /** like `timeoutMs`, but after a failed write, because operators may wait long before they retry */
   readonly retryTimeoutMs: number;
 }
 
-/** Ends a step whose state is right. */
+/** The quiet time that ends a step whose state matches the reference. */
 export const quietMsMin = 150;
 /** After this time, an operator that has just started is assumed to have opened all its watches. */
 export const startUpMs = 1500;
@@ -41,7 +41,7 @@ function wrongStateMs({ purpose, awaitsRetry }: StepFacts, timing: Timing): numb
   return Math.max(timing.settleMs, awaitsRetry ? timing.retryTimeoutMs : timing.timeoutMs);
 }
 
-/** For a run that is compared with the reference. */
+/** True if a step is over, in a run that is compared with the reference. */
 export function isStepOver(facts: StepFacts, timing: Timing): boolean {
   const { quietMs } = facts;
   if (quietMs < reactedMs(facts.reactionMs, timing)) return false;
@@ -58,7 +58,7 @@ export interface FaultFacts extends Pick<StepFacts, 'quietMs' | 'reactionMs' | '
   readonly changes: number;
 }
 
-/** For a fault that lasts until the operator and the cluster have reacted to it. */
+/** True if a lasting fault can end, because the operator and the cluster have reacted to it. */
 export function isFaultOver({ quietMs, reactionMs, isUp, keepsDown, changes }: FaultFacts, timing: Timing): boolean {
   if (changes > lastingChangesMax) return true;
   return keepsDown ? quietMs >= quietMsMin : isUp && quietMs >= 2 * reactedMs(reactionMs, timing);
@@ -71,12 +71,12 @@ export interface CleanStepFacts {
   readonly isWatching: boolean;
   /** true if the operator has asked for objects since the last change */
   readonly hasPolled: boolean;
-  /** true if RBAC has refused a request, which waiting does not change */
+  /** true if RBAC has refused a request, so that waiting longer would not help */
   readonly isForbidden: boolean;
   readonly isHealthy: () => boolean;
 }
 
-/** For a run that becomes the reference. */
+/** True if a step is over, in a clean run that becomes the reference. */
 export function isCleanStepOver(facts: CleanStepFacts, { settleMs, timeoutMs }: Timing): boolean {
   const { step, quietMs, isWatching } = facts;
   const usualMs = step === 0 && isWatching ? Math.min(startUpMs, settleMs) : settleMs;

@@ -4,22 +4,23 @@ import type { Fault, Run } from '../run.ts';
 /** `suspect`: a repetition must decide. `undecided`: the plan must run again. */
 export type FirstVerdict = 'passed' | 'not reached' | 'suspect' | 'undecided';
 
-/** Returns a verdict for each fault of a shared run, of which at least one is not `undecided`. */
+/** Returns a verdict for each fault of a shared run. At least one of the verdicts is not `undecided`. */
 export function firstVerdicts(faults: readonly Fault[], run: Pick<Run, 'injected' | 'mismatch'>): FirstVerdict[] {
   const { injected, mismatch } = run;
   const earliest = injected[0] ?? Infinity;
   const latest = injected.at(-1) ?? 0;
   return faults.map(({ type }, index) => {
     const withoutMismatch = injected.includes(index) ? 'passed' : 'not reached';
-    // an earlier fault may be the reason why a write never happened
+    // a fault that was not reached stays undecided if an earlier fault may have prevented its write
     if (mismatch === undefined) return injected.includes(index) || index < earliest ? withoutMismatch : 'undecided';
     if (index === latest) return 'suspect';
-    // the damage of an earlier fault may show late, unless a restart has cleared the operator's memory
+    // an earlier fault stays undecided, because its damage may show late, unless a restart cleared the operator's
+    // memory
     return type === 'old-state' && index < latest ? withoutMismatch : 'undecided';
   });
 }
 
-/** `slow`: it has passed, but only after a pause that the first run did not wait for. */
+/** `slow`: the plan has passed, but the operator needed more time than the first run had allowed. */
 export type Verdict = 'failed' | 'passed' | 'slow' | 'not reached';
 
 /** Judges the repetition of a suspect plan, which has run alone and with the long timeouts. */

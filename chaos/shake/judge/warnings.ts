@@ -3,7 +3,7 @@ import type { Step } from '../steps.ts';
 
 const linesMax = 5;
 
-/** Lists lines that differ only in numbers and ids once. */
+/** Returns a warning that lists the lines. Lines that differ only in numbers and ids appear once. */
 function listed(title: string, lines: readonly string[]): string[] {
   const different = [...new Map(lines.map((line) => [line.replace(/[\da-f-]*\d[\da-f-]*/g, ''), line])).values()];
   if (different.length === 0) return [];
@@ -11,7 +11,10 @@ function listed(title: string, lines: readonly string[]): string[] {
   return [[`without any fault, ${title}:`, ...different.slice(0, linesMax), ...more].join('\n  ')];
 }
 
-/** Returns the problems of clean runs. They may keep the operator from reaching some code, which no plan then tests. */
+/**
+ * Returns warnings about problems in clean runs. Such a problem may keep the operator from reaching some of its code,
+ * which no plan then tests.
+ */
 export function warningsOf(
   runs: readonly Pick<Run, 'failedRequests' | 'errorLines' | 'writes'>[],
   steps: readonly Step[],

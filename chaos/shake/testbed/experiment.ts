@@ -173,7 +173,7 @@ export class Experiment {
     this.#testbed.operator.start();
   }
 
-  /** Kills the operator. Removes its leader election locks, as if they had expired. */
+  /** Kills the operator, and deletes its leader election locks, as if they had expired. */
   async #kill(): Promise<void> {
     const { operator, proxy, history } = this.#testbed;
     const { pids } = operator;
@@ -225,8 +225,8 @@ export class Experiment {
   }
 
   /**
-   * Resolves with the API's error, if it persists.
-   * A step may need the operator, for its webhooks, finalizers or objects.
+   * Performs a step with retries, and resolves with the API's error if that persists. A step may depend on the
+   * operator's webhooks, finalizers or objects.
    */
   async #perform(step: Step): Promise<string | undefined> {
     const { history } = this.#testbed;
@@ -234,7 +234,7 @@ export class Experiment {
       ['', metadata.namespace ?? 'default'].some((namespace) =>
         history.named(metadata.name, namespace).some(([, object]) => object.kind === kind),
       );
-    // like `kubectl delete`, a user waits until the object is gone
+    // a user waits until a deleted object is gone, as `kubectl delete` does. So end a fault that blocks this step
     const isHeldUp = this.#deleted.some(exists) || (step.action !== 'apply' && !step.objects.every(exists));
     if (isHeldUp && this.#injector.isLasting) await this.#endFault();
     this.#deleted = step.action === 'delete' ? step.objects : [];

@@ -24,7 +24,7 @@ type Send = () => Promise<{ readonly answer: Answer; readonly hasChanged: boolea
 const storeTimeout = failure(500, '', 'etcdserver: request timed out');
 const tooMany = failure(429, 'TooManyRequests', 'Too many requests, please try again later.', { 'retry-after': '1' });
 
-/** Injects the faults of a run. Each begins when the one before has ended, and has left the right state. */
+/** Injects the faults of a run. Each begins once the previous one has ended and the state matches the reference. */
 export class Injector {
   readonly injected: number[] = [];
   readonly #faults: readonly Fault[];
@@ -130,12 +130,12 @@ export class Injector {
         this.#begin();
         return storeTimeout;
       }
-      // a kubelet takes longer to start it again than the cluster's controllers take to act on the write
+      // keep the operator down for now: in a real cluster, controllers act on the write before a kubelet restarts it
       await this.#takeDown();
       return undefined;
     }
     if (type === 'second-leader') {
-      // the first leader is paused or cut off, and its write arrives when the second one has done its work
+      // simulate a leader that is paused or cut off: its write arrives after the next leader has done its work
       this.#begin(send);
       await stage.kill();
       stage.start();

@@ -19,7 +19,9 @@ export interface Change {
   readonly after: KubeObject | undefined;
   /** the fields that differ; none if the object is new or gone */
   readonly paths: readonly string[];
-  /** true if the object was created or removed, or its spec, finalizers or deletion have changed */
+  /**
+   * true for a significant change: the object was created or removed, or its spec, finalizers or deletion mark changed
+   */
   readonly isTurn: boolean;
 }
 
@@ -33,7 +35,7 @@ function objectOf({ value }: KeyValue): KubeObject | undefined {
   return text.startsWith('{') ? (JSON.parse(text) as KubeObject) : undefined;
 }
 
-/** On a very busy machine, calls to the store time out. All of ours are safe to retry. */
+/** Retries a call to the store, because calls time out on a very busy machine. All calls here are safe to retry. */
 async function withRetries<T>(call: () => Promise<T>, tries = 10): Promise<T> {
   return tries === 1 ? call() : call().catch(() => sleep(100).then(() => withRetries(call, tries - 1)));
 }
@@ -66,7 +68,7 @@ export class History {
     });
   }
 
-  /** Resolves when all earlier writes are known here. */
+  /** Resolves when this history contains all earlier writes. */
   async catchUp(): Promise<void> {
     const { revision } = await withRetries(() => this.#store.range({ key: `${prefix}health`, countOnly: true }));
     for (let waitedMs = 0; this.revision < revision && waitedMs < 5000; waitedMs++) await sleep(1);

@@ -18,12 +18,12 @@ const cases: Readonly<Record<string, [log: string[], shown: string[]]>> = {
   ],
 };
 for (const [name, [log, shown]] of Object.entries(cases)) {
-  void t.test(`lastLines keeps the cause beside ${name}`, async (t) => {
+  void t.test(`lastLines keeps the error message despite ${name}`, async (t) => {
     t.strictSame(lastLines(log.join('\n'), 3), shown);
   });
 }
 
-void t.test('errorLines finds the errors of common loggers, and trusts the level of a line', async (t) => {
+void t.test('errorLines finds the errors of common loggers, and prefers log levels to keywords', async (t) => {
   const errors = [
     '2026-01-02T03:04:05Z\tERROR\tReconciler error',
     '{"level":"error","msg":"no matches for kind"}',

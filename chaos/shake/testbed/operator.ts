@@ -91,14 +91,15 @@ export class Operator {
   kill(): void {
     const { pids } = this;
     this.#process = undefined;
-    // the group has orphans, and the tree has processes that left the group
+    // signal both process groups and descendants: only the group has orphans, and only the tree has those that left the
+    // group
     signalAll(
       pids.flatMap((pid) => [-pid, pid]),
       'SIGKILL',
     );
   }
 
-  /** Adds a line to its output. */
+  /** Adds a marker line to the operator's log. */
   note(text: string): void {
     this.#write(`--- kuorum shake: ${text}\n`);
   }

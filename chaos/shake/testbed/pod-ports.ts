@@ -15,7 +15,10 @@ const noSuchName = 3;
 
 const nameservers = (): string[] => getServers().filter(isIPv4);
 
-/** The ranges that a testbed's own network must deliver to itself: those of pods and Services, and the nameservers. */
+/**
+ * The address ranges that a testbed's network namespace must route to its loopback: those of pods, Services and
+ * nameservers.
+ */
 export const podPortRanges = (): string[] => ['10.0.0.0/8', ...nameservers().map((address) => `${address}/32`)];
 
 function addressOf(object: KubeObject): string | undefined {

@@ -28,7 +28,7 @@ export interface Request {
   readonly body: Buffer;
 }
 
-/** Handles a request that is not a stream. If it returns no answer, the connection is broken off. */
+/** Handles a request that is not a stream. If it returns no response, the proxy drops the connection. */
 export type Intercept = (request: Request, forward: () => Promise<Answer>) => Promise<Answer | undefined>;
 
 interface OpenWatch {
@@ -42,7 +42,7 @@ const bodyBytesMax = 256 * 1024 * 1024;
 const hopByHop =
   /^(:|(connection|keep-alive|transfer-encoding|host|te|upgrade|http2-settings|expect|accept-encoding)$)/;
 
-const passedOn = (headers: Headers): Headers =>
+const forwardedHeaders = (headers: Headers): Headers =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => !hopByHop.test(name)));
 
 /** Node.js joins repeated headers with commas, which would merge two `Impersonate-Group` headers into one group. */
@@ -140,7 +140,7 @@ export class Proxy {
     this.hold(() => false);
   }
 
-  /** Ends all watches with 410 (Gone), without their held events. */
+  /** Ends all watches with 410 (Gone), and discards the events that `hold` has held back. */
   expire(): void {
     const status = statusOf(410, 'Expired', 'too old resource version');
     for (const { source, response, isProtobuf } of this.#watches) {
@@ -184,13 +184,17 @@ export class Proxy {
     }
     this.underWay++;
     try {
-      const head = { ...passedOn(distinctHeaders(rawHeaders)), ':method': method, ':path': url.pathname + url.search };
+      const head = {
+        ...forwardedHeaders(distinctHeaders(rawHeaders)),
+        ':method': method,
+        ':path': url.pathname + url.search,
+      };
       const source = this.#session.request(head, { endStream: body.length === 0 }).on('error', () => {});
       if (body.length > 0) source.end(body);
       const answered = await new Promise<Headers>((resolve, reject) => {
         source.once('response', resolve).once('close', () => reject(new Error('the API server gave no answer')));
       });
-      return await read(source, Number(answered[':status']), passedOn(answered));
+      return await read(source, Number(answered[':status']), forwardedHeaders(answered));
     } finally {
       this.underWay--;
     }
@@ -212,7 +216,7 @@ export class Proxy {
         isProtobuf: String(headers['content-type']).includes(protobufMediaType),
       };
       response.writeHead(code, headers);
-      // HTTP/1.1 would send the head with the first event
+      // send the headers now, because HTTP/1.1 would delay them until the first event
       (response as { flushHeaders?: () => void }).flushHeaders?.();
       source.on('data', (chunk: Buffer) => response.write(chunk)).once('end', () => response.end());
       response.once('close', () => {

@@ -4,11 +4,13 @@ import { idOf, namedOf } from '../judge/state.ts';
 import type { Change, History } from './history.ts';
 import type { Traffic } from './traffic.ts';
 
-/** Each check of the threads costs CPU time, so a long quiet time has longer ticks. */
+/** The tick length grows with the quiet time, because each check of the threads costs CPU time. */
 const tickMsAfter = (quietMs: number): number => Math.min(250, Math.max(40, quietMs / 4));
 /** The quiet time that each repeated request adds. */
 const requestMs = 25;
-/** A program that never stops computing must not block a run, so busy time counts a little. */
+/**
+ * The fraction of busy time that counts as quiet time, so that a program that never stops computing cannot block a run.
+ */
 const busyShare = 1 / 20;
 /** After this quiet time the cluster has done its part, and only collects garbage and sends heartbeats. */
 const clusterRestsMs = 400;
@@ -25,7 +27,7 @@ const restlessFrom = 5;
  */
 export class QuietTimer {
   quietMs = 0;
-  /** the same, but never reset */
+  /** like `quietMs`, but never reset */
   totalMs = 0;
   /** the longest quiet time before a change */
   pauseMs = 0;
@@ -60,9 +62,9 @@ export class QuietTimer {
     const plannedMs = tickMsAfter(this.quietMs);
     const withCluster = this.quietMs < clusterRestsMs;
     await sleep(plannedMs);
-    // if this process wakes late, it reads its sockets before it judges
+    // if this process wakes late, let it read pending socket data before it counts the time as quiet
     await setImmediate();
-    // while the cluster may still be working, a late check counts only the planned time
+    // while the cluster may still be working, count only the planned time, even if the timer fired late
     const tickMs = withCluster ? plannedMs : systemClock.monotonicMs() - beganMs;
     const { changes } = this.#history;
     const before = this.#seen;

@@ -9,7 +9,10 @@ import type { ExperimentOptions } from './experiment.ts';
 export type TestbedRequest = { readonly testbed: TestbedOptions; readonly experiment?: ExperimentOptions };
 export type TestbedAnswer = { readonly run?: Run; readonly error?: string; readonly warnings?: readonly string[] };
 
-/** Runs the experiments that the parent process sends, one at a time. The operator and the cluster end with it. */
+/**
+ * Runs the experiments that the parent process sends, one at a time. The operator and the cluster end when the parent
+ * exits.
+ */
 export function serveTestbed(): Promise<never> {
   process.title = 'kuorum shake';
   let starting: Promise<Testbed> | undefined;

@@ -104,7 +104,7 @@ export class Testbed {
         objects: () => testbed.history.objects,
         answer: (one) => testbed.answerRequest(one),
       });
-    // on a busy machine, the snapshot's own wait may end before the setup's pods run
+    // wait for quiet first, because on a busy machine `snapshot` may stop waiting before the setup's pods run
     const quiet = new QuietTimer(testbed.history, new Traffic(testbed.history), () => testbed.isBusy(true));
     while (quiet.quietMs < setupQuietMs && quiet.totalMs < setupMsMax) await quiet.tick();
     testbed.#prepared = await cluster.snapshot();
@@ -145,13 +145,13 @@ export class Testbed {
     await this.history.catchUp();
   }
 
-  /** Returns the kinds by their resources, such as `statefulsets.apps`. */
+  /** Returns a map from resources, such as `statefulsets.apps`, to their kinds. */
   async kinds(): Promise<Map<string, string>> {
     const { resources } = await discoverResources(this.#client);
     return new Map(resources.map(({ resource, group, kind }) => [[resource, group].filter(Boolean).join('.'), kind]));
   }
 
-  /** `deleters` names who has deleted an object, by revision. */
+  /** Saves a recording. `deleters` says who has deleted each object, by the revision of the deletion. */
   async record(file: string, deleters: ReadonlyMap<number, string>): Promise<void> {
     const authors = [...deleters].map(([revision, name]) => `${revision} by ${name}\n`);
     writeFileSync(join(this.#layout.logDir, 'operator.log'), this.operator.log);
@@ -165,8 +165,8 @@ export class Testbed {
   }
 
   /**
-   * Like a container, each start has an empty folder for temporary files. controller-runtime looks for its certificate
-   * there.
+   * Gives the operator an empty temporary folder at each start, as a container has. controller-runtime looks for its
+   * certificate there.
    */
   #newFiles(): void {
     const certificates = join(this.#folder, 'tmp', 'k8s-webhook-server', 'serving-certs');

@@ -14,7 +14,7 @@ export type Attempt = Omit<Write, 'kind' | 'paths'> & {
 };
 
 const writingVerbs = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
-/** Their objects are not stored, or not compared. */
+/** Resources whose objects are not stored, or not compared. */
 const sideResources = /^(events(\.events\.k8s\.io)?|.*\.(authentication|authorization)\.k8s\.io|.*kopfpeerings\..*)$/;
 /** The number of different requests that are remembered. */
 const requestsMax = 10_000;
@@ -24,12 +24,12 @@ function objectIn(body: Buffer): KubeObject & { readonly message?: string } {
   try {
     return (hasProtobufPrefix(body) ? decodeObject(body) : JSON.parse(body.toString())) ?? {};
   } catch {
-    // YAML, whose requests have the name in their path
+    // the body is YAML. Such requests have the object's name in their path, so the body is not needed
     return {};
   }
 }
 
-/** The resources whose keys in the store have another name. Endpoints are below `services`, too. */
+/** The resources whose key prefix in the store differs from their name. (`services/` also contains Endpoints.) */
 const keyFolders: Readonly<Record<string, string>> = {
   nodes: 'minions',
   ingresses: 'ingress',
@@ -54,7 +54,7 @@ function actOf({ before, after, paths }: Change, isOperators: boolean): Act['wha
   if (isDeleted && namedOf(before).name.endsWith('*')) return undefined;
   if (isDeleted) return isOperators || kind === 'PersistentVolumeClaim' ? 'deleted' : undefined;
   const { data = {} } = before as { data?: object };
-  // operators make new certificates at each start
+  // ignore certificates and their keys, because operators generate new ones at each start
   const isKey = (path: string): boolean => /^data\.(?!.*\.(crt|key|pem)$)/.test(path) && path.slice(5) in data;
   return kind === 'Secret' && paths.some(isKey) ? 'rekeyed' : undefined;
 }
@@ -66,18 +66,20 @@ export class Traffic {
   /** the resources that the operator has listed at resourceVersion 0 */
   readonly oldLists = new Set<string>();
   readonly watches = new Set<string>();
-  /** name and namespace of its locks */
+  /** the name and namespace of each of the operator's leader election locks */
   readonly locks = new Map<string, readonly [string, string]>();
   /** writes that have failed, and not succeeded since */
   readonly failedWrites = new Set<string>();
   /** see `Run.failedRequests` */
   readonly failedRequests = new Set<string>();
-  /** the number of requests that are new since `forgetRequests`, and of repeated ones */
+  /** the numbers of first-time requests and of repeated requests. `forgetRequests` makes all requests new again */
   readonly counts = { new: 0, repeated: 0 };
   /** such as `get /version` */
   lastRequest: string | undefined;
   readonly #history: History;
-  /** the messages by request; undefined for a read that was refused once, as probes are */
+  /**
+   * the error message of each refused request; undefined for a read that was refused only once, which may be a probe
+   */
   readonly #refusals = new Map<string, string | undefined>();
   readonly #seen = new Set<string>();
   readonly #own = new WeakSet<Change>();
@@ -163,7 +165,7 @@ export class Traffic {
     }
   }
 
-  /** Returns undefined for reads, and for writes that get no faults. */
+  /** Describes a write that can get a fault. Returns undefined for reads and for other writes. */
   attemptOf(request: Request): Attempt | undefined {
     const { info, resource, url, body } = request;
     const { verb, subresource } = info;
@@ -192,7 +194,7 @@ export class Traffic {
     for (const change of changes) this.#own.add(change);
     const [first] = changes;
     if (first === undefined) return { answer, hasChanged: false };
-    // an update deletes an object by removing its last finalizer
+    // if the object is gone, this update has deleted it by removing its last finalizer
     const paths = first.after === undefined ? ['metadata.finalizers'] : first.paths;
     this.writes.push({ ...attempt, kind: (first.after ?? first.before)?.kind ?? '', paths });
     return { answer, hasChanged: true };

@@ -14,7 +14,7 @@ const workers = async () => (await api('GET', 'configmaps?labelSelector=worker')
 const worker = (shop, naming) => ({ metadata: { ...naming, labels: { worker: '' }, ...ownedBy(shop) } });
 
 const operators = {
-  /** Takes the Secret as proof that the ConfigMap exists, too. */
+  /** Bug: assumes that the ConfigMap exists if the Secret does. */
   async 'half-done'(shop) {
     const metadata = { name: 'shop', ...ownedBy(shop) };
     const insist = (resource, object) => create(resource, object).catch(() => insist(resource, object));
@@ -23,7 +23,7 @@ const operators = {
     if (isNew || isFixed) await insist('configmaps', { metadata, data: { passwordFrom: 'shop' } });
   },
 
-  /** Deletes claims on the word of its cache, which may be old after a restart. */
+  /** Bug: deletes claims based on its cache, which may be stale after a restart. */
   async 'time-travel'(cached) {
     const shop = isFixed ? await get('shops/shop') : cached;
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
@@ -36,7 +36,7 @@ const operators = {
     }
   },
 
-  /** Gives up after any error. */
+  /** Bug: never retries after an error. */
   async 'no-retry'(shop) {
     const updated = { ...shop, status: { size: shop.spec.size } };
     if (shop.status) return;
@@ -46,40 +46,40 @@ const operators = {
     });
   },
 
-  /** Repeats a failed creation under a new name, without looking whether it has happened. */
+  /** Bug: retries a failed creation under a new name, without checking whether the first attempt succeeded. */
   async 'blind-retry'(shop) {
     if ((await workers()).length > 0) return;
     const attempt = () => create('configmaps', worker(shop, { name: `worker-${random()}` }));
     await (isFixed ? attempt() : attempt().catch(attempt));
   },
 
-  /** Counts its workers in a cache that may lack the one it has just made. */
+  /** Bug: counts its workers in a cache that may lack the worker that it has just created. */
   async 'stale-cache'(shop) {
     const known = isFixed ? await workers() : [...configMaps.values()].filter(({ metadata }) => metadata.labels);
     if (known.length === 0) await create('configmaps', worker(shop, { generateName: 'worker-' }));
     if (!shop.status) await setStatus({ isReady: true });
   },
 
-  /** Leaves the cleanup to the event of the deletion, see below. */
+  /** Bug: cleans up only in the handler of the deletion event, see below. */
   async 'edge-triggered'(shop) {
     await create('configmaps', { metadata: { name: 'shop', ...(isFixed && ownedBy(shop)) } });
   },
 
-  /** Trusts its Lease, although the write of a former leader may still arrive. */
+  /** Bug: relies on its Lease, although a write of a former leader may still arrive. */
   async 'two-leaders'(shop) {
     await create('leases', { metadata: { name: 'shop-operator' }, spec: { holderIdentity: random() } });
     const naming = isFixed ? { name: 'worker' } : { generateName: 'worker-' };
     if ((await workers()).length === 0) await create('configmaps', worker(shop, naming));
   },
 
-  /** Has no bug, but wakes itself for ever with a time and a counter. */
+  /** Has no bug, but triggers itself endlessly by writing a timestamp and a counter. */
   async heartbeat(shop) {
     await create('configmaps', { metadata: { name: 'shop', ...ownedBy(shop) } });
     await new Promise((resolve) => setTimeout(resolve, 200));
     await setStatus({ checkedAt: new Date().toISOString(), checks: (shop.status?.checks ?? 0) + 1 });
   },
 
-  /** Asks a Service for its status, and reports to be ready if the answer and its own variable say so. */
+  /** Requests a Service's status, and reports Ready if the response equals the variable SHOP_ANSWER. */
   async asks() {
     const answer = await fetch('http://db.default.svc:8080/status').then((response) => response.text());
     await api('GET', 'widgets').catch((error) => process.stderr.write(`ERROR ${error.message}\n`));

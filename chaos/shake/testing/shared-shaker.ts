@@ -12,8 +12,8 @@ import { stepsOf, testingFile } from './shake-operator.ts';
 const nothing = (): void => {};
 
 /**
- * Returns a function like `shakeOperator`.
- * Its operators take turns in one cluster for each folder of steps, which saves cluster starts.
+ * Returns a function like `shakeOperator`. All operators with the same folder of steps share one cluster, which saves
+ * cluster starts.
  */
 export function sharedShaker(t: Test): (operator: string, plans?: readonly string[]) => Promise<ShakeResult> {
   buildOnce();

@@ -1,4 +1,4 @@
-// A Kubernetes client for the operators of tests, which behaves like client-go before 1.35.
+// A Kubernetes client for the test operators. It behaves like client-go before 1.35.
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { createInterface } from 'node:readline';
@@ -29,7 +29,7 @@ export async function api(method, path, body, tolerated) {
 
 export const get = (path) => api('GET', path, undefined, 404);
 
-/** Returns a cache by name, once it is filled. Calls `changed` after each list and event. */
+/** Returns a map of the resource's objects by name, after the first list. Calls `changed` after each list and event. */
 export function inform(resource, changed) {
   const cache = new Map();
   const follow = async (query, filled) => {
@@ -53,7 +53,7 @@ export function inform(resource, changed) {
   return new Promise((filled) => void followForEver(filled));
 }
 
-/** Returns a function that asks for a call of `reconcile`. Calls never overlap, and a failed one is repeated. */
+/** Returns a function that schedules a call of `reconcile`. Calls never overlap, and a failed call is retried. */
 export function workQueue(reconcile) {
   let isDirty = false;
   let isBusy = false;

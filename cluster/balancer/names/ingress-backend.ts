@@ -25,7 +25,7 @@ function matchesPath({ path = '/', pathType }: HTTPIngressPath, wanted: string):
 interface Candidate {
   readonly ingress: Ingress;
   readonly backend: IngressBackend;
-  /** numbers to compare from the left; the greatest wins */
+  /** compared element by element from the left; the greatest rank wins */
   readonly rank: readonly number[];
 }
 

@@ -33,7 +33,7 @@ export interface ServiceRoute {
 
 export type NameRoute =
   | ServiceRoute
-  /** a web page can send this name only if its owner points the name at this machine (DNS rebinding) */
+  /** not a local name. A web page can send it only by pointing its own name at this machine (DNS rebinding) */
   | { readonly kind: 'refused' }
   | { readonly kind: 'unknown' }
   | { readonly kind: 'nowhere'; readonly why: string };
@@ -56,8 +56,8 @@ export function localName(host: string | undefined): string | undefined {
 export const isPortItself = (host: string | undefined): boolean => isMachine(hostName(host));
 
 /**
- * True if the request comes from a page of this machine, from one that an Ingress serves at `port`, or from no page.
- * Other pages could use their visitors' browsers to reach Services.
+ * True if the request has no Origin, or comes from a page that this machine serves, including through an Ingress at
+ * `port`. Other websites could otherwise use their visitors' browsers to reach Services.
  */
 export function isLocalOrigin(origin: string | undefined, ingresses: readonly Ingress[], port: number): boolean {
   if (origin === undefined) return true;
@@ -70,8 +70,8 @@ const addressesOf = ({ status }: Ingress | Service): string[] =>
   (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) => ip ?? hostname ?? []);
 
 /**
- * Finds an Ingress' controller, which writes the address of its own Service into the status.
- * That can take a minute, so the address in another Ingress of the class counts, too.
+ * Finds the Service of an Ingress' controller, by the address that the controller writes into the Ingress' status. That
+ * write can take a minute, so the address in another Ingress of the same class also counts.
  */
 function controllerOf({ spec, status }: Ingress, { services, ingresses }: NamedObjects): Service | undefined {
   const { ingressClassName } = spec ?? {};

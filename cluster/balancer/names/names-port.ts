@@ -11,14 +11,14 @@ import type { Layout } from '../../state/layout/layout.ts';
 import type { NamedServices } from './serve-names.ts';
 
 interface PortFile {
-  /** the cluster's own port, which never changes */
+  /** the port that was chosen for this cluster, which never changes */
   readonly kept: number;
   /** the port in use. It differs from `kept` while another program occupies that one */
   readonly current: number;
 }
 
 const host = '127.0.0.1';
-/** Browsers try it first for `*.localhost`. */
+/** Browsers try this address first for `*.localhost`. */
 const hostV6 = '::1';
 const connectionsMax = 5000;
 const portFileOf = ({ runDir }: Pick<Layout, 'runDir'>): string => join(runDir, 'names-port');

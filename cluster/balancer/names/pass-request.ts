@@ -63,7 +63,7 @@ export async function passRequest(
     path: incoming.url,
     maxHeaderSize: headerBytesMax,
     headers: { ...headers, ...(isChunked && { 'transfer-encoding': 'chunked' }) },
-    // an agent would open its own connection
+    // use the given connection; an HTTP agent would open its own
     createConnection: () => connection,
   });
   const answered = new Promise<IncomingMessage>((resolve, reject) => {

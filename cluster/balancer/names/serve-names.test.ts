@@ -72,7 +72,7 @@ async function startBackend(): Promise<{ server: Server; port: number }> {
   return { server, port: await listening(server) };
 }
 
-void t.test('Services open at their names under .localhost, but not for other sites’ pages', async (t) => {
+void t.test('Services are reachable by their names under .localhost, but not from other websites', async (t) => {
   const backend = await startBackend();
   const { cert, key } = await createCa('controller', 1);
   const controller = createSecureServer({ cert, key }, ({ socket, headers }, answer) => {

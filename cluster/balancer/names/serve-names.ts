@@ -55,7 +55,7 @@ export class NamedServices {
   async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     try {
       const route = await this.#routeOf(request);
-      // a body cannot be sent twice
+      // retry only GET and HEAD requests without a body, because a body cannot be sent twice
       const attempts = hasBody(request) || !['GET', 'HEAD'].includes(request.method ?? '') ? 1 : attemptsMax;
       await this.#pass(route, request, response, attempts);
     } catch (error) {

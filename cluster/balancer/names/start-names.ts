@@ -8,14 +8,15 @@ import { serviceDialer } from '../sockets/dial-service.ts';
 import { NamedServices } from './serve-names.ts';
 
 /**
- * Starts the server that routes requests to Services by host name.
- * It connects directly to the API servers, and through the balancer's own port to those added later.
+ * Starts the server that routes requests to Services by host name. It connects directly to the current API servers. It
+ * reaches API servers that are added later through the balancer's own port.
  */
 export async function startNames(layout: Layout, port: number, log: Log): Promise<NamedServices> {
   const latest = latestLayout(layout);
   const client = createKubeClient({
     servers: [...layout.replicas.map(({ apiUrl }) => apiUrl), layout.balancerUrl],
-    ...(await renewedPair(layout, 'controller-manager', log, 'ca')), // this user may list and watch all kinds
+    // the controller manager's user may list and watch all kinds
+    ...(await renewedPair(layout, 'controller-manager', log, 'ca')),
     userAgent: 'kuorum-names',
   });
   return new NamedServices({ client, port, dial: serviceDialer(layout), nodes: () => nodesOf(latest()), log });

@@ -5,7 +5,7 @@ import { halvesOf } from '../../../node/cri/pod-addresses.ts';
 import { addressesIn } from '../sockets/cluster-routes.ts';
 import type { ClusterNode } from '../sockets/cluster-routes.ts';
 
-/** Why a Service does not answer. `waiting` means that this may change by itself. */
+/** Why a Service does not answer. `waiting` means that the cause may go away by itself. */
 export interface Silence {
   readonly kind: 'waiting' | 'simulated' | 'external';
   readonly text: string;

@@ -42,7 +42,7 @@ export function routeTo(address: string, nodes: readonly ClusterNode[], ranges: 
   const owner = nodes.find((node) => node.kind === 'real' && node.addresses.includes(address));
   if (owner !== undefined) return { nodes: [owner.name] };
   const real = nodes.filter(({ kind }) => kind === 'real').map(({ name }) => name);
-  // each node can reach all Services and nodes
+  // any real node can reach all Services and nodes
   if (real.length > 0 && addressesIn(ranges.serviceCidr, ranges.nodeCidr)(address)) return { nodes: real };
   const host = nodes.find(({ podCidr }) => addressesIn(podCidr)(address));
   if (host?.kind === 'real') return { nodes: [host.name] };

@@ -14,7 +14,7 @@ import type { NodeRoute } from './first-connection.ts';
 /** The maximum number of nodes to try. */
 const attemptsMax = 3;
 
-/** Returns a function that is true for the replicas' ports, also while a replica is down. */
+/** Returns a predicate that is true for the replicas' ports, even while a replica is down. */
 export function portReservation(first: Layout): (port: number) => boolean {
   const latest = latestLayout(first);
   return (port) =>

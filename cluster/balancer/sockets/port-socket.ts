@@ -140,7 +140,7 @@ class OpenPorts {
       servers.set(at, servers.get(at) ?? (await this.#listen(wanted, at).catch(() => undefined)));
   }
 
-  /** Updates the listeners to the current addresses of this machine's network interfaces. */
+  /** Updates the listeners to match the current addresses of this machine's network interfaces. */
   async followAddresses(): Promise<void> {
     const addresses = this.#addresses();
     for (const open of this.#ports.values()) await this.#syncListeners(open, addresses);

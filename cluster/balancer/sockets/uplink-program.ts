@@ -41,7 +41,7 @@ export function planUplink({ pid, isRoot, hasIpv6 }: UplinkSituation, has = isIn
       ...(hasIpv6 && { lack: 'pods cannot ping IPv6 addresses outside, because slirp4netns does not support it' }),
     });
   }
-  // as root, pasta becomes another user, who may not enter the network
+  // if root starts pasta, it switches to another user, who may not enter the network namespace
   if (!isRoot && has('pasta')) {
     const addresses = ['--config-net', '-a', linkAddress, '-n', '24', '-g', linkGateway, '--no-map-gw'];
     const ofIpv6 = hasIpv6 ? ['-a', linkAddressV6, '-g', gatewayOfPasta] : ['-4'];
@@ -57,7 +57,10 @@ export const uplinkMissing = (): string =>
 
 const isV6 = (range: string): boolean => range.includes(':');
 
-/** slirp4netns configures only IPv4, and sends IPv6 router advertisements, which nodes ignore. */
+/**
+ * A script that configures IPv6 on the link. slirp4netns configures only IPv4; for IPv6 it sends router advertisements,
+ * which nodes ignore.
+ */
 const configureV6 = `for i in 1 2 3 4 5 6 7 8 9 10; do
   ip link show dev ${link} up 2>/dev/null | grep -q . && break
   sleep 0.5

@@ -21,7 +21,8 @@ exit $code`;
 
 /**
  * Connects the network namespace around all nodes to this machine's network for UDP and ping, which `outward-socket.ts`
- * does not carry. It runs a userspace network program, and starts it again whenever that namespace is recreated.
+ * does not carry. It runs a userspace network program (pasta or slirp4netns), and restarts that program whenever the
+ * namespace is recreated.
  */
 export class Uplink {
   readonly #layout: Layout;
@@ -80,7 +81,8 @@ export class Uplink {
     child.once('close', (code) => {
       if (this.#child !== child) return;
       this.#child = undefined;
-      // the namespaces may have ended first; otherwise the next check starts the program again
+      // if the namespaces have ended, this is not a failure. Otherwise count one, and the next check restarts the
+      // program
       if (this.#pid !== pid || namespacesOf(this.#layout).initOf('outer').pid !== pid) return;
       this.#pid = undefined;
       this.#failures++;

@@ -1,5 +1,5 @@
-// An HTTPS server that can be too busy to answer: /compute computes until the file exists that the process was given as
-// its argument. It gets its certificate from the process that forked it, and tells it its port.
+// An HTTPS server that can be too busy to respond: /compute blocks until the file named by the first argument exists.
+// The parent process sends the certificate, and receives the port.
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:https';
 

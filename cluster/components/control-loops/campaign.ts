@@ -22,12 +22,13 @@ import { witnessOf } from './replica-witness.ts';
 import type { ControlLoopTask } from './task.ts';
 
 /**
- * The Lease is long, because each renewal is a write on all replicas.
- * Replicas notice a dead holder sooner, so only other programs wait this long.
+ * The duration written into the Lease. It is long, because each renewal is a write on all replicas. Replicas detect a
+ * dead holder sooner (see `ReplicaWitness`), so only other programs wait this long.
  */
 const writtenLeaseMs = 60_000;
 /**
- * The probe is rare, because the watched API server is in the same process, and the witness notices a failure sooner.
+ * The client probes its API server after this much silence. That can be rare, because the server is in the same
+ * process, and `ReplicaWitness` detects a failure sooner.
  */
 const probeAfterSilenceMs = 30_000;
 
@@ -49,7 +50,7 @@ function controllerSettings({ config, pkiDir }: Layout): ControlLoopTask['settin
   const clusterCidrs = familyItems(network.podCidr);
   const maskSizes = familiesOf(network.podCidr).map((family) => nodeBits[family]);
   return {
-    // our own nodes know their pod CIDRs, and stock kubelets do not
+    // assign pod CIDRs only if stock kubelets may join, because our own nodes already know theirs
     ...(apiServer.address !== '' && {
       nodeRanges: { clusterCidrs, maskSizes, serviceCidrs: familyItems(network.serviceCidr) },
     }),

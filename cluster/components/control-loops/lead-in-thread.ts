@@ -17,10 +17,10 @@ const builtThread = (): string => join(dirname(ownProgram().file), '..', 'bin', 
 const resourceLimits = { maxYoungGenerationSizeMb: 12 };
 
 export interface ThreadOptions {
-  /** Another replica may take over this long after the term ends. A thread that still runs then is killed. */
+  /** How long after the term's end another replica may take over. A thread that still runs by then is killed. */
   readonly graceMs: number;
   readonly log: Log;
-  /** can ask the thread for its metrics */
+  /** requests the thread's metrics */
   readonly monitor?: LoopMonitor;
   /** the thread's program; by default the controllers and the scheduler */
   readonly file?: string;

@@ -63,7 +63,7 @@ export function witnessOf(layout: Layout, replica: ReplicaPlace, member: EtcdMem
     replicas: everyPlace(layout).map(({ name }) => name),
     silentMsMax: Math.max(lease * silentShare, election * silentElections),
     member: { leader: () => member.status().leader, linkTo: (name) => member.linkTo(name) },
-    // only silence shows that a replica of another machine has ended
+    // this machine cannot see the processes of another machine, so it detects their end only by silence
     hasEnded: (name) => machineWith(latest(), name) === undefined && stateOf(layout, name).state === 'stopped',
   });
 }

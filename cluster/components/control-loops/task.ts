@@ -2,7 +2,7 @@ import type { ControllerSettings } from '../../../controllers/manager/controller
 import type { SchedulerFile } from '../../state/layout/scheduler-configuration.ts';
 import type { TlsPaths } from '../../../wire/grpc/tls-files.ts';
 
-/** The options of a control loop's thread. It uses only the API, as its own user. */
+/** The options of a control loop's thread. The thread uses only the Kubernetes API, with its own credentials. */
 export interface ControlLoopTask {
   readonly loop: 'controllers' | 'scheduler';
   /** the component's name in each line of the log */

@@ -60,7 +60,7 @@ export function eventLog(event: Event): LogGroup {
 const revisionOf = ({ metadata }: { metadata?: { resourceVersion?: string } }): number =>
   Number(metadata?.resourceVersion ?? 0);
 
-/** Follows the cluster's events. The API server keeps them for an hour, so none is lost in between. */
+/** Watches the cluster's events. The API server keeps events for an hour, so a shorter interruption loses none. */
 export class EventFeed {
   readonly #client: KubeClient;
   readonly #clock: Clock;
@@ -100,7 +100,7 @@ export class EventFeed {
   }
 
   async #bufferList(listed: Event[], revision: number, signal: AbortSignal): Promise<void> {
-    // a cluster that was restored from a backup counts from an earlier revision
+    // start over if the revision has gone back, which happens after a restore from a backup
     if (revision < this.#revision) this.#revision = 0;
     for (const event of listed.sort((a, b) => revisionOf(a) - revisionOf(b))) await this.#buffer(event, signal);
     this.#revision = Math.max(this.#revision, revision);

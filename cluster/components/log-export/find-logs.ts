@@ -46,7 +46,7 @@ type PodRun = Pick<ContainerRun, 'namespace' | 'pod' | 'uid' | 'node' | 'folder'
 
 function* runsIn(of: PodRun, names: FolderNames, nowMs: number): Generator<FoundLog, void, void> {
   for (const container of names.in(of.folder, nowMs)) {
-    if (container.includes('.')) continue; // pod.json of a deleted pod
+    if (container.includes('.')) continue; // not a container's folder, but the pod.json of a deleted pod
     for (const file of names.in(join(of.folder, container), nowMs)) {
       const restarts = /^(\d+)\.log$/.exec(file)?.[1];
       if (restarts === undefined) continue;

@@ -41,7 +41,7 @@ export interface ExporterOptions {
 interface Seen {
   readonly file: number;
   readonly size: number;
-  /** A rotation leaves a log without its newest file for a moment. */
+  /** true if the log's newest file does not exist, as happens for a moment during a rotation */
   readonly isMissing?: boolean;
 }
 
@@ -49,13 +49,13 @@ interface Batch {
   readonly groups: LogGroup[];
   readonly positions: Map<string, Position>;
   bytes: number;
-  /** true if a log has more than was read */
+  /** true if a log has more lines than this batch contains */
   isCut: boolean;
 }
 
 /**
- * Reads new lines from the files of all logs and delivers them. The files are the buffer: while the collector does not
- * answer, nothing is read. Lines that are deleted in the meantime are counted as lost.
+ * Reads new lines from all log files and delivers them to the collector. The files are the only buffer: while the
+ * collector does not respond, the exporter reads nothing. Lines that are deleted in the meantime are counted as lost.
  */
 export class LogExporter {
   readonly #options: ExporterOptions;
@@ -63,7 +63,7 @@ export class LogExporter {
   #events: number;
   #seen = new Map<string, Seen>();
   #found: readonly FoundLog[] = [];
-  /** where the next batch begins, so that each log gets its turn */
+  /** the index of the log with which the next batch begins, so that each log gets its turn */
   #turn = 0;
   /** the losses: records that the collector refused, and bytes and parts of files that were deleted unread */
   #lost = { records: 0, bytes: 0, parts: 0 };
@@ -98,7 +98,7 @@ export class LogExporter {
     try {
       if (groups.length > 0) await this.#deliver(groups, signal);
     } catch {
-      return false; // the signal has aborted, and the next process continues here
+      return false; // the signal has aborted; the next process resumes from the saved position
     }
     for (const [id, position] of batch.positions) this.#positions.set(id, position);
     if (events !== undefined) {
@@ -155,14 +155,14 @@ export class LogExporter {
     const nowMs = this.#options.clock.nowMs();
     const chunk = readOn(log, this.#positions.get(log.id), nowMs);
     if (chunk === undefined) {
-      // all older parts are complete, and the newest one is empty
+      // all rotated files are read. If the newest file is empty, move the position to its start
       const newest = this.#seen.get(log.id);
       if (newest?.size === 0) batch.positions.set(log.id, { file: newest.file, offset: 0, atMs: nowMs });
       return;
     }
     const isCut = chunk.isEnd || isFull(chunk);
     const { records, bytes } = log.read(chunk.bytes, isCut);
-    if (bytes === 0) return; // an unfinished line
+    if (bytes === 0) return; // the only new data is an unfinished line
     batch.isCut ||= isCut;
     if (chunk.hasGap) this.#lost.parts++;
     const { from } = chunk;

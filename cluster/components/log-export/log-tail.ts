@@ -22,7 +22,7 @@ export interface GrowingLog {
 
 export interface Chunk {
   readonly bytes: Buffer;
-  /** the part is complete: its last line needs no line break */
+  /** true if this is the end of a complete file, whose last line needs no line break */
   readonly isEnd: boolean;
   readonly from: Position;
   /** true if lines between the last position and this one are gone */
@@ -53,8 +53,8 @@ interface Place {
 }
 
 /**
- * Returns where reading continues. The last file may have been renamed, and a later rotation compresses it.
- * Logs of components are copied and then emptied.
+ * Returns where reading continues. Since the last read, a rotation may have renamed the file, and a later one may have
+ * compressed it. Components' logs are rotated by copying and truncating them.
  */
 function placeOf(parts: readonly string[], { file, offset, atMs }: Position): Place {
   const fits = (each: string): boolean => {

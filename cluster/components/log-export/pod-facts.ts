@@ -63,7 +63,7 @@ export function resourceOf(run: ContainerRun, meta: PodMeta): Attributes {
 
 const podsMax = 10_000;
 const answerMsMax = 2000;
-/** how long to skip API requests after one has failed */
+/** How long to skip API requests after one has failed. */
 const pauseMs = 10_000;
 
 /** Caches pod metadata from the API server. */
@@ -83,7 +83,8 @@ export class PodFacts {
   }
 
   /**
-   * Returns empty metadata if no API server responds. The export must continue, because that is when logs matter most.
+   * Returns empty metadata if no API server responds. The export must continue, because logs matter most during an
+   * outage.
    */
   async #fetchMetadata({ namespace, pod, uid, folder }: ContainerRun): Promise<PodMeta> {
     if (this.#clock.monotonicMs() < this.#pausedUntilMs) return {};

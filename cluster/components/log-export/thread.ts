@@ -20,7 +20,7 @@ function progressIn(path: string): Progress {
   try {
     return JSON.parse(readFileSync(path, 'utf8')) as Progress;
   } catch {
-    return { logs: {}, events: 0 }; // the first start
+    return { logs: {}, events: 0 }; // no checkpoint exists at the first start
   }
 }
 

@@ -19,8 +19,11 @@ import { hasLostProject, noteOrigin, originOf, originalOf } from '../../state/pr
 import { freeDataDir, hasStateHome, rememberCluster } from '../../state/project/state-home.ts';
 import { withClusterLock, changeCluster } from './cluster-lock.ts';
 
-/** True if `.kuorum` has data already, or the user has made it a link or a mount. */
-const keepsData = (folder: string): boolean =>
+/**
+ * True if the cluster's data belongs in `.kuorum` itself: the folder has data already, or the user has made it a
+ * symlink or a mount point.
+ */
+const isDataDirItself = (folder: string): boolean =>
   existsSync(folder) &&
   (isLink(folder) ||
     statSync(folder).dev !== statSync(dirname(folder)).dev ||
@@ -29,7 +32,7 @@ const keepsData = (folder: string): boolean =>
 /** Returns the data folder of the cluster, which may not exist yet. */
 export function dataDirFor({ folder, isDefault }: ClusterFolder): string {
   const dataDir = dataBehind(folder);
-  return dataDir === folder && isDefault && !keepsData(folder) && hasStateHome() ? freeDataDir(folder) : dataDir;
+  return dataDir === folder && isDefault && !isDataDirItself(folder) && hasStateHome() ? freeDataDir(folder) : dataDir;
 }
 
 /**
@@ -39,7 +42,7 @@ export function dataDirFor({ folder, isDefault }: ClusterFolder): string {
 async function copyCluster(folder: string, original: string, say: Say): Promise<void> {
   const from = dataBehind(folder);
   const copy = async (): Promise<void> => {
-    if (dataBehind(folder) !== from) return; // another command has done it
+    if (dataBehind(folder) !== from) return; // another command has already made the copy
     const layout = loadState(from);
     refuseOnMachines(layout.config, 'a copy of the project', 'To begin with an empty cluster, run `kuorum reset` here');
     if (runningComponents(layout).length > 0) {
@@ -49,7 +52,7 @@ async function copyCluster(folder: string, original: string, say: Say): Promise<
       );
     }
     const to = freeDataDir(folder);
-    await removeAsRoot([to]); // an interrupted copy
+    await removeAsRoot([to]); // remove the remains of an interrupted copy
     makeFolderSync(to, 0o700);
     const names = namesIn(from).filter((name) => /^(pki|node-volumes|replica-\d+|membership\.json)$/.test(name));
     await copyAsRoot(
@@ -65,8 +68,8 @@ async function copyCluster(folder: string, original: string, say: Say): Promise<
 }
 
 /**
- * Does work that may create the cluster, while no other command changes it.
- * Leaves nothing behind if the work creates none.
+ * Runs work that may create the cluster, under the cluster's lock. If the work creates no cluster, leaves no files
+ * behind.
  */
 export async function withClusterFolder<T>(
   place: ClusterFolder,
@@ -90,7 +93,8 @@ export async function withClusterFolder<T>(
       if (isLinked) {
         linkTo(dataDir, folder);
         noteOrigin(dataDir, { links: realpathSync(folder) });
-      } else if (hasLostProject(dataDir)) noteOrigin(dataDir, { links: undefined }); // the user wants it without its project
+        // the user starts the cluster although its project is gone, so detach it
+      } else if (hasLostProject(dataDir)) noteOrigin(dataDir, { links: undefined });
       return await work(dataDir);
     } finally {
       if (isLinked && hasCluster(dataDir)) linkTo(dataDir, folder);

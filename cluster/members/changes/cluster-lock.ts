@@ -9,7 +9,7 @@ import { loadState } from '../../state/layout/state.ts';
 import type { Say } from '../set-aside.ts';
 import { finishWork } from './unfinished-work.ts';
 
-/** Longer than a component takes to stop, and usually longer than it takes to start. */
+/** How long to wait for the lock. Longer than a component takes to stop, and usually longer than it takes to start. */
 const timeoutMs = 20_000;
 const pauseMs = 100;
 

@@ -112,8 +112,8 @@ export interface ReplicaStatus extends ProcessStatus {
    */
   readonly healing: HealingStatus | null;
   /**
-   * why it cannot start with its data, and the command that repairs that; the command is null if it heals.
-   * Null without damage
+   * why it cannot start with its data, and the command that repairs it (null if it heals automatically). Null without
+   * damage
    */
   readonly damage: { readonly cause: string; readonly repair: string | null } | null;
   /** a change of its member that is under way, or was interrupted; absent otherwise */
@@ -320,7 +320,7 @@ function fleetStatus(layout: Layout, view: ApiView | undefined): NodeStatus[] {
 }
 
 function noteOf(place: NodePlace, node: Node | undefined): string | null {
-  // a node with simulated containers also reports the reason
+  // a node with simulated containers also reports the reason in its Node object
   const notes = new Set([runtimeNoteOf(place), node && nodeNoteOf(node)].filter((note) => note !== undefined));
   return notes.size > 0 ? [...notes].join('; ') : null;
 }

@@ -5,7 +5,7 @@ import { answerOf } from '../../link/asked.ts';
 import type { Reports } from './machine-report.ts';
 import { type KeyHashes, unencrypted } from './shared-settings.ts';
 
-/** Equals the default duration of the controllers' Leases. */
+/** The clock skew that causes a warning. Equals the default duration of the controllers' Leases. */
 const clockGapMsMax = 5000;
 
 const keysFor = (keys: KeyHashes, resource: string): readonly string[] =>
@@ -32,8 +32,9 @@ export function keyConflict(own: KeyHashes, name: string, theirs: KeyHashes): st
 }
 
 /**
- * Tells why this machine must not change its keys from `before` to `wanted` now; undefined if it may.
- * A reload can wait for a silent machine before it drops a key. A start cannot, because all machines may be down.
+ * Returns why this machine must not change its keys from `before` to `wanted` now; undefined if it may. Before it drops
+ * a key, a reload can wait for an unreachable machine (`canWait`). A start cannot wait, because all other machines may
+ * be down.
  */
 export function keyChangeObstacle(
   before: KeyHashes,

@@ -16,7 +16,10 @@ export function newestTable(own: MachineTable, reports: Reports): MachineTable {
 const namesOf = (machines: readonly Machine[]): string => machines.map(({ name }) => name).join(', ');
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
-/** Says which machines the store can lose now. `reports` includes this machine's. A silent machine may still work. */
+/**
+ * Describes which machine failures the store can survive now. `reports` includes this machine's. A machine that does
+ * not answer may still be working.
+ */
 export function lossesText({ machines }: MachineTable, reports: Reports): string {
   const voting = machines.filter(isVoting);
   const replicasOf = ({ key }: Machine) => answerOf(reports.get(key))?.replicas;

@@ -49,7 +49,7 @@ export type Reports = ReadonlyMap<string, Asked<MachineReport>>;
 const dialMs = 3000;
 const askMs = 8000;
 
-/** True if one of this machine's API servers, or on a worker the balancer, reads from a majority now. */
+/** True if one of this machine's API servers is ready, which needs a majority. A worker checks through its balancer. */
 export async function isServing(layout: Layout): Promise<boolean> {
   const ports = layout.replicas.length > 0 ? layout.replicas.map(({ apiPort }) => apiPort) : [layout.config.port];
   return (await Promise.all(ports.map((port) => apiReadiness(layout, port)))).includes(undefined);
@@ -95,7 +95,7 @@ export async function askDirectly(
   }
 }
 
-async function askAnyWay(layout: Layout, machine: Machine): Promise<Asked<MachineReport>> {
+async function askByLinkOrDirectly(layout: Layout, machine: Machine): Promise<Asked<MachineReport>> {
   if (haltOf(layout.dataDir) !== undefined) return { state: 'not asked', why: 'this machine is out of the cluster' };
   // the link also reaches machines that cannot be dialed
   if (!answeringMachines(layout).includes(machine.key)) return askDirectly(layout, machine);
@@ -108,7 +108,7 @@ async function askAnyWay(layout: Layout, machine: Machine): Promise<Asked<Machin
 
 async function ask(layout: Layout, machine: Machine): Promise<Asked<MachineReport>> {
   const fromMs = systemClock.nowMs();
-  const asked = await askAnyWay(layout, machine);
+  const asked = await askByLinkOrDirectly(layout, machine);
   if (asked.state !== 'answered' || asked.answer.facts === undefined) return asked;
   const { nowMs } = asked.answer.facts;
   const clockAheadMs = Math.max(0, nowMs - systemClock.nowMs()) + Math.min(0, nowMs - fromMs);

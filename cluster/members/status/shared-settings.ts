@@ -14,7 +14,7 @@ import { hashOf } from '../../link/identity.ts';
 const ofAll = /^(timeouts\.|network\.(serviceCidr|podCidr|nodeCidr|proxy)$)/;
 const ofReplicas = /^(apiServer\.|flags\.kube-|schedulerConfig$|cloud$)/;
 
-/** Files may have another path on each machine. */
+/** Formats flags without their file paths, which may differ between machines. */
 const flagsText = (flags: FlagMap): string =>
   Object.entries(flags)
     .map(([name, value]) => (namesPath(name) ? `--${name}` : `--${name}=${String(value)}`))
@@ -35,8 +35,8 @@ export function sharedSettingsOf({ config, replicas }: Layout): Record<string, s
 }
 
 /**
- * The hashes of the keys that decrypt a resource, by names such as `secrets.` and `*.apps`.
- * The first one also encrypts.
+ * The hashes of the keys that decrypt each resource, by names such as `secrets.` and `*.apps`. The first key also
+ * encrypts.
  */
 export type KeyHashes = Readonly<Record<string, readonly string[]>>;
 
@@ -73,7 +73,10 @@ export async function keysInText(text: string): Promise<KeyHashes> {
   return keyHashesIn(readYamlFile(text) as EncryptionFile);
 }
 
-/** Reads the keys that an API server would get now. Undefined if the file is unusable, which its start reports. */
+/**
+ * Reads the keys that an API server would load now. Undefined if the file is unusable; the API server reports that when
+ * it starts.
+ */
 export async function configuredKeys({ flags }: ClusterConfig): Promise<KeyHashes | undefined> {
   const path = [flags['kube-apiserver'][flag] ?? []].flat().at(-1);
   if (path === undefined) return {};

@@ -22,7 +22,7 @@ export async function ensureDefaultStorageClass(client: KubeClient): Promise<voi
     ({ metadata, provisioner }) => metadata?.name === 'standard' && provisioner === localProvisioner,
   );
   if (ours && ours.allowVolumeExpansion === undefined) {
-    // an older version created the class, when volumes could not grow
+    // older versions created the class without volume expansion
     await classes.patch('standard', 'merge', { allowVolumeExpansion: true });
   }
   if (items.length > 0) return;

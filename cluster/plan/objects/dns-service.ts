@@ -27,8 +27,8 @@ const created = <T>(creation: Promise<T>): Promise<T | undefined> =>
   });
 
 /**
- * Creates the Service of the cluster's nameserver. Without a selector it routes to the nameserver of `kuorum up`.
- * With one, as in CoreDNS' manifests, it routes to the selected pods.
+ * Creates the Service of the cluster's nameserver. Without a selector it routes to the built-in nameserver. If the user
+ * adds a selector, as CoreDNS' manifests do, it routes to the selected pods.
  */
 export async function ensureDnsService(client: KubeClient, layout: Layout): Promise<void> {
   const { apiAddresses, dnsServiceAddresses: clusterIPs } = layout;

@@ -125,7 +125,8 @@ export async function drainNodes(
   try {
     await evictAll(client, names, options);
   } catch (error) {
-    await setCordons(client, new Set(names), false).catch(() => {}); // the next `kuorum up` does it, too
+    // if this fails, the next `kuorum up` uncordons them
+    await setCordons(client, new Set(names), false).catch(() => {});
     throw error;
   }
 }

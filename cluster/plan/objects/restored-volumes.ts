@@ -22,7 +22,7 @@ export async function copyRestoredVolumes(
   for (const { metadata, spec } of (await client.resource(persistentVolumes).list()).items) {
     const name = metadata?.name ?? '';
     const from = spec?.hostPath?.path ?? '';
-    // anybody who may create volumes chooses the path, so copy only from Kuorum's volume folders
+    // any user who may create volumes can choose this path, so copy only from Kuorum's volume folders
     const isOurs = metadata?.annotations?.[provisionedBy] === localProvisioner && basename(from) === name;
     if (!isOurs || !/\/(node-volumes|node-\d+\/volumes)\/pvc-[-0-9a-f]+$/.test(from)) continue;
     const to = join(folder, name);

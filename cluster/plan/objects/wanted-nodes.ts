@@ -17,7 +17,10 @@ export type NodeStep =
   | { readonly do: 'remove'; readonly name: string }
   | { readonly do: 'patch'; readonly name: string; readonly patch: object };
 
-/** False for a kubelet that the user has started, whatever its name. Nodes of a fleet have no folder for volumes. */
+/**
+ * True for nodes that `kuorum up` runs. False for a kubelet that the user has started, whatever its name. Nodes of a
+ * fleet have an empty volumes folder annotation.
+ */
 export const isManagedByUp = ({ metadata }: Node): boolean =>
   /^node-[1-9]\d*$/.test(metadata?.name ?? '') &&
   (metadata?.labels?.[sharedVolumesLabel] !== undefined ||
@@ -55,7 +58,7 @@ export const planNodes = ({ count, groups }: ClusterConfig['nodes'], all: readon
     return patches.map((each) => ({ do: 'patch', name, patch: each }));
   });
 
-/** Deletes stopped nodes, and their pods at once, so that controllers replace them. */
+/** Deletes stopped nodes, and force-deletes their pods, so that controllers replace the pods at once. */
 export async function removeNodes(client: KubeClient, names: readonly string[]): Promise<void> {
   for (const name of names) await ifFound(client.resource(nodes).delete(name));
   for (const name of names) {

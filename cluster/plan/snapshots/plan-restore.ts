@@ -46,7 +46,7 @@ const containersOf = ({ containerStatuses, initContainerStatuses, ephemeralConta
     ]),
   );
 
-/** True if the kubelet must end this pod's containers, and continue those of the snapshot. */
+/** True if the pod's current containers differ from those in the snapshot, so that the kubelet must replace them. */
 function hasOtherContainers({ spec: nowSpec, status: now = {} }: Pod, { spec, status: before = {} }: Pod): boolean {
   return (
     nowSpec?.nodeName !== spec?.nodeName ||
@@ -56,7 +56,8 @@ function hasOtherContainers({ spec: nowSpec, status: now = {} }: Pod, { spec, st
 }
 
 /**
- * True if watchers must see a deletion and a new object, because they cannot undo what they did for the current one.
+ * True if the object must be deleted and created again, because watchers could not undo what they did for the current
+ * object after a plain update.
  */
 function mustRecreate(key: string, now: StoredValue, before: StoredValue): boolean {
   const current = objectOf(now);
@@ -69,7 +70,7 @@ function mustRecreate(key: string, now: StoredValue, before: StoredValue): boole
   );
 }
 
-/** Heartbeats change the status, and the time in managedFields. */
+/** Returns the node without the parts that heartbeats change: the status, and the time in managedFields. */
 const withoutReports = (node: StoredObject): StoredObject => ({
   ...node,
   metadata: { ...node.metadata, managedFields: undefined },

@@ -17,7 +17,7 @@ const eventLease = 1n;
 
 /** Writes the objects into a file for new clusters. It has the format of etcd's snapshots. */
 export function saveSnapshotFile(state: StoredState, file: string): Promise<void> {
-  // the holders of these Leases do not exist in a new cluster
+  // drop heartbeat keys, because the holders of these Leases do not exist in a new cluster
   const kept = [...state].filter(([key]) => !isHeartbeatKey(key) && !key.startsWith(leasesPrefix));
   const puts = kept.map(([key, { value, lease }]) => ({
     put: { key: Buffer.from(key), value, ...(lease !== '0' && { lease: eventLease }) },

@@ -49,7 +49,7 @@ export function batchesOf(operations: readonly Operation[]): Operation[][] {
   return batches;
 }
 
-/** Reads a running cluster's objects, and returns the cluster to them later. */
+/** Takes snapshots of a running cluster's objects, and restores them later. */
 export class Snapshots {
   readonly #layout: Layout;
   /** the addresses of the API servers that run now */

@@ -17,6 +17,6 @@ const accepts = (port: number): Promise<boolean> =>
 export async function balancerReadiness(port: number, pid: number | undefined): Promise<string | undefined> {
   if (!(await accepts(port))) return `port ${port} takes no connections`;
   const owner = portOwner(port);
-  // another program may use the port, and the balancer has not noticed yet
+  // another program may be listening on the port, before the balancer has failed to open it
   return owner === undefined || owner.pid === pid ? undefined : `${owner.command} listens on port ${port}`;
 }

@@ -52,7 +52,7 @@ export function readinessChecks(layout: Layout, client: KubeClient): (name: stri
   return async (name) => {
     const replica = layout.replicas.find((each) => each.name === name);
     if (replica !== undefined) {
-      // note each start at once, because this process may die while the replicas accept writes
+      // record each start at once, because this process may die after the replicas have accepted writes
       if (!noted.has(name) && hasLog(replica)) {
         noteStarted(layout);
         noted.add(name);

@@ -43,8 +43,8 @@ export async function healthyOf(layout: Layout, replicas: readonly ReplicaPlace[
 }
 
 /**
- * Returns the replicas that vote according to the store.
- * Returns none without a majority, or on a single machine, where the replica roles have this information.
+ * Returns the replicas that vote according to the store. Returns none without a majority. Also returns none on a single
+ * machine, where membership.json has this information.
  */
 export async function votingInStore(layout: Layout): Promise<string[]> {
   if (layout.config.machines === undefined || layout.replicas.length === 0) return [];
@@ -66,8 +66,8 @@ async function untilDispensable(layout: Layout, name: string): Promise<void> {
 }
 
 /**
- * Refuses if a running node cannot see this program.
- * It has its own /tmp and /run, with only the folders that it needed at its start.
+ * Refuses if a running node cannot see this program's files. A node has its own /tmp and /run, with only the folders
+ * that it needed at its start.
  */
 export function checkNodesSeeProgram(layout: Layout): void {
   for (const { name } of layout.nodes) {
@@ -96,7 +96,7 @@ export async function restartComponent(layout: Layout, name: string, lease: Chan
     await lease.hold();
   }
   if (isReplica) await endClients(layout, name);
-  // a kubelet that gets SIGTERM ends its pods
+  // kill a kubelet, because after SIGTERM it would terminate its pods
   if (layout.nodes.some((node) => node.name === name)) await killComponent(layout, name, true);
   else await stopProcesses(layout, [name], graceMs);
   await startOne(layout, name).catch((error: unknown) => {

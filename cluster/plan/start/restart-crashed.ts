@@ -23,10 +23,14 @@ export interface RestarterOptions {
 }
 
 /**
- * Resolves when a command may have turned restarts on: it has saved the settings, or started a link.
- * Resolves at once if it cannot watch.
+ * Resolves when a command may have turned restarts on, by saving the settings or starting a link. Resolves at once if
+ * the folders cannot be watched.
  */
-async function untilCommand({ dataDir, runDir }: Layout, isOn: () => boolean, ending: AbortSignal): Promise<void> {
+async function untilRestartsMayBeOn(
+  { dataDir, runDir }: Layout,
+  isOn: () => boolean,
+  ending: AbortSignal,
+): Promise<void> {
   const done = new AbortController();
   const { signal } = done;
   await new Promise<unknown>((resolve) => {
@@ -46,7 +50,7 @@ export function componentRestarter(first: Layout, { covers, isService = false, s
   const delays = new RestartDelays();
   const ending = new AbortController();
   const restart = async (layout: Layout, component: string): Promise<void> => {
-    // a command or another process may have dealt with it meanwhile
+    // a command or another process may have restarted or stopped the component meanwhile
     if (ending.signal.aborted || !hasCrashed(layout, component)) return;
     say(`starting ${component} again, which ${stopReasonOf(layout, component)}`);
     const { beginStart } = await import('./start-one.ts');
@@ -54,7 +58,7 @@ export function componentRestarter(first: Layout, { covers, isService = false, s
   };
   const isOn = (): boolean => restartsComponents(latest().config, isService);
   const look = async (): Promise<void> => {
-    if (!isOn()) return untilCommand(first, isOn, ending.signal);
+    if (!isOn()) return untilRestartsMayBeOn(first, isOn, ending.signal);
     const layout = latest();
     const crashed = componentsOf(layout).filter((name) => covers(name) && hasCrashed(layout, name));
     for (const component of delays.due(crashed, systemClock.monotonicMs())) {

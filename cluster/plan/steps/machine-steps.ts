@@ -20,21 +20,22 @@ const removalMs = 180_000;
 const pollMs = 50;
 
 /** Returns true if `isDone` returns true within `meetingMs`. */
-async function happensSoon(isDone: () => boolean): Promise<boolean> {
+async function pollUntil(isDone: () => boolean): Promise<boolean> {
   const endMs = systemClock.monotonicMs() + meetingMs;
   for (; systemClock.monotonicMs() < endMs; await sleep(pollMs)) if (isDone()) return true;
   return false;
 }
 
 /**
- * A start must not wait long for other machines, because someone may have to start them by hand.
- * The components become ready when a majority answers.
+ * Waits briefly for a majority of the machines, and skips the remaining steps without one. A start must not wait long,
+ * because someone may have to start the other machines by hand. The components become ready later, when a majority
+ * answers.
  */
 export const meetMachines: StepKind = {
   text: () => 'connect to a majority of the machines',
   async perform(_, { layout, starts }) {
     await endStart(layout, starts.get(linkName) ?? runningStart(layout, linkName));
-    const hasMet = await happensSoon(() => {
+    const hasMet = await pollUntil(() => {
       const now = loadState(layout.dataDir);
       refuseRemoved(now.config);
       return awaitedMachines(now).length === 0;
@@ -44,8 +45,8 @@ export const meetMachines: StepKind = {
 };
 
 /**
- * The remover's link plans and performs the removal, because a machine that leaves loses the store midway. `steps` is
- * its plan.
+ * Asks another machine's link to plan and perform a removal, because a leaving machine loses access to the store
+ * midway. `steps` is the remover's plan.
  */
 export const askToRemove: StepKind<{ remover: Machine; gone: Machine; steps: readonly string[] }> = {
   text: ({ remover, gone, steps }) =>
@@ -58,7 +59,7 @@ export const askToRemove: StepKind<{ remover: Machine; gone: Machine; steps: rea
       if (error instanceof UserError) throw error;
       // a machine that leaves is disconnected before the answer arrives
       const hasLeft = (): boolean => ownMachine(loadState(layout.dataDir).config.machines!) === undefined;
-      if (gone.key === layout.config.machines?.own && (await happensSoon(hasLeft))) return;
+      if (gone.key === layout.config.machines?.own && (await pollUntil(hasLeft))) return;
       throw new UserError(`${remover.name} did not confirm the removal (${messageOf(error)}). Run the command again`);
     }
   },
@@ -86,7 +87,7 @@ export const removeLeftNodes: StepKind = {
   text: () => 'delete the Nodes that no machine has, with their pods',
   async perform(_, { client, options }) {
     const { items } = await client().resource<Node>(nodes).list();
-    // read the table after the Nodes, so that those of a newcomer stay
+    // read the table after listing the Nodes, so that the Nodes of a machine that has just joined are kept
     const { machines } = await options.changeTable!();
     const known = machines.flatMap((machine) => machine.nodes.map((number) => `node-${number}`));
     const names = items.filter(isManagedByUp).map(({ metadata }) => metadata?.name ?? '');

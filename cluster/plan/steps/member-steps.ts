@@ -30,14 +30,15 @@ const placeOf = (layout: Layout, name: string): ReplicaPlace => everyPlace(layou
 const peerUrlsOf = (layout: Layout, names: readonly string[]): string[] =>
   everyPlace(layout).flatMap(({ name, peerUrl }) => (names.includes(name) ? peerUrl : []));
 
-/** Comes before `save`, so that no start mistakes new replicas for members with data. */
+/** Marks replicas as new. Comes before `save`, so that no start mistakes them for members with data. */
 export const reserve: StepKind<{ replicas: readonly string[] }> = {
   text: ({ replicas }) => `record that these replicas are new: ${list(replicas)}`,
   perform: ({ replicas }, { layout }) => replicas.forEach((name) => setReplicaRole(layout, name, 'joins')),
 };
 
 /**
- * Heals `known`, and the replicas that found damage as they started. If that fails, adds the reason to their faults.
+ * Heals the replicas in `known`, and those that detected damage at their start. If healing fails, adds the reason to
+ * their fault messages.
  */
 export const heal: StepKind<{ known: readonly string[] }> = {
   text: ({ known }) => `heal ${known.length === 0 ? 'any replica that finds its data damaged' : list(known)}`,
@@ -171,8 +172,8 @@ export const remove: StepKind<Removal> = {
     const place = placeOf(layout, replica);
     const admin = new StoreAdmin(layout);
     const member = memberOf(await admin.list(), place);
-    // `kuorum up` starts a replica that leaves, because the others may need its vote.
-    // One without its data must never vote again
+    // `kuorum up` starts replicas with the role `leaves`, because the others may need their vote. So a replica without
+    // intact data does not get that role: it must never vote again
     if (data !== 'elsewhere' && damage === undefined && !(replica in damagesOf(layout))) {
       setReplicaRole(layout, replica, 'leaves');
       await endClients(layout, replica);

@@ -22,7 +22,7 @@ import { restartComponent } from '../start/restart-component.ts';
 import { runningStart, startNow, untilReady } from '../start/start-one.ts';
 import { type StepKind, list } from './step-kind.ts';
 
-/** Changes the members, so the other steps are planned after it. */
+/** Finishes an interrupted restore or recovery. That changes the members, so the other steps are planned afterwards. */
 export const finish: StepKind<{ work: Work['kind'] }> = {
   text: ({ work }) => `finish the interrupted \`kuorum ${work}\`, then plan the other steps`,
   perform: (_, { layout, say }) => finishWork(loadState(layout.dataDir), say),
@@ -99,7 +99,7 @@ export const restart: StepKind<{ component: string; leads: boolean; allowsOutage
   },
 };
 
-/** A replica without its data would vote without regard to its earlier promises. */
+/** Leaves a replica without data stopped. It has forgotten its votes and acknowledged writes, so it must not vote. */
 export const skipLost: StepKind<{ replica: string }> = {
   text: ({ replica }) => `do not start ${replica}, because it has lost its data`,
   perform: ({ replica }, { layout, outcome }) => outcome.faults.set(replica, lossText(replicaNamed(layout, replica))),

@@ -53,12 +53,12 @@ export type Report = (name: string, what: string) => void;
 /** The result of an action that ends the run without an error. */
 export const skipTheRest = Symbol('skip the rest');
 
-/** A kind of step with these fields. Each action is safe to repeat, so a new plan continues an interrupted one. */
+/** A kind of step with these fields. Each action is idempotent, so a new plan can continue an interrupted one. */
 export interface StepKind<Fields = object> {
   /** returns the step as `--dry-run` prints it */
   text(step: Fields): string;
   perform(step: Fields, run: Run, report: Report): unknown;
-  /** true if the step needs the lease. If it fails in a start, the cluster keeps running as it is */
+  /** true if the step needs the lease. If such a step fails during a start, the cluster keeps running as it is */
   readonly changesMembers?: true;
 }
 

@@ -180,7 +180,7 @@ export class ModelCommand {
     this.#noteChange();
     const replica = this.#replica(name);
     replica.runs = false;
-    // a fault since the check is to blame for an outage
+    // if a fault has happened since the check, blame an outage on that fault and not on this restart
     if (faults !== this.#world.faults) this.#world.faults++;
     yield;
     Object.assign(replica, { runs: true, build });

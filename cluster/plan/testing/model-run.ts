@@ -25,7 +25,7 @@ import {
   votersIn,
 } from './model-world.ts';
 
-/** See `tableOf`. A number stands for a single machine with that many replicas. */
+/** The initial clusters, in the notation of `tableOf`. A number stands for a single machine with that many replicas. */
 const beginnings = ['A B C', 'A B C -w', 'A B C D E', 'A B C d', 'AAA b', 'AAA b c', 'A B', 3, 5] as const;
 const turns = 60;
 const calmRounds = 8;
@@ -102,7 +102,7 @@ export class ModelRun {
     return list[this.#random.below(list.length)];
   }
 
-  /** A client writes, and a lease expires if its holder has ended or is cut off. */
+  /** Simulates a client's write, and expires the lease if its holder has ended or is cut off. */
   #write(): void {
     for (const store of this.#world.stores()) {
       const holder = this.#running.find(({ command }) => command === store.log.lease)?.command;
@@ -163,8 +163,8 @@ export class ModelRun {
   }
 
   /**
-   * Takes a snapshot of a machine's disk, or rolls back to the last one.
-   * The leader detects a rollback unless it is a new leader.
+   * Takes a snapshot of a machine's disk, or rolls the disk back to the last snapshot. The leader detects such a
+   * rollback, unless it was elected only afterwards.
    */
   #rollBack(any: Host): void {
     const snapshot = this.#snapshot;
@@ -177,7 +177,7 @@ export class ModelRun {
     if (this.#random.below(2) === 0) for (const replica of host.replicas) replica.damage = 'rolled back';
   }
 
-  /** Starts a copy whose original is connected with another machine, which refuses the copy. */
+  /** Starts a copy of a machine while the original is connected, and checks that only the copy stops. */
   #clone(host: Host): void {
     if (this.#world.peersOf(host).length < 2) return;
     const clone = { ...copyOf(host), name: `copy of ${host.name}` };
@@ -245,7 +245,7 @@ export class ModelRun {
   #recover(host: Host): void {
     if (isOut(host)) return;
     if (this.#random.below(4) > 0) {
-      this.#world.faults++; // `kuorum down` is meant to stop the machine
+      this.#world.faults++; // counts as a fault, because `kuorum down` stops the machine on purpose
       this.#stop(host);
     }
     this.#begin(host, 'recover', (command) => command.recover());
@@ -286,7 +286,7 @@ export class ModelRun {
     });
   }
 
-  /** Rule 5. Returns the sentence of `kuorum status`. */
+  /** Checks rule 5. Returns the sentence of `kuorum status` about tolerated failures. */
   #checkStatus(host: Host): string {
     if (host.table === undefined || isOut(host)) return '';
     const reports = askMachines(this.#world, host);

@@ -18,7 +18,7 @@ export const configOf = ({ table, replicas }: Host): ClusterConfig => ({
   ...(table ? { machines: table } : { replicas: replicas.length }),
 });
 
-/** As `canHeal`. */
+/** The model's version of `canHeal` in members/damage.ts. */
 const canHeal = ({ table, replicas }: Host): boolean =>
   (table?.machines.flatMap((each) => each.replicas) ?? replicas).length >= 3;
 

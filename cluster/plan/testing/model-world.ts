@@ -1,7 +1,7 @@
 /**
- * A model of machines, their links and the store, for the test of the rules for commands. The store commits at once on
- * all members that its leader reaches; Raft itself is the simulator's job. All decisions come from the product's pure
- * functions.
+ * A model of machines, their links and the store, for testing the rules in docs/internals/machines.md. The store
+ * commits at once on all members that its leader reaches; the simulator tests Raft itself. All decisions come from the
+ * product's pure functions.
  */
 import { isRecoveredFrom, isVoting, otherMachines, ownMachine } from '../../state/config/machine-table.ts';
 import type { Machine, MachineTable, Machines } from '../../state/config/machine-table.ts';
@@ -109,7 +109,7 @@ export class World {
     return ++this.#ids;
   }
 
-  /** True if `to` would accept a connection of `from`, if it knows that key. */
+  /** True if `from` can reach `to`. The connection also needs `to` to know the key of `from`. */
   canDial(from: Host, to: Host): boolean {
     return to.isLinked && from.side === to.side;
   }

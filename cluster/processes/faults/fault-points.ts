@@ -83,5 +83,5 @@ export class FaultPoints {
   }
 }
 
-// process.exit would close the database properly
+// use SIGKILL, because process.exit would close the database cleanly
 const dieNow = (): void => void process.kill(process.pid, 'SIGKILL');

@@ -47,7 +47,7 @@ class Client {
 const until = (what: () => boolean): Promise<void> => eventually(what.toString(), what);
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-void t.test('a link that passes carries bytes both ways', async (t) => {
+void t.test('a link in pass mode forwards bytes both ways', async (t) => {
   const client = await (await setUp(t)).dial();
   client.socket.write('hello');
   await until(() => client.received === 'hello');

@@ -14,7 +14,7 @@ export interface Part {
 }
 
 const stopGraceMs = 8000;
-/** After a failure, the process ends soon, because its other parts would only make clients wait. */
+/** The grace period after a part has failed. It is short, because the other parts would only make clients wait. */
 const failureGraceMs = 500;
 
 async function stopAll(parts: readonly Part[], log: Log): Promise<void> {

@@ -91,7 +91,7 @@ export function runtimeOf(node: NodePlace): RuntimeChoice | undefined {
   }
 }
 
-/** For nodes that share the network of a machine without an address. */
+/** The note for nodes that use the network of a machine that has only loopback. */
 const hostNetworkNote =
   'pods with hostNetwork have the address 127.0.0.1, because this machine has no other one. ' +
   'So they cannot be endpoints of Services. Once the machine has a network, run `kuorum down` and `kuorum up`';

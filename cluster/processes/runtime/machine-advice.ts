@@ -1,6 +1,6 @@
 /**
- * Causes and fixes for what a trial found.
- * Kuorum never changes the machine itself, and no advice removes or weakens anything if there is another way.
+ * Causes and fixes for the problems that a trial node has found. Kuorum never changes the machine itself. The advice
+ * avoids removing software or weakening security wherever there is another way.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { installCommand } from '../../../base/system/install-command.ts';
@@ -57,8 +57,8 @@ export function missingPrograms(machine: MachineFacts): Lack | undefined {
     ...missing.map(([program]) => `${program} is not installed`),
   ];
   const packages = [
-    // crun refuses hybrid cgroups (v1 mounted alongside v2).
-    // The package runc replaces Docker's own, but a machine without any runc has no Docker
+    // crun refuses hybrid cgroups (v1 mounted alongside v2). Installing the package runc would replace Docker's own
+    // runc, but a machine without any runc has no Docker
     ...(hasRuntime ? [] : [hasCgroupV2(machine) ? 'crun' : 'runc']),
     ...missing.map(([, name]) => name),
     ...(isRoot || has('newuidmap') ? [] : ['uidmap']),
@@ -96,7 +96,7 @@ export function containerAdvice(machine: MachineFacts): string {
 export const layersAdvice = ({ isRoot }: MachineFacts): string =>
   `Run \`${isRoot ? '' : 'sudo '}modprobe overlay\`. Ordinary users need Linux 5.11 or newer`;
 
-/** Returns the reason and the fix. */
+/** Returns why these resource limits are not enforced, and the fix. */
 function whyUnlimited(unlimited: readonly string[], machine: MachineFacts): readonly [string, string] {
   const { isRoot, exists } = machine;
   const sudo = 'Run Kuorum with `sudo`';

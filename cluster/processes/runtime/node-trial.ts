@@ -36,7 +36,10 @@ export interface TrialReport {
 
 const errorOf = (step: Promise<unknown>): Promise<string | undefined> => step.then(() => undefined, messageOf);
 
-/** The layers have names as long as those in the image store, because mount limits the length of their list. */
+/**
+ * Tries an overlay mount. The layers' names are as long as those in the image store, because mount limits the length of
+ * their list.
+ */
 async function mountLayers(inUserNamespace: boolean): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'layers-'));
   const layers = ['1', '2', '3', '4', '5', '6'].map((digit) => join(folder, digit.repeat(64)));

@@ -33,7 +33,7 @@ async function trialInNode(families: readonly IpFamily[]): Promise<TrialReport> 
   return JSON.parse(report) as TrialReport;
 }
 
-/** One trial serves all nodes that this process starts. */
+/** The trials by IP families. All nodes that this process starts share one trial. */
 const trials = new Map<string, Promise<TrialReport>>();
 function sharedTrial(families: readonly IpFamily[]): Promise<TrialReport> {
   const trial = trials.get(families.join()) ?? trialInNode(families);

@@ -104,7 +104,7 @@ void t.test('values are read in their units', (t) => {
   t.end();
 });
 
-void t.test('absurd files are refused with a short message', (t) => {
+void t.test('huge or malicious files are refused with a short message', (t) => {
   const lines = (line: (i: number) => string): string => Array.from({ length: 30_000 }, (_, i) => line(i)).join('\n');
   const cases: [name: string, text: string, message: RegExp][] = [
     ['many keys', lines((i) => `k${i}: 1`), /^f:1: unknown key "k0"/],

@@ -34,7 +34,7 @@ interface Reading {
   values: number;
 }
 
-/** An error message may quote a value of any length. */
+/** Truncates a value for an error message, because values can have any length. */
 const shortened = (text: string): string => (text.length > 2000 ? `${text.slice(0, 500)}…` : text);
 
 function refuse(reading: Reading, node: Node | undefined | null, problem: string): never {
@@ -42,7 +42,7 @@ function refuse(reading: Reading, node: Node | undefined | null, problem: string
   throw new UserError(`${reading.path}:${line}: ${shortened(problem)}`);
 }
 
-/** Aliases can expand a small file enormously, or form a cycle. */
+/** The maximum number of values, because YAML aliases can expand a small file enormously, or form a cycle. */
 const valuesMax = 100_000;
 const depthMax = 10;
 

@@ -242,7 +242,7 @@ export const configSchema = {
     kubeletConfig: optionalFile,
   },
   network: {
-    // '': network-ranges.ts chooses one
+    // with '', network-ranges.ts chooses the range
     serviceCidr: ranges('10.96.0.0/16', 'fd00:10:96::/112'),
     podCidr: ranges('10.244.0.0/16', 'fd00:10:244::/56'),
     nodeCidr: ranges('10.95.0.0/24', 'fd00:10:95::/112'),
@@ -258,7 +258,7 @@ export const configSchema = {
     nodeGracePeriod: duration(40_000, 2_000, 600_000),
   },
   store: {
-    // none: our own store
+    // without endpoints, the cluster uses its own store
     endpoints: urlList,
     caFile: optionalFile,
     certFile: optionalFile,

@@ -45,7 +45,7 @@ export interface Machines extends MachineTable {
 /** The component that connects a machine with the others. */
 export const linkName = 'link';
 
-/** The link's offset from the API port. The port in between opens Services by name. */
+/** The link's port as an offset from the API port. Offset 1 is the port that serves Services by name. */
 export const linkPortOffset = 2;
 
 export const linkFileOf = (dataDir: string, name: string): string => join(dataDir, linkName, name);
@@ -98,7 +98,10 @@ export const vxlanMtu = 1450;
 export const removedText =
   'this machine was removed from the cluster. `kuorum reset` deletes its data; then it can join again';
 
-/** This file says why this machine must stay down, although its table still has it. Only the user deletes the file. */
+/**
+ * The file that says why this machine must stay down, although its table still lists it. Only the user deletes the
+ * file.
+ */
 export const haltFileOf = (dataDir: string): string => linkFileOf(dataDir, 'halted');
 
 export const haltOf = (dataDir: string): string | undefined =>
@@ -124,16 +127,21 @@ export const saveTable = (dataDir: string, table: Machines): void =>
   writeWholeSync(tableFileOf(dataDir), `${JSON.stringify(table, null, 2)}\n`);
 
 export const removedKeysMax = 200;
-/** More changes than a lost majority can have made without this machine. */
+/**
+ * A recovery raises the table's version by this much, which is more than the lost majority can have changed it
+ * meanwhile.
+ */
 const recoveryLead = 1_000_000;
 
-/** True if only a recovery explains the step from one table to the other. Older versions leave no other trace of it. */
+/**
+ * True if the version has jumped so far that only a recovery explains it. Older versions leave no other trace of one.
+ */
 export const isRecoveredFrom = (before: MachineTable, after: MachineTable): boolean =>
   after.version - before.version > recoveryLead / 2;
 
 /**
- * Returns the table after `kuorum recover`.
- * The other machines with replicas are out, because their logs have other histories.
+ * Returns the table after `kuorum recover`. It drops the other machines with replicas, because their logs have
+ * diverged.
  */
 export function withOnlyOwnReplicas(table: Machines, atMs: number): Machines {
   const lost = otherMachines(table).filter(({ replicas }) => replicas.length > 0);

@@ -4,7 +4,10 @@ import type { ClusterConfig } from './config-schema.ts';
 
 /** The prefix length of a node's range for pods. */
 export const nodeBits: Readonly<Record<IpFamily, number>> = { IPv4: 24, IPv6: 64 };
-/** A cluster with more nodes simulates them in one process, without their own addresses. */
+/**
+ * The maximum number of nodes with their own process. A larger cluster simulates all nodes in one process, without
+ * their own addresses.
+ */
 export const nodesApartMax = 50;
 
 /** One range, or one for each family with a comma between them. '' if the user chose none. */

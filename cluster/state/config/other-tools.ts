@@ -5,7 +5,7 @@ const listOf = (value: Written | undefined): readonly Written[] => (Array.isArra
 
 function sizeText(planes: number, workers: number): string {
   const replicas = [1, 3, 5].find((count) => count >= planes) ?? 7;
-  // control planes of kind and k3d run pods if there is no worker
+  // kind and k3d run pods on the control plane if there is no worker, so suggest at least one node
   return `\n\nreplicas: ${replicas}\nnodes:\n  count: ${workers || 1}\n\n`;
 }
 

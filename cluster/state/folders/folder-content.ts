@@ -42,7 +42,7 @@ export function isOurLog(folder: string): boolean {
   } finally {
     closeSync(file);
   }
-  // a damaged header still counts as ours, because etcd's files begin with the length of a small record
+  // the magic bytes are enough if the header is damaged, because etcd's files begin with the length of a small record
   return decodeSegmentHeader(head) !== undefined || head.toString('latin1', 0, 4) === 'KUOR';
 }
 

@@ -10,7 +10,7 @@ const namesShown = 3;
 const databaseOf = (folder: string): string => join(etcdFolderOf(folder) ?? folder, 'member', 'snap', 'db');
 
 /** Returns the command that converts a real etcd's data directory for a member with these flags. */
-function takeOver(folder: string, options: BootstrapOptions): string {
+function importCommand(folder: string, options: BootstrapOptions): string {
   const {
     name,
     initialCluster,
@@ -32,9 +32,10 @@ function takeOver(folder: string, options: BootstrapOptions): string {
 }
 
 /**
- * Returns the advice to convert the same database for all members, because each etcd wrote its own at another moment.
+ * Returns the advice to convert one member's database for all members, because each etcd member wrote its database at a
+ * different moment.
  */
-const sameForAll = ({ initialCluster }: BootstrapOptions): string =>
+const otherMembersAdvice = ({ initialCluster }: BootstrapOptions): string =>
   Object.keys(initialCluster).length === 1
     ? ''
     : '. Create the data of the other members from a copy of the same folder';
@@ -52,8 +53,8 @@ export function memberFolderFault(folder: string, options: BootstrapOptions): st
   if (content === 'etcd') {
     const into = shellQuote(`${etcdFolderOf(dir) ?? dir}.kuorum`);
     return (
-      `${dir} contains the data of an etcd member. Stop etcd, create a copy for Kuorum with \`${takeOver(dir, options)}\`, ` +
-      `and run this command again with --data-dir ${into}${sameForAll(options)}`
+      `${dir} contains the data of an etcd member. Stop etcd, create a copy for Kuorum with \`${importCommand(dir, options)}\`, ` +
+      `and run this command again with --data-dir ${into}${otherMembersAdvice(options)}`
     );
   }
   if (content === 'cluster')
@@ -72,7 +73,7 @@ export function memberFolderFault(folder: string, options: BootstrapOptions): st
 export function unusedData(folder: string, options: BootstrapOptions): string | undefined {
   const dir = resolve(folder);
   if (contentOf(dir) !== 'member' || etcdFolderOf(dir) !== dir) return undefined;
-  return `${dir} also contains the data of an etcd member, which Kuorum does not use. To use it, create a copy with \`${takeOver(dir, options)}\``;
+  return `${dir} also contains the data of an etcd member, which Kuorum does not use. To use it, create a copy with \`${importCommand(dir, options)}\``;
 }
 
 /** Returns why a cluster must not be created here. Undefined if there is one, or if no other data is here. */

@@ -41,7 +41,7 @@ function acquireLock(lock: string): void {
 }
 
 /** Restores the owner, because a write by root would otherwise leave a user's kubeconfig owned by root. */
-function giveTo(path: string, { uid, gid }: { uid: number; gid: number }): void {
+function restoreOwner(path: string, { uid, gid }: { uid: number; gid: number }): void {
   if (process.getuid?.() === 0) chownSync(path, uid, gid);
 }
 
@@ -61,7 +61,7 @@ export function changeKubeconfig(path: string, change: (source: string) => strin
     if (after === before) return false;
     const owner = statSync(existsSync(target) ? target : dirname(target));
     writeWholeSync(target, after);
-    giveTo(target, owner);
+    restoreOwner(target, owner);
     return true;
   } finally {
     rmSync(lock, { force: true });

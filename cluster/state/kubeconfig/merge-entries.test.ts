@@ -43,7 +43,7 @@ const emptyOnes: Readonly<Record<string, string>> = {
   JSON: '{"apiVersion": "v1", "kind": "Config", "clusters": []}',
 };
 for (const [name, source] of Object.entries(emptyOnes)) {
-  void t.test(`mergeEntry takes ${name}, and quotes names that YAML reads as something else`, (t) => {
+  void t.test(`mergeEntry accepts ${name}, and quotes names that YAML would not read as strings`, (t) => {
     const merged = mergeEntry(source, { ...entry, name: 'no' });
     t.hasStrict(parse(merged, { version: '1.1' }), {
       apiVersion: 'v1',

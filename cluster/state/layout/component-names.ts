@@ -1,6 +1,6 @@
 /**
- * The balancer and the router keep their older names in files and in JSON.
- * Commands print the current names, and accept both. Only `logs` does not, because there they may name pods.
+ * The balancer and the router keep their older names in files and in JSON. Commands print the current names, and accept
+ * both. `kuorum logs` accepts only the older names, because the current ones may be names of pods.
  */
 const plainNames = new Map([
   ['front', 'balancer'],

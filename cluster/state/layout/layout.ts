@@ -74,7 +74,7 @@ function replicaPlace(config: ClusterConfig, number: number): ReplicaPlace {
     apiUrl: `https://${host}:${apiPort}`,
     clientUrl: `https://${host}:${apiPort + 1}`,
     peerUrl: `https://${host}:${apiPort + 2}`,
-    // after those of the API and the nodes
+    // the replicas' addresses follow those of the API and the nodes
     addresses: addressesAt(config.network.nodeCidr, 1 + nodesApartMax + number),
   };
 }

@@ -7,8 +7,9 @@ export const prefersOci = ({ config, dataDir }: Pick<Layout, 'config' | 'dataDir
   config.nodes.runtime === 'oci' || (config.nodes.runtime === 'auto' && autoRuntimeOf(dataDir) === 'oci');
 
 /**
- * True if nodes may have their own network, which this machine reaches only through the balancer. The balancer
- * also finds nodes with simulated pods. Only Linux has such nodes, and other machines may have them.
+ * True if nodes may have their own network, which this machine reaches only through the balancer. (The balancer also
+ * routes to nodes with simulated pods.) Only Linux has such nodes. In a cluster of several machines, another machine
+ * may always have them.
  */
 export const hasNodeNetwork = (layout: Pick<Layout, 'config' | 'dataDir'>): boolean =>
   hasProc && (layout.config.machines !== undefined || (layout.config.nodes.count > 0 && prefersOci(layout)));

@@ -16,7 +16,8 @@ import type { Layout } from './layout.ts';
 /** The format of <data-dir>/cluster.json, in which `kuorum up` stores the configuration for all other commands. */
 const formatVersion = 1;
 /**
- * The format in a cluster of several machines. Older versions refuse it, because they would start all replicas there.
+ * The format version in a cluster of several machines. Older Kuorum versions refuse it, because they would start the
+ * replicas of all machines here.
  */
 const formatOfMachines = 2;
 
@@ -200,7 +201,7 @@ export function checkSameCluster(existing: Layout, wanted: ClusterConfig): void 
     ['name', existing.config.name, wanted.name],
     ['port', existing.config.port, wanted.port],
     ['network.serviceCidr', existing.config.network.serviceCidr, wanted.network.serviceCidr],
-    // the range of a Node cannot change, but the cluster's may grow around it
+    // a Node's pod CIDR cannot change, but the cluster's range may grow if the nodes' ranges stay the same
     ...(podCidrOf(podCidr, 1) === podCidrOf(wanted.network.podCidr, 1)
       ? []
       : [['network.podCidr', podCidr, wanted.network.podCidr] as const]),

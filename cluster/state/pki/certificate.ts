@@ -50,8 +50,8 @@ export interface Validity {
 }
 
 /**
- * This machine's clock may be wrong.
- * So a new certificate's validity period also covers that of the certificate that it replaces.
+ * Returns a new certificate's validity period. It also covers the period of the certificate that it replaces, because
+ * this machine's clock may be wrong.
  */
 function validity(days: number, replaced?: Validity): { notBefore: Date; notAfter: Date } {
   const now = machineTimeMs(systemClock);

@@ -28,7 +28,7 @@ void t.test('ensurePki replaces empty certificates, and names a damaged CA', asy
 t.teardown(() => shiftWallClock(0));
 
 void t.test(
-  'a start with a wrong date leaves certificates that are valid by that date and by the right one',
+  'after a start with a wrong clock, certificates are valid at both the wrong and the right time',
   async (t) => {
     const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-pki-'));
     t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));

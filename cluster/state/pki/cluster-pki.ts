@@ -11,8 +11,8 @@ import type { KeyPair, Subject, Validity } from './certificate.ts';
 const caDays = 3650;
 
 /**
- * There are three CAs, because clients of the API server must not have access to the store, and only the API
- * servers may tell an extension API server the user of a request.
+ * There are three CAs, because clients of the API server must not have access to the store, and only the API servers
+ * may pass a request's user on to an extension API server.
  */
 const caNames = ['ca', 'etcd-ca', 'front-proxy-ca'] as const;
 export type CaName = (typeof caNames)[number];
@@ -69,7 +69,7 @@ export function leavesOf({
         { ca: 'etcd-ca', subject: { commonName: name, names: loopback, usages: ['client', 'server'] } },
       ]),
     ),
-    // kubeadm's old group. With it, kubelets need not ask an API server for each authorization
+    // the group that kubeadm used to use. With it, kubelets need not ask an API server to authorize each request
     'apiserver-kubelet-client': client('kube-apiserver-kubelet-client', 'system:masters'),
   };
   return {
@@ -93,7 +93,7 @@ export const readPair = (dir: string, name: string): KeyPair => ({
   key: readFileSync(join(dir, `${name}.key`), 'utf8'),
 });
 
-/** Writes the key first, because a certificate's file shows that the pair exists. */
+/** Writes the key first, because other code takes the certificate's file as proof that the pair exists. */
 export async function writePair(dir: string, name: string, pair: KeyPair, isDurable: boolean): Promise<void> {
   await writeWhole(join(dir, `${name}.key`), pair.key, { isDurable });
   await writeWhole(join(dir, `${name}.crt`), pair.cert, { mode: 0o644, isDurable });
@@ -193,14 +193,14 @@ export function dueLeaves(layout: Layout): string[] {
 }
 
 /**
- * Returns the certificates that this machine must make, and `sa` for the service account signing keys.
- * A worker's link renews its own. Writes nothing.
+ * Returns the names of the certificates that this machine must create, and `sa` if the service account signing keys are
+ * missing. Returns none on a worker, whose link renews its certificates. Writes nothing.
  */
 export function dueCertificates(layout: Layout): string[] {
   if (layout.replicas.length === 0) return [];
   const dir = layout.pkiDir;
   const leaves = dueLeaves(layout);
-  // a full disk or a power failure may have damaged the second file
+  // a full disk or a power failure may have left sa.pub empty
   const hasTokenKeys =
     existsSync(join(dir, 'sa.key')) && statSync(join(dir, 'sa.pub'), { throwIfNoEntry: false })?.size;
   return hasTokenKeys ? leaves : [...leaves, 'sa'];

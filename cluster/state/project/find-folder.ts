@@ -54,7 +54,7 @@ function folderAbove(): FoundFolder | undefined {
       const found = folderOfFile(fileIn(project), project);
       if (found.file !== undefined || hasCluster(found.folder)) return found;
     } catch (error) {
-      // other tools have files of that name, too
+      // other tools also use files named cluster.yaml
       if (hasCluster(join(project, '.kuorum'))) throw error;
     }
   }

@@ -12,7 +12,7 @@ export interface Origin {
   readonly links?: string | undefined;
   /** the configuration file of the last `up`, relative to `links` or else to the data folder */
   readonly file?: string | undefined;
-  /** the keys that this file set then */
+  /** the keys that the file set at that `up` */
   readonly given?: KeyValues;
 }
 
@@ -39,7 +39,7 @@ export function hasLostProject(dataDir: string): boolean {
   return links !== undefined && !isSameFile(dataBehind(links), dataDir);
 }
 
-/** Returns the `.kuorum` of which this one is a copy. Both link to the same data then. */
+/** Returns the original of a copied `.kuorum`. Both folders link to the same data. */
 export function originalOf(folder: string): string | undefined {
   const dataDir = dataBehind(folder);
   if (dataDir === folder) return undefined;

@@ -117,7 +117,7 @@ const filters = onFiveKeys('range, filters', [
 
 const badOrders = onFiveKeys('range, sort options', [
   ['an invalid order', { key: 'a', rangeEnd: 'z', sortOrder: 3 }, { since: '3.6' }],
-  // etcd 3.4 crashes on these two
+  // etcd 3.4 crashes on these invalid sort options
   ['a target that is none', { key: 'a', rangeEnd: 'z', sortTarget: 5 }, { since: '3.6' }],
   ['a negative order', { key: 'a', rangeEnd: 'z', sortOrder: -1 }, { since: '3.6' }],
   ['a negative target', { key: 'a', rangeEnd: 'z', sortTarget: -1 }, { since: '3.6' }],

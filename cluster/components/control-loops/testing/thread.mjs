@@ -1,4 +1,4 @@
-// Stands for a control loop: does what `task.userAgent` says.
+// A fake control loop. `task.userAgent` selects its behaviour.
 import { parentPort, workerData } from 'node:worker_threads';
 
 const behaviours = {
