@@ -59,7 +59,8 @@ async function start(
   program: string,
   flags: readonly string[],
 ): Promise<EtcdMemberProcess> {
-  // the environment variable that `npm run test:grpc-js` sets must not duplicate a flag
+  // `npm run test:grpc-js` sets ETCD_GRPC_SERVER; unset it if a flag sets the same option, because
+  // the two would conflict
   const env = flags.some((flag) => flag.startsWith('--grpc-server=')) ? { ETCD_GRPC_SERVER: undefined } : {};
   const member = new LoggedProcess(program, program === 'kuorum' ? ['etcd', ...flags] : flags, { env });
   await member.untilReady(`${name} of ${program}`, () => ready.test(member.log()));

@@ -24,7 +24,7 @@ export async function eventually(what: string, check: Check<unknown>, timeoutMs 
     if (result) return result;
     const nowMs = systemClock.monotonicMs();
     if (nowMs > endMs) throw new Error(`not within ${timeoutMs} ms: ${what}`);
-    // checks slow down the system that they wait for, so pause most of the time
+    // checks slow down the system under test, so spend most of the time sleeping
     await sleep(Math.min(pauseMsMax, Math.max(pauseMsMin, 4 * (nowMs - startMs))));
   }
 }

@@ -59,7 +59,7 @@ export async function execute(
   }
 }
 
-/** True if the program is already built, as in a run of many files. */
+/** True if the program is already built, as when the test runner runs many files. */
 let built = process.env['KUORUM_NO_BUILD'] !== undefined;
 
 /** Builds once for a whole test file, so that later edits do not change the tested program. */

@@ -1,4 +1,5 @@
-// Keeps the compiled code of the bundles in dist/, for bin/run-bundle.cjs. build.mjs runs it after each build.
+// Writes the V8 code cache of the bundles in dist/, which bin/run-bundle.cjs loads. build.mjs runs this
+// script after each build.
 const { setFlagsFromString } = require('node:v8');
 const runBundle = require('../bin/run-bundle.cjs');
 
@@ -15,9 +16,9 @@ const {
   evaluate,
 } = runBundle;
 
-/** Runs a command that ends soon, and keeps all code that it has loaded. */
+/** Runs a short command, and saves the code cache for all that it loaded, provided that it exits with `endsWith`. */
 function keepComponents(program, compiled, args, endsWith = 0) {
-  // V8 drops the code of functions that have not run for a while
+  // otherwise V8 would drop the bytecode of functions that have not run for a while
   setFlagsFromString('--no-flush-bytecode');
   process.on('exit', (code) => {
     if (code === endsWith) keep(program, compiled, 'components');
@@ -26,21 +27,23 @@ function keepComponents(program, compiled, args, endsWith = 0) {
   evaluate(compiled.script, program);
 }
 
-/** Keeps what V8 compiles at once, which is what a command runs, and then the code of all components. */
+/**
+ * Saves two caches: the code that V8 compiles up front, for CLI commands, and the code after loading all components.
+ */
 function keepBoth(program, command) {
   const compiled = compile(program);
   keep(program, compiled, 'commands');
   keepComponents(program, compiled, [command]);
 }
 
-/** These flags contradict each other, which `kuorum etcd` finds when it has loaded everything. */
+/** The flag's value is invalid on purpose: `kuorum etcd` loads all its modules, and then exits with 1. */
 const keepEtcd = () => keepComponents(etcdProgram, compile(etcdProgram), ['etcd', '--log-outputs=default,stderr'], 1);
 
-/** There is no such file, which `kuorum apiserver` finds when it has loaded everything. */
+/** The file is missing on purpose: `kuorum apiserver` loads all its modules, and then exits with 1. */
 const missingFile = ['apiserver', '--etcd-servers=http://127.0.0.1', '--client-ca-file=/dev/null/none'];
 const keepApiserver = () => keepComponents(apiserverProgram, compile(apiserverProgram), missingFile, 1);
 
-/** There is no such kubeconfig either. */
+/** The kubeconfig is missing on purpose: the controller manager loads all its modules, and then exits with 1. */
 const keepControllers = () =>
   keepComponents(
     controllersProgram,
@@ -51,7 +54,7 @@ const keepControllers = () =>
 
 const keepDashboard = () => keep(dashboardProgram, compile(dashboardProgram), 'commands');
 
-/** Keeps the code that has run after a help text. */
+/** Prints the help text, and saves the code cache for the code that ran. */
 function keepHelp() {
   const compiled = compile(helpProgram);
   process.on('exit', () => keep(helpProgram, compiled, 'commands'));

@@ -23,14 +23,17 @@ export interface Limits {
   readonly durationMs: number;
   readonly callsMax?: number | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** gets each call's intended start and its end by the monotonic clock. With it, a failed call does not end the run */
+  /**
+   * called with each call's scheduled start and its end, by the monotonic clock. If it is set, a failed
+   * call does not end the run
+   */
   readonly onEnd?: (dueMs: number, endMs: number, error: Error | undefined) => void;
 }
 
 export interface Generated {
   /** the calls that succeeded */
   readonly calls: number;
-  /** from the start until the last answer */
+  /** from the start until the last response */
   readonly seconds: number;
   readonly latencies: Latencies;
   /** the share of that time in which the generator's thread did not wait for answers */
@@ -58,12 +61,15 @@ for (;;) {
   parentPort.postMessage(0);
 }`;
 
-/** Resolves with a thread that sends a message in each period, and the time of its first one by the monotonic clock. */
+/**
+ * Starts a thread that sends a message once per period. Resolves with the thread and the monotonic
+ * time of its next tick.
+ */
 async function startTicker(periodMs: number): Promise<{ ticker: Worker; beginMs: number }> {
   const ticker = new Worker(tickerProgram, { eval: true, workerData: periodMs, execArgv: [] });
   const [machineMs] = (await once(ticker, 'message')) as [number];
   const offsetMs = systemClock.monotonicMs() - Number(process.hrtime.bigint()) / 1e6;
-  // begin with a later tick, because the first message may have waited
+  // begin with a later tick, because the first message may have been delayed
   const firstMs = machineMs + offsetMs;
   return { ticker, beginMs: firstMs + Math.ceil((systemClock.monotonicMs() - firstMs) / periodMs) * periodMs };
 }
@@ -74,7 +80,7 @@ async function untilDrained(inFlight: () => number): Promise<void> {
 }
 
 /**
- * Makes calls until a limit is reached, and waits for their answers.
+ * Makes calls until a limit is reached, and waits for their responses.
  * Rejects with the first failure, or when the signal aborts.
  */
 export async function generate(call: Call, pace: Pace, limits: Limits): Promise<Generated> {

@@ -1,6 +1,6 @@
 const usMin = 1;
 const growth = 1.01;
-/** Enough for 25 minutes. */
+/** Enough buckets for latencies from 1 µs to 25 minutes. */
 const buckets = 2124;
 const logGrowth = Math.log(growth);
 

@@ -12,7 +12,7 @@ export interface Session {
 export interface Workload<Subject> {
   readonly name: string;
   readonly inFlight: number;
-  /** calls a second for the latency; absent if only the rate matters */
+  /** the calls per second at which latency is measured; absent if only throughput matters */
   readonly rate?: number;
   /** the maximum number of calls in one phase, for calls that leave something behind */
   readonly callsMax?: number;
@@ -21,7 +21,7 @@ export interface Workload<Subject> {
    * It makes all of them, however long they take
    */
   readonly isCold?: true;
-  /** the watch events of one call. Rates and CPU times are then those of events */
+  /** the number of watch events that one call causes. If it is set, rates and CPU times are per event */
   readonly eventsPerCall?: number;
   open(subject: Subject, signal: AbortSignal | undefined): Session | Promise<Session>;
 }
@@ -59,7 +59,7 @@ export interface Measured {
   readonly isGeneratorLimit: boolean;
 }
 
-/** The rounds of one workload on one subject. There are fewer than wanted after an error. */
+/** The rounds of one workload on one subject. After an error, there are fewer rounds than requested. */
 export interface Outcome {
   readonly rounds: Measured[];
   error?: string;
@@ -85,7 +85,7 @@ const latencyOf = ({ latencies, calls }: Generated): Pick<Measured, 'p50Ms' | 'p
   p99Ms: rounded(latencies.percentile(0.99)),
 });
 
-/** Returns the wanted rate, or about half of the highest one if the server cannot sustain it. */
+/** Returns the wanted rate, or about half of the highest measured rate if the server cannot sustain the wanted one. */
 export const rateFor = (wanted: number, highest: number): number =>
   wanted <= highest * loadShareMax ? wanted : Math.max(1, Number((highest / 2).toPrecision(1)));
 

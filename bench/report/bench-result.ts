@@ -8,7 +8,7 @@ export interface Side {
   readonly api: 'etcd' | 'kubernetes';
   /** `kuorum`, `etcd`, or the addresses of a cluster that somebody else runs */
   readonly target: string;
-  /** absent for such a cluster */
+  /** absent for a cluster that somebody else runs */
   readonly replicas?: number;
   readonly hasTls?: boolean;
 }

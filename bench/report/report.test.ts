@@ -30,7 +30,7 @@ const result: BenchResult = {
   leftovers: [],
 };
 
-void t.test('the text has the figures, the ratio, the dip, and the reasons for marks', (t) => {
+void t.test('the text report shows figures, ratios, the failover dip, and why figures are marked', (t) => {
   const lines = textReport(result)
     .split('\n')
     .map((line) => line.replaceAll(/ +/g, ' '));

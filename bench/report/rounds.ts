@@ -17,7 +17,7 @@ export interface Repeated extends Measured {
   readonly spread: Partial<Record<Figure, Range>>;
 }
 
-/** A few rounds can agree by chance, so a smaller difference than this is a tie in any case. */
+/** A few rounds can agree by chance, so a relative difference below this always counts as a tie. */
 const differenceShareMin = 0.05;
 
 /** `rounds` must not be empty. */
@@ -40,12 +40,12 @@ export function summarize(rounds: readonly Measured[]): Repeated {
   };
 }
 
-/** True unless two figures differ by more than their spreads together. Both must have the figure. */
+/** True unless two figures differ by more than the sum of their spreads. Both `a` and `b` must have the figure. */
 export function isTie(a: Partial<Repeated>, b: Partial<Repeated>, figure: Figure): boolean {
   const widthOf = ({ spread }: Partial<Repeated>): number =>
     (spread?.[figure]?.max ?? Infinity) - (spread?.[figure]?.min ?? 0);
   const lower = Math.min(a[figure]!, b[figure]!);
-  // the server behind the lower rate may be faster than the generator could show
+  // if the load generator limited the lower rate, that server may really be the faster one
   if (figure === 'perSecond' && [a, b].some((one) => one.perSecond === lower && one.isGeneratorLimit === true))
     return true;
   return Math.abs(a[figure]! - b[figure]!) <= Math.max(widthOf(a) + widthOf(b), lower * differenceShareMin);

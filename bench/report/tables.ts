@@ -71,7 +71,10 @@ function comparisonTable(title: string, measurements: readonly Measurement[], fi
   return [{ title: `${title} by program and replicas`, head: ['', ...head, 'best'], rows }];
 }
 
-/** Latencies at full speed are at different rates, so they cannot be compared. */
+/**
+ * Keeps the measurements at a fixed rate. Latencies at full speed cannot be compared, because each
+ * side has another rate.
+ */
 export const atFixedRate = (all: readonly Measurement[]): Measurement[] =>
   all.filter(({ latencyAtPerSecond }) => latencyAtPerSecond !== undefined);
 

@@ -16,7 +16,7 @@ import type { BenchRun } from './bench-run.ts';
 import { createNamespace, newNamespaceName, warnOfThrottling, withClient } from './measure-clusters.ts';
 
 const deletionMsMax = 180_000;
-/** After a signal, the cluster finishes the deletion without us. */
+/** How long an interrupted run waits for the namespace's deletion. The cluster finishes the deletion without us. */
 const interruptedMsMax = 10_000;
 const pollMs = 250;
 const reviewPath = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
@@ -32,7 +32,7 @@ async function missingPermissions(client: KubeClient, namespace: string, signal:
   const missing: string[] = [];
   for (const [resource, verbs] of Object.entries(neededVerbs)) {
     for (const verb of verbs) {
-      // the API server sees a request for a namespace as one inside it, except for its creation
+      // the API server authorizes a request for a namespace as a request inside that namespace, except for `create`
       const place = resource !== 'namespaces' ? { namespace } : verb === 'create' ? {} : { namespace, name: namespace };
       const spec = { resourceAttributes: { verb, resource, ...place } };
       const review = { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview', spec };
@@ -68,7 +68,7 @@ async function deleteNamespace(client: KubeClient, name: string, signal: AbortSi
   const beginMs = systemClock.monotonicMs();
   const waitMs = (): number => (signal.aborted ? interruptedMsMax : deletionMsMax);
   const resource = client.resource(namespaces);
-  // this empties the namespace even if its deletion is refused, or its controller does not run
+  // deleting the collections empties the namespace even if its own deletion is refused, or no namespace controller runs
   const empty = (): Promise<unknown> =>
     Promise.allSettled(
       [pods, configMaps].map((ref) =>

@@ -11,7 +11,7 @@ import type { StoreTarget } from '../targets/store-target.ts';
 import type { StoreWorkload } from '../workloads/store-workloads.ts';
 import type { BenchRun } from './bench-run.ts';
 
-/** A revision of one of our keys takes less than this in etcd's file. */
+/** An upper bound for the size of one revision of our keys in etcd's database file. */
 const writeBytes = 512;
 /** The workloads prepare about 3,000 keys, and the deletion adds a small revision for each key. */
 const fixedWrites = 5000;

@@ -30,7 +30,7 @@ export async function createNamespace(client: KubeClient, name: string): Promise
     .catch((error: unknown) => {
       throw new UserError(`cannot create a namespace: ${messageOf(error)}`, 1, { cause: error });
     });
-  // pods need it, and the controller that creates it may be slower than we are
+  // pods need the default service account, and the controller that creates it may be slower than we are
   await Promise.allSettled([client.resource(serviceAccounts).create({ metadata: { name: 'default' } }, name)]);
 }
 
@@ -42,7 +42,7 @@ export function warnOfThrottling(run: BenchRun, { throttle }: ApiTarget, side: S
   );
 }
 
-/** Starts a cluster of each size, and lets them take turns. */
+/** Starts a cluster of each size, and measures the clusters in turn. */
 export async function measureOwnClusters(
   run: BenchRun,
   sizes: readonly number[],

@@ -10,7 +10,7 @@ import type { BenchRun } from './bench-run.ts';
 import { measureTemporary } from './measure-temporary.ts';
 
 export interface OwnStores {
-  /** their numbers of replicas */
+  /** the number of replicas of each store */
   readonly sizes: readonly number[];
   readonly hasTls: boolean;
   /** the etcd binary, to measure it too */
@@ -37,7 +37,7 @@ async function killLeaders(run: BenchRun, sides: readonly Side[], groups: readon
   }
 }
 
-/** Starts Kuorum's store in each size, and etcd if it is wanted, and lets them take turns. */
+/** Starts Kuorum's store in each size, and etcd if requested, and measures the stores in turn. */
 export async function measureOwnStores(
   run: BenchRun,
   { sizes, hasTls, etcd, killsLeader = false }: OwnStores,

@@ -17,14 +17,14 @@ import { cpuSeconds } from '../load/process-usage.ts';
 /** A Kubernetes cluster as the workloads see it. */
 export interface ApiTarget extends Measurable {
   readonly config: ClientConfig;
-  /** all objects go there */
+  /** the namespace of all objects that the workloads create */
   readonly namespace: string;
-  /** for pods */
+  /** the container image of the workloads' pods */
   readonly image: string;
   readonly throttle: Throttle;
 }
 
-/** The pause that a server has requested with 429. All connections to it share this. */
+/** The pause that a server has requested with a 429. All connections to that server share one Throttle. */
 export interface Throttle {
   /** no request starts before this time of the monotonic clock */
   untilMs: number;
@@ -32,7 +32,7 @@ export interface Throttle {
   count: number;
 }
 
-/** A server that asks for a longer pause, or for more pauses for one request, has refused it. */
+/** A request counts as refused if the server asks for a longer pause than this, or for too many pauses. */
 const pauseSecondsMax = 30;
 const pausesMax = 10;
 const creating = { method: 'POST', contentType: 'application/json' };
@@ -62,7 +62,7 @@ export class ApiCaller {
     setMaxListeners(0, this.#closing.signal);
   }
 
-  /** Sends a GET, or a write with a body, and reads the whole answer. Rejects with the message of a refusal. */
+  /** Sends a GET, or a write with a body, and reads the whole response. Rejects with the message of a refusal. */
   async send(path: string, body?: string, write = creating): Promise<void> {
     const throttle = this.#throttle;
     for (let pauses = 0; ; pauses++) {

@@ -40,7 +40,7 @@ class Answer implements StreamListener {
   }
 }
 
-/** The generator's connection to a member. It never retries, and opens another connection after a loss. */
+/** The generator's connection to a member. It never retries a call, but reconnects if the connection is lost. */
 export class StoreClient {
   readonly url: string;
   readonly #user: StoreAccess['user'];

@@ -39,7 +39,9 @@ const pollMs = 20;
 const certificateDays = 2;
 const linesShown = 5;
 
-/** Writes a CA and one certificate for all members and clients. Returns it, and etcd's flags for it. */
+/**
+ * Writes a CA and one certificate for all members and clients. Returns the certificate, and the etcd flags that use it.
+ */
 async function writeCertificates(folder: string): Promise<{ tls: ClientPem; flags: string[] }> {
   const ca = await createCa('bench-ca', certificateDays);
   const subject = { commonName: 'bench', names: ['127.0.0.1'], usages: ['client', 'server'] } as const;
@@ -138,7 +140,7 @@ export class StoreProcesses {
     if (!answer.ok) throw new Error(`arming ${point} of ${name}: ${answer.status} ${await answer.text()}`);
   }
 
-  /** Returns the leader of all members that answer. Undefined if they disagree. */
+  /** Returns the leader that all responding members report. Undefined if they disagree. */
   async leader(): Promise<StoreMember | undefined> {
     const answers = await Promise.all(this.members.map((member) => member.client.status().catch(() => undefined)));
     const leaders = new Set(answers.map((answer) => answer?.leader ?? 0n));

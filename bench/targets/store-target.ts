@@ -37,7 +37,7 @@ export async function connect({ urls, access }: StoreTarget, count: number): Pro
   }
 }
 
-/** The calls go to the current leader. */
+/** Returns a target that sends its calls to the group's current leader. */
 export async function targetOf(group: StoreProcesses): Promise<StoreTarget> {
   const { clientUrl, process } = await group.healthy();
   const usage = (): Usage => ({

@@ -12,7 +12,7 @@ export type ApiWorkload = Workload<ApiTarget>;
 const connections = 6;
 const listed = 500;
 const phaseCreatesMax = 5000;
-/** The pods of all phases fit on one node. */
+/** The maximum number of pods in one phase, small enough that the pods of all phases fit on one node. */
 const phasePodsMax = 12;
 const podTimeoutMs = 45_000;
 
@@ -54,7 +54,7 @@ export const reads =
     return session(target, (caller) => caller.send(path));
   };
 
-/** It satisfies the Pod Security level `restricted`. */
+/** Returns a pod that satisfies the Pod Security level `restricted`. */
 const podOf = (name: string, image: string): Pod => ({
   metadata: { name },
   spec: {
@@ -132,7 +132,7 @@ export const apiWorkloads: readonly ApiWorkload[] = [
   { name: 'first 500 creates', isCold: true, callsMax: 500, inFlight: 16, open: creates('first') },
   { name: 'creates', callsMax: phaseCreatesMax, inFlight: 64, rate: 200, open: creates('made') },
   { name: 'gets', inFlight: 64, rate: 1000, open: reads('got', 1, '/got-0') },
-  // a list is sorted by name, so it has these objects
+  // lists are sorted by name, so the prefix `all` puts this workload's objects first
   { name: 'lists of 500 objects', inFlight: 16, rate: 50, open: reads('all', listed, `?limit=${listed}`) },
   { name: 'pod starts', callsMax: phasePodsMax, inFlight: 10, rate: 10, open: podStarts },
 ];

@@ -14,7 +14,7 @@ export interface Failover {
   /** from the signal until the first put that was started after it is acknowledged; absent if there was none */
   readonly outageMs: number | undefined;
   readonly acknowledged: number;
-  /** puts that got an error or no answer. The store may or may not have them */
+  /** puts that got an error or no response. The store may or may not have them */
   readonly failed: number;
   /** acknowledged puts that a member lacks afterwards. The killed member is started again and counts too */
   readonly lost: number;
@@ -28,7 +28,7 @@ const outageMsMax = 60_000;
 const bucketMs = 100;
 const diskHangMs = 4000;
 
-/** Each begins a fault, and resolves with the action that ends it. */
+/** Each function starts a fault, and resolves with a function that ends the fault. */
 export const leaderFaults = {
   kill: (group, leader) => group.signal(leader, 'SIGKILL').then(() => () => group.restart(leader)),
   stop: (group, leader) => group.signal(leader, 'SIGTERM').then(() => () => group.restart(leader)),

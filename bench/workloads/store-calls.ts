@@ -102,7 +102,7 @@ export const watches =
   async (clients, prefix) => {
     const keys = keysOf(`${prefix}watch/`, watchedKeys);
     const watch = methodOf('Watch/Watch');
-    /** by the number in the value of the put */
+    /** the pending calls, keyed by the number in the put's value */
     const waiting = new Map<number, { events: number; readonly done: Done }>();
     const end = (number: number, error?: Error): void => {
       const call = waiting.get(number);

@@ -63,8 +63,8 @@ export const furtherWorkloads: readonly StoreWorkload[] = [
 ];
 
 /**
- * Lets V8 compile the generator, with a server in this process.
- * Otherwise its own slow start would count as that of the first store.
+ * Warms up the load generator against a server in this process, so that V8 compiles it. Otherwise the generator's slow
+ * start would be attributed to the first store.
  */
 export async function warmGenerator(): Promise<void> {
   const server = createServer().on('stream', (stream) => {

@@ -7,7 +7,7 @@ import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts'
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 import { startMemoryApi, testLog } from './memory-api.ts';
 
-/** long, because no other controller takes over, and a busy machine is slow */
+/** the leader lease is long, because there is no standby controller to take over, and a busy machine is slow */
 const timing = { leaseDurationMs: 120_000, renewDeadlineMs: 90_000, retryPeriodMs: 500 };
 
 /** Starts an API server with its store in memory, and the controllers, which use the same identity as in a cluster. */

@@ -44,7 +44,7 @@ export async function shellLayer(root: string): Promise<void> {
   await copyFile(busybox, join(root, 'bin', 'busybox'));
   const { stdout } = await run(busybox, ['--list-full']);
   const applets = stdout.split('\n').filter((path) => path !== '' && basename(path) !== 'busybox');
-  // some scripts expect them at Linux' usual paths, and others at those of busybox' usual image
+  // link each applet twice: some scripts expect its usual Linux path, and others /bin, as in the busybox image
   for (const path of new Set([...applets, ...applets.map((applet) => `bin/${basename(applet)}`)])) {
     await symlink('/bin/busybox', join(root, path));
   }

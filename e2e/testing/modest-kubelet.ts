@@ -5,7 +5,7 @@
 export const isolatedKubeletConfig = {
   apiVersion: 'kubelet.config.k8s.io/v1beta1',
   kind: 'KubeletConfiguration',
-  // it creates no cgroups, because they would be left behind
+  // create no cgroups, because they would be left behind after the test
   cgroupsPerQOS: false,
   enforceNodeAllocatable: [],
   cgroupDriver: 'cgroupfs',

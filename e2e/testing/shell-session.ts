@@ -2,7 +2,10 @@ import { spawn } from 'node:child_process';
 import type { Test } from 'tap';
 import type { Outcome } from '../../testing/local-cluster.ts';
 
-/** The limit for a hanging line. It is longer than the lines' own time-outs, because busy machines are slow. */
+/**
+ * The timeout for a command line that hangs. It is longer than the commands' own timeouts, because
+ * busy machines are slow.
+ */
 const timeoutMs = 180_000;
 const outputBytesMax = 8 * 1024 * 1024;
 

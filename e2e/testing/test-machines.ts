@@ -18,7 +18,7 @@ const here = (path: string): string => fileURLToPath(new URL(path, import.meta.u
 const env = { PATH: searchPath() };
 const timeoutMs = 300_000;
 
-/** The option `skip` for tests with such machines. */
+/** Returns tap's `skip` option for tests that need these machines: the reason, or false. */
 export const machinesLack = (): false | string => (process.getuid?.() === 0 ? otherSystemLacks() : 'needs root');
 
 const inNetwork = (pid: number, line: string): void =>
@@ -91,7 +91,7 @@ export class TestMachine {
     await once(unshare, 'exit');
   }
 
-  /** The switch drops its packets, and the machine does not notice. */
+  /** Makes the switch drop the machine's packets. The machine does not notice. */
   silence(): void {
     inNetwork(this.#switch, `ip link set ${this.#cable} nomaster`);
   }

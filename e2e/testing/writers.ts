@@ -19,7 +19,7 @@ export interface Writer {
   readonly acknowledged: readonly Acknowledged[];
   /** ends the loop after the current write. Throws errors that no writer should ever get */
   stop(): Promise<void>;
-  /** returns the faults in the cluster's current data */
+  /** returns the problems that the writer finds in the cluster's current data */
   faults(): Promise<string[]>;
 }
 
@@ -53,21 +53,22 @@ class Loop {
   }
 }
 
-/** Returns the answer. Undefined if the outcome is unknown: there was none, or the server could not serve. */
+/** Returns the response. Undefined if the outcome is unknown: no response arrived, or it was a 5xx or a 429. */
 async function attempt(ask: () => Promise<RestAnswer>): Promise<RestAnswer | undefined> {
   try {
     const answer = await ask();
     if (answer.status < 500 && answer.status !== 429) return answer;
   } catch {
-    // the connection broke, or there was no answer in time
+    // the connection broke, or there was no response in time
   }
   await pause(5);
   return undefined;
 }
 
 /**
- * Increments a counter in one object with optimistic concurrency, and adds a mark for each increment. If the outcome of
- * an increment is unknown, it looks for the mark before the next try, so the count must be exact at the end.
+ * Increments a counter in one object with optimistic concurrency, and records a unique mark with each
+ * increment. If the outcome of an increment is unknown, the writer looks for its mark before it retries, so the
+ * final count must be exact.
  */
 export function countingWriter(kubeconfig: string, name: string, periodMs = 60): Writer {
   const rest = RestClient.of(kubeconfig, { connections: 1 });
@@ -168,12 +169,14 @@ export function creatingWriter(kubeconfig: string, prefix: string, periodMs = 90
   };
 }
 
-/** Limits the wait for an answer, because client-node has no time limit, and a paused server would block the writer. */
+/**
+ * Limits the wait for a response, because client-node has no time limit, and a paused server would block the writer.
+ */
 const answerTo = <T>(promise: Promise<T>): Promise<T> => within(promise, 'an answer', attemptTimeoutMs);
 
 /**
- * Creates objects over HTTP/2, as Go's clients do, and never repeats a write.
- * Its faults are the writes that failed or are gone.
+ * Creates objects over HTTP/2, as Go's clients do, and never retries a write. `faults` reports each write
+ * that failed or was lost.
  */
 export function strictWriter(kubeconfig: string, prefix: string, periodMs = 50): Writer {
   const client = createKubeClient(loadKubeconfig(kubeconfig));

@@ -73,7 +73,8 @@ const changers: Record<ConfChangeSingle['type'], (draft: Draft, id: NodeId) => v
   },
   'add-learner'(draft, id) {
     draft.incoming.delete(id);
-    // A voter of the outgoing half cannot be a learner yet: it still votes until the joint configuration is left.
+    // An outgoing voter cannot become a learner yet, because it still votes until the group leaves
+    // the joint configuration.
     if (draft.outgoing.has(id)) draft.learnersNext.add(id);
     else draft.learners.add(id);
   },

@@ -7,18 +7,22 @@ const earlyAttemptsMax = 8;
 /** The number of quick retries if the campaign after an election timeout fails. */
 const retriesAfterTimeout = 3;
 /**
- * The distance in steps between two members' early campaigns, so the first has its pre-votes before the second asks.
+ * The number of steps between the early campaigns of two members, so that the first collects its pre-votes
+ * before the second starts.
  */
 const stepsPerRank = 3;
 /** The delay between retries doubles up to 2^this steps. */
 const backoffMax = 4;
 
 /**
- * Decides when to campaign. It counts the ticks since the leader was last heard, up to a random timeout in
- * [electionTicks, 1.5 * electionTicks) (section 5.2). Retries resolve split votes here, so the range can be narrow. A
- * closed connection also starts an early countdown: a killed process closes its connections at once, so there is no
- * need to wait. That countdown depends on the member's rank, not on chance, so votes do not split as long as a pre-vote
- * takes less than a few steps. A step is a tick, or shorter if the driver calls `tickEarly` in between.
+ * Decides when to campaign. It counts the ticks since the leader was last heard, up to a random
+ * timeout in [electionTicks, 1.5 * electionTicks) (section 5.2). The range can be narrow, because
+ * quick retries resolve split votes.
+ *
+ * If the leader's connection closes, a shorter countdown to an "early campaign" starts: a killed process closes its
+ * connections at once, so there is no need to wait for the timeout. That countdown depends on the member's rank, not on
+ * chance, so votes do not split as long as a pre-vote takes less than a few steps. A step is one tick, or less if the
+ * driver calls `tickEarly` between ticks.
  */
 export class ElectionTimer {
   elapsed = 0;
@@ -31,7 +35,7 @@ export class ElectionTimer {
   #attempts = 0;
   #attemptsLeft = 0;
   #reason: CampaignReason = 'peer connection closed';
-  /** remaining ticks before we disturb a round of pre-votes that is under way */
+  /** the ticks for which the early countdown stays paused, so that a round of pre-votes in progress can finish */
   #graceTicksLeft = 0;
 
   constructor(electionTicks: number, heartbeatTicks: number, random: RandomBelow, rank: () => number) {
@@ -81,7 +85,10 @@ export class ElectionTimer {
     if (this.#earlySteps > 0) this.#planAfterGrace();
   }
 
-  /** Gives an election a whole timeout, because votes wait for disks. Only `retryEarly` ends the wait sooner. */
+  /**
+   * Gives a running election a full timeout, because each vote waits for a disk write. Only
+   * `retryEarly` shortens the wait.
+   */
   awaitElection(): void {
     this.elapsed = 0;
     this.#earlySteps = 0;
@@ -94,7 +101,7 @@ export class ElectionTimer {
     this.#graceTicksLeft = 0;
   }
 
-  /** the number of ticks until the next one that can start a campaign */
+  /** the number of ticks until the first tick that can start a campaign */
   get ticksAtRest(): number {
     if (this.#graceTicksLeft > 0 || this.#earlySteps > 0) return 1;
     return Math.max(1, this.#timeoutTicks - this.elapsed);
@@ -140,7 +147,7 @@ export class ElectionTimer {
     this.#earlySteps = this.#steps;
   }
 
-  /** 0 if no attempt is left */
+  /** the steps until this member's next early campaign, by its rank; 0 if no attempt is left */
   get #steps(): number {
     return this.#attemptsLeft > 0 ? 1 + stepsPerRank * this.#rank() : 0;
   }

@@ -6,7 +6,10 @@ export type Campaign = 'pre-election' | 'election' | 'transfer';
 
 const transferReason = 'leadership transfer';
 
-/** Leases do not block a campaign that the leader itself requested. Its reason may contain details. */
+/**
+ * True if the leader itself requested this campaign, so leases do not block it. The reason may have
+ * details after the prefix.
+ */
 export const overridesLeases = ({ context }: Message): boolean => context?.startsWith(transferReason) === true;
 
 const reasonOfContext = (context: string | undefined): string => context ?? 'election timeout';
@@ -14,7 +17,7 @@ const reasonOfContext = (context: string | undefined): string => context ?? 'ele
 /** Campaigns, unless that would be useless or unsafe. Returns whether it did. */
 export function maybeCampaign(raft: Raft, reason: string, transfer = false): boolean {
   if (raft.role === 'leader' || !raft.isPromotable || hasUnappliedConfChange(raft)) return false;
-  // A new campaign would need a new vote, so with a slow disk no election would ever end.
+  // A new campaign would have to write a new vote to disk, so with a slow disk no election would ever finish.
   if (!transfer && raft.isSavingVote) return false;
   if (!transfer && raft.stalls.abstains) return false;
   raft.campaignReason = reason;
@@ -28,7 +31,10 @@ export function handleTimeoutNow(raft: Raft, { context }: Pick<Message, 'context
   raft.campaignOnceApplied = !started && raft.role !== 'leader' && raft.isPromotable;
 }
 
-/** A configuration change that is committed but not applied may decide who votes; electing before it is unsafe. */
+/**
+ * A configuration change that is committed but not applied may change the voters, so campaigning before
+ * it is applied is unsafe.
+ */
 function hasUnappliedConfChange(raft: Raft): boolean {
   return raft.log.someUnapplied((entry) => entry.type === 'conf-change', raft.config.maxCommittedBytesPerReady);
 }
@@ -91,8 +97,9 @@ export function handlePreVoteResponse(raft: Raft, { from, term, reject }: Messag
 }
 
 /**
- * A candidate still counts votes after its timeout, while it asks for pre-votes, so a disk may be slower than any
- * timeout. It cannot lead a term twice: leading, following and a restart all clear its own vote from the count.
+ * After its timeout, a candidate asks for pre-votes again but still counts late votes, so an election succeeds even if
+ * disks are slower than the timeout. It cannot lead the same term twice: becoming leader, becoming follower and
+ * restarting all remove its own vote from the count.
  */
 export function handleVoteResponse(raft: Raft, { from, reject }: Message): void {
   if (from === raft.id && raft.isSavingVote) {
@@ -111,7 +118,8 @@ export function handleVoteResponse(raft: Raft, { from, reject }: Message): void 
  */
 export function handleVoteRequest(raft: Raft, message: Message): void {
   const isPreVote = message.type === 'pre-vote';
-  // The election under way may need our vote. Any answer would help to end it before that vote arrives.
+  // Ignore pre-votes while our vote is being written: the running election may need that vote, and any response could
+  // help to start a new election before the vote arrives.
   if (isPreVote && raft.isSavingVote) return;
   const mayVote =
     raft.vote === message.from || (raft.vote === '' && raft.leader === '') || (isPreVote && message.term > raft.term);
@@ -128,7 +136,7 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
   }
   if (raft.vote === '') saveVote(raft);
   raft.vote = message.from;
-  // also if its term was already known
+  // record the candidacy even if we already knew its term
   noteCandidacy(raft, message);
 }
 
@@ -153,8 +161,8 @@ function knownCommitted(raft: Raft): Pick<Message, 'commit' | 'commitTerm'> {
 }
 
 /**
- * Vote requests and refusals carry the sender's commit index, which is valid in any term. Some groups can elect a
- * leader only because of it, since a member uses a new configuration only once it knows that the entry is committed:
+ * Vote requests and refusals carry the sender's commit index, which is valid in any term. Some groups cannot elect a
+ * leader without it, because a member uses a new configuration only once it knows that the entry is committed:
  * - a removed member that missed its removal stops asking for votes;
  * - a leader that removed itself may still be counted as a voter, and refuses because its log is longer (in the thesis,
  *   section 4.2.2, such a leader continues to lead);

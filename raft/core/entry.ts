@@ -1,6 +1,9 @@
 import type { Entry } from './types.ts';
 
-/** The size of an entry without its payload, on the wire and in memory. Counting it bounds floods of empty entries. */
+/**
+ * The size of an entry without its payload, on the wire and in memory. Counting it makes size limits
+ * apply to empty entries too.
+ */
 const entryOverheadBytes = 24;
 
 export const entryBytes = (entry: Entry): number => entry.data.length + entryOverheadBytes;

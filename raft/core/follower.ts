@@ -18,8 +18,8 @@ export function handleAppend(raft: Raft, message: Message): void {
     raft.outbox.send({ type: 'app-resp', to, term, index: lastNew });
     return;
   }
-  // Entries with a higher term than the leader's cannot match, so skip them. The hint also has a term, so the
-  // leader can skip on its side. Both sides skip conflicts term by term instead of entry by entry (end of section 5.3).
+  // Our entries with a higher term than `logTerm` cannot match, so skip them. The hint includes a term, so that the
+  // leader can skip entries too. Both sides skip conflicts term by term instead of entry by entry (end of section 5.3).
   const hint = log.findConflictByTerm(index, logTerm);
   raft.outbox.send({ type: 'app-resp', to, term, index, reject: true, rejectHint: hint.index, logTerm: hint.term });
 }
@@ -49,7 +49,8 @@ function maybeRestore(raft: Raft, snapshot: SnapshotMeta): boolean {
     return false;
   }
   raft.log.restore(snapshot);
-  // A snapshot without us is older than our membership; later entries will add us.
+  // If the snapshot's configuration lacks this member, the snapshot predates our joining, and
+  // later entries will add us.
   raft.tracker.switchTo(configurationOf(snapshot.confState), raft.log.lastIndex);
   return true;
 }

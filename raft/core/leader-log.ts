@@ -12,7 +12,8 @@ export function appendAsLeader(raft: Raft, proposals: readonly Proposal[]): bool
   const { term } = raft;
   const entries = proposals.map(({ type, data }, i): Entry => ({ term, index: lastIndex + 1 + i, type, data }));
   const bytes = payloadBytes(entries);
-  // An empty tail accepts one proposal of any size, and empty entries always pass. Otherwise nothing could proceed.
+  // An empty tail accepts one proposal of any size, and empty entries are always accepted. Otherwise a large proposal,
+  // or a new leader's first entry, could be refused forever.
   if (raft.uncommittedBytes > 0 && bytes > 0 && raft.uncommittedBytes + bytes > raft.config.maxUncommittedBytes) {
     return false;
   }

@@ -34,14 +34,15 @@ function handleRejection(raft: Raft, message: Message, progress: Progress): void
 
 function handleAcknowledgement(raft: Raft, message: Message, progress: Progress): void {
   const { from, index = 0 } = message;
-  // No follower can hold more than the leader, so this answer is damaged.
+  // No follower can hold more entries than the leader, so this response is corrupt.
   if (index > raft.log.lastIndex) return;
   const wasPaused = progress.isPaused;
   const hasAdvanced = progress.maybeUpdate(index) || (progress.state === 'probe' && progress.match === index);
   if (!hasAdvanced) return;
   if (progress.state === 'replicate') progress.inflights.freeTo(index);
   else if (progress.state === 'probe' || progress.match + 1 >= raft.log.firstIndex) progress.becomeReplicate();
-  // The next Ready sends a new commit index to all. A follower that was paused may not know the current one.
+  // If the commit index advanced, the next Ready sends it to all followers. Otherwise send it to this follower, which
+  // may have missed it while it was paused.
   if (!maybeCommit(raft) && wasPaused && !raft.broadcastPending) sendAppend(raft, from);
   // One response can free several in-flight slots.
   while (maybeSendAppend(raft, from, false));
@@ -69,7 +70,7 @@ export function handleSnapshotReport(raft: Raft, peer: NodeId, outcome: 'finishe
   if (raft.role === 'leader' && progress?.state === 'snapshot') progress.snapshotReported(outcome);
 }
 
-/** The ticks between heartbeats. An idle group needs fewer, because there is nothing to repeat or repair. */
+/** The ticks between heartbeats. An idle group sends heartbeats less often, because it has nothing to resend. */
 export function heartbeatInterval(raft: Raft): number {
   const { heartbeatTicks, restingHeartbeatTicks = heartbeatTicks } = raft.config;
   return isAtRest(raft) ? restingHeartbeatTicks : heartbeatTicks;
@@ -106,8 +107,9 @@ export function tickLeader(raft: Raft): void {
 }
 
 /**
- * Counts a tick for each follower that lacks entries. True if those that answer heartbeats but receive no appends could
- * elect a leader by themselves. A follower with a slow disk does receive them, so it does not count.
+ * Counts a tick for each follower that lacks entries. Returns true if the starved followers form a quorum, so that they
+ * could elect a leader by themselves. A follower is starved if it answers heartbeats but receives no appends. A
+ * follower with a slow disk does receive appends, so it does not count.
  */
 function starvesQuorum({ id: own, tracker, log, stalls }: Raft): boolean {
   const isStarved = (peer: Progress | undefined): boolean => (peer?.starvedTicks ?? 0) >= stalls.starvedTicksMax;
@@ -132,8 +134,8 @@ function hasHeardQuorum({ id: own, tracker }: Raft): boolean {
 }
 
 /**
- * Lets an idle leader send its heartbeat and check its quorum early.
- * It runs the check only if a quorum has answered, so it never steps down earlier than its ticks would make it.
+ * Lets an idle leader send its heartbeat and check its quorum early. The check runs only if a quorum has responded, so
+ * this call never makes the leader step down sooner than its ticks would.
  */
 export function heartbeatAhead(raft: Raft): void {
   const { heartbeatTicks } = raft.config;

@@ -20,7 +20,8 @@ export function applyConfChange(raft: Raft, change: ConfChange): ConfState {
   raft.tracker.switchTo(configuration, raft.log.lastIndex);
   if (raft.role === 'leader') adaptLeader(raft);
   else if (raft.role !== 'follower' && !raft.tracker.isVoter(raft.id)) {
-    // Otherwise it could be elected by a configuration that it is not part of, and be a leader that can do nothing.
+    // A candidate that is no longer a voter gives up. Otherwise it could win the election, and lead a group in
+    // which it can do nothing.
     becomeFollower(raft, raft.term, '', 'no voter any more');
   }
   return confStateOf(configuration);
@@ -31,13 +32,14 @@ function adaptLeader(raft: Raft): void {
   if (own) own.recentActive = true;
   const mayLead = raft.tracker.isVoter(raft.id);
   if (!mayLead && raft.config.stepDownOnRemoval) {
-    // Spares the others the wait for an election timeout.
+    // Hand over leadership, so that the others need not wait for an election timeout.
     const successor = bestSuccessor(raft);
     if (successor !== '') sendTimeoutNow(raft, successor);
     becomeFollower(raft, raft.term, '', own ? 'leader became a learner' : 'leader removed from the configuration');
     return;
   }
-  // A smaller quorum may have been reached already; new members should hear of us without waiting for a proposal.
+  // The new quorum may be smaller and already reached. If not, send appends, so that new members hear from the leader
+  // before the next proposal.
   if (!maybeCommit(raft)) {
     for (const id of raft.tracker.progress.keys()) if (id !== raft.id) maybeSendAppend(raft, id, false);
   }
@@ -53,6 +55,6 @@ export function appliedTo(raft: Raft, index: number): void {
   if (raft.campaignOnceApplied) handleTimeoutNow(raft);
   if (raft.role !== 'leader' || !raft.tracker.configuration.autoLeave || raft.log.applied < raft.pendingConfIndex)
     return;
-  // When the tail is full this is tried again with the next applied entry.
+  // If the uncommitted tail is full, the append fails and is retried after the next applied entry.
   if (appendAsLeader(raft, [{ type: 'conf-change', data: leaveJointData }])) raft.pendingConfIndex = raft.log.lastIndex;
 }

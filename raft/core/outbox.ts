@@ -3,9 +3,10 @@ import type { UnsentMessage } from './message.ts';
 import type { Message, MessageType, NodeId } from './types.ts';
 
 /**
- * Messages that promise something about our own disk. Besides acknowledgements and votes, this includes vote requests:
- * they describe our log, and a voter's grant relies on that. If such a grant outlived the loss of an unsynced tail, a
- * candidate without committed entries could win with it (sections 5.2 and 5.4.1).
+ * Messages that must wait for our disk write, because they make a promise about the disk's content. Besides
+ * acknowledgements and votes, these include vote requests: a request describes our log, and voters rely on that
+ * description. If we crashed and lost the unsynced tail after receiving such a vote, we could win the election without
+ * all committed entries (sections 5.2 and 5.4.1).
  */
 const waitsForDisk: ReadonlySet<MessageType> = new Set(['app-resp', 'vote', 'vote-resp']);
 

@@ -31,14 +31,16 @@ export class Raft {
   /** On a follower: true if an append has arrived since it last answered a heartbeat. */
   gotAppend = false;
 
-  /** On a leader: reads confirmed by heartbeats, and those that wait for its first commit. */
+  /**
+   * On a leader: reads that wait for a round of heartbeats, and (below) reads that wait for the leader's first commit.
+   */
   reads = new ReadOnly();
   readsBeforeFirstCommit: Message[] = [];
   readonly readStates: ReadState[] = [];
 
   /** No further configuration change is proposed before the entry at this index is applied. */
   pendingConfIndex: LogIndex = 0;
-  /** payload of the leader's entries that are not handed out for applying */
+  /** the payload size of the leader's entries that are not yet handed out for applying */
   uncommittedBytes = 0;
   /** the followers must hear of new entries or a new commit index with the next Ready */
   broadcastPending = false;
@@ -55,7 +57,7 @@ export class Raft {
   isSavingVote = false;
   /** we must campaign as soon as a configuration change is applied */
   campaignOnceApplied = false;
-  /** the leader that closed its connection; empty again once we hear a leader or the early campaigns end */
+  /** the leader that closed its connection; cleared when we hear from a leader, or when the early campaigns end */
   closedLeader: NodeId = '';
   /** the reason of our campaign */
   campaignReason = '';
@@ -107,7 +109,9 @@ export class Raft {
     this.#candidacy = { term, candidate, reason };
   }
 
-  /** Sets the leader of our term. If we saw its candidacy, that gives a better reason than `reason`. */
+  /**
+   * Sets the leader of our term. If we saw that member campaign, its campaign reason is recorded instead of `reason`.
+   */
   setLeader(leader: NodeId, reason: string): void {
     const same = leader === this.leader && (leader === '' || this.term === this.#leaderTerm);
     this.leader = leader;

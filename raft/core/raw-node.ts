@@ -200,8 +200,8 @@ export class RawNode implements RawNodeApi {
     return {
       softState: softStateChanged ? softState : undefined,
       hardState: sameHardState(hardState, before) ? undefined : hardState,
-      // Losing just the commit index is harmless: a restarted member learns it again.
-      // Only the commit of a configuration must be on disk, because the members that know of it may be removed by then.
+      // A change of only the commit index needs no fsync, because a restarted member learns the index again. The
+      // exception is the commit of a configuration change: the members that know of it may have been removed by then.
       mustSync:
         entries.length > 0 ||
         snapshot !== undefined ||

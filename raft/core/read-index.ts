@@ -3,7 +3,7 @@ import { maxPendingReads } from './read-only.ts';
 import { broadcastHeartbeat } from './sending.ts';
 import type { LogIndex, Message, NodeId, Refusal } from './types.ts';
 
-/** Section 8: remember the commit index, make sure we still lead, answer. */
+/** Section 8: record the commit index, confirm that we still lead, then respond. */
 export function handleReadIndexAsLeader(raft: Raft, message: Message): Refusal | undefined {
   if (message.context === undefined) return undefined;
   if (raft.hasCommittedInTerm) return startRead(raft, message.from, message.context);
@@ -21,7 +21,7 @@ function startRead(raft: Raft, from: NodeId, context: string): Refusal | undefin
   return undefined;
 }
 
-/** Counts an answer to a heartbeat of this round. Returns true if the read is now confirmed. */
+/** Counts a response to a heartbeat of this round. Returns true if the read is now confirmed. */
 export function confirmRound(raft: Raft, round: string, by: NodeId): boolean {
   const acks = raft.reads.acknowledge(round, by);
   if (!acks || !raft.tracker.quorumOf((id) => acks.has(id))) return false;

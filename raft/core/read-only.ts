@@ -14,8 +14,8 @@ export const maxPendingReads = 4096;
 
 /**
  * Reads that wait for proof that we still lead (section 8): a quorum must answer a heartbeat with the number of the
- * read's round. An answer to a later round also proves earlier ones, so a confirmed read releases all reads before it.
- * We number the rounds ourselves. If we used the request's context instead, late answers to the first copy of a
+ * read's round. A response to a later round also proves earlier ones, so a confirmed read releases all reads before it.
+ * We number the rounds ourselves. If we used the request's context instead, late responses to the first copy of a
  * repeated request would confirm the second one.
  */
 export class ReadOnly {

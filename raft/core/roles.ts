@@ -5,7 +5,7 @@ import type { Raft } from './raft.ts';
 import type { NodeId, Term } from './types.ts';
 import { assert } from '../../base/assert.ts';
 
-/** The reason for a leader whose candidacy we did not see. */
+/** The reason that is recorded for a leader change if we did not see the new leader campaign. */
 const heardLeaderReason = 'heard from the leader';
 
 function reset(raft: Raft, term: Term): void {

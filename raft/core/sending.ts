@@ -14,7 +14,7 @@ export function maybeSendAppend(raft: Raft, to: NodeId, evenIfEmpty: boolean): b
   if (!progress || progress.isPaused) return false;
   const index = progress.next - 1;
   const logTerm = raft.log.termAt(index);
-  // An empty append still fits when the window is full. Its answer tells if the messages in flight were lost.
+  // An empty append still fits when the window is full. Its response tells if the messages in flight were lost.
   const windowFull = progress.state === 'replicate' && progress.inflights.full;
   const entries = windowFull ? [] : raft.log.entriesFrom(progress.next, raft.config.maxSizePerMessageBytes);
   if (logTerm === undefined || entries === undefined) return maybeSendSnapshot(raft, to, progress);

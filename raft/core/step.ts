@@ -95,7 +95,7 @@ function admitHigherTerm(raft: Raft, message: Message): boolean {
   if (isPreVote || message.type === 'vote') {
     if (raft.holdsLease && !overridesLeases(message)) {
       // We still hear the leader, so no candidate may disturb it (section 6, last part).
-      // The sender of a pre-vote gets an answer at once.
+      // The sender of a pre-vote gets a response at once.
       if (isPreVote) rejectVote(raft, message);
       return false;
     }
@@ -113,11 +113,11 @@ function admitHigherTerm(raft: Raft, message: Message): boolean {
 
 function answerLowerTerm(raft: Raft, message: Message): void {
   if (message.type === 'pre-vote') {
-    // With pre-vote, members do not raise their term to find out ours, so we must tell them.
+    // A pre-candidate never enters a higher term, so it learns our term only from this rejection.
     rejectVote(raft, message);
   } else if (message.type === 'app' || message.type === 'heartbeat') {
-    // An outdated leader steps down when it learns our term.
-    // If leases block our votes, this answer is its only way to learn.
+    // Tell the outdated leader our term, so that it steps down. If leases make the others ignore our vote requests,
+    // this response is the only way for it to learn the term.
     if (raft.config.preVote || raft.config.checkQuorum) {
       raft.outbox.send({ type: 'app-resp', to: message.from, term: raft.term, index: 0 });
     }

@@ -2,7 +2,7 @@ import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
 import { CheckedGroup } from './testing/checked-group.ts';
 
-void t.test('ticksAtRest counts the ticks that have no effect', (t) => {
+void t.test('the ticks before ticksAtRest change neither the role nor hasReady', (t) => {
   let rests = 0;
   for (let seed = 0; seed < 60; seed++) {
     const random = seededRandom(seed);

@@ -2,7 +2,8 @@
  * The vocabulary of the consensus core. Names are those of the Raft paper and of etcd-io/raft.
  *
  * The core is a synchronous state machine. Its driver calls `tick`, `step`, `propose`, `readIndex`, then takes a
- * `Ready`, does what it says in the order it says, and calls `advance` steps as documented on `RawNode`.
+ * `Ready`, does its work in the order that `Ready` documents, and reports progress with `appended`,
+ * `snapshotRestored` and `applied`.
  */
 
 declare const brand: unique symbol;
@@ -99,7 +100,7 @@ export interface Message {
   /** `app-resp` with `reject`: the follower's hint where logs may agree (with its term in `logTerm`) */
   readonly rejectHint?: LogIndex;
   /**
-   * `read-index` and its answer: the request's identity; `heartbeat` and its answer: the leader's round for reads.
+   * `read-index` and its response: the request's identity; `heartbeat` and its response: the leader's round for reads.
    * `vote`: the human-readable reason; a leadership transfer overrides leases. `transfer-leader`: target and reason,
    * with a space between; `timeout-now`: the reason.
    */
@@ -110,7 +111,7 @@ export interface Message {
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
-/** Need not be on disk. */
+/** State that need not be on disk. */
 export interface SoftState {
   readonly leader: NodeId;
   readonly role: Role;
@@ -175,8 +176,8 @@ export interface RaftConfig {
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
   /**
-   * The ticks between heartbeats of an idle group; default: `heartbeatTicks`. At most a little more
-   * than half of `electionTicks`, so that followers miss one before they campaign.
+   * The ticks between heartbeats of an idle group; default: `heartbeatTicks`. It may be at most slightly more than half
+   * of `electionTicks`, so that a follower campaigns only after a heartbeat is really missing.
    */
   readonly restingHeartbeatTicks?: number | undefined;
   readonly storage: LogStorage;
@@ -257,7 +258,7 @@ export interface RaftStatus {
 /** The core's whole API; implemented by the class `RawNode` in raw-node.ts. */
 export interface RawNodeApi {
   tick(): void;
-  /** the next tick that can have an effect if nothing else happens before: 1 or more ticks from now */
+  /** the number of ticks (at least 1) until the first tick that can have an effect, if no other event comes first */
   readonly ticksAtRest: number;
   /**
    * Makes an idle leader send its next heartbeat now.

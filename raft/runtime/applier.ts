@@ -29,8 +29,8 @@ export class Applier {
   #queue: Entry[] = [];
   #applied: LogIndex;
   /**
-   * the last entry passed to the state machine; it is not passed entries that change no state, such as a new leader's
-   * empty one
+   * the last entry passed to the state machine. Entries that change no state, such as a new leader's
+   * empty entry, are not passed
    */
   #lastGiven: LogIndex;
   #busy: Promise<void> | undefined;

@@ -11,7 +11,7 @@ export interface LazyCommitHost {
   readonly raw: Pick<RawNodeApi, 'isCommitUntold' | 'tellCommit'>;
   readonly wal: Pick<Wal, 'append'>;
   readonly clock: Clock;
-  /** calls the core, and then runs a turn if that created work */
+  /** runs `action`, which calls the core, and then processes the core's Ready if there is one */
   readonly enter: (action: () => void) => void;
 }
 

@@ -101,7 +101,7 @@ void t.test(
   },
 );
 
-void t.test('unknown reasons share a label', (t) => {
+void t.test('kindOfReason drops a reason’s details, and maps unknown reasons to "other"', (t) => {
   t.equal(kindOfReason('leadership transfer: disk stuck for 1000 ms'), 'leadership transfer');
   t.equal(kindOfReason('quorum lost'), 'quorum lost');
   t.equal(kindOfReason('whatever a peer may say'), 'other');

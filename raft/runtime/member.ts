@@ -26,8 +26,8 @@ const defaultReadTimeoutMs = 5_000;
 const readRetryMsMax = 500;
 
 /**
- * Drives one core: in each turn of the event loop it takes a Ready and does its work. All calls into the core are
- * synchronous and from this file or the parts it made, so they never interleave.
+ * Drives one Raft core. In each iteration of the event loop (a "turn") it takes a Ready and does its work. All calls
+ * into the core are synchronous and come from this class or its parts, so they never interleave.
  */
 export class RaftMember implements RaftNode, TransportEvents {
   readonly id: NodeId;
@@ -49,7 +49,7 @@ export class RaftMember implements RaftNode, TransportEvents {
   #transport: PeerTransport | undefined;
   #ticker: Ticker | undefined;
   #reportFailure: (error: Error) => void = () => {};
-  /** as of the last Ready */
+  /** the leader as of the last Ready */
   #leader: NodeId = '';
   #stopped: Promise<void> | undefined;
   #stopping = false;
@@ -270,8 +270,8 @@ export class RaftMember implements RaftNode, TransportEvents {
   }
 
   /**
-   * Calls the core, and then runs a turn if there is work.
-   * An error means a broken invariant or a lost log, so the node stops.
+   * Calls the core, and then runs a turn if there is work. An error from the core means a broken invariant or a lost
+   * log, so it stops the node.
    */
   #enter(action: () => void): void {
     this.#attempt(action);

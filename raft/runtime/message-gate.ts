@@ -30,7 +30,7 @@ export class MessageGate {
       case 'prop':
         return this.#machineAdmits(message);
       case 'timeout-now':
-        // this transfer is outdated, because the leader gave it up while we were suspended
+        // after a suspension the transfer request is stale, because the leader has given up in the meantime
         return !this.#host.hasJustSlept();
       default:
         return true;
@@ -49,8 +49,8 @@ export class MessageGate {
 
   /**
    * A leader asks its state machine before it appends a configuration change. The core accepts no change while an
-   * earlier one is not applied. So the machine has seen all earlier changes, and its answer still holds when it applies
-   * this one. On followers the message passes, and the leader will ask.
+   * earlier one is unapplied, so the machine has seen all earlier changes, and its decision still holds when it applies
+   * this one. A follower forwards the proposal unchecked, because the leader will check it.
    */
   #machineAdmits({ entries = [] }: Message): boolean {
     const { raw, machine } = this.#host;

@@ -28,7 +28,7 @@ const limits = {
  * The interval of an idle group's heartbeats, as a share of the election timeout, if `restingBeatMs` returns undefined.
  */
 const restingShare = 1 / 3;
-/** How many ticks a shared wake-up may be late before the leader's own timer sends the heartbeat. */
+/** How many ticks the shared wake-up (see ticker.ts) may be late before the leader's own timer sends the heartbeat. */
 const beatSpareTicks = 2;
 
 /** Replacements for parts of this machine, for tests, simulation and fault injection. */

@@ -4,7 +4,7 @@ import { RaftUnavailableError } from './types.ts';
 /** The limit of waiting reads; further ones are refused. */
 const waitersMax = 100_000;
 
-/** Callers that came within the same millisecond. They share a promise, because reads often come in groups. */
+/** Callers that arrived within the same millisecond. They share a promise, because reads often come in bursts. */
 interface Waiter {
   readonly deadlineMs: number;
   readonly promise: Promise<LogIndex>;
@@ -76,7 +76,10 @@ export class ReadBarrier {
     this.ask();
   }
 
-  /** Requests the current round, or repeats it, because a new leader does not know it. */
+  /**
+   * Sends the current round's ReadIndex request. It is also used to repeat the request, which a
+   * new leader does not know.
+   */
   ask(): void {
     const round = this.#round;
     if (round === undefined) return;
@@ -106,7 +109,7 @@ export class ReadBarrier {
     }
   }
 
-  /** Rejects reads that waited too long, and repeats the round if no answer came. */
+  /** Rejects reads that waited too long, and repeats the round if no response came. */
   onTick(): void {
     if (this.#count === 0) return;
     const nowMs = this.#host.nowMs();

@@ -113,7 +113,7 @@ void t.test('catchUp runs due ticks before a message', (t) => {
   t.end();
 });
 
-void t.test('look() ends a rest early if a tick is needed sooner', (t) => {
+void t.test('look() wakes the ticker early if a tick is needed sooner', (t) => {
   let rest = 8;
   const { clock, seen, ticker } = start({ ticksAtRest: () => rest });
   clock.pass(60);
@@ -126,7 +126,7 @@ void t.test('look() ends a rest early if a tick is needed sooner', (t) => {
   t.end();
 });
 
-void t.test('a delay counts for heartbeats, but a pause does not', (t) => {
+void t.test('missed ticks are run after a short delay, but dropped after a long pause', (t) => {
   const delayed = start({ ticksAtRest: () => 4 });
   delayed.clock.pass(600, 600);
   t.equal(delayed.seen.ticks, 8, 'four scheduled ticks, and four for the delay');

@@ -1,11 +1,11 @@
 import type { Clock } from '../../base/clock.ts';
 
-/** Ticks per heartbeat. Enough for random timeouts to differ, and for early elections to be early. */
+/** Ticks per heartbeat: enough for random election timeouts to differ, and for early campaigns to start soon. */
 export const ticksPerHeartbeat = 4;
 /**
- * The longest rest (the time that the timer sleeps), as a fraction of the delay that counts as a pause. We notice a
- * pause because the timer fires late. A shorter pause adds at most a rest and a heartbeat to a follower's count. With
- * the time since the last heartbeat, that is less than an election timeout.
+ * The longest time that the timer sleeps (a "rest"), as a fraction of `pauseMs`. We notice that the process was paused
+ * only because the timer fires late. A pause that goes unnoticed adds at most one rest and one heartbeat interval to a
+ * follower's election timer. Even with the time since the last heartbeat, that is less than an election timeout.
  */
 const restShareMax = 1 / 2;
 
@@ -24,40 +24,46 @@ export function restingBeatMs(electionMs: number): number | undefined {
 export interface TickerOptions {
   readonly clock: Clock;
   readonly tickMs: number;
-  /** a timer that is later than this means that the process was suspended */
+  /** if the timer fires this much too late, the process was suspended */
   readonly pauseMs: number;
   readonly tick: () => void;
   readonly onPause: (ms: number) => void;
-  /** the next tick that has an effect, at least 1 tick from now. Earlier ones may come late, together with it. */
+  /**
+   * returns the number of ticks (at least 1) until the first tick that has an effect. The ticks before it
+   * may be delayed until then
+   */
   readonly ticksAtRest: () => number;
   /** true while some work needs each tick on time; read after each tick */
   readonly isBusy: () => boolean;
   /**
-   * The process wakes this often for other periodic work, and an idle member does its own work then.
-   * Undefined: it uses its timer alone.
+   * The interval at which the process wakes up for other periodic work (the "beat"). An idle member runs its ticks at
+   * those wake-ups. If it is undefined, the member uses only its own timer.
    */
   readonly beatMs?: number | undefined;
   readonly onBeat?: () => void;
 }
 
 /**
- * Counts ticks by the clock. The timer fires when a tick has an effect, and then also runs the earlier ones. `catchUp`
- * does the same before each message, so the core sees ticks and messages in the order of their times.
+ * Counts ticks by the clock. The timer fires only for a tick that has an effect, and then also runs the ticks before
+ * it. `catchUp` does the same before each message, so the core sees ticks and messages in the order of their times.
  *
  *     ticks      | | | | | | | | | | | |
  *     timer              x       x       x       a busy leader sends a heartbeat every four ticks
  *     beat       x                       x       an idle member needs no timer
  *
- * After a short delay the missed ticks follow, at most those of one heartbeat. Those of a longer pause
- * (a suspended process or laptop) are dropped, so that the member hears its peers before it campaigns.
+ * If the timer is slightly late, it runs the missed ticks, at most one heartbeat's worth. Ticks missed during a longer
+ * pause (a suspended process or laptop) are dropped, so that the member hears from its peers before it campaigns.
  */
 export class Ticker {
   readonly #options: TickerOptions;
   /** the time of the next tick */
   #dueMs: number;
-  /** the end of the current rest */
+  /** the time at which the ticker must wake up next */
   #timerMs = Infinity;
-  /** the time at which the timer fires; earlier than the rest's end if the rest became longer */
+  /**
+   * the time at which the pending timer fires; earlier than `#timerMs` if the wake-up was postponed
+   * after the timer was set
+   */
   #firesMs = Infinity;
   #cancel = (): void => {};
   readonly #stopBeat: () => void = () => {};
@@ -105,7 +111,7 @@ export class Ticker {
     if (!this.#isRunning && !this.#stopped && this.#wantedMs() < this.#timerMs) this.#rest();
   }
 
-  /** Accepts a timer that fires slightly early, because another timer would wake the process again. */
+  /** How early a timer may fire and still count, because setting another timer would wake the process again. */
   get #earlyMs(): number {
     return this.#options.tickMs / 4;
   }
@@ -129,7 +135,7 @@ export class Ticker {
   #rest(): void {
     if (this.#stopped) return;
     this.#timerMs = this.#options.isBusy() ? this.#dueMs : this.#wantedMs();
-    // Node.js wakes up even for a cleared timer. So we let it fire, and then set it again.
+    // Node.js wakes up even for a cleared timer. So we keep a timer that is too early, and set it again when it fires.
     if (this.#timerMs < this.#firesMs) this.#setTimer();
   }
 
@@ -162,7 +168,7 @@ export class Ticker {
       this.#dueMs = nowMs + tickMs;
       tick();
     } else {
-      // the rest was planned, but lateness beyond a heartbeat was a pause
+      // run all ticks of the planned sleep and up to one heartbeat of lateness, and skip the rest
       this.#dueMs += Math.max(0, lateMs - ticksPerHeartbeat * tickMs);
       for (; this.#dueMs <= nowMs + this.#earlyMs && !this.#stopped; this.#dueMs += tickMs) tick();
     }

@@ -16,9 +16,9 @@ export interface StateMachine {
    */
   apply(entries: readonly AppliedEntry[]): void | Promise<void>;
   /**
-   * A leader calls this before it appends a change, after all earlier changes are applied. False refuses the change.
-   * An admitted change is applied, unless it is lost with its leader.
-   * The change's identity shows if it was proposed twice.
+   * A leader calls this before it appends a change, after all earlier changes are applied. Returning false refuses the
+   * change. An admitted change is applied, unless it is lost in a change of leader. The machine can detect a duplicate
+   * proposal by the change's id.
    */
   admitsConfChange?(change: ConfChange): boolean;
   /** A configuration change was applied; `data` is the change's context. */
@@ -44,7 +44,9 @@ export interface PeerAddress {
   readonly urls: readonly string[];
 }
 
-/** Without it, connections are plain text. If it names a CA, peers need a certificate from that CA. */
+/**
+ * TLS for peer connections, which are plain text without it. If it names a CA, peers need a certificate from that CA.
+ */
 export type TlsFiles = TlsSettings;
 
 export interface RaftNodeOptions {
@@ -98,7 +100,7 @@ export interface NodeStatus extends RaftStatus {
   readonly lastLeaderChange: LeaderRecord | undefined;
   /** the latest changes, oldest first, including losses of a leader */
   readonly recentLeaderChanges: readonly LeaderRecord[];
-  /** leaders seen */
+  /** the number of leaders seen since the start */
   readonly leaderChanges: number;
   /** the number of leaders by the kind of the reason; there are few kinds */
   readonly leaderChangesByReason: ReadonlyMap<string, number>;

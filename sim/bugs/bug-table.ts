@@ -1,7 +1,7 @@
 import { bugGroups } from './all-bugs.ts';
 import type { Bug, Simulation } from './bug.ts';
 
-/** The name for the figures of the build without a bug. */
+/** Returns the name under which the results of the bug-free build are recorded. */
 export const cleanName = (simulation: Simulation): string => `no-bug-${simulation}`;
 
 /** The result of the last hunt for a bug. */

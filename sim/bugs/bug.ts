@@ -9,7 +9,7 @@ export interface Bug {
   /** the issue or pull request of etcd with the same bug */
   readonly etcd?: string;
   readonly edits: readonly Edit[];
-  /** the seeds after which the hunt gives up, counted from 1; default `defaultMaxSeeds` */
+  /** the number of seeds, starting at seed 1, after which the hunt gives up; default `defaultMaxSeeds` */
   readonly maxSeeds?: number;
   /** the simulation that can show the bug; default 'cluster'. 'core' is for bugs that the store never triggers */
   readonly simulation?: Simulation;

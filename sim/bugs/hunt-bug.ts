@@ -7,7 +7,7 @@ import { makeTestBuild } from './test-build.ts';
 
 export interface HuntLimits {
   readonly maxSeeds: number;
-  /** the default is the bug's own */
+  /** defaults to the simulation that the bug names */
   readonly simulation?: Simulation | undefined;
   /** the simulated time of each seed; undefined for the simulation's default */
   readonly seconds?: number | undefined;

@@ -8,8 +8,8 @@ const restartAfterMs = 1000;
 const supervisedEveryMs = 500;
 
 /**
- * Applies faults to a cluster. Several may hit the same part, so it counts them, and the part works
- * again when the last fault ends.
+ * Applies faults to a cluster. Several faults may hit the same part, so it counts them, and the part works again only
+ * when the last one ends.
  */
 export class FaultEnv {
   readonly sim: Simulator;

@@ -47,7 +47,7 @@ const all = (ends: readonly (() => void)[]): (() => void) => {
   };
 };
 
-/** Mostly a sync, because acknowledgements wait for syncs. */
+/** The disk operations at which power can fail. Most are syncs, because acknowledgements wait for syncs. */
 const trapped: readonly DiskOperation[] = ['sync', 'sync', 'sync', 'sync', 'name', 'write'];
 
 /** How long a member stays down if its power fails after the planned end of the fault. */
@@ -80,8 +80,8 @@ const crashInDiskOperation: Fault = onMember(
 );
 
 /**
- * Cuts a member off until it needs a snapshot.
- * The next member that gets one loses power while it stores or restores the snapshot, which some do slowly.
+ * Cuts a member off until it needs a snapshot. The next member that receives a snapshot loses power while it stores or
+ * restores it, which is sometimes slowed down.
  */
 const crashAmidSnapshot: Fault = (env, planned) => {
   const { pick, strength } = planned;
@@ -116,7 +116,7 @@ function oneWay(pairs: (env: FaultEnv, planned: PlannedFault) => readonly (reado
 
 /**
  * Breaks all connections of the leader at once. The others elect a new one while the old one still believes that it
- * leads. The checkers verify its answers during this time.
+ * leads. The checkers verify its responses during this time.
  */
 const leaderReset: Fault = (env, { pick }) => {
   const leader = env.leader(pick);

@@ -6,11 +6,11 @@ import { eachAnswers } from './liveness.ts';
 import type { LivenessParts } from './liveness.ts';
 import type { RunConfig } from './run-config.ts';
 
-/** The time of one sync on the disks of the majority. Half of them are fast. */
+/** The possible durations of one sync on the disks of the majority. Half of the choices add no delay. */
 const syncTimesMs = [0, 0, 0, 0, 0, 0, 30, 150, 400, 400, 1000, 2000];
 /**
- * With small segments, almost every write begins a new one and takes three syncs. A request may wait for two writes,
- * and a member gives up on it after a little more than 5 s.
+ * With small segments, almost every write starts a new segment and takes three syncs. A request may wait for two
+ * writes, and a member times it out after a little more than 5 s, so syncs must stay below this limit.
  */
 const syncMsMaxWithSmallSegments = 800;
 const slowSyncMs = 8000;
@@ -31,7 +31,10 @@ const outages: Readonly<Record<string, Outage>> = {
 
 const pick = <T>(random: Random, from: readonly T[]): T => from[random.below(from.length)]!;
 
-/** The limit for an election and a commit. A member that needs a snapshot first syncs many times. */
+/**
+ * The time limit for an election and a commit. It allows for a member that first needs a snapshot,
+ * which takes many syncs.
+ */
 export const progressBoundMs = (electionMs: number, slowestSyncMs: number): number =>
   10 * electionMs + 5000 + 20 * slowestSyncMs;
 

@@ -16,8 +16,8 @@ export interface LivenessBounds {
 }
 
 /**
- * A call that began to hang during the faults may take its whole time-out (10 s) before its client tries again.
- * Connections that retransmit and members that just started take some election timeouts.
+ * A call that started to hang during the faults may take its whole timeout (10 s) before its client retries. TCP
+ * retransmissions and members that have just started add a few election timeouts.
  */
 export const livenessBounds = (electionMs: number): LivenessBounds => ({
   leaderMs: 10 * electionMs + 5_000,
@@ -69,7 +69,8 @@ const describeMember = (member: SimMember): string => {
 const describeAll = ({ env }: LivenessParts): string => env.members.map(describeMember).join('; ');
 
 /**
- * True if the list of members is known. The first call requests it, and later calls do so again if there was no answer.
+ * True once the list of members is known. The first call requests the list, and later calls retry
+ * if that request failed.
  */
 function settles(parts: LivenessParts): boolean {
   if (parts.settled === undefined) {
@@ -90,7 +91,10 @@ const quorumRequests: readonly (readonly [method: string, request: object])[] = 
 ];
 const askAgainMs = 200;
 
-/** Checks that each member answers. Otherwise clients could succeed with some members while one never answers. */
+/**
+ * Checks that each member responds. Without this check, clients could succeed through the other members while one
+ * member never responds.
+ */
 export function eachAnswers(parts: LivenessParts, members: readonly SimMember[], limitMs: number): boolean {
   const { sim, env } = parts;
   const open = new Set<string>();

@@ -53,7 +53,7 @@ function shrinkFailure(result: RunResult, options: RunOptions): void {
   for (const line of shown) print(line.slice(0, traceWidthMax));
 }
 
-/** False for messages between members, which fill most of a trace and help readers least. */
+/** False for messages between members, which fill most of a trace and are rarely useful. */
 const isInformative = (who: string, what: string): boolean => !(/^n\d+$/.test(who) && /^[0-9a-f]{4}>/.test(what));
 
 const traceLine = (timeUs: number, who: string, what: string): string =>

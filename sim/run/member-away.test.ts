@@ -1,4 +1,4 @@
-/** Found by seed 200670: a member that was down during a membership change must catch up. */
+/** A member that was down during a membership change must catch up. */
 import t from 'tap';
 import { createSimulator } from '../simulator/simulator.ts';
 import type { Simulator } from '../simulator/types.ts';

@@ -62,8 +62,8 @@ export class Progress {
   }
 
   /**
-   * Writes the summary, also during a run: after an interruption, `--from <next>` continues. `file` is the argument of
-   * `--summary`.
+   * Writes the summary. It is also called during a run, so that an interrupted run can continue with `--from <next>`.
+   * `file` is the argument of `--summary`.
    */
   writeSummary(file: string): void {
     const { from, run } = this.#options;
@@ -90,7 +90,7 @@ export class Progress {
       })),
       happened: this.totals,
     };
-    // a reader never finds an incomplete file
+    // write and rename, so that a reader never finds an incomplete file
     writeFileSync(`${file}.new`, `${JSON.stringify(summary, null, 2)}\n`);
     renameSync(`${file}.new`, file);
   }

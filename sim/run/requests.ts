@@ -14,7 +14,7 @@ import type { Sorting } from '../../check/wire.ts';
 
 /** A client's knowledge, from which it makes its requests. */
 export interface Knowledge {
-  /** the greatest revision seen in an answer */
+  /** the greatest revision seen in a response */
   revision: number;
   compactRevision: number;
   /** the revision of this client's last successful delete; 0 if there is none */
@@ -28,7 +28,7 @@ export interface Knowledge {
 export interface Drawn {
   readonly request: Request;
   readonly sorting?: Sorting;
-  /** the answer to a compaction waits until the space is free */
+  /** the response to a compaction waits until the space is free */
   readonly physical?: boolean;
 }
 

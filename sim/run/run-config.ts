@@ -76,7 +76,7 @@ export function drawConfig(seed: number, options: RunOptions = {}): RunConfig {
     electionMs: heartbeatMs * pick(random, [5, 10, 10]),
     snapshotCount: pick(random, [5, 5, 10, 10, 50, 300]),
     catchUpEntries: pick(random, [1, 1, 1, 5, 20, 100]),
-    // if it is short, a member that lags soon needs a snapshot
+    // with a short sync interval the log is cut sooner, so a lagging member soon needs a snapshot
     storeSyncMs: pick(random, [200, 1000, 5000]),
     totalMs,
     clockDriftMax: 0.2,

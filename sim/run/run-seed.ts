@@ -37,8 +37,8 @@ export interface RunResult {
 }
 
 /**
- * Revisions order nearly all operations.
- * The search takes half as long as a run, so only one seed in ten searches a long history.
+ * The longest history that gets a full linearizability search. Revisions already order nearly all operations, and a
+ * search takes half as long as the run itself, so only one seed in ten searches a long history.
  */
 const searchOperationsMax = (seed: number): number => (seed % 10 === 0 ? 2_000 : 150);
 const answerMaxUnits = 30_000_000;

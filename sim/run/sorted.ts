@@ -10,7 +10,7 @@ const fields: readonly ((kv: WireKv) => string | number)[] = [
 ];
 const descending = 2;
 
-/** True if an answer has the requested order. */
+/** True if a response has the requested order. */
 export function isSorted(kvs: readonly WireKv[], { sortOrder, sortTarget }: Sorting): boolean {
   const field = fields[sortTarget]!;
   return kvs.every((kv, i) => {

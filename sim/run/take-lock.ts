@@ -35,8 +35,8 @@ async function lock({ parts, client, place, member, lease }: Asking, name: strin
 }
 
 /**
- * Wins an election. The answer has the revision at which the candidate joined the queue, so it then asks for the leader
- * at a later revision.
+ * Wins an election. The Campaign response has only the revision at which the candidate joined the queue, so a Leader
+ * call follows, to observe the leader at a later revision.
  */
 async function election({ parts, client, place, member, lease }: Asking, name: string): Promise<Release> {
   const call = <Answer>(method: string, body: object): Promise<Answer> =>
@@ -55,7 +55,7 @@ const services = { lock, election } as const;
 
 /**
  * Takes a lock or wins an election through a member's service, holds it for a moment, and releases it. The history
- * contains the writes that the service may do (a key under that name, and its deletion), but not whether it did them.
+ * records the writes that the service may make (a key under that name, and its deletion), with an unknown outcome.
  */
 export async function takeLock(
   parts: WorkloadParts,

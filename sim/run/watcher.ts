@@ -165,7 +165,7 @@ export class WatcherClient {
       sim.trace(this.name, () => `watch ${subscription.record!.id} at ${member}: ${JSON.stringify(request)}`);
       stream.send({ createRequest: watchMessage(request, id) });
     }
-    // while the watch still catches up: the answer must not overtake older events (etcd 15220)
+    // request progress while the watch still catches up: the notification must not overtake older events (etcd 15220)
     if (this.#random.next() < 0.3) this.askProgress();
   }
 

@@ -13,14 +13,16 @@ export interface WorkloadOptions {
   /** the average time between two operations of a client */
   readonly thinkMs: number;
   readonly weights: Weights;
-  /** the chance that a client waits only a short time for an answer */
+  /** the chance that a client waits only a short time for a response */
   readonly shortTimeoutShare: number;
 }
 
 const callTimeoutMs = 10_000;
 const keepAliveTimeoutMs = 5_000;
 const pauseAfterFailureMs = 100;
-/** How often clients act at the same instant, because concurrent requests reveal mistakes. */
+/**
+ * The interval of the instants at which clients send requests simultaneously, because concurrent requests reveal bugs.
+ */
 const meetEveryMs = 1000;
 const meetChance = 0.3;
 /** The chance that a write at one member follows a read at another, and may overtake it. */
@@ -44,7 +46,7 @@ export function outcomeOf(request: Request, error: SimCallError): Outcome {
   return { status: isRefusal(reason) || readsOnly(request) ? 'failed' : 'unknown', reason };
 }
 
-/** A client that pauses, sends a request to its member, and switches to another member if there is no answer. */
+/** A client that pauses, sends a request to its member, and switches to another member if there is no response. */
 export class WorkloadClient {
   readonly name: string;
   readonly index: number;
@@ -88,7 +90,10 @@ export class WorkloadClient {
     }
   }
 
-  /** Writes here while a read at another member is under way. A read there after the write must see it. */
+  /**
+   * Writes through this client's member while a read at another member is in flight, and then reads there again. The
+   * second read must see the write.
+   */
   async #overtakeRead(): Promise<void> {
     const places = this.#parts.places().filter(({ place }) => place !== this.#place);
     const there = places[this.#random.below(places.length)]?.place;

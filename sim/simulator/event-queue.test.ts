@@ -48,7 +48,7 @@ void t.test('many events are sorted', (t) => {
   t.end();
 });
 
-void t.test('a paused life delays its events, and an ended one drops them', (t) => {
+void t.test('a paused process delays its events, and an ended process drops them', (t) => {
   const queue = new EventQueue();
   const life = new Life(queue);
   const seen: string[] = [];

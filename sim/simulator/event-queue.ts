@@ -15,7 +15,7 @@ export class Life {
   #alive = true;
   #paused = false;
   #waiting: SimEvent[] = [];
-  /** gets the waiting events back when the process resumes */
+  /** the queue to which waiting events return when the process resumes */
   readonly #queue: EventQueue;
 
   constructor(queue: EventQueue) {

@@ -102,7 +102,7 @@ export class PeerLane {
     const { back } = link;
     const learn = (): void => {
       if (this.#link !== link) return;
-      // the path is blocked, so only keep-alive or TCP's next try reveals it
+      // the path is blocked, so we learn of the peer's end only from the keep-alive or from TCP's next retransmission
       if (back.blocked) back.queue.plan(retryUs, this.#own.life, learn);
       else this.#break(link);
     };
@@ -207,7 +207,7 @@ export class PeerLane {
   }
 
   #deliver(link: Link, frame: readonly Message[]): void {
-    // the frame has arrived, so messages of this moment use the next one
+    // this frame has arrived, so later messages of the same instant need a new frame
     if (frame === this.#frame) this.#frameAtUs = -1;
     if (link.target.hasRemoved(this.#own.id)) {
       link.back.queue.plan(link.back.delayUs(), this.#own.life, () => {

@@ -47,7 +47,7 @@ class UnaryCall implements ServedCall {
   begin(method: UnaryMethod<unknown, unknown>, request: object): void {
     const forth = this.#forth;
     if (chance(forth.random, forth.faults.breaks)) return this.#breakSoon(forth);
-    // a message on a blocked path is lost, and the client's time-out ends the call
+    // a message on a blocked path is lost, and the client's timeout ends the call
     if (forth.blocked || chance(forth.random, forth.faults.drop)) return;
     const copy = overWire(method.request, request);
     this.#queue.plan(forth.delayUs(), this.#server.life, () => {

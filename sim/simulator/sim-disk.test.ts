@@ -56,7 +56,7 @@ void t.test('the first unsynced directory changes may survive', async (t) => {
   t.strictSame([...outcomes].sort(), ['', 'a', 'b'], 'never both, and never the later without the earlier');
 });
 
-void t.test('a trap acts once, during or right after its operation', async (t) => {
+void t.test('a trap fires once, during or right after its disk operation', async (t) => {
   const moments = new Set<string>();
   for (let seed = 0; seed < 20; seed++) {
     const { queue, disk, life, files, run } = machine(seed);

@@ -72,7 +72,7 @@ export class SimFile {
     return this.#seen.bytes;
   }
 
-  /** The number of changes so far, as a mark for `synced`. */
+  /** The number of changes so far. Pass it to `synced` as `mark`. */
   get made(): number {
     return this.#made;
   }
@@ -117,8 +117,9 @@ export class SimFile {
   }
 
   /**
-   * Takes the changes up to the mark, from `from` on. A sync writes whole pages, so it also takes the parts of earlier
-   * changes in the first page. (If the changes are not consecutive appends, it takes all earlier ones.)
+   * Removes and returns the unsynced changes from number `from` up to `mark`. A sync writes whole pages, so the result
+   * includes the parts of earlier changes that lie in the first page. If the changes are not consecutive appends, it
+   * includes all earlier changes.
    */
   #take(mark: number, from = 0): Change[] {
     const until = countBelow(this.#unsynced, mark);

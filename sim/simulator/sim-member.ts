@@ -40,7 +40,7 @@ const silentChance = 0.5;
 /** One machine and its process. */
 export class ClusterMember implements SimMember {
   readonly place: Place;
-  /** A new member's id follows from its flags until the cluster assigns one. */
+  /** A new member derives its id from its flags, until the cluster assigns one. */
   id: string;
   readonly name: string;
   readonly options: EtcdMemberOptions;

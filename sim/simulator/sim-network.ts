@@ -113,7 +113,7 @@ export class SimNetwork implements SimNetworkControl {
 
   block(from: Endpoint, to: Endpoint): void {
     this.path(from, to).block();
-    // the other end gets no answers, so its keep-alive expires too
+    // the other end gets no responses, so its keep-alive expires too
     this.path(to, from).suspect(() => this.path(from, to).blocked);
   }
 

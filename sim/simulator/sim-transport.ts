@@ -136,7 +136,7 @@ export class SimTransport implements PeerTransport {
     if (ours.length > 0) this.events.onMessages(ours);
   }
 
-  /** Returns true if the reached member has the expected id. */
+  /** Returns true if `target` is open, belongs to our cluster, and has the expected id. */
   means(target: SimTransport, id: NodeId): boolean {
     return target.id === id && target.#clusterId === this.#clusterId && !target.#closed;
   }

@@ -125,7 +125,10 @@ export class SeededSimulator implements Simulator {
     this.failures.push(failure);
   }
 
-  /** Runs events after all earlier tasks are finished. An unhandled rejection fails the simulator. */
+  /**
+   * Calls `run`, which runs events, after checking that microtasks can be drained. An unhandled rejection
+   * meanwhile fails the simulation.
+   */
   #watched(run: () => boolean): boolean {
     assertDrains();
     const { stackTraceLimit } = Error;

@@ -66,8 +66,8 @@ export interface Simulator {
   readonly nowMs: number;
   readonly nowUs: number;
   /**
-   * returns a random stream for the workload or the nemesis.
-   * The simulator's parts have their own, so a further draw changes nothing else
+   * returns a random stream for the workload or the nemesis. Each part of the simulator has its own stream, so drawing
+   * more numbers from this one changes nothing else
    */
   random(name: string): Random;
   /** runs `action` after the delay, independently of all members. Returns a function that cancels it */
@@ -266,7 +266,7 @@ export interface SimNetworkControl {
 export interface SimCallError extends Error {
   /**
    * a gRPC code, see wire/grpc/server.ts: 14 (unavailable) for broken and refused connections, 4 for the client's
-   * time-out
+   * timeout
    */
   readonly code: number;
   /** false if the request certainly never reached a handler */

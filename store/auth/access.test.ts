@@ -101,7 +101,7 @@ void t.test('CVE-2026-33343: comparisons are reads, in nested transactions too',
   t.end();
 });
 
-void t.test('the keys of a lease', (t) => {
+void t.test('leaseKeys requires the permission for every key of the lease', (t) => {
   t.doesNotThrow(() => setUp().leaseKeys(1n, 'write'));
   t.throws(() => setUp().leaseKeys(1n, 'read'), denied);
   t.throws(() => setUp().leaseKeys(2n, 'write'), denied);

@@ -158,7 +158,7 @@ void t.test('users have the rights of their roles, and root has all', (t) => {
   t.end();
 });
 
-void t.test('a repeated grant replaces the range, even if another begins at the same key', (t) => {
+void t.test('a repeated grant replaces the permission for that range, not one with the same start key', (t) => {
   const store = populated();
   store.roleGrantPermission('r', permission(permissionType.readWrite, 'a', 'b'));
   store.roleGrantPermission('r', permission(permissionType.write, 'a', 'c'));
@@ -183,7 +183,7 @@ void t.test('administrators are users with the role root', (t) => {
   t.end();
 });
 
-void t.test('a user without a password never gets one', (t) => {
+void t.test('a user created with noPassword never gets a password', (t) => {
   const store = new AuthStore();
   const unasked = (): Uint8Array => t.fail('nobody needs it') as never;
   store.userAdd({ name: 'c', password: unasked, noPassword: true });

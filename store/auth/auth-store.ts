@@ -19,7 +19,7 @@ interface UserRanges {
 }
 
 const noBytes = new Uint8Array(0);
-/** the permission that the role `root` shows, although it needs none */
+/** the permission that is reported for the role `root`, although that role needs no permissions */
 const rootPermission: Permission = {
   permType: permissionType.readWrite,
   key: noBytes,

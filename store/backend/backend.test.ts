@@ -83,7 +83,7 @@ void t.test('image: the content is unchanged, in chunks of at most 1 MiB', async
 });
 
 void t.test(
-  'level: entries after a gap in the log are dropped, because their index would hide the missing ones',
+  'level: entries after a gap in the log are dropped, so the applied index is never ahead of the data',
   async (t) => {
     const directory = await mkdtemp(join(tmpdir(), 'kuorum-backend-'));
     t.teardown(() => rm(directory, { recursive: true, force: true }));

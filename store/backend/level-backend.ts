@@ -36,9 +36,9 @@ const writeBufferBytes = 16 * 1024 * 1024;
 const logBytesMax = writeBufferBytes / 2;
 /** at least the memory that LevelDB needs for an entry besides key and value */
 const entryOverheadBytes = 128;
-/** less than all keys */
+/** sorts before all keys */
 const noKey = new Uint8Array(1);
-/** greater than all keys */
+/** sorts after all keys */
 const lastKey = new Uint8Array([0xff, 0xff]);
 const readBatchEntries = 2000;
 /** the size of the batches that LevelDB returns; its default of 16 KiB is just 45 entries */
@@ -208,14 +208,14 @@ export class LevelBackend implements Backend {
   }
 
   /**
-   * LevelDB closes a log without syncing it. After a power failure, the end of that log could be missing while the next
-   * exists. Then data would be lost, but not the index that says it is applied.
-   * So we close each log right after a sync.
+   * LevelDB closes a log without syncing it. After a power failure, the end of that log could be missing although the
+   * next log exists. Data would then be lost, while the stored applied index still claims that it is there. So we close
+   * each log ourselves, right after a sync.
    */
   async #write(ops: readonly WriteOp[]): Promise<void> {
     if (this.#logBytes > logBytesMax) {
       await this.sync();
-      // compacting no keys just turns the current log into a table and starts another
+      // compacting an empty key range only turns the current log into a table and starts a new log
       await this.#db.compactRange(noKey, noKey, views);
       this.#logBytes = 0;
     }
@@ -290,7 +290,7 @@ export class LevelBackend implements Backend {
     await this.#removeOthers();
   }
 
-  /** LevelDB compacts in a separate thread. First it closes the log, so see `#write`. */
+  /** LevelDB compacts in a separate thread. It first closes the current log, so we sync before that; see `#write`. */
   async compact(): Promise<void> {
     let compacting: Promise<void> | undefined;
     await this.#enqueueWrite(async () => {

@@ -59,7 +59,7 @@ export class WriteBehind {
   #queue: Group[] = [];
   #queuedBytes = 0;
   #committed: number;
-  /** the number of commits; an index can have several, because a clean-up may follow it */
+  /** the number of commits. One index can have several, because the clean-up after a compaction commits again */
   #commits = 0;
   #commitsWritten = 0;
   #written: number;
@@ -124,7 +124,7 @@ export class WriteBehind {
       this.#queue.push(staged);
       this.#staged = emptyGroup();
     }
-    // close it now, because the closing records must match this index
+    // close a full batch now, because `closing` must describe the state at this index
     if (last.bytes >= batchBytes) this.#close(last);
     this.#startWriting();
     if (this.#queuedBytes >= gatherBytes) this.#hurry?.();
@@ -163,7 +163,7 @@ export class WriteBehind {
 
   /** Writes nothing more until `restart`; the backend is about to be replaced. */
   async pause(): Promise<void> {
-    // also sync, so that the timer has nothing to do while files are replaced
+    // sync too, so that the sync timer has nothing to do while the files are replaced
     await this.sync();
     await this.#syncing;
   }

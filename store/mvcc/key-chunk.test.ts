@@ -20,7 +20,7 @@ class Filled {
   }
 }
 
-void t.test('the example of key-chunk.ts', (t) => {
+void t.test('the example drawn in key-chunk.ts behaves as described', (t) => {
   const filled = new Filled();
   const ends = ['7c4f9', '11', '1', '7c4f', '12', '7c4f8', '7c4', '7c4f\0'];
   for (const end of ends) filled.add(`/pods/a/nginx-${end}`);
@@ -37,7 +37,7 @@ void t.test('the example of key-chunk.ts', (t) => {
   t.end();
 });
 
-void t.test('any names are in order, before and after a split', (t) => {
+void t.test('a chunk keeps arbitrary names sorted, before and after a split', (t) => {
   const letters = ['\0', '\x01', 'a', 'b', '\x7f', 'ÿ'];
   for (let seed = 1; seed <= 30; seed++) {
     const random = seededRandom(seed);

@@ -21,8 +21,8 @@ function commonLength(a: KeyName, b: KeyName): number {
 }
 
 /**
- * A sorted run of keys. Their names are in the records, far apart in memory, so the chunk has four characters of each
- * name, after the common prefix. Most searches need no more.
+ * A sorted run of keys. The full names are in the records, scattered in memory. So the chunk caches each name's "head":
+ * the four characters after the common prefix. Most searches need only the heads.
  *
  *     prefix   /pods/a/nginx-
  *     ids      7    3    9    4

@@ -28,7 +28,7 @@ class Keys {
   }
 }
 
-void t.test('the example of key-index.ts: generations', (t) => {
+void t.test('the example drawn in key-index.ts has the generations that it describes', (t) => {
   const keys = new Keys();
   for (const [name, version] of [
     ['x', 1],
@@ -106,7 +106,7 @@ void t.test('keys are found, listed and counted like in a plain map', (t) => {
   t.end();
 });
 
-void t.test('the example of key-table.ts', (t) => {
+void t.test('the example drawn in key-table.ts behaves as described', (t) => {
   const log = new RecordLog();
   const table = new KeyTable(log);
   const put = (name: string): Position => {

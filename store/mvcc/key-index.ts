@@ -90,7 +90,7 @@ export class KeyIndex implements Keeper {
     this.#chunks[this.#chunkOf(name)]!.live += by;
   }
 
-  /** Removes a key before its last record, a tombstone, is dropped. */
+  /** Removes a deleted key. Call it before the key's last record, a tombstone, is dropped. */
   remove(id: KeyId): void {
     assert(!this.isLive(id), 'only a key that was deleted may leave the index');
     const name = this.#log.name(this.#table.newest(id));
@@ -104,7 +104,7 @@ export class KeyIndex implements Keeper {
     this.#table.remove(id);
   }
 
-  /** Unlinks an older record of a key before it is dropped. */
+  /** Unlinks an older record from its key. Call it before the record is dropped. */
   unlink(id: KeyId, position: Position): void {
     this.#log.forgetPrevious(this.#after(id, position));
   }
@@ -159,7 +159,7 @@ export class KeyIndex implements Keeper {
       const before = log.previous(at);
       if (before === position) return at;
       const leap = log.leapBack(at);
-      // step by step in the segment of the wanted record, otherwise from segment to segment
+      // follow single links inside the wanted record's segment, and otherwise skip a whole segment at a time
       if (leap === oldestInSegment) at = before;
       else if (log.previous(leap) === position) return leap;
       else at = log.previous(leap);
@@ -172,7 +172,7 @@ export class KeyIndex implements Keeper {
     const at = this.#chunkOf(name);
     let chunk = this.#chunks[at]!;
     if (chunk.count === chunkSizeMax) {
-      // leave nearly full chunks if keys arrive in ascending order
+      // split the last chunk near its end, so that keys that arrive in ascending order leave nearly full chunks
       const slot = at === this.#chunks.length - 1 ? chunk.count - splitRest : chunk.count >>> 1;
       const upper = chunk.split(slot);
       this.#chunks.splice(at + 1, 0, upper);

@@ -77,7 +77,7 @@ function step(random: Random, store: MvccStore, model: Model): void {
 void t.test('the store agrees with a naive model at every revision that can be read', (t) => {
   for (let seed = 1; seed <= 20; seed++) {
     const random = seededRandom(seed);
-    // every second store has segments so small that they settle, get sparse and are repacked all the time
+    // every second store has tiny segments, so that they constantly leave the history, become sparse and are repacked
     const store = new MvccStore(noSink, seed % 2 === 0 ? tiny : undefined);
     const model = new Model();
     store.leaseGrant(1n, 9);

@@ -387,7 +387,7 @@ void t.test('hash: a revision’s hash is stable, and shows any difference', (t)
   t.end();
 });
 
-void t.test('a count of 100,000 keys visits chunks, not keys', (t) => {
+void t.test('counting 100,000 keys is fast, because it visits chunks and not keys', (t) => {
   const { store } = make();
   for (let i = 0; i < 100_000; i++) put(store, `/registry/pods/ns-${i % 100}/${i}`, 'v');
   // use the fastest of many runs: a busy machine slows down some of them, but visiting each key would slow down all

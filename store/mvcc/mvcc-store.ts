@@ -145,7 +145,7 @@ export class MvccStore {
   compact(revision: number): void {
     if (revision <= this.#compactRevision) throw new MvccError('compacted');
     if (revision > this.#revision) throw new MvccError('future-revision');
-    // start with the last compaction revision again, because its tombstones are still there
+    // restart the clean-up at the previous compaction revision, because the tombstones of that revision still exist
     this.#sweepNext = Math.min(this.#sweepNext, Math.max(1, this.#compactRevision));
     this.#compactRevision = revision;
     this.#history.forgetPrevious(revision);
@@ -184,8 +184,8 @@ export class MvccStore {
   }
 
   /**
-   * Cleans up after a record at or below the compaction revision: drops its predecessor.
-   * If the record is a tombstone below that revision, drops it too, unless a later record will do that.
+   * Cleans up one record at or below the compaction revision, by dropping the previous record of its key. If the record
+   * is a tombstone below that revision, it is dropped too: now if it is the key's newest record, otherwise later.
    */
   #sweep(position: Position): void {
     const log = this.#log;
@@ -327,8 +327,8 @@ export class MvccStore {
   }
 
   /**
-   * Drops all records that are unreadable after the compaction: for each key all but the newest, and that too if it is
-   * an older tombstone.
+   * Drops the records that the compaction made unreadable. Of each key's records up to the compaction revision only the
+   * newest stays, unless it is a tombstone below that revision.
    */
   #finishCompaction(): void {
     const log = this.#log;

@@ -15,7 +15,7 @@ function record(modRevision: number, key: string, value: string, more: Partial<S
 const shown = ({ key, value, modRevision, version }: StoredValue): string =>
   `${modRevision}${keyName(key)}${version === 0 ? '†' : ''}${keyName(value)}`;
 
-void t.test('the example of record-segment.ts', (t) => {
+void t.test('the example drawn in record-segment.ts behaves as described', (t) => {
   const segment = new RecordSegment(0, 4, 100);
   const third = { ...record(4, 'x', 'c'), createRevision: 2, version: 2, lease: 9n, sub: 3, hash: 2 ** 32 - 1 };
   segment.append(record(2, 'x', 'a'), -1, -1);

@@ -29,7 +29,7 @@ export interface SegmentLimits {
 }
 const defaults: SegmentLimits = { slotsMin: 16, slotsMax: slotMask + 1, bytesMin: 1024, bytesMax: 1024 * 1024 };
 
-/** a settled segment is emptied if its fraction of live records is below this */
+/** a settled segment (one that has left the history) is emptied if its fraction of live records is below this */
 const liveShareMin = 1 / 4;
 
 /** Keeps positions of records, and updates them when the log moves a record. */
@@ -106,8 +106,8 @@ export class RecordLog {
   }
 
   /**
-   * The oldest record with the same key in the same segment, so that searches can skip records. It may be dropped;
-   * then it has no previous one.
+   * Returns the oldest record with the same key in the same segment, so that searches can skip records. That record may
+   * already be dropped, in which case it has no previous record.
    */
   leapBack(position: Position): Position {
     return (position & ~slotMask) | this.#at(position).first(position & slotMask);
@@ -169,7 +169,7 @@ export class RecordLog {
     return this.#segments.filter((segment) => segment !== undefined);
   }
 
-  /** Drops a record from its key. The history can still read it. */
+  /** Marks a record as no longer belonging to its key. The history can still read it. */
   drop(position: Position): void {
     const segment = this.#at(position);
     segment.setPrevious(position & slotMask, droppedMark);
@@ -188,7 +188,7 @@ export class RecordLog {
     }
   }
 
-  /** Ends the history before `revision`. */
+  /** Removes from the history all segments that end before `revision`, which makes them "settled". */
   settleBefore(revision: number): void {
     const history = this.#history;
     let count = 0;

@@ -124,7 +124,7 @@ export interface ResponseOp {
   readonly responseTxn?: TxnResult;
 }
 export interface TxnResult {
-  /** of the outermost transaction; nested ones have revision 0, as in etcd */
+  /** only the outermost transaction has a revision here; nested ones have revision 0, as in etcd */
   readonly header: RevisionHeader;
   readonly succeeded: boolean;
   readonly responses: ResponseOp[];

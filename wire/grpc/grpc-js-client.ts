@@ -21,7 +21,10 @@ const channelOptions = {
 };
 
 const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-/** The library reports some lost connections as "Call cancelled", and callers retry only if a server is unavailable. */
+/**
+ * grpc-js reports some lost connections as "Call cancelled". Convert that to Unavailable, because
+ * callers retry only that code.
+ */
 const errorOf = ({ code, details }: StatusObject): GrpcError =>
   details === 'Call cancelled'
     ? new GrpcError(grpcCode.unavailable, 'connection lost')
@@ -29,7 +32,8 @@ const errorOf = ({ code, details }: StatusObject): GrpcError =>
 
 async function connect(url: string, tls: ClientTls | undefined) {
   const loaded = await import('@grpc/grpc-js');
-  // tsx gives only the named exports of this CommonJS module, and a bundle with several chunks only the default one
+  // tsx exposes only the named exports of this CommonJS module, and a bundle with several chunks exposes
+  // only the default export
   const grpc = 'Client' in (loaded as object) ? loaded : loaded.default;
   const path = unixPathOf(url);
   if (path !== undefined) {
@@ -54,7 +58,7 @@ async function connect(url: string, tls: ClientTls | undefined) {
 export class GrpcJsClient {
   readonly #connect: () => ReturnType<typeof connect>;
   #connection: ReturnType<typeof connect> | undefined;
-  /** `close` cancels these; the library would let them finish */
+  /** the running calls, which `close` cancels because grpc-js would let them finish */
   readonly #calls = new Set<{ cancel(): void }>();
   #closed = false;
 
@@ -83,7 +87,7 @@ export class GrpcJsClient {
     });
   }
 
-  /** Yields the messages of a streamed answer. Ends when `signal` aborts. */
+  /** Yields the messages of a streamed response. Ends when `signal` aborts. */
   async *serverStream(
     path: string,
     request: Uint8Array,

@@ -151,7 +151,7 @@ function register(server: grpc.Server, method: Method): void {
   if (method.kind === 'unary') {
     registration.register(method.path, unaryHandler(method), serialize, deserialize, 'unary');
   } else {
-    // a client-stream has one answer, but writes it like bidi
+    // a client-streaming method has one response, but our handlers write it as on a bidirectional stream
     const type = method.kind === 'client-stream' ? 'bidi' : grpcJsType[method.kind];
     registration.register(method.path, streamHandler(method), serialize, deserialize, type);
   }

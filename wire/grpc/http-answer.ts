@@ -3,7 +3,7 @@ import { plainText } from './plain-text.ts';
 import { GrpcError, grpcCode } from './server.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from './server.ts';
 
-/** The answer to plain HTTP on a port that supports only gRPC. */
+/** The response to plain HTTP on a port that supports only gRPC. */
 export const grpcOnly: HttpHandler = () =>
   plainText(415, 'this port speaks gRPC: content-type must be application/grpc');
 

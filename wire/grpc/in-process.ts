@@ -179,7 +179,7 @@ class InProcessCalls {
     this.#onClosed = onClosed;
   }
 
-  /** Returns the answer. Rejects with a GrpcError, which is DeadlineExceeded after `timeoutMs`. */
+  /** Returns the response. Rejects with a GrpcError, which is DeadlineExceeded after `timeoutMs`. */
   unary(path: string, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       if (this.#closed) throw refused();

@@ -61,8 +61,8 @@ export class PortMux {
   }
 
   /**
-   * Closes all connections except HTTP/2 connections, which `takeHttp2` owns. It closes connections in a TLS handshake
-   * at the end of the handshake. Otherwise `stopListening` would never resolve.
+   * Closes all connections except HTTP/2 connections, which `takeHttp2` owns. A connection that is still in its TLS
+   * handshake is closed when the handshake ends; otherwise `stopListening` would never resolve.
    */
   cut(): void {
     this.#isCut = true;
@@ -174,7 +174,7 @@ const remoteOf = ({ remoteAddress, remotePort }: Socket): string =>
 function whyRefused(socket: TLSSocket, tls: NonNullable<GrpcServerOptions['tls']>): string | undefined {
   const certificate = socket.getPeerCertificate();
   if (certificate.subject === undefined) return 'the client shows no certificate';
-  // its type says Error, but it is the error's code
+  // `authorizationError` is typed as an Error, but it is really the error's code
   if (!socket.authorized) return `the client's certificate does not do: ${String(socket.authorizationError)}`;
   return tls.refuses?.(certificate);
 }

@@ -72,7 +72,7 @@ function shown(port: number, more: ConnectionOptions = {}): Promise<string> {
   });
 }
 
-/** the answer, or the status */
+/** the response, or the status */
 function ask(port: number, authority: TestCa, pair?: Pair): Promise<string> {
   const credentials = grpc.credentials.createSsl(
     Buffer.from(authority.cert),

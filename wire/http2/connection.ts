@@ -50,7 +50,7 @@ export interface StreamTable<Stream, Head> {
   open(streamId: number, head: Head, fields: HeaderFields, endStream: boolean): void;
   /** `frameBytes` is the size for the flow-control window, including padding */
   receive(stream: Stream, data: Buffer, frameBytes: number, endStream: boolean): void;
-  /** a header block of an open stream: the trailers of a request, or any headers of an answer */
+  /** a header block of an open stream: the trailers of a request, or any headers of a response */
   headers(stream: Stream, block: DecodedBlock<Head>, endStream: boolean): void;
   /** either side has reset the stream with one of `errorCode` */
   drop(stream: Stream, code: number): void;
@@ -122,7 +122,7 @@ export class Connection<Stream extends ServedStream, Head> {
       this.#fail(error);
     }
     this.#writer.flush();
-    // only for servers; otherwise both sides could wait for each other
+    // only a server stops reading; if both sides did, they could deadlock
     if (!this.#isClient && this.#writer.unwrittenBytes > unwrittenBytesMax) this.#socket.pause();
   }
 
@@ -259,7 +259,7 @@ export class Connection<Stream extends ServedStream, Head> {
     if (streamId !== 0) throw protocolError('PING belongs to the connection');
     if (payload.length !== 8) throw new ConnectionError(errorCode.frameSizeError, 'PING has eight bytes');
     if ((flags & frameFlag.ack) !== 0) return;
-    // grpc-go sends a ping after each answer to estimate the bandwidth
+    // grpc-go sends a ping after each response to estimate the bandwidth, so such pings do not count as a flood
     if (!this.#writer.tookAnswers()) this.#count('ping');
     this.#writer.acknowledge(frameType.ping, payload);
   }
@@ -293,7 +293,8 @@ export class Connection<Stream extends ServedStream, Head> {
     if (this.#received > connectionWindow) {
       throw new ConnectionError(errorCode.flowControlError, 'more DATA than the connection has room for');
     }
-    // Return the connection's window at once, because other limits bound the data of each stream and of all together.
+    // Replenish the connection's window without waiting for readers, because other limits bound the buffered data,
+    // per stream and in total.
     if (this.#received >= connectionWindow / 2) {
       this.#writer.giveWindow(0, this.#received);
       this.#received = 0;

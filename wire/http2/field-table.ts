@@ -11,7 +11,7 @@ const shared: ReadonlySet<string> = new Set([':authority', 'accept', 'authorizat
  * Those that most requests share go to the peer's table, and take one byte from then on.
  */
 export class FieldTable {
-  /** by name and value, the number of the entry in the order in which they were added */
+  /** by name and value, each entry's number in the order of insertion */
   readonly #entries = new Map<string, number>();
   #bytes = 0;
 
@@ -36,7 +36,7 @@ export class FieldTable {
     return Buffer.concat(parts);
   }
 
-  /** Undefined if the table has no room for the field. */
+  /** Encodes a shared field through the dynamic table. Undefined if the table has no room for the field. */
   #shared([name, value]: HeaderField): Buffer | undefined {
     const key = `${name}:${value}`;
     const known = this.#entries.get(key);

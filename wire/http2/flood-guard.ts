@@ -4,7 +4,7 @@ const windowMs = 1000;
 
 /** Frames that are cheap to send but expensive to handle, with their limits per second. */
 const perSecondMax = {
-  /** each needs an answer */
+  /** each needs a response */
   ping: 1000,
   settings: 200,
   /** calls that the client starts and cancels (CVE-2023-44487) */

@@ -65,7 +65,7 @@ export abstract class FrameWriter<Stream extends SendingStream> {
     this.#needsTableSizeUpdate = true;
   }
 
-  /** Returns true if any part of an answer was written since the last call. */
+  /** Returns true if any part of a response was written since the last call. */
   tookAnswers(): boolean {
     const { hasAnswers } = this.out;
     this.out.hasAnswers = false;

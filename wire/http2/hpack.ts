@@ -168,7 +168,7 @@ export const literalField = (name: string, value: string): Buffer => Buffer.from
 export const indexedLiteralField = (name: string, value: string): Buffer =>
   Buffer.from(`\x40${stringText(name)}${stringText(value)}`, 'latin1');
 
-/** Encodes the headers of an answer as literals. */
+/** Encodes the headers of a response as literals. */
 export function answerBlock(status: number, fields: Iterable<HeaderField>): Buffer {
   let text = statusTexts.get(status) ?? `\x08${stringText(String(status))}`; // 8 is `:status`
   for (const [name, value] of fields) text += literalText(name, value);

@@ -25,7 +25,7 @@ export const codeLengths: readonly number[] = lengthRuns.flatMap(([bits, count])
 
 interface Node {
   readonly children: (Node | number | undefined)[];
-  /** padding may end here, because the path consists of fewer than eight ones */
+  /** true if the input may end here, because the bits so far are valid padding: fewer than eight 1 bits */
   readonly mayEnd: boolean;
 }
 

@@ -6,12 +6,12 @@ const keptMax = 4;
 const free: Buffer[] = [];
 
 /**
- * Joins the parts for an encrypted connection in a reusable buffer. Node.js would copy them into new memory each time,
- * and collect garbage after a few megabytes, which takes a third of the time for large list responses.
- * Returns false if the amount is too small or too large for that, or if the connection still has unwritten data.
+ * Joins the parts for an encrypted connection in a reusable buffer. Otherwise Node.js would copy them into new memory
+ * each time and collect garbage every few megabytes, which takes a third of the time for large list responses. Returns
+ * false if the parts are too small or too large for the buffer, or if the connection still has unwritten data.
  */
 export function writeMerged(socket: Socket, parts: readonly Buffer[], bytes: number): boolean {
-  // so a slow reader occupies only one buffer
+  // skip sockets with unwritten data, so that a slow reader occupies at most one buffer
   if (bytes < bytesMin || bytes > bufferBytes || socket.writableLength > 0) return false;
   const buffer = free.pop() ?? Buffer.allocUnsafeSlow(bufferBytes);
   let at = 0;
@@ -19,7 +19,7 @@ export function writeMerged(socket: Socket, parts: readonly Buffer[], bytes: num
     buffer.set(part, at);
     at += part.length;
   }
-  // by then, the data is encrypted or the connection is closed
+  // when the callback runs, the data is encrypted or the connection is closed, so the buffer can be reused
   socket.write(buffer.subarray(0, at), () => {
     if (free.length < keptMax) free.push(buffer);
   });

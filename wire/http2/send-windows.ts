@@ -14,7 +14,7 @@ export interface SendWindowsOptions<Stream> {
 }
 
 /**
- * The flow-control windows of the connection and its streams, with the answers that wait for them (RFC 9113, section
+ * The flow-control windows of the connection and its streams, with the responses that wait for them (RFC 9113, section
  * 5.2).
  */
 export class SendWindows<Stream extends SendingStream> {
@@ -40,7 +40,7 @@ export class SendWindows<Stream extends SendingStream> {
     return this.#queuedBytes;
   }
 
-  /** the total amount of data that had to wait and was sent */
+  /** the total size of queued data that has been sent */
   get wentOutBytes(): number {
     return this.#wentOut;
   }
@@ -115,7 +115,7 @@ export class SendWindows<Stream extends SendingStream> {
     this.#waiting.delete(stream);
   }
 
-  /** Sends queued data round-robin, so that a small answer does not wait for a large one. */
+  /** Sends queued data round-robin, so that a small response does not wait for a large one. */
   #pumpAll(): void {
     for (const stream of this.#waiting) {
       if (!this.#pump(stream, turnBytes)) continue;

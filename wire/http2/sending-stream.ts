@@ -4,7 +4,8 @@ import { WaitingWriters } from './waiting-writers.ts';
 const highBytes = 256 * 1024;
 
 /**
- * The sending half of a stream: its window, the data that waits for it, and the writers that wait until that is sent.
+ * The sending half of a stream: its flow-control window, the data queued for that window, and the writers that wait
+ * for the queue to drain.
  */
 export class SendingStream {
   readonly id: number;

@@ -10,7 +10,7 @@ export const criProto = `
 syntax = "proto3";
 package runtime.v1;
 
-// Methods that stream a list use its messages here, as both look the same on the wire.
+// The Stream* methods reuse the messages of the List* methods, because both have the same wire format.
 service RuntimeService {
   rpc Version(VersionRequest) returns (VersionResponse);
   rpc Status(StatusRequest) returns (StatusResponse);
@@ -65,7 +65,7 @@ service ImageService {
   rpc ImageFsInfo(ImageFsInfoRequest) returns (ImageFsInfoResponse);
 }
 
-// Stands for the messages of checkpoints, which neither side of ours makes.
+// A placeholder for the checkpoint messages, which neither our kubelet nor our runtime uses.
 message Unsupported {}
 
 message Int64Value { int64 value = 1 [jstype = JS_NUMBER]; }
@@ -281,7 +281,7 @@ message ContainerConfig {
   bool tty = 14;
   LinuxContainerConfig linux = 15;
   repeated CDIDevice cdi_devices = 17;
-  // of the enumeration Signal
+  // a value of the enum Signal
   int32 stop_signal = 18;
 }
 message CDIDevice { string name = 1; }

@@ -1,7 +1,7 @@
 /**
- * OpenAPI v2 documents in protobuf, as gnostic (openapi.v2) lays them out and kubectl asks for them. Messages and
- * fields that we never write are left out.
- * The original's `oneof` members are plain optional fields here: the encoding is the same.
+ * OpenAPI v2 documents in protobuf, in the layout of gnostic (openapi.v2), which kubectl requests. Messages and
+ * fields that we never write are left out. The original's `oneof` members are plain optional fields here, because
+ * the encoding is the same.
  */
 export const openapiV2Proto = `
 syntax = "proto3";

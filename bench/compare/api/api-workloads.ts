@@ -56,7 +56,7 @@ const watches =
       });
       for await (const event of events) if (event.type !== 'ERROR') waiting.get(Number(event.object.data?.['n']))?.();
     };
-    // if a watch fails, its calls get no answer
+    // if a watch fails, the calls that wait for its events never finish
     const watching = Promise.allSettled(Array.from({ length: watchers }, (_, number) => watch(number)));
     return {
       call: writing.call,
@@ -67,7 +67,7 @@ const watches =
     };
   };
 
-/** The promise resolves with the last of `count` calls. */
+/** Returns a promise that resolves once the returned callback has been called `count` times. */
 function countdown(count: number): { promise: Promise<void>; resolve: () => void } {
   let left = count;
   let done = (): void => {};

@@ -44,7 +44,7 @@ async function targetOf(plane: ControlPlane): Promise<ApiTarget> {
   return { config, namespace, image: '', throttle: { untilMs: 0, count: 0 }, usage };
 }
 
-/** Starts two more servers at once on the full store, and measures the memory of all. */
+/** Starts two more API servers at the same time on the filled store, and measures the memory of all servers. */
 async function measureReplicas(plane: ControlPlane): Promise<void> {
   const added = await Promise.all([plane.addServer(), plane.addServer()]);
   await sleep(settleMs);

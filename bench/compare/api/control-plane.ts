@@ -13,7 +13,10 @@ export function realProgram(...names: readonly string[]): string {
 
 export const realEtcd = (): string => realProgram('etcd-3.7', 'etcd-3.6', 'etcd');
 
-/** API servers and the members of their store, each in its own process. All are ours, or all are the real ones. */
+/**
+ * API servers and the members of their store, each in its own process. They are either all Kuorum's, or all
+ * kube-apiserver and etcd.
+ */
 export class ControlPlane {
   readonly store: StoreProcesses;
   readonly servers: KubeApiserver[] = [];

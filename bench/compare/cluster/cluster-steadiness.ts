@@ -1,7 +1,7 @@
 /**
- * Measures how late the event loops of a cluster's three replicas are under load. It creates large definitions one
- * after another.
- * Then our scheduler, and after it the real kube-scheduler in the same cluster, schedules pods with anti-affinity. Run:
+ * Measures how late the event loops of a cluster's three replicas are under load. It creates large CRDs one
+ * after another. Then our scheduler, and after it the real kube-scheduler in the same cluster, schedules pods
+ * with anti-affinity. Run:
  *
  *   npm run bench -- event-loop [--definitions 100] [--nodes 1000] [--pods 900]
  *

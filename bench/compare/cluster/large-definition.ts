@@ -9,7 +9,7 @@ const propertiesAt = (level: number): object =>
     ]),
   );
 
-/** Returns a definition with 20,000 fields and 0.5 MB, like those of large operators. `plural` must end with s. */
+/** Returns a CRD with 20,000 fields and 0.5 MB, like those of large operators. `plural` must end with s. */
 export function largeDefinition(plural: string): object {
   const singular = plural.slice(0, -1);
   const group = 'shop.example.com';

@@ -49,7 +49,9 @@ async function meanSecondsFor(work: () => Promise<unknown>): Promise<number> {
   return total / lists;
 }
 
-/** Receives an answer without parsing it, which would take the client longer than the server. */
+/**
+ * Reads a response without parsing it, because parsing would take the client longer than the server needs to respond.
+ */
 async function readWhole(client: KubeClient, path: string): Promise<void> {
   for await (const part of await client.stream!(path)) void part;
 }

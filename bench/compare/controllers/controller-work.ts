@@ -16,7 +16,10 @@ const timeoutMs = 30 * 60_000;
 const writers = 24;
 const leaseMs = 5_000;
 const lostNode = 'node-0';
-/** The pods that will be lost select this label. At first only the node that fails has it, later all nodes do. */
+/**
+ * The node selector of the pods that will lose their node. At first only the node that will fail has this label;
+ * later all nodes have it.
+ */
 const openNode = { 'bench/open': 'true' };
 
 export interface Sizes {
@@ -28,7 +31,7 @@ export interface Sizes {
   readonly lost: number;
 }
 
-/** With these, pods of an unreachable node are deleted at once. */
+/** With these tolerations, the pods of an unreachable node are deleted at once. */
 const tolerations = ['not-ready', 'unreachable'].map((key) => ({
   key: `node.kubernetes.io/${key}`,
   operator: 'Exists',

@@ -15,7 +15,7 @@ void t.test('the pages show the figures of the raw files', (t) => {
   t.end();
 });
 
-void t.test("each raw file comes from today's command", (t) => {
+void t.test('each raw file was produced by the command that measurements.ts now lists', (t) => {
   for (const name of names) t.equal(readRaw(name)?.command, `npm run bench -- ${measurements[name].args}`, name);
   t.end();
 });

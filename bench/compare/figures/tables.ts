@@ -34,7 +34,7 @@ const store = (file: Name): Table => ({
   ],
 });
 
-/** The tables of the pages, by the name in their marks. */
+/** The tables of the pages, keyed by the NAME in `<!-- figures: NAME -->`. */
 export const tables: Readonly<Record<string, Table>> = {
   store: store('store'),
   'store on Node.js 20': store('store-node-20'),

@@ -5,7 +5,10 @@ import { median } from '../../report/median.ts';
 /** The results of one run of a workload, by name. The names of rates end with `/s`. */
 export type Figures = Readonly<Record<string, number | undefined>>;
 
-/** One figure in each round: of Kuorum, of the real program, and of a minimal program, the floor. */
+/**
+ * One figure with its value in each round, for Kuorum, for the real program, and for a minimal
+ * baseline program (`floor`).
+ */
 export interface Row {
   readonly workload: string;
   readonly figure: string;

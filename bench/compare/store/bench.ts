@@ -1,7 +1,7 @@
 /**
  * Compares three members of `kuorum etcd` with three of etcd on this machine, taking turns, with default settings. It
  * uses the generator and the workloads of `kuorum bench` and some more, without TLS and with mutual TLS. Puts also run
- * on a minimal program, the floor.
+ * on a minimal baseline program (floor-member.ts).
  *
  *   npm run bench -- [--rounds 5] [--minutes 18] [--only PART-OF-NAME ...] [--quick] [--etcd PATH] [--no-big]
  *                    [--tls both|on|off] [--seconds 2]

@@ -36,7 +36,7 @@ function append(bytes: Buffer, done: () => void): void {
   flush();
 }
 
-/** `consume` returns how many bytes it has used. It gets the rest again with the next chunk. */
+/** `consume` returns how many bytes it has used. Unused bytes are passed to it again, together with the next chunk. */
 function read(socket: Socket, consume: (bytes: Buffer) => number): void {
   let rest: Buffer | undefined;
   socket.on('error', () => socket.destroy());
@@ -53,7 +53,9 @@ function uint32(value: number): Buffer {
   return bytes;
 }
 
-/** An entry is its length, its index and its requests. The answer is the index. */
+/**
+ * Runs a follower. Each entry consists of its length, its index and its requests; the follower responds with the index.
+ */
 function follow(socket: Socket): void {
   read(socket, (bytes) => {
     let at = 0;
@@ -151,5 +153,5 @@ function lead(socket: Socket): void {
 createServer({ noDelay: true }, followers.length > 0 ? lead : follow).listen(Number(port), '127.0.0.1', () =>
   console.log('listening'),
 );
-// ends with the benchmark
+// exit when the benchmark exits, which closes stdin
 process.stdin.resume().on('end', () => process.exit());

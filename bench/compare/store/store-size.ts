@@ -13,9 +13,9 @@ import { puts, watches } from '../../workloads/store-calls.ts';
 import { fill } from './big-store.ts';
 
 interface Growth {
-  /** the smaller size */
+  /** the smaller of the two measured sizes */
   readonly size: number;
-  /** adds to `clients` those that must stay open until the member is measured */
+  /** runs the workload, and adds to `clients` the connections that must stay open until the member is measured */
   work(member: StoreMember, count: number, clients: StoreClient[]): Promise<unknown>;
 }
 

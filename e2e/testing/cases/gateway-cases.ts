@@ -5,7 +5,7 @@ export interface GatewayCase {
   readonly body?: object | string;
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** 'keep' saves the answer's token, and 'send' uses the saved one */
+  /** 'keep' saves the auth token from the response, and 'send' sends the saved token */
   readonly token?: 'keep' | 'send';
   /** the client closes the stream after this many lines */
   readonly lines?: number;

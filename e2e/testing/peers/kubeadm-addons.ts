@@ -26,7 +26,7 @@ const layers = {
   nft: (root: string) => placeWithLibraries(root, 'nft', join('usr', 'sbin', 'nft')),
   async coredns(root: string): Promise<void> {
     await placeProgram('coredns', join(root, 'coredns'));
-    // as in the original, this lets it listen on port 53 without root
+    // as in the upstream image, this capability lets CoreDNS listen on port 53 without root
     await run('setcap', ['cap_net_bind_service=+ep', join(root, 'coredns')]);
   },
 };

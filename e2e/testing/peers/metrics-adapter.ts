@@ -7,7 +7,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { TestCa } from '../../../testing/certificates.ts';
 import type { RestClient } from '../../../client/rest-client.ts';
 
-/** The answers to requests for these paths below `/apis/`, with the query. */
+/** The responses to requests for these paths below `/apis/`, with the query. */
 export type PreparedAnswers = Map<string, object>;
 
 export interface MetricsAdapter {

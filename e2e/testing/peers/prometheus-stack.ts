@@ -66,7 +66,7 @@ const withSnakeCaseKeys = (relabeling: Relabeling): Relabeling =>
   );
 const labelName = (name: string): string => name.replaceAll(/[^a-zA-Z0-9_]/g, '_');
 
-/** The configuration that prometheus-operator writes for a ServiceMonitor. */
+/** Returns the scrape configurations that prometheus-operator writes for a ServiceMonitor. */
 function scrapeConfigsOf({ metadata, spec }: StackObject): object[] {
   const service = (label: string): string => `__meta_kubernetes_service_label_${labelName(label)}`;
   return spec.endpoints.map((endpoint, index) => ({

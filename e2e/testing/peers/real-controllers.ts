@@ -114,7 +114,7 @@ async function startRealControllers(node: OneNode, types: ContentTypes): Promise
     ...versionFlags(component),
     '--secure-port=0',
     '--leader-elect=true',
-    // there is no second candidate, and a busy machine is slow
+    // use a long lease, because there is no second candidate, and a busy machine is slow
     '--leader-elect-lease-duration=5m',
     '--leader-elect-renew-deadline=4m',
   ];

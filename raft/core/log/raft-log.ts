@@ -60,7 +60,7 @@ export class RaftLog {
     const term = this.unstable.termAt(index);
     if (term !== undefined) return term;
     if (index < this.firstIndex - 1 || index > this.lastIndex) return undefined;
-    // no closure here: every step calls this, and a closure would cost more than the work
+    // avoid a closure here: every step calls this method, and the closure would cost more than the lookup
     try {
       return this.#storage.term(index);
     } catch (error) {
@@ -130,7 +130,8 @@ export class RaftLog {
   }
 
   /**
-   * The last index at or before `index` whose term is at most `term`: where two logs may still agree (see replication).
+   * Returns the last index at or before `index` whose term is at most `term`. Two logs may still agree at that index;
+   * see `handleRejection` in leader.ts.
    */
   findConflictByTerm(index: LogIndex, term: Term): { index: LogIndex; term: Term } {
     let at = Math.min(index, this.lastIndex);

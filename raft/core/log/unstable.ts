@@ -59,7 +59,7 @@ export class Unstable {
     return { entries, snapshot };
   }
 
-  /** Appends, dropping whatever was there from the first new entry's index on. */
+  /** Appends entries, and first drops all existing entries from the first new entry's index on. */
   truncateAndAppend(entries: readonly Entry[]): void {
     const from = entries[0]?.index;
     if (from === undefined) return;

@@ -18,7 +18,7 @@ export class Progress {
   recentActive = false;
   /** true if it responded in the period before that */
   #wasActive = false;
-  /** how long it has lacked entries, with no sign that appends arrive */
+  /** the ticks for which the member has lacked entries with no sign that appends reach it */
   starvedTicks = 0;
   isLearner: boolean;
   /** the snapshot on its way, in state 'snapshot' */
@@ -47,7 +47,7 @@ export class Progress {
     this.recentActive = active;
   }
 
-  /** Any answer shows that the member is reachable; one more append may be tried. */
+  /** Allows one more append, because any response shows that the member is reachable. */
   resume(): void {
     this.#paused = false;
   }
@@ -89,7 +89,7 @@ export class Progress {
     }
   }
 
-  /** Acknowledged up to `index`. False for an old answer. */
+  /** Records an acknowledgement up to `index`. Returns false if the response is stale. */
   maybeUpdate(index: LogIndex): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -98,7 +98,10 @@ export class Progress {
     return true;
   }
 
-  /** The append after `rejected` was refused; `hint` is where to try next. False for an answer that is out of date. */
+  /**
+   * Handles the rejection of the append after `rejected`; `hint` is the index to try next. Returns false if
+   * the response is stale.
+   */
   maybeDecreaseTo(rejected: LogIndex, hint: LogIndex): boolean {
     if (this.state === 'replicate') {
       if (rejected <= this.match) return false;

@@ -149,7 +149,8 @@ export class RaftInvariants {
     member.remember(view);
     if (view.commit > this.maxCommitted) this.maxCommitted = view.commit;
     if (view.term > this.#greatestTerm) this.#greatestTerm = view.term;
-    // A member that is first seen as a leader was elected like all others.
+    // Record the role as follower, so that a member that is first seen as a leader still goes
+    // through the election checks.
     member.role = 'follower';
     return member;
   }
@@ -242,7 +243,7 @@ export class RaftInvariants {
    * A restart or a snapshot must not restore an older one.
    */
   #checkConfiguration(member: MemberShadow, view: MemberView): void {
-    // while a snapshot replaces the log, its configuration already applies
+    // while a snapshot replaces the log, the snapshot's configuration is already in effect
     if (view.durableIndex === 0 || view.applied === 0) return;
     let since = Math.max(member.applied, view.firstIndex - 1);
     for (let i = since + 1; i <= view.applied; i++) if (view.entryAt(i)?.type === 'conf-change') since = i;
@@ -296,7 +297,7 @@ export class RaftInvariants {
     }
     this.leaders.set(term, id);
     this.#checkVotedByQuorum(view);
-    // Votes may arrive late, so commits of later terms may be known already.
+    // Votes may arrive late, so later terms may already have commits. Only the commits of earlier terms count here.
     const committed = this.#commitOfTerm.findLast((commit) => commit.term < term);
     if (committed === undefined || view.firstIndex > committed.index) return;
     const expected = this.#committed[committed.index]?.term;

@@ -57,7 +57,7 @@ export class MemberShadow {
   /** Drops all entries after `index`, and those that were compacted long ago. */
   keepTo(index: LogIndex, view: MemberView): void {
     const viewBase = view.firstIndex - 1;
-    // A snapshot has replaced the log, or a crash has lost the snapshot before that.
+    // Start again if a snapshot has replaced the log, or if a crash has lost a snapshot that replaced it earlier.
     if (viewBase > index || index < this.base) {
       this.base = viewBase;
       this.#baseTerm = view.termAt(viewBase) ?? 0;

@@ -33,7 +33,8 @@ interface Claim {
 }
 
 /**
- * Processes that start at the same moment may see each other and all give up, so each tries again after a random time.
+ * Processes that start at the same moment may see each other's claims and all give up, so each
+ * retries after a random delay.
  */
 const attemptsMax = 8;
 const backoffMsMax = 60;
@@ -46,7 +47,8 @@ const ownNonces = new Set<string>();
  *
  *     A: claims, lists, sees only itself: holds        B: claims, lists, sees A: removes its own claim, gives up
  *
- * Two processes cannot both hold it: each lists after its claim, so the later one sees the earlier.
+ * Two processes cannot both hold the lock: each lists the directory after writing its claim, so the later one
+ * sees the earlier claim.
  */
 export async function lockDataDir(dir: string): Promise<DataDirLock> {
   try {

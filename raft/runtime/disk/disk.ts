@@ -9,11 +9,13 @@ import type { DataDirLock } from './data-dir-lock.ts';
 export interface DiskFile {
   /** may write less than asked */
   writev(buffers: readonly Uint8Array[], position: number): Promise<{ bytesWritten: number }>;
-  /** Like `writev`, but its own bytes are on disk when it resolves. Undefined if the platform cannot do that. */
+  /**
+   * Like `writev`, but the bytes of this write are on disk when it resolves. Undefined if the platform cannot do that.
+   */
   readonly writevSynced?:
     | ((buffers: readonly Uint8Array[], position: number) => Promise<{ bytesWritten: number }>)
     | undefined;
-  /** writes all of it at the end */
+  /** appends all of `bytes` to the file */
   appendFile(bytes: Uint8Array): Promise<void>;
   read(buffer: Uint8Array, offset: number, length: number, position: number): Promise<{ bytesRead: number }>;
   truncate(size: number): Promise<void>;

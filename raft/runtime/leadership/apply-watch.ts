@@ -3,7 +3,10 @@ import type { LeadershipHost } from './leadership-host.ts';
 
 type ApplyWatchHost = Pick<LeadershipHost, 'raw' | 'clock' | 'options' | 'applying'>;
 
-/** In election timeouts. This is longer than the delays that a full state machine buffer causes under load. */
+/**
+ * How many election timeouts the state machine may be stuck. A full state machine buffer under load
+ * causes shorter delays.
+ */
 const stuckElections = 5;
 
 /**

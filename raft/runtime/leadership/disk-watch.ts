@@ -4,16 +4,18 @@ import type { LeadershipHost } from './leadership-host.ts';
 type Host = Pick<LeadershipHost, 'raw' | 'wal' | 'clock' | 'log' | 'options'>;
 
 /**
- * If leadership has come back from a successor, that member may have a worse problem, such as a link that loses large
- * packets. For this many election timeouts, the leader hands over to it again only if the disk is stuck for longer.
+ * If we handed leadership to a member and got it back, that member may have a worse problem, such as a link
+ * that loses large packets. For this many election timeouts, we choose that member again only if our disk is
+ * stuck for longer than usual.
  */
 const rememberedTimeouts = 60;
 const stuckTimeoutsForSameSuccessor = 4;
 
 /**
- * A leader with a stuck disk can still commit through the other members' disks, but it applies only entries that are on
- * its own disk. So its clients wait. After an election timeout it hands over leadership, if a majority has had more on
- * disk for half of that time. If each majority includes a slow disk, a new leader would not help.
+ * A leader with a stuck disk can still commit through the other members' disks, but it applies only entries that
+ * are on its own disk, so its clients wait. After an election timeout it hands over leadership, provided that a
+ * majority has had more entries on disk than the leader for half of that time. If every majority includes a slow
+ * disk, a new leader would not help.
  */
 export class DiskWatch {
   readonly #host: Host;
@@ -60,7 +62,7 @@ export class DiskWatch {
     this.#handOver(to, `disk stuck for ${stuckMs} ms`);
   }
 
-  /** the member that could take over, if a majority has more on disk; '' otherwise, or if we do not lead */
+  /** the best successor if a majority has more entries on disk than we do; '' otherwise, or if we do not lead */
   #ahead(): NodeId {
     const { raw } = this.#host;
     const { commit, durable } = raw.status();

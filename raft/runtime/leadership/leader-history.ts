@@ -43,7 +43,7 @@ export class LeaderHistory {
     this.#lostAtMs = clock.monotonicMs();
   }
 
-  /** leaders seen */
+  /** the number of leaders seen since the start */
   get count(): number {
     return this.#count;
   }
@@ -57,7 +57,7 @@ export class LeaderHistory {
     return this.#recent;
   }
 
-  /** leaders seen, by the kind of the reason */
+  /** the number of leaders seen, by the kind of reason */
   get byReason(): ReadonlyMap<string, number> {
     return this.#byReason;
   }
@@ -73,7 +73,7 @@ export class LeaderHistory {
       const hadLeader = this.last !== undefined && this.last.leader !== '';
       if (hadLeader) this.#lostAtMs = nowMs;
       const withoutLeaderMs = leader === '' ? 0 : Math.round(nowMs - this.#lostAtMs);
-      // Losing a leader and finding the next is one change, so keep the reason of the loss until then.
+      // Losing a leader and finding the next count as one change, so count it only when there is a new leader.
       if (leader !== '') this.#seen(reason);
       this.#recent = [...this.#recent, { reason, atMs: this.#clock.nowMs(), term, leader, withoutLeaderMs }];
       if (this.#recent.length > recentMax) this.#recent.shift();

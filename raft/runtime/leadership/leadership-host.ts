@@ -13,7 +13,7 @@ export interface LeadershipHost {
   readonly options: Pick<RaftNodeOptions, 'heartbeatMs' | 'electionMs'>;
   readonly applying: () => { readonly applied: LogIndex; readonly isHeldUp: boolean };
   readonly isUp: (peer: NodeId) => boolean;
-  /** calls the core, and then runs a turn if that created work */
+  /** runs `action`, which calls the core, and then processes the core's Ready if there is one */
   readonly enter: (action: () => void) => void;
   readonly status: () => NodeStatus;
 }

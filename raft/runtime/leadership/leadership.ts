@@ -13,9 +13,10 @@ import type { LeadershipHost } from './leadership-host.ts';
 const earlyStepsPerHeartbeat = 20;
 
 /**
- * The delay before the first campaign of a member that has reached a quorum and never heard of a leader; undefined
- * without a quorum, or if the member is not a voter. The delay depends on the member's rank, so members do not split
- * the vote. It never disturbs an existing leader: the member hears from it first, and others refuse the pre-vote.
+ * The delay before the first campaign of a member that is connected to a quorum and has never heard of a leader.
+ * Undefined without a quorum, or if the member is not a voter. The delay depends on the member's rank, so members do
+ * not split the vote. This campaign never disturbs an existing leader: the member hears from the leader first, and the
+ * others refuse the pre-vote.
  */
 function firstCampaignDelayMs(
   id: NodeId,
@@ -76,7 +77,10 @@ export class Leadership {
     });
   }
 
-  /** Lets a group that starts as a whole elect a leader without an election timeout; see firstCampaignDelayMs. */
+  /**
+   * Lets members that all start together elect a leader without waiting for an election timeout;
+   * see firstCampaignDelayMs.
+   */
   planFirstCampaign(): void {
     const { raw, clock, options, enter, id, isUp } = this.#host;
     if (this.#cancelFirstCampaign !== undefined || this.history.count > 0) return;

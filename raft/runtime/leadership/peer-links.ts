@@ -1,7 +1,7 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { NodeId } from '../../core/types.ts';
 
-/** After this many ticks, each live peer has answered a new leader. */
+/** The ticks after an election by which every live peer has responded to the new leader. */
 const settledTicks = 8;
 
 /**
@@ -10,7 +10,7 @@ const settledTicks = 8;
 export class PeerLinks {
   readonly #clock: Clock;
   readonly #since = new Map<NodeId, number>();
-  /** counted in ticks, because they exclude the time when this process was suspended */
+  /** the tick of each peer's last message. Unlike clock time, ticks exclude the time when this process was suspended */
   readonly #heardAt = new Map<NodeId, number>();
   #ticks = 0;
   /** undefined if this member does not lead */

@@ -8,9 +8,9 @@ import type { Wal } from '../wal/wal.ts';
 
 /** The log is cut when it takes more memory than this, even if it has few entries. */
 const logBytesMax = 64 * 1024 * 1024;
-/** the same limit while a follower receives a snapshot and needs the entries after it */
+/** the memory limit while a follower receives a snapshot and will need the entries after it */
 const neededBytesMax = 512 * 1024 * 1024;
-/** A follower that lags by more than this time is rare, so entries expire after one to two such periods. */
+/** Followers rarely lag by more than this period, so entries expire after one to two periods. */
 const freshMs = 20_000;
 /** The log keeps this many bytes regardless of their age. It drops expired entries when it has twice as much. */
 const oldBytesMax = 2 * 1024 * 1024;
@@ -23,7 +23,7 @@ export interface CutterParts {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly log: Log;
   readonly onFailed: (error: Error) => void;
-  /** the index after which followers that receive a snapshot need the entries */
+  /** returns the index after which all entries must be kept, because followers that receive a snapshot need them */
   readonly neededFrom: () => LogIndex;
 }
 
@@ -75,7 +75,10 @@ export class LogCutter {
     return ended.index;
   }
 
-  /** No older mark may follow that of a received snapshot, so do not cut until the machine has restored it. */
+  /**
+   * Suspends cutting until the state machine has restored a received snapshot, because the log must not get an older
+   * mark after the snapshot's mark.
+   */
   pause(): void {
     this.#pauses++;
   }

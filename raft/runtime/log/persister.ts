@@ -9,7 +9,7 @@ export interface PersisterHost {
   readonly applier: Applier;
   readonly cutter: LogCutter;
   readonly commit: LazyCommit;
-  /** calls the core, and then runs a turn if that created work */
+  /** runs `action`, which calls the core, and then processes the core's Ready if there is one */
   readonly enter: (action: () => void) => void;
   /** sends to another member, or to this one */
   readonly send: (message: Message) => void;

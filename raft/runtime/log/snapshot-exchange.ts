@@ -33,7 +33,7 @@ export interface SnapshotExchangeHost {
 export class SnapshotExchange {
   readonly #host: SnapshotExchangeHost;
   readonly #sending = new Map<NodeId, Promise<void>>();
-  /** the snapshots that are under way or have just arrived */
+  /** by follower, the index of the snapshot that is being sent to it or has just arrived */
   readonly #imageIndexes = new Map<NodeId, LogIndex>();
   readonly #cancelFollowUps = new Map<NodeId, () => void>();
   #receiving = false;
@@ -107,7 +107,8 @@ export class SnapshotExchange {
     const appliedTerm = this.#host.termAt(applied);
     const image = await machine.openSnapshot();
     try {
-      // The state machine is not passed no-op entries, so its image also covers those.
+      // No-op entries are never passed to the state machine, so an image that includes the last passed entry also
+      // covers the no-ops after it.
       const index = image.index >= given ? Math.max(image.index, applied) : image.index;
       const term = index === applied ? appliedTerm : this.#host.termAt(index);
       if (term === undefined) throw new Error(`the image is of entry ${index}, which the log does not reach any more`);

@@ -5,9 +5,9 @@ import type { PeerAddress } from '../types.ts';
 const unlistedMax = 32;
 
 /**
- * The addresses of peers, from the state machine and from the peers' own calls. A member that was down
- * while others joined lacks the entries with their addresses. If one of them leads, only that one can send these
- * entries, so the member must be able to answer any caller. (etcd: X-PeerURLs.)
+ * The addresses of peers, from the state machine and from the peers' own calls. A member that was down while others
+ * joined lacks the entries with their addresses. If one of the new members is the leader, only it can send those
+ * entries, so the member must be able to respond to any caller. (etcd uses the X-PeerURLs header for this.)
  */
 export class AddressBook {
   readonly #own: NodeId;

@@ -14,12 +14,12 @@ import type { Identity, Lane } from './peer-protocol.ts';
 const queueBytesMax: Readonly<Record<Lane, number>> = { urgent: 1024 * 1024, bulk: 64 * 1024 * 1024 };
 const backoffMinMs = 20;
 const backoffMaxMs = 200;
-/** The delay after a refusal, which rarely changes: the peer belongs to another cluster, for example. */
+/** The reconnect delay after the peer refused us. The cause, such as a wrong cluster id, rarely goes away soon. */
 const backoffRefusedMs = 2_000;
 const acceptTimeoutMs = 2_000;
 /**
- * The time to decide if a peer is gone.
- * A dead process refuses a connection at once, and a live one accepts it within this time.
+ * How long a reconnect may take before the peer counts as gone. A dead process refuses a connection at once, and a live
+ * one accepts it within this time.
  */
 const verdictMs = 200;
 /** A stream that lasted this long reconnects at once; after shorter ones, the delay grows. */
@@ -138,7 +138,8 @@ export class OutboundLane {
     if (removed) this.#options.onRemoved();
     const refused = removed || code === grpcCode.failedPrecondition; // see checkCaller
     if (wasUp && !refused) {
-      // A broken connection alone does not mean that the peer is gone. We report that if it accepts no new one.
+      // A broken connection alone does not mean that the peer is gone. We report it as gone only if it
+      // accepts no new connection.
       this.#inDoubt = true;
       this.#cancelVerdict = systemClock.after(verdictMs, () => this.#options.onClosed());
       if (systemClock.monotonicMs() - this.#upSinceMs >= stableMs) {

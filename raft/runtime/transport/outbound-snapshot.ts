@@ -14,7 +14,7 @@ export class OutboundSnapshot {
   #wake = (): void => {};
   #cancelStall = (): void => {};
 
-  /** Frames mark the end of the stream; see snapshot-frames.ts. */
+  /** The frames themselves mark the end of the snapshot; see snapshot-frames.ts. */
   constructor(target: GrpcStreamTarget) {
     this.#stream = new GrpcStream(target, {
       onMessage: () => {},
@@ -23,7 +23,7 @@ export class OutboundSnapshot {
     });
   }
 
-  /** Rejects with the peer's message if the peer refuses them. */
+  /** Sends the frames. Rejects with the peer's message if the peer refuses them. */
   async send(frames: AsyncIterable<Uint8Array>): Promise<void> {
     try {
       this.#touch();

@@ -2,7 +2,7 @@ import type { CallContext, MessageCodec } from '../../../wire/grpc/server.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { Message, MessageType, NodeId } from '../../core/types.ts';
 
-/** A member sends only on streams that it opens. The answer is one empty message, which means "accepted". */
+/** A member sends only on streams that it opens. The response is one empty message, which means "accepted". */
 export const messagesPath = '/kuorum.raft.v1.Peer/Messages';
 export const snapshotPath = '/kuorum.raft.v1.Peer/Snapshot';
 
@@ -12,7 +12,7 @@ export type Lane = 'urgent' | 'bulk';
 const bulkTypes: ReadonlySet<MessageType> = new Set<MessageType>(['app', 'prop']);
 export const laneOf = (message: Message): Lane => (bulkTypes.has(message.type) ? 'bulk' : 'urgent');
 
-/** Answers are empty. */
+/** The size limit of a response. It is small, because responses are empty. */
 export const answerBytesMax = 1024;
 /** A frame is a list of messages. We send one message per frame; older versions send several. */
 export const frameBytesMax = 64 * 1024 * 1024;
@@ -70,7 +70,10 @@ export const callerUrls = (call: CallContext): readonly string[] =>
 
 const refusal = (message: string): GrpcError => new GrpcError(grpcCode.failedPrecondition, message);
 
-/** Only members of our cluster get this answer. No other error has its code, so the caller can treat it as final. */
+/**
+ * The error for a removed member. Only members of our own cluster get it, and no other error has its gRPC code, so the
+ * caller can treat it as final.
+ */
 export const removedRefusal = (id: NodeId): GrpcError =>
   new GrpcError(grpcCode.permissionDenied, `member ${id} has been permanently removed from the cluster`);
 

@@ -62,7 +62,10 @@ interface Peer {
 }
 
 const accepted = new Uint8Array(0);
-/** Detects senders that are cut off or suspended. Until then, their unfinished snapshot blocks that of a new leader. */
+/**
+ * Keep-alive pings detect senders that are cut off or suspended. Until such a sender is dropped, its unfinished
+ * snapshot blocks the snapshot from a new leader.
+ */
 const limits = { keepAliveMs: 5_000, keepAliveAnswerMs: 5_000 };
 
 /** All connections of one member to its peers. */

@@ -170,9 +170,9 @@ async function reopen(
 }
 
 /**
- * Makes the log durable before we rely on it, because after a crash parts may exist only in the page cache. We write
- * the end of the log again if no record proves a sync: after a failed sync, the system considers the pages clean, and
- * another sync would succeed without writing them. File names are synced for the same reason.
+ * Makes the log durable before we rely on it, because after a crash parts may exist only in the page cache. We rewrite
+ * the end of the log unless a later record proves that it was synced: after a failed fsync, the kernel considers the
+ * pages clean, and another fsync would succeed without writing them. The directory is synced for the same reason.
  */
 async function makeDurable(
   disk: Disk,

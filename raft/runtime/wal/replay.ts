@@ -27,7 +27,10 @@ export class WalReplay {
   /** the index before #entries[0] */
   #base: LogIndex;
 
-  /** `firstIndex` is that of the oldest segment. Earlier entries were cut off, and a mark must confirm that */
+  /**
+   * `firstIndex` is the first index of the oldest segment. Earlier entries were cut off, and a mark in
+   * the log must confirm that
+   */
   constructor(expected: WalMetadata, firstIndex: LogIndex) {
     this.#expected = expected;
     this.#base = firstIndex - 1;

@@ -71,7 +71,10 @@ function refuseUnlessTorn(file: string, bytes: Buffer, at: number, salt: number,
   throw new CorruptFileError(file, at, `${faultText[fault]}, ${what}`);
 }
 
-/** Returns the first valid record of a later batch after a bad one, or else the first valid one. */
+/**
+ * Searches for valid records after the bad record at `from`. Returns the first one that belongs to a later write, or
+ * else the first one found.
+ */
 function nextRecord(bytes: Buffer, from: number, salt: number): { at: number; record: ReadRecord } | undefined {
   let first: { at: number; record: ReadRecord } | undefined;
   for (let at = bytes.indexOf(recordMagicBytes, from); at >= 0;) {

@@ -17,8 +17,8 @@ export const defaultSegmentBytes = 16 * 1024 * 1024;
 const groupBytesMax = 16 * 1024 * 1024;
 /**
  * A write that extends a file must also sync the file system's journal, which doubles its time. So a small write that
- * does so adds this many zeros, which the next ones overwrite. Large writes add none, because that would double their
- * bytes.
+ * extends the file preallocates this many zero bytes, which later writes overwrite. Large writes preallocate nothing,
+ * because that would double the bytes written.
  */
 const spareBytesMax = 256 * 1024;
 const smallWriteBytesMax = 16 * 1024;
@@ -75,7 +75,9 @@ export class Wal {
   #salt: number;
   /** the end of the current segment's records */
   #size: number;
-  /** the end of the zeros after them; never beyond `segmentBytes`, so a full segment has none */
+  /**
+   * the end of the preallocated zeros after the records; never beyond `segmentBytes`, so a full segment has no zeros
+   */
   #spareTo = 0;
   /** the first unsynced offset of the current segment */
   #unsyncedFrom: number;

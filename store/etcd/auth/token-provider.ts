@@ -3,7 +3,7 @@ import type { Authenticated } from '../state-machine/apply-auth.ts';
 
 /** Issues and checks the tokens of authenticated users. */
 export interface TokenProvider {
-  /** Returns a random part for the command that authenticates; '' if members do not store tokens. */
+  /** Returns the random part of a new token, for the Authenticate command; '' if members do not store tokens. */
   prefix(): string;
   /** Returns the token after an authentication was applied. Throws if this member cannot create tokens. */
   issue(user: string, applied: Authenticated): string | Promise<string>;

@@ -57,7 +57,10 @@ async function* sorted(
 
 const tag = { createRevision: 0x10, key: 0x0a } as const;
 
-/** Tombstones have no create revision, which would be the field after the key; see mvccpb.KeyValue. */
+/**
+ * Detects a tombstone without decoding it: the field after the key, the create revision, is
+ * missing. See mvccpb.KeyValue.
+ */
 function isTombstone(record: Uint8Array): boolean {
   if (record[0] !== tag.key) return false;
   let at = 1;

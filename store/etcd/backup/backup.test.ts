@@ -112,7 +112,7 @@ void t.test('a restored member cannot join the old cluster', async (t) => {
   t.equal(new Set([made.clusterId, salted.clusterId, bootstrapOf(a!).clusterId]).size, 3);
   await t.rejects(restoreBackup({ file, dataDir: a!.dataDir, bootstrap: bootstrapOf(a!) }), /exists, and is not empty/);
   const member = await startEtcdMember(a!);
-  // with the same flags, and nothing in its data directory
+  // b starts with the same flags, but with an empty data directory
   const empty = await startEtcdMember(b!);
   t.not(empty.clusterId, member.clusterId);
   await Promise.all([member.stop(), empty.stop()]);

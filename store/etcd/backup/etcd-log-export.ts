@@ -8,7 +8,10 @@ import type { StoreMachine } from '../state-machine/store-machine.ts';
 import { idToHex } from '../options/member-ids.ts';
 import { etcdLog, frameHeadBytes, recordsIn, recordType } from './real-etcd-log.ts';
 
-/** Our log entries hold many commands, but etcd's hold one each. All members must give a command the same index. */
+/**
+ * One of our log entries holds many commands, but an etcd entry holds one. So each of our entries is exported as this
+ * many etcd entries, which gives a command the same index on all members.
+ */
 const commandsPerEntryMax = 32;
 const nothing = new Uint8Array(0);
 
@@ -55,7 +58,7 @@ export function exportAsEtcdLog(machine: StoreMachine, dataDir: string): void {
     const frames: Uint8Array[][] = [];
     const inBatch = new Set<string>();
     for (const { index, data } of entries.filter((entry) => entry.index > last)) {
-      // the state machine does not receive entries without commands
+      // fill the gaps, because the state machine does not receive entries without commands
       while (++last < index) frames.push(framesOf(last, []));
       const { session, sequence, commands } = entryCodec.decode(data);
       const isRepeated =

@@ -28,7 +28,7 @@ const refusal = (host: string): HttpAnswer => ({
 
 /**
  * Protects `handler` like etcd: web pages whose host name points to this machine (DNS rebinding) get
- * no answer, and pages of other origins need --cors.
+ * no response, and pages of other origins need --cors.
  */
 export function withPolicy({ hosts, origins }: HttpPolicy, handler: HttpHandler): HttpHandler {
   const named = anybody(hosts) ? undefined : new Set(hosts);

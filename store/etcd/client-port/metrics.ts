@@ -46,7 +46,7 @@ const rows: readonly Row[] = [
   ['kuorum_leases', 'gauge', 'Leases.', (d) => d.leases],
 ];
 
-/** metrics that are not part of the description */
+/** metrics whose values are not all in the MemberDescription */
 function more(
   context: MemberContext,
   { leaderChangesByReason, id }: Pick<MemberDescription, 'leaderChangesByReason' | 'id'>,

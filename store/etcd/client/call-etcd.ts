@@ -23,7 +23,7 @@ export async function callEtcd<Res>(
   return response.decode(await client.unary(path, request.encode(message), timeoutMs, metadata)) as Res;
 }
 
-/** Yields the messages of a streamed answer. The member sends them only as fast as they are read. */
+/** Yields the messages of a streamed response. The member sends them only as fast as they are read. */
 export async function* streamFromEtcd<Res>(
   client: GrpcClient,
   method: string,

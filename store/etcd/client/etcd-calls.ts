@@ -63,7 +63,7 @@ export class EtcdCalls {
     return { answer, cancel: () => call?.cancel() };
   }
 
-  /** Starts a call with a streamed answer. */
+  /** Starts a call with a streamed response. */
   serverStream<Res>(method: string, request: object): grpc.ClientReadableStream<Res> {
     return this.#client.makeServerStreamRequest(...wireOf<Res>(method), request);
   }
@@ -78,7 +78,7 @@ export class EtcdCalls {
     return call;
   }
 
-  /** Calls a method without a request, and returns the bytes of its answer. */
+  /** Calls a method without a request, and returns the bytes of its response. */
   raw(path: string): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       const same = (buffer: Buffer): Buffer => buffer;

@@ -6,11 +6,11 @@ import type { MemberHash } from '../driver/ask-peer.ts';
 import { judge, type Verdict } from './verdict.ts';
 import type { CorruptionCheckTimes } from '../options/member-options.ts';
 
-/** a compaction in between makes the hashes incomparable, so we ask again */
+/** a compaction during the comparison makes the hashes incomparable, so we retry */
 const attemptsMax = 3;
 const peerWaitMs = 5000;
 const activate = 1;
-/** the alarm applies to all members if no majority identifies the damaged one, as in etcd */
+/** the member id for an alarm on all members. As in etcd, it is used if no majority identifies the damaged member */
 const everybody = '0'.repeat(16);
 
 /**

@@ -113,7 +113,7 @@ void t.test('without a majority, the alarm names no member', async (t) => {
   await cluster.startMember(2);
   await eventually('the alarm is raised', async () => (await alarmsOf(client)).length > 0, 60_000);
   await t.rejects(client.call('KV/Put', { key: bytes('a'), value: bytes('b') }), { message: /corrupt cluster/ });
-  // two of them may have been compared before the third started
+  // member id 0 means all members, and alarm 2 is CORRUPT
   t.strictSame(await alarmsOf(client), ['0000000000000000/2']);
 });
 

@@ -24,8 +24,8 @@ function fingerprint(): number {
 }
 
 /**
- * Identifies the hash algorithm by the hash of a small store. Members with another algorithm have another value and are
- * not considered damaged.
+ * Identifies the hash algorithm by the hash of a small fixed store. A peer with another algorithm reports another
+ * value, so its different hashes do not count as corruption.
  */
 export const hashScheme = fingerprint();
 

@@ -18,9 +18,9 @@ export interface ArrivalOptions {
 }
 
 /**
- * A member arrives in its cluster by publishing its client URLs through the log. Once its own store shows them, it has
- * everything that was committed before its first start. Until then its store is empty or partial, and says nothing
- * about the cluster.
+ * Tracks whether a member has "arrived" in its cluster. The member publishes its client URLs through the log. Once its
+ * own store contains them, it has everything that was committed before its first start. Until then its store is empty
+ * or partial, and must not be used to serve clients.
  */
 export class Arrival {
   /** resolves when the member has arrived and a quorum has answered since its start */

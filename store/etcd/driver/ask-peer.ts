@@ -1,4 +1,6 @@
-/** Sends one request to a peer port and returns its answer. Rejects with a GrpcError, or if no answer comes in time. */
+/**
+ * Sends one request to a peer port and returns its response. Rejects with a GrpcError, or if no response comes in time.
+ */
 export type CallPeer = (url: string, path: string, request: object, timeoutMs: number) => Promise<object>;
 
 export interface LeaseTimeRequest {

@@ -122,7 +122,7 @@ void t.test('a new leader resets the TTL of every lease', async (t) => {
   t.equal(lessor.remainingS(1n), 1);
 });
 
-void t.test('leases of objects follow a clock that a test advances, heartbeats do not', async (t) => {
+void t.test('advancing the test clock expires long leases, but not short heartbeat leases', async (t) => {
   const { lessor, fixture, grant, advance } = make();
   fixture.term = 1;
   grant(1n, 3660);

@@ -19,8 +19,8 @@ export interface LessorOptions {
 const checkEveryMs = 500;
 const revokesPerCheckMax = 500;
 /**
- * Shorter leases are heartbeats.
- * They do not follow a clock that a test advances, because their holders are still running.
+ * Leases up to this TTL count as heartbeats. They do not expire when a test advances the clock, because their
+ * holders are still running.
  */
 const heartbeatSecondsMax = 60;
 
@@ -65,8 +65,8 @@ export class Lessor {
   }
 
   /**
-   * Resets a lease's TTL and returns it in seconds, or 0 if the lease is gone.
-   * Undefined means that the log must decide.
+   * Resets a lease's TTL and returns it in seconds, or 0 if the lease is gone. Undefined means that the caller must
+   * propose the renewal through the log instead.
    */
   async renew(id: bigint): Promise<number | undefined> {
     const term = this.#options.leadingTerm();

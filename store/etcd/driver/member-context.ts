@@ -59,7 +59,7 @@ export function headerOf(context: MemberContext, revision = context.machine.stat
 
 /** Completes a response header, which has only the revision, with the member's fields. */
 export function withHeader<T extends object>(context: MemberContext, result: T): T & { header: ResponseHeader } {
-  // modify the result, because it is used only for this answer
+  // modify the result in place, because it is used only for this response
   const answer = result as T & { header: ResponseHeader };
   answer.header = headerOf(context, (answer.header as ResponseHeader | undefined)?.revision);
   return answer;

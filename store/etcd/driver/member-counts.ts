@@ -77,7 +77,7 @@ export class MemberCounts {
         ended(codeOf(error), startMs, call);
         throw error;
       }
-      // count without delaying the answer
+      // count without delaying the response
       if (result instanceof Promise) {
         result.then(
           () => ended(grpcCode.ok, startMs, call),

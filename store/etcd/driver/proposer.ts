@@ -42,7 +42,7 @@ const entryBytesMax = 512 * 1024;
 /** the size limit of all waiting commands */
 const pendingBytesMax = 128 * 1024 * 1024;
 const sweepEveryMs = 250;
-/** Most entries have an outcome before the first check. */
+/** The delay before the first timeout check. Most entries have an outcome by then. */
 const firstSweepMs = 1000;
 /** We retry the oldest entry if it has no outcome after this time, and then with exponential backoff. */
 const repeatAfterMs = 1500;
@@ -138,7 +138,7 @@ export class Proposer {
     if (session !== this.#options.session) return;
     const entry = this.#pending.get(sequence);
     if (entry !== undefined) this.#remove(entry);
-    // the callers of a missing entry have given up
+    // if the entry is missing, its callers have already given up
     for (const [i, waiter] of (entry?.waiters ?? []).entries()) {
       const outcome = outcomes[i]!;
       if ('error' in outcome) waiter.reject(outcome.error);
@@ -148,7 +148,8 @@ export class Proposer {
   }
 
   /**
-   * The entry was applied before. If its callers still wait, a snapshot contained it, and snapshots have no outcomes.
+   * Handles a duplicate of an entry that was applied before. If its callers still wait, the first copy arrived inside a
+   * snapshot. A snapshot has no outcomes, so the callers get an error.
    */
   repeated(session: bigint, { sequence, proposal }: Arrived): void {
     if (session !== this.#options.session) return;
@@ -157,7 +158,9 @@ export class Proposer {
     this.#markLostBefore(proposal);
   }
 
-  /** Earlier proposals are either earlier in the log or lost. */
+  /**
+   * Queues all in-flight proposals before `proposal` for a retry. They would have been applied first, so they are lost.
+   */
   #markLostBefore(proposal: number): void {
     for (const [number, entry] of this.#inFlight) {
       if (number >= proposal) break;
@@ -252,7 +255,10 @@ export class Proposer {
     this.#repeatOldest(now);
   }
 
-  /** Retries the oldest entry. If it and all later ones were lost, the arrival of the copy reveals that. */
+  /**
+   * Retries the oldest entry. If it and all later entries were lost, applying this copy reveals that
+   * the others are lost too.
+   */
   #repeatOldest(now: number): void {
     const [oldest] = this.#pending.values();
     if (

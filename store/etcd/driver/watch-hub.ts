@@ -77,7 +77,7 @@ const eventBytes = (event: StoreEvent): number =>
 interface Missed {
   readonly events: StoreEvent[];
   bytes: number;
-  /** the revision at which it reached the size limit */
+  /** the revision at which this watcher reached the size limit */
   until?: number;
 }
 
@@ -193,7 +193,7 @@ export class WatchHub {
         if (watcher.next > this.#seen) this.#sync(watcher);
         else this.#lag(watcher);
       }
-      // without lagging watchers, nothing else would trigger it
+      // if the outlet has no lagging watchers, nothing else would trigger its progress notification
       this.#maybeProgress(outlet);
     }
   }
@@ -266,8 +266,8 @@ export class WatchHub {
       const { outlet, next } = watcher;
       if (outlet.blocked) continue;
       if (next < store.compactRevision) {
-        // notify first: without this watcher the outlet may count as up to date and report progress, which is wrong for
-        // this one
+        // notify before cancelling: without this watcher the outlet may count as up to date and report progress, which
+        // would be wrong for this watcher
         outlet.sink.compacted(watcher, store.compactRevision);
         this.cancel(watcher);
         continue;

@@ -48,7 +48,7 @@ export class StreamFailure extends Error {
   }
 }
 
-/** The answer to a request that failed before the first output. */
+/** The response to a request that failed before the first output. */
 export function errorAnswer(error: unknown): HttpAnswer {
   const isOfStream = error instanceof StreamFailure;
   const { code, message } = gatewayStatus(isOfStream ? error.cause : error);

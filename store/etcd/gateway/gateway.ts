@@ -80,8 +80,8 @@ class Route {
   }
 
   /**
-   * Reads the whole body up to a limit, because some clients read the answer only after that.
-   * Ignores text after a value.
+   * Passes the body's first JSON value to `take`, and ignores the text after it. It still reads the whole body, up to a
+   * limit, because some clients read the response only after they have sent everything.
    */
   async #each({ parts }: HttpRequest, take: (text: string) => void): Promise<string | undefined> {
     const splitter = new JsonSplitter(this.#bytesMax);
@@ -140,7 +140,7 @@ async function* watched(requests: AsyncIterable<unknown>, onFault: () => void): 
 
 /**
  * Writes each message as a line `{"result":…}`.
- * A later error is a line `{"error":…}`; an error before the first message is the whole answer.
+ * A later error is a line `{"error":…}`; an error before the first message is the whole response.
  */
 async function streamAnswer(
   route: Route,

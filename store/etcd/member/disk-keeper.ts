@@ -36,7 +36,8 @@ export function keepDiskTidy({ clock, machine, log, diskBytes }: MemberContext):
   return clock.every(checkEveryMs, () => {
     const { sizeBytes, compactPending } = machine.state.mvcc;
     if (busy || compactPending || machine.stopped || clock.monotonicMs() - lastMs < againAfterMs) return;
-    // another run would not free the space that the last one left
+    // require that the files have grown since the last rewrite, because another rewrite would not
+    // free what that one left
     if (leftBytes === 0) leftBytes = diskBytes();
     const grown = lastMs === -Infinity || diskBytes() > leftBytes + spareBytes;
     if (grown && isWasteful(diskBytes(), sizeBytes)) void tidy();

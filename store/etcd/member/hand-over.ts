@@ -15,7 +15,7 @@ export interface HandOverOptions {
 
 /**
  * Before a leader stops, it tells the best follower to take over, which avoids an election timeout. It keeps running
- * until its own clients have their answers, but for at most half an election timeout. If the whole group stops, there
+ * until its own clients have their responses, but for at most half an election timeout. If the whole group stops, there
  * is no member to take over.
  */
 export async function handOverBeforeStop(node: RaftNode, options: HandOverOptions): Promise<void> {

@@ -61,7 +61,7 @@ void t.test('a removed member stops with a reason, and does not start again', as
   const { cluster, client } = await start(t, 3);
   const leader = await cluster.leader();
 
-  await t.test('a running follower', async (t) => {
+  await t.test('a running follower stops after its removal, and cannot restart', async (t) => {
     const gone = (leader + 1) % 3;
     const member = cluster.members[gone]!;
     await client(leader).call('Cluster/MemberRemove', { ID: idToBigint(member.id) });

@@ -8,10 +8,10 @@ const clearBelow = 0.9;
 const deactivate = 2;
 
 /**
- * Clears the alarm NOSPACE once there is space again, which etcd leaves to an operator. It uses a command, so all
- * members clear it at the same log index. The member that raised the alarm clears it based on its own quota. If
- * that member is gone or has restarted, the leader clears it, if it saw the store nearly full by its own quota.
- * Alarms raised by clients stay, because they do not mean that the store was full.
+ * Clears the NOSPACE alarm once there is space again; etcd leaves that to an operator. It proposes a command, so all
+ * members clear the alarm at the same log index. The member that raised the alarm clears it based on its own quota. In
+ * case that member is gone or has restarted, the leader also clears it, provided that the store was nearly full by the
+ * leader's quota. Alarms raised by clients stay, because they do not mean that the store was full.
  */
 export function keepSpace(context: MemberContext): () => void {
   const { clock, machine, node, limits, log, proposer, space } = context;

@@ -37,7 +37,10 @@ export interface EtcdMemberOptions {
   readonly initialAdvertisePeerUrls: readonly string[];
   /** name → peer URLs */
   readonly initialCluster: Readonly<Record<string, readonly string[]>>;
-  /** 'vacant' is like 'existing', but `initialCluster` may name more members than exist. Our peer URLs identify us */
+  /**
+   * 'vacant' is like 'existing', but `initialCluster` may name more members than exist. The member finds
+   * itself by its peer URLs
+   */
   readonly initialClusterState?: 'new' | 'existing' | 'vacant';
   /**
    * the names in `initialCluster` that formed the cluster, and that determine its id; default all.

@@ -35,7 +35,7 @@ const optionsOf = (place: number, more: Partial<EtcdMemberOptions> = {}): EtcdMe
  */
 class Folders {
   readonly #random: Random;
-  /** as version 0.1.0 does: members that join a restored cluster are not told so */
+  /** true to behave like version 0.1.0, which does not tell joining members that their cluster was restored */
   readonly #like010: boolean;
   readonly #clock = new TestClock();
   #backends = places.map(() => new MemoryBackend());
@@ -157,7 +157,10 @@ const steps: readonly Step[] = [
   ...places.map((place): Step => [`recover ${place}`, (folders) => folders.recover(place)]),
 ];
 
-/** After each step all members must start with their usual flags, as one cluster, and not with those of another. */
+/**
+ * After each step, all members must start as one cluster with their usual flags, and must refuse
+ * another cluster's flags.
+ */
 async function faultOf(seed: number, like010: boolean): Promise<string | undefined> {
   const random = seededRandom(seed);
   const folders = new Folders(random, like010);

@@ -49,7 +49,10 @@ const askTimeoutMs = 1000;
 const joinAttempts = 10;
 const joinPauseMs = 300;
 
-/** A slow peer may know something essential, so waiting for it is worth more than a quick start. */
+/**
+ * The number of attempts to ask a slow peer. It may know that this member must not start, so waiting matters
+ * more than a quick start.
+ */
 const slowAttempts = 5;
 
 const joins = ({ initialClusterState: state }: Pick<EtcdMemberOptions, 'initialClusterState'>): boolean =>
@@ -105,8 +108,9 @@ async function readKnownIds(backend: Backend): Promise<KnownIds> {
 }
 
 /**
- * Returns the identity in the data, with the cluster that it was restored for. Refuses another cluster's data.
- * Only the store shows which member the data belongs to; see `checkOwner`.
+ * Returns the identity found in the data directory, with `restoredFor` set if the cluster was restored. Refuses
+ * another cluster's data. It does not check which member the data belongs to, because only the store shows
+ * that; see `checkOwner`.
  */
 async function checkFound(
   found: Identity,
@@ -158,7 +162,7 @@ async function infoFrom(peerUrls: readonly string[], callPeer: CallPeer): Promis
   return undefined;
 }
 
-/** Asks the other members of the initial cluster, and returns the answers that arrive. */
+/** Asks the other members of the initial cluster, and returns the responses that arrive. */
 async function askOthers({ options, callPeer }: IdentityParts): Promise<ClusterInfo[]> {
   if (callPeer === undefined) return [];
   const others = Object.entries(options.initialCluster).filter(([name]) => name !== options.name);
@@ -187,7 +191,10 @@ class DataLostError extends Error {
   override name = 'DataLostError';
 }
 
-/** Refuses to start a former member without its data, because it could vote twice in a term and break its promises. */
+/**
+ * Refuses to start a former member without its data, because it could vote twice in a term or lack
+ * entries that it acknowledged.
+ */
 function checkNeverRan(infos: readonly ClusterInfo[], memberId: string, { name, dataDir }: EtcdMemberOptions): void {
   const ran = infos.some(({ members, removed }) => {
     const known = members.find(({ id }) => id === memberId);

@@ -1,7 +1,7 @@
 /**
- * One address can have several peer URLs: `http://db1:2380`, `http://10.0.0.1:2380`. The ids of
- * members depend on the string, so a member uses the spelling of its cluster.
- * Like etcd, we resolve names only if strings differ.
+ * One address can have several peer URLs: `http://db1:2380`, `http://10.0.0.1:2380`. Member ids are derived
+ * from the URL string, so a member must use the same spelling as its cluster. Like etcd, we resolve names only
+ * if the strings differ.
  */
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';

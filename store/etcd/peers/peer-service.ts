@@ -12,7 +12,7 @@ import type { MemberRecord } from '../options/member-record.ts';
 export const membersPath = '/kuorum.store.v1.Peer/Members';
 const promotePath = '/kuorum.store.v1.Peer/Promote';
 
-/** The answer of `Members`, for a joining member. */
+/** The response of `Members`, for a joining member. */
 export interface ClusterInfo {
   readonly clusterId: string;
   /** see `Identity` */
@@ -101,7 +101,7 @@ export function askPeerThrough(call: CallPeer | undefined, context: () => Member
           const answer = (await call?.(url, hashPath, request, timeoutMs)) as HashAnswer | undefined;
           return answer?.scheme === hashScheme ? answer : undefined;
         } catch {
-          // try its next URL, and again in the next pass
+          // try the peer's next URL; the next corruption check asks again
         }
       }
       return undefined;
@@ -113,7 +113,7 @@ export function askPeerThrough(call: CallPeer | undefined, context: () => Member
         try {
           return (await call?.(url, leaseTimePath, request, timeoutMs)) as LeaseTimeAnswer | undefined;
         } catch {
-          // try its next URL, or the next leader
+          // try the peer's next URL, or the next leader
         }
       }
       return undefined;

@@ -12,14 +12,15 @@ async function clusterAt(urls: readonly string[], callPeer: CallPeer): Promise<s
     try {
       return ((await callPeer(url, membersPath, {}, askTimeoutMs)) as ClusterInfo).clusterId;
     } catch {
-      // try its next URL, and again soon
+      // try the peer's next URL; the next check asks again
     }
   }
   return undefined;
 }
 
 /**
- * Returns the cluster IDs of peers in another cluster, if the remaining peers cannot elect a leader with this member.
+ * Returns the cluster IDs of the peers that belong to another cluster, if this member and the remaining peers are too
+ * few for a quorum. Otherwise the list is empty.
  */
 async function foreignClusterIds(
   { node, machine, clusterId }: MemberContext,
@@ -34,9 +35,10 @@ async function foreignClusterIds(
 }
 
 /**
- * Old data from before a restore matches the flags, but the peers refuse the member, which would wait forever for a
- * leader. So until there is a leader, it asks the peers for their cluster ID, and fails if it differs. A new
- * member without data keeps waiting, because its peers may be replaced next. Returns a function that stops this.
+ * A member with data from before a restore matches the flags, but its peers refuse it, so it would wait forever for
+ * a leader. Therefore, until there is a leader, this asks the peers for their cluster ID, and fails the member if
+ * the ID differs. A new member without data keeps waiting, because its peers may be replaced next. Returns a
+ * function that stops the checks.
  */
 export function failOnClusterIdMismatch(
   context: MemberContext,

@@ -21,7 +21,7 @@ void t.test('a long answer in slices has the same bytes', async (t) => {
     client.call<RangeResponse>('KV/Range', { key: bytes('k'), rangeEnd: bytes('l'), ...more });
   const namesOf = ({ kvs }: RangeResponse): string[] => kvs.map(({ key }) => text(key));
 
-  // writes continue meanwhile, and are not part of the answer
+  // writes continue meanwhile, and are not part of the response
   const [all] = await Promise.all([list(), client.call('KV/DeleteRange', { key: bytes('k000001') })]);
   const first = all.header!.revision === keys / opsMax + 1 ? names : names.toSpliced(1, 1);
   const last = await list();

@@ -14,7 +14,7 @@ const firstSliceKeys = 250;
 /** the approximate amount that we read and encode in a few milliseconds */
 const sliceBytes = 2 * 1024 * 1024;
 
-/** True if the answer can be built in slices: sorted by key and without a small limit. */
+/** True if the response can be built in slices: sorted by key and without a small limit. */
 function isSliceable(r: RangeRequest): boolean {
   if (r.rangeEnd.length === 0 || r.countOnly || (r.limit > 0 && r.limit <= firstSliceKeys)) return false;
   if (r.sortOrder !== 0 || r.sortTarget !== 0) return false;
@@ -22,7 +22,7 @@ function isSliceable(r: RangeRequest): boolean {
 }
 
 /**
- * Answers a range request. It reads and encodes a long answer in slices of the same revision, with other work in
+ * Answers a range request. It reads and encodes a long response in slices of the same revision, with other work in
  * between, so that the member still reacts to its peers.
  */
 export function answerRange(context: MemberContext, request: RangeRequest): object | Promise<object> {

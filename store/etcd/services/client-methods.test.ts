@@ -15,7 +15,8 @@ t.teardown(async () => {
 
 void t.test('every unary method of the protos is served', async (t) => {
   for (const [path, { kind }] of etcd.methods) {
-    // these have their own tests; a Campaign with an empty name would wait for the Lock with the empty name
+    // streams and Campaign have their own tests; a Campaign with an empty name would wait for the
+    // Lock with the empty name
     if (kind !== 'unary' || path.endsWith('/Campaign')) continue;
     const outcome = await client.raw(path).then(
       () => '',

@@ -132,7 +132,7 @@ const jsonCodec = {
   decode: (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString()),
 };
 
-/** The answer's message is the JSON text. */
+/** The response's message is the JSON text. */
 export const describeMethods = (context: MemberContext): Method[] => [
   {
     path: '/kuorum.Member/Describe',

@@ -24,12 +24,12 @@ const leaseBytes = 1024;
 const goneTtl = -1;
 
 /**
- * Renewals that one stream handles at the same time.
- * A client's leases use one stream and share leadership confirmations; the limit leaves room for writes.
+ * The maximum number of renewals that one stream handles at the same time. All leases of a client use one stream, and
+ * concurrent renewals share a leadership confirmation. The limit leaves room for writes.
  */
 const renewalsMax = 64;
 
-/** Like etcd, a lease lasts longer than an election. */
+/** The minimum TTL. As in etcd, a lease must outlast an election. */
 const ttlMinS = (electionMs: number): number => Math.ceil((electionMs * 1.5) / 1000);
 
 async function grant(context: MemberContext, request: LeaseGrantRequest, call: Caller): Promise<object> {

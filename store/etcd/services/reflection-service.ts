@@ -49,7 +49,7 @@ class Conversation {
     if (file === undefined) return notFound(`${asked} is not known`);
     const fileDescriptorProto: Uint8Array[] = [];
     this.#collect(file, fileDescriptorProto);
-    // the client asks for the file again, so send it again
+    // if the stream has already sent this file, the client is asking for it again, so resend it
     return {
       fileDescriptorResponse: {
         fileDescriptorProto: fileDescriptorProto.length > 0 ? fileDescriptorProto : [file.bytes],

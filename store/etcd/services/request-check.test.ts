@@ -64,7 +64,7 @@ void t.test('checkTxn compares many puts and deletes quickly', (t) => {
   t.end();
 });
 
-void t.test('checkPut and checkRange', (t) => {
+void t.test('checkPut and checkRange refuse invalid requests with etcd’s messages', (t) => {
   const request = { key: b('k'), value: b(''), lease: 0n, prevKv: false, ignoreValue: true, ignoreLease: true };
   t.equal(
     textOf(() => checkPut(request)),

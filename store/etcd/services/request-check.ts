@@ -58,7 +58,10 @@ function addPut({ puts, deletes }: Touched, key: KeyName, except?: ReadonlySet<K
   puts.add(key);
 }
 
-/** Throws if a transaction puts a key twice, or puts and deletes it. Only one branch of a nested transaction runs. */
+/**
+ * Throws if a transaction puts a key twice, or both puts and deletes it. The two branches of a nested transaction may
+ * overlap, because only one of them runs.
+ */
 function checkOverlaps(ops: readonly RequestOp[]): Touched {
   const own = ops.flatMap(({ requestDeleteRange: d }) => (d ? [intervalOf(d.key, d.rangeEnd)] : []));
   const touched: Touched = { puts: new Set(), deletes: new KeyIntervals(own) };

@@ -24,7 +24,7 @@ function rethrown(error: unknown): never {
 }
 
 /**
- * `complete` post-processes the answer of a handler that returns a promise. This avoids an extra promise per call.
+ * `complete` post-processes the response of a handler that returns a promise. This avoids an extra promise per call.
  */
 export function unary<Req, Res>(
   context: MemberContext,
@@ -52,7 +52,7 @@ export function unary<Req, Res>(
   };
 }
 
-/** Without `context`, learners answer too. */
+/** Defines a streaming method. If `context` is omitted, learners serve the method too. */
 export function streaming<Req, Res>(
   path: string,
   handle: StreamHandler<Req, Res>,

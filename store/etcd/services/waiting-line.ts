@@ -48,7 +48,7 @@ export async function leaseOf(calls: LocalCalls, lease: bigint, call: CallContex
   return lease === 0n ? (await calls.leaseGrant({ TTL: ownLeaseTtl }, call)).ID : lease;
 }
 
-/** Adds a key to the queue, or returns the lease's existing key with its value in `found`. */
+/** Adds a key to the queue. If the lease already has a key there, it keeps that key, and `found` is the key's value. */
 export async function enter(
   calls: LocalCalls,
   wanted: { name: Uint8Array; lease: bigint; value: Uint8Array },

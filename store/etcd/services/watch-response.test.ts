@@ -55,7 +55,7 @@ void t.test('the header follows revision and term', (t) => {
   t.end();
 });
 
-void t.test('other answers are encoded as they are', (t) => {
+void t.test('responses without events are encoded by the plain codec', (t) => {
   const created = { header, watchId: 4, created: true };
   t.strictSame(watchAnswerCodec.encode(created), codec.encode(created));
   t.match(watchAnswerCodec.decode(watchAnswerCodec.encode(created)), { watchId: 4, created: true });

@@ -105,7 +105,7 @@ class WatchCall implements WatchOutlet {
     if (registered === undefined) return;
     this.#forget(registered);
     this.#stream.send({
-      // etcd has no revision here
+      // etcd sends no revision in this response
       header: headerOf(this.#context, 0),
       watchId: registered.id,
       canceled: true,
@@ -128,7 +128,7 @@ class WatchCall implements WatchOutlet {
         else this.#create(request.createRequest);
       } else if (request.cancelRequest) this.#cancel(request.cancelRequest.watchId);
       else if (request.progressRequest) this.#context.hub.requestProgress(this.#outlet);
-      // answer a client only as fast as it reads
+      // read the next request only after the client has read our responses
       await this.#stream.drained();
     }
     // the client has finished its requests, but still reads

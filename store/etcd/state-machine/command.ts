@@ -63,7 +63,9 @@ export interface Entry {
   session: bigint;
   sequence: number;
   commands: Uint8Array[];
-  /** counts the session's proposals. A repeated entry keeps its sequence, but has a new proposal number */
+  /**
+   * the number of this proposal in its session. A retried entry keeps its `sequence`, but gets a new proposal number
+   */
   proposal: number;
 }
 export interface LeaseRevoke {

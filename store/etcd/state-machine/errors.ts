@@ -42,7 +42,7 @@ const registry = {
   'unhealthy-cluster': [grpcCode.unavailable, 'etcdserver: unhealthy cluster'],
   'not-for-learners': [grpcCode.failedPrecondition, 'etcdserver: rpc not supported for learner'],
   'bad-transferee': [grpcCode.failedPrecondition, 'etcdserver: bad leader transferee'],
-  // etcd does not answer at all until it has joined
+  // our own error: etcd does not respond at all until it has joined its cluster
   'not-joined': [grpcCode.unavailable, 'etcdserver: this member has not joined its cluster yet'],
   stopped: [grpcCode.unavailable, 'etcdserver: server stopped'],
   timeout: [grpcCode.unavailable, 'etcdserver: request timed out'],

@@ -11,7 +11,7 @@ void t.test('admit accepts each entry once, in any order', (t) => {
   t.end();
 });
 
-void t.test('an entry behind the window is never applied', (t) => {
+void t.test('an entry that is older than the session window is never applied', (t) => {
   const sessions = new Sessions();
   t.ok(sessions.admit('a', sessionWindow + 10, 1));
   t.notOk(sessions.admit('a', 10, 2));
@@ -19,7 +19,7 @@ void t.test('an entry behind the window is never applied', (t) => {
   t.end();
 });
 
-void t.test('a forgotten session continues quickly at a high number', (t) => {
+void t.test('an unknown session can start at a huge sequence number without a delay', (t) => {
   const sessions = new Sessions();
   t.ok(cpuMs(() => t.ok(sessions.admit('a', 1e12, 1))) < 1000);
   t.ok(sessions.admit('a', 1e12 - sessionWindow + 1, 2));
@@ -28,7 +28,7 @@ void t.test('a forgotten session continues quickly at a high number', (t) => {
   t.end();
 });
 
-void t.test('a loaded record has the same decisions, and the oldest sessions are forgotten', (t) => {
+void t.test('a reloaded session admits the same entries, and prune drops the oldest sessions', (t) => {
   const sessions = new Sessions();
   for (const sequence of [1, 2, 7]) sessions.admit('a', sequence, sequence);
   const other = new Sessions();

@@ -2,9 +2,9 @@ import type { BackendEntry } from '../../backend/backend.ts';
 import { indexKey, jsonValue, parseJson } from './records.ts';
 
 /**
- * Turns an image into one that replaces the log up to `index`. Its own applied index may be lower if the last entries
- * had no effect on the store (for example a new leader's empty one), but never higher.
- * Otherwise it throws before the end, so that nothing is replaced.
+ * Sets an image's applied index to `index`, so that the image replaces the log up to there. The image's own index may
+ * be lower, if the last entries had no effect on the store (such as a new leader's empty entry). If it is higher, this
+ * throws before the image ends, so that nothing is replaced.
  */
 export async function* imageAsOf(
   index: number,

@@ -128,7 +128,8 @@ export class StoreMachine implements StateMachine {
   }
 
   static async open(options: StoreMachineOptions): Promise<StoreMachine> {
-    // loading only deletes records that an interrupted compaction left; we stage them once the state machine exists
+    // the only writes during loading delete records that an interrupted compaction left; we stage them once
+    // the state machine exists
     const early: { key: Uint8Array; value: undefined }[] = [];
     let machine: StoreMachine | undefined;
     const stage = (key: Uint8Array, value: Uint8Array | undefined): void => {
@@ -351,8 +352,9 @@ export class StoreMachine implements StateMachine {
   }
 
   /**
-   * The records with the position of the state; the applied index is last. We write them once per batch, because they
-   * change with every entry, and a session can remember thousands of entries after a missing one.
+   * Returns the records that end a batch: the changed sessions and the store's position, with the applied index last.
+   * We write them once per batch, because they change with every entry, and a session's record can list thousands of
+   * entries that overtook a missing one.
    */
   #closing(index: number): WriteOp[] {
     const { mvcc, sessions } = this.#state;

@@ -59,7 +59,7 @@ export class TestClient {
     return this.#calls.start<Res>(method, request, timeoutMs, metadata);
   }
 
-  /** Starts a call with a streamed answer. */
+  /** Starts a call with a streamed response. */
   serverStream<Res>(path: string, request: object): Received<Res> {
     return received(this.#calls.serverStream<Res>(path, request));
   }

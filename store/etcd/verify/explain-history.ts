@@ -13,9 +13,9 @@ import type { Write } from './write-effects.ts';
  *     log     17 put a=1     18 txn: if b is at 40, put b=2     19 delete c     20 put a=3
  *     store   41 a=1         (the comparison failed)            42 c is gone    43 a=3
  *
- * The store has all data at each revision since its compaction. So we can replay each command on the revision
- * before it, and must get exactly the store's next revision.
- * The log starts at the one revision from which the replay matches to the end.
+ * The store has all data at each revision since its compaction. So we can replay each command on the revision before
+ * it, and must get exactly the store's next revision. The log must start at the only revision from which the replay
+ * matches up to the end.
  */
 export interface Explanation {
   /** the number of writes that are older than the store's history */
@@ -31,9 +31,12 @@ interface Attempt extends Explanation {
   readonly doubts: number;
 }
 
-/** a damaged block may have many faults */
+/** the maximum number of doubts for an acceptable start. It is high, because one damaged block may cause many faults */
 const doubtsAccepted = 64;
-/** enough to find the correct start even if a value is damaged, or if a transaction took another branch */
+/**
+ * the number of anchors to try: enough to find the correct start even if a value is damaged, or a
+ * transaction took another branch
+ */
 const anchorsTried = 16;
 /** the maximum number of no-op writes before an anchor */
 const idleWritesMax = 256;
@@ -155,8 +158,8 @@ export class HistoryExplainer {
   }
 
   /**
-   * True if a write may have been refused.
-   * That is impossible if the next revision changes the same keys, and no later write explains that.
+   * True if the store may have refused this write. We rule that out only if the next revision changes exactly the
+   * write's keys, and no later write could have created that revision.
    */
   #wasRefused(place: number, expected: readonly Expected[], revision: number): boolean {
     if (!changesSameKeys(this.#mvcc, revision + 1, expected)) return true;

@@ -18,8 +18,8 @@ export interface ValueComparison {
 }
 
 /**
- * The possible last values of keys with a compacted history. We no longer know what a transaction saw, so both of its
- * branches are possible.
+ * The possible last values of keys whose history is compacted. We cannot know which values a transaction compared, so
+ * both of its branches count as possible.
  */
 class LastValues {
   readonly #values = new Map<KeyName, LastValue>();
@@ -55,8 +55,8 @@ class LastValues {
 }
 
 /**
- * Compares the store's values at its compaction with the possible results of the log's first writes.
- * The first `older` writes are from before the compaction. Later ones may be too, if they have no effect after it.
+ * Compares the store's values at its compaction revision with the possible results of the log's first writes. The first
+ * `older` writes are known to precede the compaction. Later writes may precede it too, if they had no effect after it.
  */
 export function compareLastValues(mvcc: MvccStore, writes: readonly Write[], older: number): ValueComparison {
   const revision = Math.max(1, mvcc.compactRevision);

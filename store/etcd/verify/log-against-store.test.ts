@@ -149,7 +149,7 @@ void t.test('log against store: a repeated transaction without an effect is not 
   t.strictSame((await member.compare(2)).faults, []);
 });
 
-void t.test('log against store: an empty comparison is reported', async (t) => {
+void t.test('log against store: the result says so if there is nothing to compare', async (t) => {
   const member = new Member();
   await member.do({ put: put('a', '1') });
   await member.do({ deleteRange: { key: bytes('a') } });

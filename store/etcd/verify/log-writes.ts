@@ -41,9 +41,10 @@ class WriteReader {
     this.#seen.add(name);
     const highest = this.#highest.get(session);
     this.#highest.set(session, Math.max(highest ?? 0, sequence));
-    // both numbers are equal until a session repeats an entry
+    // the proposal number equals the sequence number until the session first retries an entry
     const isFirstCopy = proposal === sequence;
-    // earlier copies may be from before the log
+    // otherwise an earlier copy may precede the start of the log, unless the sequence number is the
+    // session's highest so far
     const isFirst = isFirstCopy || (highest !== undefined && sequence > highest);
     for (const bytes of commands) this.#command(commandCodec.decode(bytes), { index, isFirstCopy }, isFirst);
   }

@@ -5,9 +5,9 @@ import { differenceFrom, expectedOf } from './write-effects.ts';
 import type { Write } from './write-effects.ts';
 
 /**
- * The maximum number of coincidences in an interpretation of the log. Each is a write that was probably applied, but
- * did not create a revision that matches it: it was a copy of an entry from before the log, or an older write had the
- * same value. A log has only a few.
+ * The maximum number of coincidences in one interpretation of the log. A coincidence is a write that looks applied, but
+ * did not create the revision that matches it: either it duplicates an entry from before the log, or an older write had
+ * the same value. A real log has only a few.
  */
 const coincidencesMax = 4;
 /** the maximum number of replayed commands, so that a search through equal values ends */

@@ -90,7 +90,7 @@ async function verifyMember(directory: string): Promise<VerifyReport> {
   }
   const store = await verifyStore(storeDir);
   if (!existsSync(raftDir)) {
-    // made of a backup, and not started yet
+    // a directory that was restored from a backup has no log until its first start
     const { restoredFor, joined } = store.identity ?? {};
     const fresh = restoredFor !== undefined && joined === undefined && (store.state?.appliedIndex ?? 0) <= 1;
     const faults = fresh ? store.faults : [...store.faults, { file: raftDir, what: 'it is missing' }];

@@ -10,11 +10,14 @@ export interface Write {
   readonly operation: Partial<RequestOp>;
   /** the lease that is revoked, which deletes its keys */
   readonly endsLease?: bigint;
-  /** True if it was definitely applied. The store may have refused others for reasons that are not in the log. */
+  /**
+   * True if the write was definitely applied. The store may have refused other writes for reasons
+   * that are not in the log.
+   */
   readonly certain: boolean;
   /**
-   * True if there is no older copy of its entry. Otherwise, a copy from before the log may have been applied, and this
-   * one refused. That is rare, because entries are repeated only after the loss of a leader.
+   * True if the entry was certainly not proposed before. Otherwise a copy from before the log's start may have been
+   * applied, and this copy ignored. That is rare, because entries are retried only after the loss of a leader.
    */
   readonly isFirstCopy: boolean;
 }

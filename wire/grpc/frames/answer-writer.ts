@@ -10,7 +10,7 @@ import { errorTrailers, ResponseBlocks } from './response-blocks.ts';
 
 const noBytes = Buffer.alloc(0);
 
-/** Writes the answers of calls. */
+/** Writes the responses of calls. */
 export class AnswerWriter extends MessageWriter<Call> {
   readonly #blocks = new ResponseBlocks();
   readonly #onDone: (call: Call) => void;
@@ -46,7 +46,7 @@ export class AnswerWriter extends MessageWriter<Call> {
     this.excuse({ id: streamId, halfClosed });
   }
 
-  /** Begins a plain HTTP answer. Its parts follow, and `finishPlain` ends it. */
+  /** Begins a plain HTTP response. Its parts follow, and `finishPlain` ends it. */
   sendPlainHead(call: Call, { status, headers }: PlainHead): void {
     call.headersSent = true;
     this.head(call.id, answerBlock(status, Object.entries(headers)));
@@ -65,7 +65,7 @@ export class AnswerWriter extends MessageWriter<Call> {
     this.head(call.id, this.#blocks.headers(this.usesTable));
   }
 
-  /** Ends the call at once, or after the data that is blocked by flow control. */
+  /** Ends the call now, or, if flow control still blocks some of its data, after that data is sent. */
   #endAfterAnswer(call: Call): void {
     if (call.outbound.length > 0) call.trailers = true;
     else this.#writeEnd(call);

@@ -30,7 +30,9 @@ export interface CallRequest {
   readonly maxRequestBytes: number;
 }
 
-/** One call from its headers to its trailers. The fields below are the connection's; handlers see a ServerStream. */
+/**
+ * One call from its headers to its trailers. The fields below are for the connection; handlers see only a ServerStream.
+ */
 export class Call extends SendingStream implements ServerStream<unknown, unknown> {
   readonly method: Method;
   /** true for a plain HTTP request, which is handled like a unary call */
@@ -50,7 +52,7 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
   headersSent = false;
   /** true after the trailers or a reset, so that nothing more may be sent */
   closed = false;
-  /** true if the trailers must follow the queued answers */
+  /** true if the trailers must follow the queued responses */
   trailers = false;
   /** the request of a unary call, until the handler runs */
   unaryRequest: Buffer | undefined;

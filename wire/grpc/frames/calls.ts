@@ -17,14 +17,14 @@ import type { PlainHead } from './plain-http.ts';
 /** The maximum size of incomplete messages in all calls of a connection. */
 const assemblingBytesMax = 64 * 1024 * 1024;
 /**
- * The maximum size of the answers queued for a client.
- * Above that, new calls are refused, unless the client is reading, as during a large range.
+ * The maximum size of the responses queued for a client. Above that, new calls are refused, unless the client is still
+ * reading, as it is during a large range response.
  */
 const queuedBytesMax = 32 * 1024 * 1024;
 const queuedBytesHardMax = 1024 * 1024 * 1024;
 /**
- * The number of checks by `expire`, about two seconds, in which a client must read.
- * A paused server does not check, so pauses do not count.
+ * A client counts as not reading after this many checks by `expire` (about two seconds) without progress. A paused
+ * server runs no checks, so its pauses do not count.
  */
 const idleChecksMax = 20;
 
@@ -90,7 +90,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     if (queuedBytes === 0 || wentOutBytes !== this.#wentOutBytes) this.#idleChecks = 0;
     else this.#idleChecks++;
     this.#wentOutBytes = wentOutBytes;
-    // check at a steady pace whether the client reads the queued answers
+    // check at a steady pace whether the client reads the queued responses
     let nextMs = queuedBytes > 0 ? nowMs : Infinity;
     for (const call of this.#calls.values()) {
       if (call.deadlineMs > nowMs) {
@@ -115,7 +115,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     if (!call.plain) this.#writer.finish(call, code, message);
     else if (code === grpcCode.ok) this.#writer.finishPlain(call);
     else {
-      // a broken answer cannot report its error in any other way
+      // plain HTTP has no trailers with a status, so a reset is the only way to report the error
       this.#writer.reset(call.id, errorCode.internalError);
       this.drop(call);
     }

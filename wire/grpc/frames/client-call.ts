@@ -3,7 +3,7 @@ import type { ReceivingStream } from '../../http2/frame-writer.ts';
 import { SendingStream } from '../../http2/sending-stream.ts';
 import type { StreamListener } from '../in-process.ts';
 
-/** A listener that may lag behind. */
+/** A listener that may read messages more slowly than they arrive. */
 export interface CallListener extends StreamListener {
   /** the bytes of unread messages; absent if the listener keeps none */
   readonly backlogBytes?: number;

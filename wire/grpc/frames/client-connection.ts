@@ -16,7 +16,7 @@ import type { CallListener } from './client-call.ts';
 import { ClientWriter } from './client-writer.ts';
 import { MessageAssembler, wholeMessage } from './message-assembler.ts';
 
-/** How many bytes of an answer a server may send before the client reads them. */
+/** How many bytes of a response a server may send before the client reads them. */
 const streamWindow = 8 * 1024 * 1024;
 /** MaxInt32, as in etcd's own clients. */
 const messageBytesMaxDefault = 0x7fffffff;
@@ -49,12 +49,12 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
   readonly #writer: ClientWriter;
   readonly #connection: Connection<ClientCall, CallEnd>;
   readonly #calls = new Map<number, ClientCall>();
-  /** for answers that come in pieces */
+  /** the assemblers of responses that span several frames */
   readonly #assemblers = new Map<ClientCall, MessageAssembler>();
   readonly #messageBytesMax: number;
   /**
-   * The header blocks of calls that wait for the connection, and whose requests are held back by a zero send window.
-   * Calls cancelled before then never reach the server. Undefined once connected.
+   * The header blocks of calls that wait for the connection to open. A send window of zero holds back their requests,
+   * so a call that is cancelled before then never reaches the server. Undefined once connected.
    */
   #early: Map<ClientCall, Buffer> | undefined = new Map();
   #isClosing = false;

@@ -19,7 +19,7 @@ function grpcTimeout(timeoutMs: number): string {
   return timeoutMs <= timeoutMax ? `${Math.ceil(timeoutMs)}m` : seconds;
 }
 
-/** Resolves with the answer of a unary call. */
+/** Resolves with the response of a unary call. */
 class UnaryAnswer implements StreamListener {
   readonly #resolve: (answer: Uint8Array) => void;
   readonly #reject: (error: GrpcError) => void;
@@ -92,8 +92,8 @@ export class GrpcClient {
   }
 
   /**
-   * Makes a call with a streamed answer, and yields its messages. The server sends them only as fast as they are read.
-   * Ends when `signal` aborts, and rejects with a GrpcError if the call fails.
+   * Makes a call with a streamed response, and yields its messages. The server sends them only as fast as they are
+   * read. Ends when `signal` aborts, and rejects with a GrpcError if the call fails.
    */
   async *serverStream(
     path: string,
@@ -164,7 +164,7 @@ export class GrpcClient {
   #expire(nowMs: number): number {
     let nextMs = Infinity;
     for (const connection of this.#connections) {
-      // after a pause of this process, first read the answers that have arrived
+      // after a pause of this process, first read the responses that have arrived
       if (connection.nextDeadlineMs(-Infinity) <= nowMs) systemClock.soon(() => connection.expire(nowMs));
       nextMs = Math.min(nextMs, connection.nextDeadlineMs(nowMs));
     }

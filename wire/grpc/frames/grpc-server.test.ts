@@ -276,7 +276,7 @@ void t.test('random bytes and broken frames never harm the server (2,000 seeded 
 });
 
 void t.test('h2spec passes', { skip: lacking('h2spec') }, async (t) => {
-  // Wait for the request body, because an earlier answer could not report a wrong content-length.
+  // Wait for the request body, because an earlier response could not report a wrong content-length.
   // Some cases never end their body, so limit the wait.
   const http: HttpHandler = async (request) => {
     await Promise.race([wholeBody(request, 1 << 20), sleep(1000)]);

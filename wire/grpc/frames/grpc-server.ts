@@ -16,13 +16,13 @@ import { CallTable } from './calls.ts';
 import { KeepAlive } from './keep-alive.ts';
 import type { KeepAliveLimits } from './keep-alive.ts';
 
-/** The longest time between two checks of a connection: whether its client is alive and reads its answers. */
+/** The longest time between two checks of a connection: whether its client is alive and reads its responses. */
 const checkIntervalMsMax = 2_000;
 /** The defaults of etcd's --grpc-keepalive-interval and -timeout. */
 const silenceMsDefault = 2 * 60 * 60 * 1000;
 const answerMsDefault = 20_000;
 
-/** How long the last answers may take when the server closes. */
+/** How long the last responses may take when the server closes. */
 const lastBytesMs = 500;
 
 const defaultMaxRequestBytes = 4 * 1024 * 1024;
@@ -88,7 +88,7 @@ class SocketServer implements GrpcServer {
     await closed;
   }
 
-  /** Waits until the last bytes of answers are sent. */
+  /** Waits until the last bytes of responses are sent. */
   async #sendLastBytes(): Promise<void> {
     for (const { connection } of this.#peers) connection.destroySoon();
     for (let waitedMs = 0; this.#peers.size > 0 && waitedMs < lastBytesMs; waitedMs += 10) await sleep(10);
@@ -121,7 +121,7 @@ class SocketServer implements GrpcServer {
 
   #peerOf(socket: Socket): Peer {
     const nowMs = (): number => systemClock.monotonicMs();
-    // write after all resolved promises, so that their answers go out in one write
+    // write after all resolved promises, so that their responses go out in one write
     const soon = (action: () => void): void => process.nextTick(action);
     const writer = new AnswerWriter(socket, soon, (call) => calls.done(call));
     let name: { readonly of: string | undefined } | undefined;
@@ -145,8 +145,8 @@ class SocketServer implements GrpcServer {
   }
 
   /**
-   * Returns when to check silent peers again, which may be up to a quarter later than their limits.
-   * It prefers times at which other periodic work runs, too.
+   * Returns the time of the next keep-alive check. A silent peer may be noticed up to a quarter of its timeout late.
+   * The check is aligned with other periodic work if possible, to save wake-ups.
    */
   #nextCheckMs(nowMs: number): number {
     const { silenceMs, answerMs } = this.#keepAliveLimits;

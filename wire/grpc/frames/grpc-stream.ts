@@ -10,7 +10,7 @@ import { openSocket } from './client-socket.ts';
 import { KeepAlive } from './keep-alive.ts';
 
 const checkEveryMs = 3_000;
-/** an answer is overdue at the next check */
+/** `answerMs` is shorter than the check interval, so an unanswered ping is overdue at the next check */
 const keepAliveLimits = { silenceMs: 5_000, answerMs: checkEveryMs / 2 };
 
 export interface GrpcStreamTarget {

@@ -9,7 +9,7 @@ interface Pinged {
 export interface KeepAliveLimits {
   /** pings the peer after this time of silence; 0 for never */
   readonly silenceMs: number;
-  /** the timeout for the answer; 0 for no limit */
+  /** the timeout for the response; 0 for no limit */
   readonly answerMs: number;
 }
 
@@ -30,7 +30,7 @@ export class KeepAlive {
     return this.#connection.heardAtMs < this.#pingedAtMs;
   }
 
-  /** Call it regularly. It pings the peer, or calls `onLost` if an answer is overdue. */
+  /** Call it regularly. It pings the peer, or calls `onLost` if a response is overdue. */
   look(nowMs: number): void {
     const { silenceMs, answerMs } = this.#limits;
     if (!this.#waits) {
@@ -38,7 +38,7 @@ export class KeepAlive {
       this.#pingedAtMs = nowMs;
       this.#connection.ping();
     } else if (answerMs > 0 && nowMs - this.#pingedAtMs > answerMs) {
-      // after a pause of this process, the answer may have arrived unread
+      // after a pause of this process, the response may have arrived unread
       systemClock.soon(() => {
         if (this.#waits) this.#onLost();
       });

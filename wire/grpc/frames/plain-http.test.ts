@@ -12,7 +12,7 @@ type Test = Pick<typeof t, 'teardown'>;
 
 interface Exchange {
   readonly status: Promise<number>;
-  /** the answer's body; paused until it is read */
+  /** the response's body; paused until it is read */
   readonly body: Promise<Readable>;
   write(part: string): void;
   end(): void;

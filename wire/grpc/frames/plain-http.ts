@@ -10,7 +10,7 @@ const asIs = { decode: (bytes: Uint8Array) => bytes, encode: (message: unknown) 
 
 /**
  * Passes a plain HTTP request through a Call that streams in both directions. The parts of its body come in.
- * A PlainHead and then the parts of the answer go out.
+ * A PlainHead and then the parts of the response go out.
  */
 export const plainMethod = (
   { http, encrypted }: { http: HttpHandler; encrypted: boolean },
