@@ -1,6 +1,5 @@
 import { ephemeralClaimName } from '../../../api/pods/pod-references.ts';
 import type { PersistentVolumeClaim, Pod, Volume } from '../../../api/types/core-v1.ts';
-import { isAlreadyExists } from '../../../client/api-errors.ts';
 import { persistentVolumeClaims, pods } from '../../../client/resources.ts';
 import { controllerOf, keyOf } from '../../../client/types.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
@@ -48,11 +47,8 @@ export function ephemeralVolumeController(context: ControllerContext): Controlle
       recorder.event(pods, pod, 'Warning', 'FailedBinding', `ephemeral volume ${volume.name}: ${what}`);
       return;
     }
-    try {
-      await context.client.resource(persistentVolumeClaims).create(claim, pod.metadata?.namespace);
-    } catch (error) {
-      if (!isAlreadyExists(error)) throw error; // the claim exists, but is not in the cache yet
-    }
+    // this fails if the claim exists but is not cached yet; the retry then checks its owner
+    await context.client.resource(persistentVolumeClaims).create(claim, pod.metadata?.namespace);
   };
 
   return reconciler(context, {
