@@ -1,5 +1,5 @@
 import type { Clock } from '../base/clock.ts';
-import { seenHeader } from '../api/extensions/seen-header.ts';
+import { seenVersionHeader } from '../api/extensions/seen-header.ts';
 import { StatusError } from '../api/meta/status.ts';
 import type { Storages } from './objects/storages.ts';
 import type { ResourceCatalog } from './registry/catalog.ts';
@@ -114,7 +114,7 @@ export class ChangeGate {
   }
 
   #hasStaleView({ headers }: RequestContext): boolean {
-    const seen = headers[seenHeader];
+    const seen = headers[seenVersionHeader];
     return typeof seen === 'string' && Number(seen) < this.#restoredAt;
   }
 

@@ -6,7 +6,7 @@ import type { ApiServerMetrics } from './health/metrics.ts';
 import type { HealthCheck } from './health/health-check.ts';
 import type { ResourceCatalog } from './registry/catalog.ts';
 import type { enablement } from './registry/enablement.ts';
-import { onlyEnabled, joined } from './registry/enablement.ts';
+import { onlyEnabled, memoizedConcat } from './registry/enablement.ts';
 import type { Fairness } from './flowcontrol/fairness.ts';
 import type { Aggregator } from './aggregation/aggregator.ts';
 import type { ObjectStore } from './objects/object-store.ts';
@@ -75,9 +75,9 @@ function createHandler(routing: Routing): (ctx: RequestContext, reply: HttpReply
       isClaimed: () => aggregator.claims(metricsGroup),
       enables,
     });
-  const discovered = joined(
+  const discovered = memoizedConcat(
     shown,
-    joined(
+    memoizedConcat(
       () => measured?.served ?? [],
       () => aggregator.served,
     ),

@@ -24,7 +24,7 @@ import { service } from '../api/kinds/core/service.ts';
 import { SimulatedHistory } from './usage/simulated-history.ts';
 
 /** The parts from which the endpoints' services are made. */
-export interface Foundation {
+export interface ServiceDependencies {
   readonly client: EtcdClient;
   readonly storages: Storages;
   readonly objects: InternalObjectStore;
@@ -36,7 +36,7 @@ export interface Foundation {
   readonly log: Log;
 }
 
-export function createServices(foundation: Foundation): EndpointServices {
+export function createServices(foundation: ServiceDependencies): EndpointServices {
   const { client, storages, objects, auth, egress, ranges, options, metrics, log } = foundation;
   const webhookMetrics = new WebhookMetrics();
   metrics.include(() => webhookMetrics.text());

@@ -49,7 +49,7 @@ import { kineRefusal } from './storage/kine.ts';
 import { keyPrefixOf, Storages } from './objects/storages.ts';
 import { requestTimeoutMsDefault } from './request/request-deadline.ts';
 import { resourceOfPath } from './registry/resource-of-path.ts';
-import type { Foundation } from './create-services.ts';
+import type { ServiceDependencies } from './create-services.ts';
 import { createServices } from './create-services.ts';
 import { createHttpServer } from './create-http-server.ts';
 
@@ -151,7 +151,7 @@ function createMetrics(storages: Storages, catalog: ResourceCatalog, { controlle
   return metrics;
 }
 
-type PresenceParts = Pick<Foundation, 'client' | 'storages' | 'objects' | 'ranges' | 'options' | 'log'> & {
+type PresenceParts = Pick<ServiceDependencies, 'client' | 'storages' | 'objects' | 'ranges' | 'options' | 'log'> & {
   readonly enables: ReturnType<typeof enablement>;
 };
 type Presence = Pick<ServerPresence, 'start' | 'stop'>;
@@ -263,7 +263,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
 
 /** Starts the work that every server does for the whole cluster. Returns functions that stop it. */
 function startTasks(
-  { client, storages, objects, log }: Pick<Foundation, 'client' | 'storages' | 'objects' | 'log'>,
+  { client, storages, objects, log }: Pick<ServiceDependencies, 'client' | 'storages' | 'objects' | 'log'>,
   features: Features,
   enables: ReturnType<typeof enablement>,
 ): (() => void)[] {

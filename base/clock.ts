@@ -157,7 +157,7 @@ const afterBeatMs = 5;
  * Returns the first monotonic time at or after `fromMs` when the process wakes for its whole-second periodic work.
  * Use it for one-off timers that may fire late.
  */
-export const awakeFrom = (fromMs: number): number =>
+export const nextWakeUpMs = (fromMs: number): number =>
   Math.ceil((fromMs + originMs) / 1000) * 1000 - originMs + afterBeatMs;
 
 /** Like `sleep`, but also resolves when the wall clock is advanced. For work that checks deadlines periodically. */

@@ -7,7 +7,7 @@ import { messageOf } from '../base/user-error.ts';
 import { version } from '../base/version.ts';
 import { saveRecording } from '../library/testkit/save-recording.ts';
 import type { History } from '../check/history.ts';
-import { leftBehind } from './check/left-behind.ts';
+import { findLeakedResources } from './check/left-behind.ts';
 import type { ChaosCluster } from './cluster/chaos-cluster.ts';
 import { followReadiness } from './cluster/follow-readiness.ts';
 import { prepare } from './parts/prepare.ts';
@@ -21,13 +21,13 @@ import { checkOf } from './report/run-result.ts';
 import type { Check, ChaosResult } from './report/run-result.ts';
 import { checkFaultsHappened, judge } from './report/verdict.ts';
 import { Run } from './run.ts';
-import type { Part, Surroundings } from './run.ts';
+import type { Part, RunEnvironment } from './run.ts';
 import { coolDownMs, planFaults, warmUpMs } from './scenario/fault-plan.ts';
 import { hasFaultOf } from './scenario/scenario.ts';
 import type { Scenario } from './scenario/scenario.ts';
 import { pause, unlessAborted } from './waits.ts';
 
-export interface ChaosOptions extends Surroundings {
+export interface ChaosOptions extends RunEnvironment {
   /** reduced to the faults that the cluster supports */
   readonly scenario: Scenario;
   readonly seed: number;
@@ -207,7 +207,7 @@ export async function runChaos(options: ChaosOptions, cluster: ChaosCluster): Pr
     if (cluster.network !== undefined) await cluster.close(signal.aborted ? 0 : stopWithinMs);
   }
   const figures = chaos.clients?.figures;
-  const left = chaos.web && figures ? leftBehind(cluster.layout) : undefined;
+  const left = chaos.web && figures ? findLeakedResources(cluster.layout) : undefined;
   const checks = [...chaos.checks, ...(left ? [checkOf('the nodes leave nothing behind', left)] : [])];
   const result: ChaosResult = {
     scenario: scenario.name,

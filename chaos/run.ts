@@ -17,7 +17,7 @@ export interface Part {
   close?(): Promise<unknown>;
 }
 
-export interface Surroundings {
+export interface RunEnvironment {
   /** for the user's commands */
   readonly env: NodeJS.ProcessEnv;
   readonly progress: (line: string) => void;
@@ -38,14 +38,14 @@ export class Run {
   readonly client: KubeClient;
   readonly sampler: Sampler;
   readonly env: NodeJS.ProcessEnv;
-  readonly progress: Surroundings['progress'];
+  readonly progress: RunEnvironment['progress'];
   readonly signal: AbortSignal;
   readonly timeline: Entry[] = [];
   /** the monotonic clock at the start of the load */
   zeroMs = systemClock.monotonicMs();
-  readonly #onEntry: Surroundings['onEntry'];
+  readonly #onEntry: RunEnvironment['onEntry'];
 
-  constructor(scenario: Scenario, cluster: ChaosCluster, { env, progress, onEntry, signal }: Surroundings) {
+  constructor(scenario: Scenario, cluster: ChaosCluster, { env, progress, onEntry, signal }: RunEnvironment) {
     const { layout } = cluster;
     this.scenario = scenario;
     this.cluster = cluster;

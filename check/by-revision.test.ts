@@ -4,7 +4,7 @@ import { checkHistory } from './index.ts';
 import { EtcdModel, timedOperations } from './etcd-model.ts';
 import { checkLinearizability } from './linearizability.ts';
 import type { History } from './history.ts';
-import { corruptPerhaps } from './testing/corrupt.ts';
+import { mutateRandomOperation } from './testing/corrupt.ts';
 import { randomHistory } from './testing/random-history.ts';
 import type { Shape } from './testing/random-history.ts';
 
@@ -43,7 +43,7 @@ for (const [name, shape] of Object.entries(shapes)) {
       let history = randomHistory(random, shape);
       // the search does not know when revisions were applied
       history = { ...history, revisions: history.revisions?.map(({ revision, events }) => ({ revision, events })) };
-      for (let n = 1 + random.below(2); n > 0; n--) history = corruptPerhaps(random, history);
+      for (let n = 1 + random.below(2); n > 0; n--) history = mutateRandomOperation(random, history);
       const found = checkHistory(history, { searchOperationsMax: 0 }).violations;
       const fast = found.some(({ checker }) => isOrderChecker(checker)) ? 'violation' : 'ok';
       const slow = checkLinearizability(new EtcdModel(history), timedOperations(history)).verdict;

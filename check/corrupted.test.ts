@@ -2,7 +2,7 @@ import t from 'tap';
 import { seededRandom } from '../base/random.ts';
 import { checkHistory } from './index.ts';
 import type { Event, Watch, WatchResponse } from './history.ts';
-import { corruptSurely, wrongAnswers } from './testing/corrupt.ts';
+import { injectWrongAnswer, wrongAnswers } from './testing/corrupt.ts';
 import { randomHistory } from './testing/random-history.ts';
 
 const shape = { operations: 40, clients: 5, keys: 4, unknownPercent: 8, leases: true, compaction: true };
@@ -14,7 +14,7 @@ for (const [name, change] of Object.entries(wrongAnswers)) {
     let named = 0;
     for (let seed = 1; seed <= 150 && missed < 3; seed++) {
       const random = seededRandom(seed);
-      const broken = corruptSurely(random, randomHistory(random, shape), change);
+      const broken = injectWrongAnswer(random, randomHistory(random, shape), change);
       if (broken === undefined) continue;
       corrupted++;
       const { violations } = checkHistory(broken.history, { searchOperationsMax: 0 });

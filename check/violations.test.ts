@@ -11,7 +11,7 @@ import type {
   Request,
   TxnResult,
 } from './history.ts';
-import { answer, operation, tellStory, eventResponses } from './testing/story.ts';
+import { answer, operation, buildStory, eventResponses } from './testing/story.ts';
 import type { Mutable, Story } from './testing/story.ts';
 
 interface Case {
@@ -103,7 +103,7 @@ const operationCases: Readonly<Record<string, Case>> = {
   'lost update: two comparisons with the same revision succeed': {
     checker: 'Linearizable',
     says: /should have taken the else branch/,
-    more: [{ ...(tellStory().operations[3]!.request as Request) }],
+    more: [{ ...(buildStory().operations[3]!.request as Request) }],
     corrupt: (story) => {
       const txn = answer<Mutable<TxnResult>>(story, 21);
       Object.assign(txn, { succeeded: true, responses: [{ kind: 'put' }] });
@@ -518,13 +518,13 @@ const watchCases: Readonly<Record<string, Case>> = {
 for (const [subject, cases] of Object.entries({ operations: operationCases, watches: watchCases })) {
   void t.test(`each of ${Object.keys(cases).length} seeded violations of ${subject} is found and named`, (t) => {
     for (const [name, { checker, says, more, corrupt, options, ends }] of Object.entries(cases)) {
-      const good = tellStory(more);
+      const good = buildStory(more);
       t.strictSame(
         checkHistory({ ...good, unitsPerSecond: 10 }).violations,
         [],
         `${name}: the story without it is right`,
       );
-      const story = tellStory(more);
+      const story = buildStory(more);
       corrupt(story);
       const { violations } = checkHistory({ ...story, ...ends }, options);
       const found = violations.some((violation) => violation.checker === checker && says.test(violation.text));
@@ -536,7 +536,7 @@ for (const [subject, cases] of Object.entries({ operations: operationCases, watc
 }
 
 void t.test('an expired lease may delete its keys at any later time', (t) => {
-  const story = tellStory();
+  const story = buildStory();
   Object.assign(operation(story, 7).request, { ttlSeconds: 1 });
   Object.assign(answer(story, 7), { ttlSeconds: 1 });
   operation(story, 9).outcome = { status: 'failed' };
@@ -547,7 +547,7 @@ void t.test('an expired lease may delete its keys at any later time', (t) => {
 void t.test(
   'with compactedByOthers, unrecorded compactions explain refusals, missing previous values and cancellations',
   (t) => {
-    const story = tellStory();
+    const story = buildStory();
     Object.assign(operation(story, 18).request, { revision: 6 });
     delete eventResponses(story, 1)[8]!.events[0]!.prevKv;
     story.watches[1]!.responses.push({ time: 1001, kind: 'canceled', revision: 11, compactRevision: 50 });
@@ -559,7 +559,7 @@ void t.test(
 );
 
 void t.test('a stale member may refuse a serializable read of a newer revision', (t) => {
-  const story = tellStory();
+  const story = buildStory();
   operation(story, 12).request = { kind: 'range', key: 'a', revision: 9, serializable: true };
   operation(story, 12).outcome = { status: 'error', error: 'future-revision' };
   t.strictSame(checkHistory({ ...story, unitsPerSecond: 10 }).violations, []);

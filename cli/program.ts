@@ -7,7 +7,7 @@ import { registerClusterCommands } from './commands/cluster-commands.ts';
 import { registerDashboardCommand } from './commands/dashboard-command.ts';
 import { registerComponentCommands } from './commands/component-commands.ts';
 import { registerTestCommands } from './commands/test-commands.ts';
-import { registerHabitCommands } from './commands/habit-commands.ts';
+import { registerStandardCommands } from './commands/habit-commands.ts';
 import { registerImageCommands } from './commands/image-commands.ts';
 import { registerMachineCommands } from './commands/machine-commands.ts';
 import { registerMembershipCommands } from './commands/membership-commands.ts';
@@ -50,7 +50,7 @@ export function createProgram(): Command {
   registerChaosCommand(program);
   registerBenchCommand(program);
   registerShakeCommand(program);
-  registerHabitCommands(program);
+  registerStandardCommands(program);
   groupCommands(program);
   suggestFlags(program);
   return program;

@@ -1,7 +1,7 @@
 import { sharedContext } from '../base/crypto/client-pem.ts';
 import type { Clock } from '../base/clock.ts';
 import { sleep } from '../base/clock.ts';
-import { seenHeader } from '../api/extensions/seen-header.ts';
+import { seenVersionHeader } from '../api/extensions/seen-header.ts';
 import { version } from '../base/version.ts';
 import { apiErrorFrom, messageOf } from './api-errors.ts';
 import type { ClientMetrics } from './client-metrics.ts';
@@ -246,7 +246,7 @@ export class Transport {
 
   #seenHeader(): Record<string, string> {
     const oldest = Math.min(...[...this.#seen].map((seen) => seen()));
-    return oldest === Infinity ? {} : { [seenHeader]: String(oldest) };
+    return oldest === Infinity ? {} : { [seenVersionHeader]: String(oldest) };
   }
 
   #errorForCaller(error: unknown, request: TransportRequest): unknown {

@@ -4,7 +4,7 @@ export type { ClusterConfig } from './state/config/config-schema.ts';
 export { hasOwnStore, requireOwnStore } from './state/config/external-store.ts';
 export { homePath } from './state/config/home-path.ts';
 export { etcdFolderOf } from './state/folders/folder-content.ts';
-export { dataBehind, hasCluster, linkTarget } from './state/folders/linked-folder.ts';
+export { resolveDataDir, hasCluster, linkTarget } from './state/folders/linked-folder.ts';
 export {
   suggestFolder,
   checkBackupFile,
@@ -27,7 +27,7 @@ export { findState, loadState, loadStateOrDefaults, saveState } from './state/la
 export { type ClusterPlace, type FoundFolder, dataDirOf, findFolder } from './state/project/find-folder.ts';
 export { hasLostProject, noteOrigin, originOf, originalOf } from './state/project/origin.ts';
 export {
-  dismissalOf,
+  removalReasonOf,
   haltOf,
   otherMachines,
   ownMachine,

@@ -8,7 +8,7 @@ import { isCutOff, setCutOff } from './processes/faults/cut-off.ts';
 import { allReplicas, isOfCluster } from './state/layout/layout.ts';
 import type { Layout } from './state/layout/layout.ts';
 import { findState, loadState } from './state/layout/state.ts';
-import type { Say } from './members/set-aside.ts';
+import type { ReportProgress } from './members/set-aside.ts';
 import { clockWarning } from './state/pki/cluster-pki.ts';
 import { killComponent, pauseComponent, resumeComponent } from './processes/component-signals.ts';
 import { isInFleet, setHalt } from './processes/fleet.ts';
@@ -53,7 +53,7 @@ export class Cluster {
    * Returns the steps that make a new or existing cluster run as wanted, and changes nothing.
    * Throws a UserError if that cannot work.
    */
-  static async plan(wanted: Wanted, say: Say = quiet): Promise<Plan> {
+  static async plan(wanted: Wanted, say: ReportProgress = quiet): Promise<Plan> {
     const existing = findState(wanted.config.dataDir);
     const machines = existing?.config.machines;
     if (machines !== undefined) wanted = { ...wanted, config: { ...wanted.config, machines } };
@@ -162,7 +162,7 @@ export class Cluster {
    * Replaces a replica by a new member, which copies the data of the others.
    * Resolves with the milliseconds until it is ready.
    */
-  async replace(name: string, say: Say = quiet): Promise<number> {
+  async replace(name: string, say: ReportProgress = quiet): Promise<number> {
     if (!this.layout.replicas.some((each) => each.name === name)) throw new UserError(`unknown replica "${name}"`);
     const began = systemClock.monotonicMs();
     await changeMembers(this.layout, { do: 'replace', replica: name }, { say, detail: say, what: '`kuorum replace`' });

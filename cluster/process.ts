@@ -11,6 +11,6 @@ export {
 export { newIdentity } from './components/control-loops/new-identity.ts';
 export { ownProgram } from './state/layout/own-program.ts';
 export { readableErrorText, machineErrorText } from './processes/lifecycle/machine-error.ts';
-export { type Part, dieLoudly, liveUntilSignal } from './processes/lifecycle/process-life.ts';
+export { type Part, exitOnUncaughtError, runUntilSignal } from './processes/lifecycle/process-life.ts';
 export { componentEnvironment } from './processes/component-environment.ts';
 export { exitMessage } from './processes/exit-message.ts';

@@ -14,7 +14,7 @@ import type { Problem } from './model/problems.ts';
 import { inspectContainer } from './inspect-container.ts';
 import { ProblemFinder } from './problem-finder.ts';
 import type { ClusterRecord } from './record/cluster-record.ts';
-import { podsBelow } from './record/pods-below.ts';
+import { podsOwnedBy } from './record/pods-below.ts';
 import { RecordView } from './record/record-view.ts';
 import type { Reading } from './read-cluster.ts';
 
@@ -147,7 +147,7 @@ function concerns(record: ClusterRecord, uid: string, link: ObjectLink): boolean
     link.kind === 'services' ? (record.versionAt(other) as Service | undefined)?.spec?.selector : undefined;
   return (
     selector !== undefined &&
-    podsBelow(record, target.link).some(({ labels }) => matcherOfSet(selector).matches(labels))
+    podsOwnedBy(record, target.link).some(({ labels }) => matcherOfSet(selector).matches(labels))
   );
 }
 

@@ -2,7 +2,7 @@ import { counted } from '../base/text/counted.ts';
 import { printable } from '../base/readable-log.ts';
 import { ageText } from './model/age.ts';
 import type { EventNote } from './model/causes/cause.ts';
-import { someOf } from './model/causes/cluster-view.ts';
+import { abbreviatedList } from './model/causes/cluster-view.ts';
 import { plainText } from './model/log-colors.ts';
 import type { Finding, Named } from './diagnosis.ts';
 
@@ -38,7 +38,7 @@ function affectedText(finding: Finding): string {
     .map(
       (each) => pathOf(each) + (each.namespace && each.namespace !== finding.namespace ? ` in ${each.namespace}` : ''),
     );
-  return [someOf(rest), pods.length > 1 ? counted(pods.length, 'pod') : pods.map(pathOf).join()]
+  return [abbreviatedList(rest), pods.length > 1 ? counted(pods.length, 'pod') : pods.map(pathOf).join()]
     .filter(Boolean)
     .join(', ');
 }

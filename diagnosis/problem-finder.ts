@@ -5,7 +5,7 @@ import { problemsOf } from './model/problems.ts';
 import type { Broken, Problem } from './model/problems.ts';
 import type { ClusterRecord, Recorded } from './record/cluster-record.ts';
 import { RecordView } from './record/record-view.ts';
-import type { Knows, Unpacked } from './record/record-view.ts';
+import type { HasAllObjects, Unpacked } from './record/record-view.ts';
 
 /**
  * An object that changed within this time is checked more often.
@@ -35,10 +35,10 @@ export interface Findings {
  */
 export class ProblemFinder {
   readonly #record: ClusterRecord;
-  readonly #knows: Knows;
+  readonly #knows: HasAllObjects;
   readonly #kept = new WeakMap<Recorded, Verdict>();
 
-  constructor(record: ClusterRecord, knows: Knows) {
+  constructor(record: ClusterRecord, knows: HasAllObjects) {
     this.#record = record;
     this.#knows = knows;
   }

@@ -10,7 +10,7 @@ import { kindId } from './model/kinds.ts';
 import type { AnyObject } from './model/object.ts';
 import { ClusterRecord } from './record/cluster-record.ts';
 import { isFollowed, selectorOf } from './record/recorded-kinds.ts';
-import type { Knows } from './record/record-view.ts';
+import type { HasAllObjects } from './record/record-view.ts';
 
 const pageItems = 500;
 const listsAtOnceMax = 8;
@@ -23,7 +23,7 @@ const metadataOnlyKinds = new Set(['secrets', 'controllerrevisions.apps']);
 /** A cluster, read once. */
 export interface Reading {
   readonly record: ClusterRecord;
-  readonly knows: Knows;
+  readonly knows: HasAllObjects;
   /** the kinds that could not be read at all */
   readonly unread: readonly { readonly kind: string; readonly reason: string }[];
 }

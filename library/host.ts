@@ -17,7 +17,7 @@ import {
   saveSnapshotFile,
 } from '../cluster/host.ts';
 import type { StoredState } from '../cluster/host.ts';
-import { componentOptionsVariable, dieLoudly, readableErrorText } from '../cluster/process.ts';
+import { componentOptionsVariable, exitOnUncaughtError, readableErrorText } from '../cluster/process.ts';
 import type { ComponentOptions, FlagReader } from '../cluster/process.ts';
 import { applyObjects } from './apply-objects.ts';
 import type { Answer, HostCalls, HostOptions, Place, Request, Warning } from './messages.ts';
@@ -262,7 +262,7 @@ async function answerTo(cluster: HostedCluster, { id, call, args }: Request): Pr
 /** Serves the requests of the process that started this one, until it disconnects or ends. */
 export function hostCluster(readFlags: FlagReader): Promise<never> {
   process.title = 'kuorum cluster';
-  dieLoudly(createLog('cluster'));
+  exitOnUncaughtError(createLog('cluster'));
   const cluster = new HostedCluster(readFlags);
   process.on('message', (request: Request) => {
     void answerTo(cluster, request).then((answer) => process.connected && process.send?.(answer));

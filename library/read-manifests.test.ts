@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import t from 'tap';
-import { lacking } from '../testing/peers.ts';
+import { skipUnlessInstalled } from '../testing/peers.ts';
 import { readManifests } from './read-manifests.ts';
 
 const namesOf = async (...manifests: readonly (string | object)[]): Promise<string[]> =>
@@ -71,7 +71,7 @@ void t.test('readManifests names the file that it refuses', async (t) => {
   await t.rejects(namesOf({ kind: 'Pod' }), { message: 'apiVersion is missing' });
 });
 
-void t.test('readManifests builds a kustomization', { skip: lacking('kubectl') }, async (t) => {
+void t.test('readManifests builds a kustomization', { skip: skipUnlessInstalled('kubectl') }, async (t) => {
   const dir = t.testdir({
     good: { 'kustomization.yaml': 'namePrefix: shop-\nresources: [a.yaml]\n', 'a.yaml': pod('a'), 'b.yaml': pod('b') },
     bad: { 'kustomization.yml': 'resources: [absent.yaml]\n', 'a.yaml': pod('a') },

@@ -16,7 +16,7 @@ function isProgram(path: string): boolean {
 /**
  * Returns the path of a real program for comparisons, from PATH or from the folder of `npm run peers`
  * (tools/install-peers.sh). `etcd` and `etcdctl` are the system's own, and names like `etcd-3.7` select a release line.
- * Undefined if it is missing. Tests that need it are skipped by name (see `lacking`).
+ * Undefined if it is missing. Tests that need it are skipped by name (see `skipUnlessInstalled`).
  */
 export function findPeer(name: string): string | undefined {
   const folders = [...(process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== ''), peersFolder];
@@ -24,7 +24,7 @@ export function findPeer(name: string): string | undefined {
 }
 
 /** Returns the option `skip` for a test that needs all these programs: false, or the missing ones. */
-export function lacking(...names: readonly string[]): false | string {
+export function skipUnlessInstalled(...names: readonly string[]): false | string {
   const absent = names.filter((name) => findPeer(name) === undefined);
   return absent.length > 0 && `${absent.join(' and ')} not installed`;
 }

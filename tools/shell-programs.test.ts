@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import t from 'tap';
-import { lacking } from '../testing/peers.ts';
+import { skipUnlessInstalled } from '../testing/peers.ts';
 
-void t.test('shellcheck accepts the shell programs of nodes', { skip: lacking('shellcheck') }, (t) => {
+void t.test('shellcheck accepts the shell programs of nodes', { skip: skipUnlessInstalled('shellcheck') }, (t) => {
   const files = readdirSync('node', { recursive: true, encoding: 'utf8' }).filter(
     (file) => file.endsWith('.sh') && !file.includes('/testing/'),
   );

@@ -1,18 +1,18 @@
-/** The bounds of a size or cost. Values never exceed `endless`. */
+/** The bounds of a size or cost. Values never exceed `uint64Limit`. */
 export interface Range {
   readonly min: number;
   readonly max: number;
 }
 
 /** the limit of cel-go's unsigned integers */
-export const endless = 2 ** 64;
+export const uint64Limit = 2 ** 64;
 
-const bounded = (value: number): number => Math.min(value, endless);
+const bounded = (value: number): number => Math.min(value, uint64Limit);
 
 export const exactly = (value: number): Range => ({ min: value, max: value });
 export const nothing = exactly(0);
 export const one = exactly(1);
-export const anySize: Range = { min: 0, max: endless };
+export const anySize: Range = { min: 0, max: uint64Limit };
 
 export const sumOf = (...ranges: readonly Range[]): Range => {
   let min = 0;

@@ -3,11 +3,11 @@ import { isObject } from '../meta/clone.ts';
 import { fieldSchemaOf, itemsOf, listMapKeys, listType, type SchemaProps } from './schema-props.ts';
 
 /** The old value at the same path; undefined if it cannot be identified. */
-export interface Old {
+export interface OldValue {
   readonly value: unknown;
 }
 
-export function oldField(old: Old | undefined, schema: SchemaProps, key: string): Old | undefined {
+export function oldField(old: OldValue | undefined, schema: SchemaProps, key: string): OldValue | undefined {
   if (old === undefined || !isObject(old.value) || !Object.hasOwn(old.value, key)) return undefined;
   return fieldSchemaOf(schema, key) === undefined ? undefined : { value: old.value[key] };
 }
@@ -16,7 +16,7 @@ const keyOf = (item: unknown, keys: readonly string[]): unknown[] =>
   keys.map((key) => (isObject(item) && Object.hasOwn(item, key) ? item[key] : undefined));
 
 /** Finds the old version of a list item, which works only for `x-kubernetes-list-type: map`. */
-export function oldItem(old: Old | undefined, schema: SchemaProps, item: unknown): Old | undefined {
+export function oldItem(old: OldValue | undefined, schema: SchemaProps, item: unknown): OldValue | undefined {
   if (old === undefined || !Array.isArray(old.value) || itemsOf(schema) === undefined) return undefined;
   if (schema[listType] !== 'map' || !isObject(item)) return undefined;
   const keys = schema[listMapKeys] ?? [];
@@ -25,5 +25,5 @@ export function oldItem(old: Old | undefined, schema: SchemaProps, item: unknown
   return found === undefined ? undefined : { value: found as unknown };
 }
 
-export const isUnchanged = (value: unknown, old: Old | undefined): boolean =>
+export const isUnchanged = (value: unknown, old: OldValue | undefined): boolean =>
   old !== undefined && deepEqual(value, old.value);

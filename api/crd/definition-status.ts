@@ -96,7 +96,7 @@ const sameCondition = (one: Condition | undefined, other: Condition): boolean =>
   one?.status === other.status && one.reason === other.reason && one.message === other.message;
 
 /** True if all requested names are already accepted. */
-export const hasItsNames = ({ spec, status }: CustomResourceDefinition): boolean =>
+export const areNamesAccepted = ({ spec, status }: CustomResourceDefinition): boolean =>
   semanticEqual(spec.names, status?.acceptedNames);
 
 /** Returns the status after its names are checked; undefined if it has not changed. `others` are in the same group. */
@@ -105,7 +105,7 @@ export function withNames(
   others: readonly CustomResourceDefinition[],
   now: string,
 ): CustomResourceDefinitionStatus | undefined {
-  if (hasItsNames(definition)) return undefined;
+  if (areNamesAccepted(definition)) return undefined;
   const { names, conflict } = settleNames(definition, others);
   const accepted: Condition =
     conflict === undefined

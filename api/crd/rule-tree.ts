@@ -7,7 +7,7 @@ import { CelOptional, type CelValue } from '../cel/values.ts';
 import { isObject } from '../meta/clone.ts';
 import { duplicate, forbidden, invalid, omitValue, required, type FieldError } from '../meta/field-error.ts';
 import { compileRules, selfTypeName, type CompiledRule } from './compiled-rule.ts';
-import { isUnchanged, oldItem, type Old } from './correlation.ts';
+import { isUnchanged, oldItem, type OldValue } from './correlation.ts';
 import { additionalOf, embedded, itemsOf, mapType, validations, type SchemaProps } from './schema-props.ts';
 
 /** the total cost limit for all rules on one object, about a second */
@@ -58,7 +58,7 @@ export function ruleRunnerOf(schema: SchemaProps | undefined): RuleRunner | unde
   if (root === undefined) return undefined;
   return (object, old) => {
     const run = new RuleRun();
-    const before: Old | undefined = old === undefined ? undefined : { value: old };
+    const before: OldValue | undefined = old === undefined ? undefined : { value: old };
     run.visit(root, object, { path: '', old: before, isUnchanged: () => isUnchanged(object, before) });
     return run.errors;
   };
@@ -66,7 +66,7 @@ export function ruleRunnerOf(schema: SchemaProps | undefined): RuleRunner | unde
 
 interface Place {
   readonly path: string;
-  readonly old: Old | undefined;
+  readonly old: OldValue | undefined;
   /** true if this value is unchanged; if it has no matching old value, the nearest parent that has one is compared */
   isUnchanged(): boolean;
 }
@@ -163,7 +163,7 @@ class RuleRun {
 
 const joined = (path: string, fieldPath: string): string => (path === '' ? fieldPath : `${path}.${fieldPath}`);
 
-const below = (parent: Place, path: string, value: unknown, old: Old | undefined): Place => ({
+const below = (parent: Place, path: string, value: unknown, old: OldValue | undefined): Place => ({
   path,
   old,
   isUnchanged: old === undefined ? () => parent.isUnchanged() : () => isUnchanged(value, old),

@@ -120,5 +120,5 @@ function validateReviewVersions(versions: readonly string[], path: string, needs
   return errors;
 }
 
-export const namesKnownReview = (versions: readonly string[]): boolean =>
+export const hasKnownReviewVersion = (versions: readonly string[]): boolean =>
   versions.length === 0 || versions.some((version) => reviewVersions.includes(version));

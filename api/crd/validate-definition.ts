@@ -9,7 +9,7 @@ import { isTrue } from './definition-status.ts';
 import { checkRules } from './rule-check.ts';
 import { CostCheck } from './rule-cost.ts';
 import { schemasWithin, validations, type SchemaProps } from './schema-props.ts';
-import { isCaBundle, namesKnownReview, validateConversion } from './validate-conversion.ts';
+import { isCaBundle, hasKnownReviewVersion, validateConversion } from './validate-conversion.ts';
 import { validateDefaults } from './validate-defaults.ts';
 import { requiredNames, validateNames } from './validate-names.ts';
 import { validateSchema } from './validate-schema.ts';
@@ -252,7 +252,7 @@ function validateConverting({ spec }: Definition, old: Definition | undefined): 
   }
   const oldBundle = before?.webhook?.clientConfig?.caBundle;
   const rules = {
-    needsKnownReview: namesKnownReview(before?.webhook?.conversionReviewVersions ?? []),
+    needsKnownReview: hasKnownReviewVersion(before?.webhook?.conversionReviewVersions ?? []),
     checksCaBundle: old !== undefined && isTrue(old, 'Established') && (!oldBundle || isCaBundle(oldBundle)),
   };
   return [...errors, ...validateConversion(spec.conversion, 'spec.conversion', rules)];

@@ -8,7 +8,7 @@ import { exactJson, roundedIfLarge } from '../meta/large-integer.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import { duplicate, invalid, notSupported, required, tooLong, tooMany, type FieldError } from '../meta/field-error.ts';
 import { goQuote } from '../meta/go-text.ts';
-import { isUnchanged, oldField, oldItem, type Old } from './correlation.ts';
+import { isUnchanged, oldField, oldItem, type OldValue } from './correlation.ts';
 import { Findings } from './findings.ts';
 import { effectiveFormat, matchesFormat } from './formats.ts';
 import { matchesPattern } from './pattern.ts';
@@ -18,7 +18,7 @@ export interface ValueValidation {
   /** a prefix for the paths of errors: `status`, `spec.versions[0].…default` */
   readonly root?: string;
   /** the old object, if errors in unchanged parts are ignored */
-  readonly old?: Old;
+  readonly old?: OldValue;
 }
 
 /** Returns all errors of `value`; none without a schema. */
@@ -35,7 +35,7 @@ interface Place {
   /** the path shown in error messages */
   readonly path: string;
   readonly root: string;
-  readonly old: Old | undefined;
+  readonly old: OldValue | undefined;
 }
 
 /** Kubernetes' text for a missing path. */

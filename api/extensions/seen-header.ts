@@ -2,4 +2,4 @@
  * Kuorum's own clients send this header with writes.
  * It holds the resource version that their slowest informer has reached.
  */
-export const seenHeader = 'kuorum-seen';
+export const seenVersionHeader = 'kuorum-seen';

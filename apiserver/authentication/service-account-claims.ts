@@ -53,7 +53,7 @@ function isGone(object: KubeObject | undefined, uid: string, nowMs: number): boo
 }
 
 /** True if the token's account and the object that it is bound to still exist. */
-export async function stillExist(own: PrivateClaims, store: ObjectStore, nowMs: number): Promise<boolean> {
+export async function boundObjectsExist(own: PrivateClaims, store: ObjectStore, nowMs: number): Promise<boolean> {
   const account = await store.get('', 'serviceaccounts', own.namespace, own.serviceaccount.name);
   if (isGone(account, own.serviceaccount.uid, nowMs)) return false;
   for (const { claim, resource, namespaced } of Object.values(bindable)) {

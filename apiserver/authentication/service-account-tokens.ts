@@ -22,7 +22,7 @@ import {
   leewayMs,
   legacyAccount,
   legacyIssuer,
-  stillExist,
+  boundObjectsExist,
 } from './service-account-claims.ts';
 import type { PrivateClaims } from './service-account-claims.ts';
 import { sha256 } from './sha256.ts';
@@ -156,7 +156,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     const own = claims[claimName] as PrivateClaims | undefined;
     if (own?.serviceaccount === undefined) return undefined;
     const { store, nowMs, lookup = true } = this.#options;
-    if (lookup && !(await stillExist(own, store, nowMs()))) return undefined;
+    if (lookup && !(await boundObjectsExist(own, store, nowMs()))) return undefined;
     return accountUser(own, claims['jti']);
   }
 

@@ -6,7 +6,12 @@ import type { Stage } from '../request/stage.ts';
 import type { User } from '../../api/meta/user.ts';
 import { forbidden } from './authorization-stage.ts';
 import { headerValues } from '../authentication/header-values.ts';
-import { constrainedImpersonations, fullImpersonation, type Impersonation, type Wanted } from './impersonation.ts';
+import {
+  constrainedImpersonations,
+  fullImpersonation,
+  type Impersonation,
+  type RequestedIdentity,
+} from './impersonation.ts';
 
 /** Decodes percent-encoding. Like Kubernetes, returns invalid text unchanged. */
 function unescaped(text: string): string {
@@ -17,7 +22,7 @@ function unescaped(text: string): string {
   }
 }
 
-function wantedUser(ctx: RequestContext): Wanted | undefined {
+function wantedUser(ctx: RequestContext): RequestedIdentity | undefined {
   if (!Object.keys(ctx.headers).some((header) => header.startsWith('impersonate-'))) return undefined;
   const [name = ''] = headerValues(ctx, 'impersonate-user');
   const [uid = ''] = headerValues(ctx, 'impersonate-uid');

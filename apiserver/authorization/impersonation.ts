@@ -7,7 +7,7 @@ import type { RequestInfo } from '../request/request-info.ts';
 import { privilegedGroup } from './union-authorizer.ts';
 
 /** The identity in the headers `Impersonate-…`. */
-export interface Wanted {
+export interface RequestedIdentity {
   readonly name: string;
   readonly uid: string;
   readonly groups: readonly string[];
@@ -51,7 +51,7 @@ function nodeOf(user: string): string | undefined {
 }
 
 /** Each part of the identity needs its own permission. */
-function partsOf({ name: user, uid, groups, extra }: Wanted): Part[] {
+function partsOf({ name: user, uid, groups, extra }: RequestedIdentity): Part[] {
   const account = serviceAccountOf(user);
   const parts: Part[] = [account ? { resource: 'serviceaccounts', ...account } : { resource: 'users', name: user }];
   if (uid !== '') parts.push({ group: authentication, resource: 'uids', name: uid });
@@ -62,7 +62,7 @@ function partsOf({ name: user, uid, groups, extra }: Wanted): Part[] {
   return parts;
 }
 
-function userOf({ name, uid, extra, groups: named }: Wanted): User {
+function userOf({ name, uid, extra, groups: named }: RequestedIdentity): User {
   const account = named.length === 0 ? serviceAccountOf(name) : undefined;
   const groups = account ? ['system:serviceaccounts', `system:serviceaccounts:${account.namespace}`] : [...named];
   const isUnknown = name === anonymousUser.name || groups.includes(unauthenticatedGroup);
@@ -72,12 +72,12 @@ function userOf({ name, uid, extra, groups: named }: Wanted): User {
 }
 
 /** The verb `impersonate` grants all permissions of the other identity. */
-export const fullImpersonation = (wanted: Wanted): Impersonation => ({
+export const fullImpersonation = (wanted: RequestedIdentity): Impersonation => ({
   questions: partsOf(wanted).map((part) => accessCheckOf('impersonate', part)),
   user: userOf(wanted),
 });
 
-const isPlainUserInfo = ({ groups, extra }: Wanted): boolean =>
+const isPlainUserInfo = ({ groups, extra }: RequestedIdentity): boolean =>
   !groups.includes('') &&
   !groups.includes(privilegedGroup) &&
   Object.entries(extra).every(
@@ -109,7 +109,11 @@ function withWildcards(parts: readonly Part[]): Part[][] {
  * Returns the constrained impersonation modes that apply to this identity.
  * Each needs the verb `impersonate:MODE` for the identity, and `impersonate-on:MODE:VERB` for the request.
  */
-export function constrainedImpersonations(real: User, wanted: Wanted, request: RequestInfo): Impersonation[] {
+export function constrainedImpersonations(
+  real: User,
+  wanted: RequestedIdentity,
+  request: RequestInfo,
+): Impersonation[] {
   const inMode = (mode: string, parts: readonly Part[], identity = wanted): Impersonation => ({
     questions: [
       { ...request, verb: `impersonate-on:${mode}:${request.verb}` },

@@ -9,7 +9,7 @@ import { approvalCondition } from '../../api/crd/approval.ts';
 import {
   cleanupFinalizer,
   conditionOf,
-  hasItsNames,
+  areNamesAccepted,
   isTrue,
   withCondition,
   withEstablished,
@@ -112,7 +112,7 @@ export class DefinitionController {
   /** Returns true if the definition needs another check. */
   async #sync(definition: CustomResourceDefinition, all: readonly CustomResourceDefinition[]): Promise<boolean> {
     const now = rfc3339(this.#options.clock.nowMs());
-    const named = hasItsNames(definition) ? undefined : withNames(definition, othersOfGroup(definition, all), now);
+    const named = areNamesAccepted(definition) ? undefined : withNames(definition, othersOfGroup(definition, all), now);
     if (named !== undefined) {
       await this.#writeStatus(definition, named);
       return false;

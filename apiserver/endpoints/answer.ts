@@ -3,13 +3,13 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { Printer, TableOptions } from '../printers/printer.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
-import { ownTurn } from '../../base/time/slices.ts';
+import { waitForExclusiveTurn } from '../../base/time/slices.ts';
 import type { CachedObject } from '../storage/cached-object.ts';
 import { largeBytes } from '../storage/large-bytes.ts';
 import { encodeLarge } from './large-bodies.ts';
 import { encodeAny } from './encode-any.ts';
 import { jsonForm, negotiate, type Form } from './negotiation.ts';
-import { presented } from '../objects/stored-version.ts';
+import { inRequestedVersion } from '../objects/stored-version.ts';
 
 export const metaVersion = 'meta.k8s.io/v1';
 
@@ -50,8 +50,8 @@ export async function sendObject(
   nowMs: number,
 ): Promise<void> {
   const isLarge = Math.max(stored.storedBytes, ctx.body.length) >= largeBytes;
-  if (isLarge) await ownTurn();
-  const shown = presented(entry, stored);
+  if (isLarge) await waitForExclusiveTurn();
+  const shown = inRequestedVersion(entry, stored);
   if (form.as === 'table') {
     const resourceVersion = shown.object.metadata?.resourceVersion ?? '';
     sendAny(ctx, code, tableOf(ctx, printer, entry, [shown.object], { resourceVersion, nowMs }), form);

@@ -5,7 +5,7 @@ import type { Printer } from '../printers/printer.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
 import { partialOf, sendAny, tableOf } from './answer.ts';
-import { formOf } from './negotiation.ts';
+import { negotiateOrThrow } from './negotiation.ts';
 
 /** Objects that are computed for each request and never stored. */
 export interface ComputedResource {
@@ -27,7 +27,7 @@ export async function readComputed(
   const { verb, name } = ctx.info;
   if (verb !== 'get' && verb !== 'list') throw newMethodNotAllowed();
   if (computed.deprecation !== undefined) ctx.reply.warn(computed.deprecation);
-  const form = formOf(ctx);
+  const form = negotiateOrThrow(ctx);
   const kind = { kind: info.kind, apiVersion: apiVersionOf(info) };
   // the field selector of a list may also select one name
   const items = (await computed.list()).filter(({ metadata }) => name === '' || metadata?.name === name);

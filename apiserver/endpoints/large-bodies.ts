@@ -62,7 +62,7 @@ async function run(
 export const readLarge = (request: ResourceRequest): Promise<KubeObject> => run('read', request, undefined);
 
 /** Returns the object that results from a large body or from a patch of a large object, with defaults and managers. */
-export const makeLarge = (request: ResourceRequest, live?: KubeObject): Promise<KubeObject> =>
+export const buildLargeObject = (request: ResourceRequest, live?: KubeObject): Promise<KubeObject> =>
   run('make', request, live);
 
 /** Encodes an object, or with `list` an item of that list, as protobuf or YAML. */

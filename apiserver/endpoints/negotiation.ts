@@ -54,7 +54,7 @@ export function negotiate(ctx: RequestContext, entry?: Typed, hasTables = true):
   return undefined;
 }
 
-export function formOf(ctx: RequestContext, entry?: Typed, hasTables = true): Form {
+export function negotiateOrThrow(ctx: RequestContext, entry?: Typed, hasTables = true): Form {
   const form = negotiate(ctx, entry, hasTables);
   if (form === undefined) throw newNotAcceptable([...mediaTypes]);
   return form;

@@ -15,7 +15,7 @@ const triesMax = 8;
 /** Applies the client's configuration to the current version, which is undefined for a new object. */
 export type Applier = (live: KubeObject | undefined) => KubeObject;
 
-export interface Applying {
+export interface ApplyOperation {
   readonly apply: Applier;
   /** does the same for a large object on another thread, and also adds the defaults */
   readonly applyLarge: (live?: KubeObject) => Promise<KubeObject>;
@@ -26,7 +26,7 @@ export interface Applying {
 }
 
 /** Server-side apply. Creates the object if it does not exist. */
-export async function applyObject(write: ObjectWrite, applying: Applying): Promise<WrittenObject> {
+export async function applyObject(write: ObjectWrite, applying: ApplyOperation): Promise<WrittenObject> {
   const { entry, storage } = write;
   const { apply, applyLarge, isLarge } = applying;
   const key = keyOfPlace(write);
@@ -59,7 +59,11 @@ function isRace({ name, subresource }: ObjectWrite, error: unknown): boolean {
   return error.reason === 'AlreadyExists' || (error.reason === 'NotFound' && subresource === '');
 }
 
-async function create(write: ObjectWrite, object: KubeObject, { isLarge, mayCreate }: Applying): Promise<CachedObject> {
+async function create(
+  write: ObjectWrite,
+  object: KubeObject,
+  { isLarge, mayCreate }: ApplyOperation,
+): Promise<CachedObject> {
   const { entry, name, namespace, subresource } = write;
   if (subresource !== '') throw newNotFound(groupResourceOf(entry), name);
   const { uid } = object.metadata ?? {};

@@ -8,8 +8,8 @@ import type { Change } from '../storage/resource-store.ts';
 import { guardManagedFields, isUnchanged, manageFields } from './field-management.ts';
 import { checkLarge, completeLarge, isLarge, preparedLarge } from './large-steps.ts';
 import { bumpGeneration, fillDefaults, normalized, prepareChange, type Prepared } from './object-preparation.ts';
-import { admissionRequest, withLease, type Before, type ObjectWrite } from './object-write.ts';
-import { presented, toStored } from './stored-version.ts';
+import { admissionRequest, withLease, type PreviousObject, type ObjectWrite } from './object-write.ts';
+import { inRequestedVersion, toStored } from './stored-version.ts';
 import { validateChange } from './validate.ts';
 
 export interface ChangeOptions extends Prepared {
@@ -34,7 +34,7 @@ export async function changeObject(
   let last: KubeObject | undefined;
   const decide = async (stored: CachedObject | undefined): Promise<Change> => {
     if (stored === undefined) throw newNotFound(groupResourceOf(entry), name);
-    const current = presented(entry, stored).object;
+    const current = inRequestedVersion(entry, stored).object;
     // a complete object needs no other thread, because its large parts are unchanged and are not processed again
     const large = options.isComplete !== true && isLarge(write, stored.storedBytes);
     const madeElsewhere = large ? await options.makeLarge?.(current) : undefined;
@@ -64,7 +64,7 @@ interface NextVersion extends Change {
 /** Returns undefined if nothing has changed. */
 async function nextVersion(
   write: ObjectWrite,
-  before: Before,
+  before: PreviousObject,
   made: KubeObject,
   prepared: Prepared,
   large: boolean,
@@ -109,7 +109,7 @@ async function withDefaults(
 async function checkedInPlace(
   { entry, subresource, services }: ObjectWrite,
   object: KubeObject,
-  { current, stored }: Before,
+  { current, stored }: PreviousObject,
 ): Promise<KubeObject> {
   const complete = normalized(entry, object, current);
   bumpGeneration(entry, complete, current, subresource, services.features);

@@ -9,7 +9,7 @@ import type { Change } from '../storage/resource-store.ts';
 import { isGone } from './change-object.ts';
 import { keyOfPlace } from './get-object.ts';
 import { admissionRequest, type ObjectWrite } from './object-write.ts';
-import { presented, toStored } from './stored-version.ts';
+import { inRequestedVersion, toStored } from './stored-version.ts';
 
 const foreground = 'foregroundDeletion';
 const orphan = 'orphan';
@@ -25,7 +25,7 @@ export async function deleteObject(
   let last: KubeObject | undefined;
   const result = await storage.store.update(keyOfPlace(write), async (stored) => {
     if (stored === undefined) throw newNotFound(groupResourceOf(entry), name);
-    const current = presented(entry, stored).object;
+    const current = inRequestedVersion(entry, stored).object;
     checkPreconditions(entry, current, options);
     const operation = { operation: 'DELETE', object: undefined, old: current } as const;
     const admitted = admissionRequest({ ...write, options: { ...options } }, 'DeleteOptions', operation);

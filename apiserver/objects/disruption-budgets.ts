@@ -16,7 +16,7 @@ function withBudgetCause(error: StatusError, message: string): StatusError {
   return new StatusError(error.code, error.reason, error.message, { ...error.details, causes });
 }
 
-export const stillProcessed = (name: string): StatusError =>
+export const newBudgetPendingError = (name: string): StatusError =>
   withBudgetCause(
     newTooManyRequests(refusal, retrySeconds),
     `The disruption budget ${name} is still being processed by the server.`,
@@ -89,7 +89,7 @@ export function disrupted(budget: PodDisruptionBudget, podName: string, nowMs: n
     disruptionsAllowed: 0,
     expectedPods: 0,
   };
-  if ((status.observedGeneration ?? 0) < generation) throw stillProcessed(name);
+  if ((status.observedGeneration ?? 0) < generation) throw newBudgetPendingError(name);
   const allowed = status.disruptionsAllowed ?? 0;
   const refuse = (why: string, cause: string): StatusError =>
     withBudgetCause(

@@ -8,7 +8,13 @@ import { podDisruptionBudget } from '../../api/kinds/policy/pod-disruption-budge
 import { keyOf } from '../registry/resource-names.ts';
 import { checkPreconditions, deleteObject } from './delete-object.ts';
 import { isReady } from '../../api/meta/conditions.ts';
-import { budgetsOf, disrupted, allowsUnreadyEviction, needsNoBudget, stillProcessed } from './disruption-budgets.ts';
+import {
+  budgetsOf,
+  disrupted,
+  allowsUnreadyEviction,
+  needsNoBudget,
+  newBudgetPendingError,
+} from './disruption-budgets.ts';
 import { getObject, keyOfPlace } from './get-object.ts';
 import { normalized } from './object-preparation.ts';
 import type { ObjectWrite } from './object-write.ts';
@@ -54,7 +60,7 @@ async function removeGuarded(write: ObjectWrite, pod: Pod, wanted: DeleteOptions
   } catch (error) {
     if (!(error instanceof StatusError) || error.reason !== 'Conflict') throw error;
     if (wanted.preconditions?.resourceVersion !== undefined) throw error;
-    throw stillProcessed(budget.metadata?.name ?? '');
+    throw newBudgetPendingError(budget.metadata?.name ?? '');
   }
 }
 

@@ -2,11 +2,11 @@
 import type { Features } from '../../api/schema/features.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
-import { ownTurn } from '../../base/time/slices.ts';
+import { waitForExclusiveTurn } from '../../base/time/slices.ts';
 import { largeBytes } from '../storage/large-bytes.ts';
 import { refusalOf, runStepOnThread, type StepOutput } from '../thread/object-thread.ts';
 import type { Prepared } from './object-preparation.ts';
-import type { Before, ObjectWrite } from './object-write.ts';
+import type { PreviousObject, ObjectWrite } from './object-write.ts';
 import { shareParts } from './shared-parts.ts';
 
 /** Identifies the resource of a step, so that the thread finds its entry. */
@@ -62,10 +62,10 @@ export const stepResource = ({ info, custom }: ResourceEntry): StepResource => (
 /** Resolves to the object in a step's output. Rejects with the refusal if there is one. */
 export async function objectOfStep(entry: ResourceEntry, output: StepOutput): Promise<KubeObject> {
   if (output.object === undefined) throw refusalOf(output);
-  await ownTurn();
+  await waitForExclusiveTurn();
   const object = JSON.parse(output.object) as KubeObject;
   if (output.sharesParts) shareParts(entry, object);
-  await ownTurn(); // yield again, because the caller encodes the object next
+  await waitForExclusiveTurn(); // yield again, because the caller encodes the object next
   return object;
 }
 
@@ -96,7 +96,11 @@ export async function completeLarge(write: ObjectWrite, object: KubeObject, live
   return objectOfStep(write.entry, output);
 }
 
-export async function checkLarge(write: ObjectWrite, object: KubeObject, before?: Before): Promise<CheckedObject> {
+export async function checkLarge(
+  write: ObjectWrite,
+  object: KubeObject,
+  before?: PreviousObject,
+): Promise<CheckedObject> {
   const output = await run('check', write, object, before?.current, before?.stored);
   const { warnings, isUnchanged = false } = output;
   return { object: await objectOfStep(write.entry, output), warnings, isUnchanged };

@@ -55,7 +55,7 @@ export interface ObjectWrite extends ObjectPlace {
 }
 
 /** The object before a change. */
-export interface Before {
+export interface PreviousObject {
   /** in the requested version */
   readonly current: KubeObject;
   /** in the stored version, which may have more fields */

@@ -8,7 +8,7 @@ import { CachedObject } from '../storage/cached-object.ts';
 const converted = new WeakMap<ResourceEntry, WeakMap<CachedObject, CachedObject>>();
 
 /** Returns the stored object in the requested version. Each is converted only once. */
-export function presented(entry: ResourceEntry, stored: CachedObject): CachedObject {
+export function inRequestedVersion(entry: ResourceEntry, stored: CachedObject): CachedObject {
   const { apiVersion = writtenVersionOf(entry) } = stored;
   const isWritten = entry.custom !== undefined || apiVersion === writtenVersionOf(entry);
   if (isWritten && entry.conversion === undefined) return stored;

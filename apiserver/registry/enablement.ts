@@ -85,7 +85,7 @@ export function onlyEnabled<T extends { readonly group: string; readonly version
 }
 
 /** Joins two lists. Returns the same array while both are unchanged. */
-export function joined<T>(first: () => readonly T[], second: () => readonly T[]): () => readonly T[] {
+export function memoizedConcat<T>(first: () => readonly T[], second: () => readonly T[]): () => readonly T[] {
   let known: readonly [readonly T[], readonly T[]] | undefined;
   let both: readonly T[] = [];
   return () => {

@@ -10,7 +10,7 @@ export interface FollowedCache {
 }
 
 /** Data that is derived from the objects of a cache. */
-export interface Derived {
+export interface DerivedIndex {
   set(object: KubeObject, previous: KubeObject | undefined): void;
   remove(object: KubeObject): void;
   clear(): void;
@@ -19,10 +19,10 @@ export interface Derived {
 /** Keeps derived data current. The first `follow` fills it, then each event updates it. */
 export class CacheFollower {
   readonly #cache: FollowedCache;
-  readonly #derived: Derived;
+  readonly #derived: DerivedIndex;
   #isCurrent = false;
 
-  constructor(cache: FollowedCache, derived: Derived) {
+  constructor(cache: FollowedCache, derived: DerivedIndex) {
     this.#cache = cache;
     this.#derived = derived;
   }

@@ -4,7 +4,7 @@ import { etcdCoreProto } from '../../wire/proto/etcd.ts';
 import { loadProto } from '../../wire/proto/load.ts';
 import { grpcCode } from '../../wire/grpc/server.ts';
 import { isCallFailure, type EtcdStream, type EtcdTransport, type StreamListener } from './etcd-transport.ts';
-import { PatientCalls } from './patient-calls.ts';
+import { TransferAwareCalls } from './patient-calls.ts';
 
 export const etcdWire = loadProto(etcdCoreProto);
 
@@ -43,7 +43,7 @@ export class EtcdChannel {
   /** created with the first call, because most members are never used */
   #transport: EtcdTransport | undefined;
   /** absent for a member in this process */
-  #patient: PatientCalls | undefined;
+  #patient: TransferAwareCalls | undefined;
   #pinging: Promise<boolean> | undefined;
   /** the number of running calls with a single response */
   #unaryCalls = 0;
@@ -139,7 +139,7 @@ export class EtcdChannel {
   #connected(): EtcdTransport {
     if (this.#transport !== undefined) return this.#transport;
     const transport = this.#connect();
-    this.#patient = transport.receivedBytes === undefined ? undefined : new PatientCalls(transport);
+    this.#patient = transport.receivedBytes === undefined ? undefined : new TransferAwareCalls(transport);
     return (this.#transport = transport);
   }
 }

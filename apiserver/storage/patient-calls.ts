@@ -11,7 +11,7 @@ const sentBytesPerMs = 125;
  * Makes unary calls over a network. Their timeout excludes the transfer time: on a slow link, a large page is slow, and
  * so are the calls that wait behind it.
  */
-export class PatientCalls {
+export class TransferAwareCalls {
   readonly #transport: EtcdTransport;
   /** the size of all requests without a response */
   #requestBytes = 0;

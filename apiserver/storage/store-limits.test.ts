@@ -12,7 +12,7 @@ import { systemMemberPlatform } from '../../store/etcd/member/member-platform.ts
 import { reserveOptions } from '../../store/etcd/testing/test-cluster.ts';
 import type { ApiServerOptions } from '../server.ts';
 import { startMember } from '../../testing/etcd-process.ts';
-import { findPeer, lacking } from '../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { startTestServer } from '../testing/test-server.ts';
 import { readEncryptionConfiguration } from './encryption/encryption-configuration.ts';
 import { prefixEnd } from './etcd-client.ts';
@@ -148,7 +148,7 @@ async function allocatesManyPorts(t: Test, url: string): Promise<void> {
 
 for (const [name, start, skip] of [
   ['our store', ownStore, false],
-  ['etcd', realStore, lacking('etcd')],
+  ['etcd', realStore, skipUnlessInstalled('etcd')],
 ] as const) {
   void t.test(`${name} stores ConfigMaps and Secrets of 1 MiB`, { skip }, async (t) =>
     storesLargeObjects(t, await start(t)),

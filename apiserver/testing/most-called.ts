@@ -3,7 +3,7 @@ import { Session } from 'node:inspector/promises';
 /** tap's async hooks, which run for every asynchronous call and are not counted. */
 const functionsOfTap: ReadonlySet<string> = new Set(['init', 'debug', 'destroy']);
 
-export interface Called {
+export interface CallCount {
   readonly name: string;
   readonly times: number;
 }
@@ -12,7 +12,7 @@ export interface Called {
  * Returns the function that this thread calls most often during `work`. Processing an object calls some function once
  * per field, so the count shows whether this thread did the work, regardless of the machine's speed.
  */
-export async function mostCalled(work: () => Promise<unknown>): Promise<Called> {
+export async function mostCalled(work: () => Promise<unknown>): Promise<CallCount> {
   const session = new Session();
   session.connect();
   try {

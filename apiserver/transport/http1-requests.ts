@@ -8,7 +8,7 @@ import { headerBytesMax } from '../../base/http/http-limits.ts';
 import { parseFromStream } from '../../base/http/parse-from-stream.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { parseHead } from './parsed-head.ts';
-import { maxRequestBytes, type Arrival, type Intake } from './intake.ts';
+import { maxRequestBytes, type IncomingRequest, type Intake } from './intake.ts';
 import { ResponseOutlet } from './outlet.ts';
 
 const timeoutCheckMs = 5_000;
@@ -53,7 +53,7 @@ export class Http1Requests {
   readonly #app: FastifyInstance;
   readonly #intake: Intake;
   readonly #options: Http1Options;
-  readonly #arrivals = new WeakMap<IncomingMessage, Arrival>();
+  readonly #arrivals = new WeakMap<IncomingMessage, IncomingRequest>();
 
   constructor(intake: Intake, options: Http1Options) {
     this.#intake = intake;
@@ -120,7 +120,7 @@ export class Http1Requests {
     return server;
   }
 
-  #arrivalOf({ raw }: FastifyRequest, reply: FastifyReply): Arrival {
+  #arrivalOf({ raw }: FastifyRequest, reply: FastifyReply): IncomingRequest {
     let arrival = this.#arrivals.get(raw);
     if (arrival === undefined) {
       arrival = arrivalOf(raw, reply.raw);
@@ -173,7 +173,7 @@ export class Http1Requests {
   }
 }
 
-function arrivalOf(request: IncomingMessage, response: ServerResponse): Arrival {
+function arrivalOf(request: IncomingMessage, response: ServerResponse): IncomingRequest {
   const { method = 'GET', url = '/', headers, rawHeaders, socket } = request;
   const length = headers['content-length'] ?? (headers['transfer-encoding'] === undefined ? 0 : undefined);
   return {

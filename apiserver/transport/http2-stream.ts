@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
 import type { ServedStream } from '../../wire/http2/connection.ts';
 import { SendingStream } from '../../wire/http2/sending-stream.ts';
-import type { Arrival } from './intake.ts';
+import type { IncomingRequest } from './intake.ts';
 import type { AnswerHeaders, Outlet } from './outlet.ts';
 
 /** The part of the connection that a request needs. */
@@ -19,7 +19,7 @@ export class RequestStream extends SendingStream implements ServedStream, Outlet
   readonly method: string;
   /** the size of the body according to the headers */
   readonly bodyBytes: number | undefined;
-  arrival!: Arrival;
+  arrival!: IncomingRequest;
   state: RequestState = 'reading';
   halfClosed: boolean;
   /** the received parts of the body, while the server reads it */

@@ -26,7 +26,7 @@ const auditIdPattern = /^[\w.:-]{1,64}$/;
 type ShownCertificate = Required<Pick<RequestContext, 'clientCertificate' | 'hasBadCertificate'>>;
 
 /** A request after its headers have arrived, over any protocol. */
-export interface Arrival {
+export interface IncomingRequest {
   readonly method: string;
   /** the path and query */
   readonly uri: string;
@@ -78,7 +78,7 @@ export class Intake {
   }
 
   /** True for a request without credentials. We answer it at once, without buffering its body. */
-  hasNoCredentials({ headers, socket }: Arrival): boolean {
+  hasNoCredentials({ headers, socket }: IncomingRequest): boolean {
     return headers.authorization === undefined && this.#certificateOf(socket).clientCertificate === undefined;
   }
 
@@ -86,7 +86,7 @@ export class Intake {
    * True if the server may read the body.
    * For a large body, it first verifies the credentials, because any client can send an Authorization header.
    */
-  mayHaveBody(arrival: Arrival): true | Promise<boolean> {
+  mayHaveBody(arrival: IncomingRequest): true | Promise<boolean> {
     const { knows } = this.#options;
     const { bodyBytes = Infinity, socket, headers, method } = arrival;
     // `kubectl create --raw` sends no content type. Patches must have one
@@ -100,7 +100,7 @@ export class Intake {
     });
   }
 
-  answer(arrival: Arrival, body: Uint8Array = noBody, upgrade?: UpgradeOffer['take']): void {
+  answer(arrival: IncomingRequest, body: Uint8Array = noBody, upgrade?: UpgradeOffer['take']): void {
     const { ctx, http, error } = this.#contextOf(arrival, body);
     if (error !== undefined) this.#options.refuse(ctx, error);
     else {
@@ -109,16 +109,16 @@ export class Intake {
     }
   }
 
-  refuse(arrival: Arrival, why: string): void {
+  refuse(arrival: IncomingRequest, why: string): void {
     this.#options.refuse(this.#contextOf(arrival, noBody).ctx, newBadRequest(why));
   }
 
-  refuseTooLarge(arrival: Arrival): void {
+  refuseTooLarge(arrival: IncomingRequest): void {
     const error = newRequestEntityTooLarge(`limit is ${maxRequestBytes}`);
     this.#options.refuse(this.#contextOf(arrival, noBody).ctx, error);
   }
 
-  #contextOf(arrival: Arrival, body: Uint8Array): { ctx: RequestContext; http: HttpReply; error: unknown } {
+  #contextOf(arrival: IncomingRequest, body: Uint8Array): { ctx: RequestContext; http: HttpReply; error: unknown } {
     const { method, uri, headers, parsed, outlet, identified } = arrival;
     const { info, query, takesGzip, error } = parsed;
     const end = new RequestEnd(outlet, () => this.#slowReaders.delete(http));

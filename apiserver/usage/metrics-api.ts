@@ -8,7 +8,7 @@ import { rfc3339 } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
 import { goDurationText } from '../../base/time/go-duration.ts';
 import { partialOf, sendAny, tableOf } from '../endpoints/answer.ts';
-import { formOf } from '../endpoints/negotiation.ts';
+import { negotiateOrThrow } from '../endpoints/negotiation.ts';
 import { selectorOf } from '../endpoints/request-options.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { Printer } from '../printers/printer.ts';
@@ -91,7 +91,7 @@ export class MetricsApi {
     const { clock, printer } = this.#options;
     const { verb, name, namespace } = ctx.info;
     if (verb !== 'get' && verb !== 'list') throw newMethodNotAllowed();
-    const form = formOf(ctx, info);
+    const form = negotiateOrThrow(ctx, info);
     const found = info.namespaced ? await this.#pods(ctx) : await this.#nodes(ctx);
     const kind = { kind: info.kind, apiVersion: apiVersionOf(info) };
     const [first] = found;

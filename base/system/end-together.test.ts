@@ -7,7 +7,7 @@ import { processStateOf } from './process-table.ts';
 /** Starts a paused process and an orphan in sessions of their own, prints their pids, and then runs `end`. */
 const programOf = (end: string): string => `
 const { execSync, spawn } = require('node:child_process');
-const guard = require(${JSON.stringify(new URL('end-together.ts', import.meta.url).pathname)}).endTogether(2);
+const guard = require(${JSON.stringify(new URL('end-together.ts', import.meta.url).pathname)}).killDescendantsOnExit(2);
 const paused = spawn('sleep', ['600'], { detached: true, stdio: 'ignore' });
 paused.unref();
 paused.kill('SIGSTOP');

@@ -35,7 +35,7 @@ export interface Guard {
  * process still runs `cleanUpMs` after a signal, it exits with `exitCode`. The caller must handle the signals, and
  * should exit sooner.
  */
-export function endTogether(exitCode: number): Guard {
+export function killDescendantsOnExit(exitCode: number): Guard {
   const variable = `KUORUM_RUN_${randomBytes(8).toString('hex')}`;
   const guard = spawn('/bin/sh', ['-c', guardScript, 'kuorum-guard', variable], {
     detached: true, // Ctrl-C and a kill of the process group must not reach it

@@ -27,6 +27,6 @@ export function faultOf(check: string, message: string): Finding {
 }
 
 /** Throws if the finding is a fault, for commands that cannot continue with it. The text is that of `kuorum doctor`. */
-export function refuseFault({ state, text, mend }: Finding): void {
+export function throwIfFault({ state, text, mend }: Finding): void {
   if (state === 'fault') throw new UserError(mend === undefined ? text : `${text}. To fix it: ${mend}`);
 }

@@ -54,7 +54,7 @@ const heavyWork = new OnePerTurn();
  * Resolves in a turn of the event loop that other heavy work does not share. Await it before each piece of work on a
  * large object, such as parsing 1 MB of JSON: together, several pieces would delay heartbeats and responses.
  */
-export const ownTurn = (): Promise<void> => heavyWork.next();
+export const waitForExclusiveTurn = (): Promise<void> => heavyWork.next();
 
 /**
  * Starts about 10 ms of work in each turn of the event loop, and the rest in the next turns. Controllers send

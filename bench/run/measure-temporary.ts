@@ -4,7 +4,7 @@ import type { Side } from '../report/bench-result.ts';
 import type { BenchRun } from './bench-run.ts';
 
 /** Stores or clusters that the run starts itself, and compares. `Started` is a running instance. */
-export interface Temporaries<Started, Subject> {
+export interface TemporaryTargets<Started, Subject> {
   readonly sides: readonly Side[];
   /** Starts a side, runs `use` on it, and removes it. */
   withStarted(side: Side, use: (started: Started) => Promise<void>): Promise<void>;
@@ -20,7 +20,7 @@ export interface Temporaries<Started, Subject> {
  */
 export async function measureTemporary<Started, Subject extends Measurable>(
   run: BenchRun,
-  temporaries: Temporaries<Started, Subject>,
+  temporaries: TemporaryTargets<Started, Subject>,
   workloads: readonly Workload<Subject>[],
 ): Promise<void> {
   const { sides } = temporaries;

@@ -18,16 +18,16 @@ export interface StoreAccess {
   readonly user?: { readonly name: string; readonly password: string } | undefined;
 }
 
-export type Answered = (error: Error | undefined, answer?: Uint8Array) => void;
+export type ResponseCallback = (error: Error | undefined, answer?: Uint8Array) => void;
 
 const statusTimeoutMs = 1000;
 const callTimeoutMs = 30_000;
 
 class Answer implements StreamListener {
-  readonly #answered: Answered;
+  readonly #answered: ResponseCallback;
   #bytes: Uint8Array | undefined;
 
-  constructor(answered: Answered) {
+  constructor(answered: ResponseCallback) {
     this.#answered = answered;
   }
 
@@ -71,7 +71,7 @@ export class StoreClient {
   /**
    * Sends an encoded request. It needs no promise and no timer, so that the generator costs much less than a server.
    */
-  send(method: string, request: Uint8Array, answered: Answered): void {
+  send(method: string, request: Uint8Array, answered: ResponseCallback): void {
     const connection = this.#connected();
     connection.send(connection.begin(this.#blockOf(method), new Answer(answered), Infinity), request, true);
   }

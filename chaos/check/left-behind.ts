@@ -12,7 +12,7 @@ const textOf = (read: () => string): string => {
 };
 
 /** Finds the processes, mounts and cgroups that a stopped cluster has left on this machine, and describes each. */
-export function leftBehind(layout: Layout): string[] {
+export function findLeakedResources(layout: Layout): string[] {
   const { dataDir } = layout;
   const processes = readdirSync('/proc').filter((pid) => {
     if (!/^\d+$/.test(pid) || Number(pid) === process.pid) return false;

@@ -21,7 +21,7 @@ import { StoreClient } from '../cluster/store-client.ts';
 import { bytesOf } from '../../check/wire.ts';
 import { arm } from './disk-faults.ts';
 import { NotNowError, othersThan, victimOf } from './injector.ts';
-import type { Inject, Injected, Strike } from './injector.ts';
+import type { Inject, Injected, InjectionContext } from './injector.ts';
 import { partition } from './network-faults.ts';
 
 /** The maximum time until a damaged member refuses to start. */
@@ -57,7 +57,7 @@ const namesFileAndOffset = (logTail: string, file: string): boolean =>
   logTail.includes(basename(file)) && /corrupt at byte \d+/.test(logTail);
 
 /** Writes until the leader has compacted its log twice, however slow the other clients are. */
-async function writePastSnapshots({ cluster, victims }: Strike): Promise<void> {
+async function writePastSnapshots({ cluster, victims }: InjectionContext): Promise<void> {
   const [survivor] = othersThan(cluster, victims);
   if (survivor === undefined) return;
   const client = new StoreClient(cluster.layout, cluster.place(survivor));
@@ -81,7 +81,7 @@ async function writePastSnapshots({ cluster, victims }: Strike): Promise<void> {
  * Leaves a snapshot file on a stopped member. A member deletes a snapshot once it has loaded it. So this cuts the
  * member off until it needs a snapshot, and kills it before it loads the snapshot.
  */
-async function killBeforeSnapshotLoad(strike: Strike, victim: string): Promise<void> {
+async function killBeforeSnapshotLoad(strike: InjectionContext, victim: string): Promise<void> {
   const { cluster } = strike;
   await arm(strike, victim, 'raftBeforeApplySnap', 'panic');
   cluster.expectEnd(victim);
@@ -96,7 +96,7 @@ async function killBeforeSnapshotLoad(strike: Strike, victim: string): Promise<v
  * If there is no such file yet, restarts the member and throws NotNowError.
  */
 async function damageStopped(
-  strike: Strike,
+  strike: InjectionContext,
   folder: 'wal' | 'snap',
   damage: (victim: string, file: string) => Injected,
 ): Promise<Injected> {
@@ -128,7 +128,12 @@ interface Damage {
  * Checks that the member refuses the file and names the offset.
  * Then restores the file from a copy, as the error advises.
  */
-async function healDamaged({ cluster }: Strike, victim: string, file: string, { what, undo, isNeeded }: Damage) {
+async function healDamaged(
+  { cluster }: InjectionContext,
+  victim: string,
+  file: string,
+  { what, undo, isNeeded }: Damage,
+) {
   cluster.start(victim);
   cluster.expectEnd(victim);
   const refused = await cluster.ended(victim, isNeeded ? refusalMs : acceptanceMs);
@@ -147,7 +152,7 @@ async function healDamaged({ cluster }: Strike, victim: string, file: string, { 
 const flipped = 'a bit of it is flipped';
 
 /** Flips a bit in an acknowledged record that intact records follow. A crash cannot cause such damage. */
-function flipInLog({ planned }: Strike, file: string): { detail: string; undo: () => void } {
+function flipInLog({ planned }: InjectionContext, file: string): { detail: string; undo: () => void } {
   const lastSound = Math.floor(recordsEnd(file, readFileSync(file)) / 2);
   if (lastSound < segmentHeaderBytes + 2 * recordHeaderBytes) throw new NotNowError(`${file} is too short`);
   const at = segmentHeaderBytes + Math.floor(planned.strength * (lastSound - segmentHeaderBytes));

@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
-import type { Strike } from './injector.ts';
+import type { InjectionContext } from './injector.ts';
 import type { PlannedFault } from './planned-fault.ts';
 import { fullDisk } from './disk-faults.ts';
 
@@ -32,7 +32,7 @@ for (const [name, [hits, ends, problem, expected]] of Object.entries(cases)) {
   void t.test(`full-disk: a member that ${name} is ${problem ? 'a violation' : 'no violation'}`, async (t) => {
     const { cluster, done } = clusterOf(hits, ends);
     const planned = { strength: 0.2 } as PlannedFault;
-    const injected = await fullDisk({ cluster, victims: ['replica-1'], planned } as unknown as Strike);
+    const injected = await fullDisk({ cluster, victims: ['replica-1'], planned } as unknown as InjectionContext);
     const found = await injected.heal();
     if (problem === undefined) t.equal(found, undefined);
     else t.match(found, problem);

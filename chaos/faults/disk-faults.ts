@@ -1,6 +1,6 @@
 import { messageOf } from '../../base/message-of.ts';
 import { NotNowError, victimOf } from './injector.ts';
-import type { Inject, Injected, Strike } from './injector.ts';
+import type { Inject, Injected, InjectionContext } from './injector.ts';
 
 /** A member has eight seconds for a graceful shutdown, so wait longer. */
 const diskTimeoutMs = 12_000;
@@ -14,8 +14,12 @@ async function orNotNow<T>(asked: Promise<T>): Promise<T> {
   }
 }
 
-export const arm = ({ cluster }: Strike, victim: string, point: string, terms: string | undefined): Promise<void> =>
-  orNotNow(cluster.faultPoint(victim, point, terms));
+export const arm = (
+  { cluster }: InjectionContext,
+  victim: string,
+  point: string,
+  terms: string | undefined,
+): Promise<void> => orNotNow(cluster.faultPoint(victim, point, terms));
 
 /** Delays every sync of the log. A restart of the process ends the fault. */
 export const slowDisk: Inject = async (strike) => {

@@ -4,13 +4,13 @@ import { pause, until } from '../waits.ts';
 import { chooseVictims, isTimedAndHarmless } from './choose-victims.ts';
 import { faultKindOf } from './fault-table.ts';
 import { NotNowError } from './injector.ts';
-import type { Strike } from './injector.ts';
+import type { InjectionContext } from './injector.ts';
 import type { FaultEntry, PlannedFault } from './planned-fault.ts';
 import { allPods, runningPods } from './pod-faults.ts';
-import { mayLeave } from './pod-moves.ts';
+import { isEvictableFrom } from './pod-moves.ts';
 import type { FaultRecord } from './fault-record.ts';
 
-export interface FaultRunnerOptions extends Pick<Strike, 'load' | 'web'> {
+export interface FaultRunnerOptions extends Pick<InjectionContext, 'load' | 'web'> {
   /** aborts the active faults and the rest of the plan */
   readonly signal: AbortSignal;
   /** runs when the targets of a fault work again. The next fault waits for this callback, unless it may overlap */
@@ -112,7 +112,7 @@ export class FaultRunner {
     // prefer nodes with pods, because a fault on an empty node would test little
     const all = entry.target === undefined ? await allPods(client) : undefined;
     const busy = cluster.nodeNames.filter(
-      (name) => !this.struck.includes(name) && all?.some((pod) => mayLeave(pod, name)),
+      (name) => !this.struck.includes(name) && all?.some((pod) => isEvictableFrom(pod, name)),
     );
     return busy.length > 0 ? busy : cluster.nodeNames;
   }

@@ -13,7 +13,7 @@ export interface Injected {
   heal(): Promise<string | undefined>;
 }
 
-export interface Strike {
+export interface InjectionContext {
   readonly cluster: ChaosCluster;
   readonly client: KubeClient;
   /** our own clients and our own pods, if they run */
@@ -27,14 +27,14 @@ export interface Strike {
 }
 
 /** Begins a fault. Throws NotNowError if it has no target now. */
-export type Inject = (strike: Strike) => Promise<Injected>;
+export type Inject = (strike: InjectionContext) => Promise<Injected>;
 
 /** The fault is impossible now, for example because there is no snapshot to damage yet. */
 export class NotNowError extends Error {
   override name = 'NotNowError';
 }
 
-export const victimOf = ({ victims }: Strike): string => {
+export const victimOf = ({ victims }: InjectionContext): string => {
   const [victim] = victims;
   if (victim === undefined) throw new NotNowError('nobody to hit');
   return victim;

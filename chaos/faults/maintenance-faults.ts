@@ -4,7 +4,7 @@ import type { StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { StoreClient } from '../cluster/store-client.ts';
 import { arm } from './disk-faults.ts';
 import { NotNowError, victimOf } from './injector.ts';
-import type { Inject, Strike } from './injector.ts';
+import type { Inject, InjectionContext } from './injector.ts';
 
 const callTimeoutMs = 20_000;
 const killDelayMsMax = 30;
@@ -14,7 +14,7 @@ interface Maintenance {
   /** the fault point inside it */
   readonly point: string;
   /** resolves with the details for the report */
-  run(client: StoreClient, strike: Strike): Promise<string>;
+  run(client: StoreClient, strike: InjectionContext): Promise<string>;
 }
 
 /** Compacts up to the last revision that the watch on all keys has seen, because that watch must miss nothing. */
@@ -38,7 +38,11 @@ const defragmentation: Maintenance = {
 };
 
 /** Calls `onSent` just before the call is sent. */
-async function runAtVictim(maintenance: Maintenance, strike: Strike, onSent = (): void => {}): Promise<string> {
+async function runAtVictim(
+  maintenance: Maintenance,
+  strike: InjectionContext,
+  onSent = (): void => {},
+): Promise<string> {
   const client = new StoreClient(strike.cluster.layout, strike.cluster.place(victimOf(strike)));
   try {
     // connect first, so that a kill does not come during the handshake
@@ -59,7 +63,7 @@ const undisturbed =
   };
 
 /** Crashes the replica at the fault point, and returns the details for the report. */
-async function crashAtPoint(maintenance: Maintenance, strike: Strike): Promise<string> {
+async function crashAtPoint(maintenance: Maintenance, strike: InjectionContext): Promise<string> {
   const { cluster } = strike;
   await runAtVictim(maintenance, strike).catch(() => {});
   // wait for the crash, because the member writes its database only after it has responded
@@ -69,7 +73,7 @@ async function crashAtPoint(maintenance: Maintenance, strike: Strike): Promise<s
 }
 
 /** Kills the replica a moment after the call, and returns the details. */
-async function killSoon(maintenance: Maintenance, strike: Strike): Promise<string> {
+async function killSoon(maintenance: Maintenance, strike: InjectionContext): Promise<string> {
   const delayMs = Math.round(strike.planned.pick * killDelayMsMax);
   let killed: Promise<void> | undefined;
   const kill = (): void => void (killed = sleep(delayMs).then(() => strike.cluster.kill(victimOf(strike))));

@@ -1,6 +1,6 @@
 import type { LinkMode } from '../../cluster/cluster.ts';
 import { othersThan, victimOf } from './injector.ts';
-import type { Inject, Strike } from './injector.ts';
+import type { Inject, InjectionContext } from './injector.ts';
 
 type Link = readonly [from: string, to: string];
 
@@ -10,7 +10,11 @@ const bothWays = (a: readonly string[], b: readonly string[]): Link[] => [...acr
 
 /** Returns a fault that sets the mode of the links that `which` selects. */
 const onLinks =
-  (which: (strike: Strike) => Link[], mode: LinkMode, delayMsOf: (strength: number) => number = () => 0): Inject =>
+  (
+    which: (strike: InjectionContext) => Link[],
+    mode: LinkMode,
+    delayMsOf: (strength: number) => number = () => 0,
+  ): Inject =>
   async (strike) => {
     const network = strike.cluster.network!; // the fault table requires `own-cluster` for these faults
     const links = which(strike);
@@ -25,8 +29,8 @@ const onLinks =
     };
   };
 
-const others = ({ cluster, victims }: Strike): string[] => othersThan(cluster, victims);
-const otherReplicaOf = (strike: Strike): string => {
+const others = ({ cluster, victims }: InjectionContext): string[] => othersThan(cluster, victims);
+const otherReplicaOf = (strike: InjectionContext): string => {
   const candidates = others(strike);
   return candidates[Math.floor(strike.planned.strength * candidates.length)] ?? victimOf(strike);
 };

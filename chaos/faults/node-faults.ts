@@ -3,7 +3,7 @@ import { nodes } from '../../client/resources.ts';
 import type { WebLoad } from '../load/web-load.ts';
 import { pause, until } from '../waits.ts';
 import { victimOf } from './injector.ts';
-import type { Inject, Injected, Strike } from './injector.ts';
+import type { Inject, Injected, InjectionContext } from './injector.ts';
 import { allPods } from './pod-faults.ts';
 import { movesOf, tolerationSecondsMax } from './pod-moves.ts';
 
@@ -33,7 +33,7 @@ const recovered = (web: WebLoad, node: string): Promise<string | undefined> =>
  * Lists the pods before a node fault. The returned function reports which of them have moved since. With `waits`, that
  * function first waits until the node is marked unreachable and all pods that can move have moved.
  */
-async function followPods(strike: Strike, waits: boolean): Promise<Injected['linger']> {
+async function followPods(strike: InjectionContext, waits: boolean): Promise<Injected['linger']> {
   const { client, cluster, signal } = strike;
   const node = victimOf(strike);
   const graceMs = cluster.layout.config.timeouts.nodeGracePeriod;
@@ -52,7 +52,7 @@ async function followPods(strike: Strike, waits: boolean): Promise<Injected['lin
   };
 }
 
-type Change = (strike: Strike, node: string) => Promise<unknown>;
+type Change = (strike: InjectionContext, node: string) => Promise<unknown>;
 
 /**
  * Returns a fault that makes a node unreachable.

@@ -6,7 +6,7 @@ import type { NodeShell } from '../cluster/node-shell.ts';
 import type { FaultSettings } from './fault-settings.ts';
 import { unlessAborted } from '../waits.ts';
 import { NotNowError } from './injector.ts';
-import type { Inject, Strike } from './injector.ts';
+import type { Inject, InjectionContext } from './injector.ts';
 
 const listMs = 5000;
 
@@ -28,7 +28,7 @@ export async function runningPods(
     .map(({ metadata }) => metadata?.name ?? '');
 }
 
-const namespaceOf = ({ planned }: Strike): string => planned.entry.namespace ?? 'default';
+const namespaceOf = ({ planned }: InjectionContext): string => planned.entry.namespace ?? 'default';
 
 export const killPods: Inject = async (strike) => {
   const resource = strike.client.resource(pods);

@@ -13,7 +13,7 @@ const isLive = ({ metadata, status }: Pod): boolean =>
   metadata?.deletionTimestamp === undefined && status?.phase !== 'Succeeded' && status?.phase !== 'Failed';
 
 /** True if the pod is on the node, and is not a DaemonSet pod or a mirror pod. */
-export const mayLeave = (pod: Pod, node: string): boolean =>
+export const isEvictableFrom = (pod: Pod, node: string): boolean =>
   pod.spec?.nodeName === node && isLive(pod) && !['DaemonSet', 'Node'].includes(controllerOf(pod)?.kind ?? '');
 
 function tolerationSecondsOf({ spec }: Pod): number {
@@ -43,7 +43,7 @@ export interface Moves {
  * unreachable.
  */
 export function movesOf(node: string, before: readonly Pod[], now: readonly Pod[], graceMs: number): Moves {
-  const isOnNode = (pod: Pod): boolean => mayLeave(pod, node);
+  const isOnNode = (pod: Pod): boolean => isEvictableFrom(pod, node);
   const staying = now.filter(isOnNode);
   const gone = before.filter((pod) => isOnNode(pod) && !staying.some((it) => it.metadata?.uid === pod.metadata?.uid));
   const readyLike = (pod: Pod, all: readonly Pod[]): Pod[] =>

@@ -51,7 +51,7 @@ export interface Scenario {
 }
 
 /** The features of a cluster that faults may need. */
-export interface Offer {
+export interface ClusterCapabilities {
   readonly replicas: readonly string[];
   readonly nodes: readonly string[];
   /** the needs that the cluster does not meet, each with a phrase that follows "needs" in the error message */
@@ -72,7 +72,7 @@ export const requiredFaults = ({ name, faults, isRandom }: Scenario): FaultEntry
   isRandom && builtInScenarios.has(name) ? [] : faults.filter(({ isExtra }) => !isExtra);
 
 /** Returns what the fault needs and the cluster lacks. */
-function lackOf({ fault, target }: FaultEntry, { replicas, nodes, lacks }: Offer): string | undefined {
+function lackOf({ fault, target }: FaultEntry, { replicas, nodes, lacks }: ClusterCapabilities): string | undefined {
   const { hits, needs = [], replicasMin = target === 'follower' ? 3 : 1 } = faultKindOf(fault);
   const lack = needs.map((need) => lacks[need]).find((text) => text !== undefined);
   if (lack !== undefined) return lack;
@@ -88,7 +88,7 @@ function lackOf({ fault, target }: FaultEntry, { replicas, nodes, lacks }: Offer
  * Returns the scenario without the faults that the cluster does not support, and reports which ones it has dropped.
  * Throws a UserError if such a fault is part of an ordered list or names a target, or if only extra faults remain.
  */
-export function fitScenario(scenario: Scenario, offer: Offer, tell: (text: string) => void): Scenario {
+export function fitScenario(scenario: Scenario, offer: ClusterCapabilities, tell: (text: string) => void): Scenario {
   const faults = scenario.faults.filter((entry) => lackOf(entry, offer) === undefined);
   const unfit = scenario.faults.filter((entry) => !faults.includes(entry));
   const isPointless = faults.every(({ isExtra }) => isExtra);

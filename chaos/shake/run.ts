@@ -24,14 +24,14 @@ export interface Write extends Named {
 /**
  * An action of the operator that must not happen more often than in a clean run, even if the final state looks right.
  */
-export interface Act extends Named {
+export interface OperatorAction extends Named {
   readonly step: number;
   /** `rekeyed`: a value of a Secret is replaced */
   readonly what: 'created' | 'deleted' | 'rekeyed';
 }
 
 /** A past state that a lagging API server may show. */
-export interface Moment {
+export interface PastState {
   readonly step: number;
   /**
    * the state after the n-th significant change (`Change.isTurn`) of this kind in the step. Absent: the end of the step
@@ -44,7 +44,7 @@ export type WriteFault = 'crash' | 'conflict' | 'throttled' | 'refused' | 'lost'
 export type Fault =
   | { readonly type: WriteFault; readonly step: number; readonly write: string; readonly occurrence: number }
   | { readonly type: 'stale'; readonly step: number; readonly resource: string; readonly isFromStart: boolean }
-  | { readonly type: 'old-state'; readonly step: number; readonly moment: Moment; readonly of?: Watched }
+  | { readonly type: 'old-state'; readonly step: number; readonly moment: PastState; readonly of?: Watched }
   | { readonly type: 'missed' | 'down'; readonly step: number; readonly lastStep: number };
 
 export interface Watched {
@@ -81,7 +81,7 @@ export interface Run {
   /** the outcome of each step; undefined if a fault was still active at the step's end */
   readonly steps: readonly (StepOutcome | undefined)[];
   readonly writes: readonly Write[];
-  readonly acts: readonly Act[];
+  readonly acts: readonly OperatorAction[];
   /** all objects that were created */
   readonly created: readonly Named[];
   readonly watched: readonly Watched[];

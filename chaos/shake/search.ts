@@ -8,7 +8,7 @@ import { nextTurn } from './judge/order.ts';
 import type { Turn } from './judge/order.ts';
 import { plansOf } from './judge/plans.ts';
 import type { Plan } from './judge/plans.ts';
-import { referenceOf, uncompared } from './judge/reference.ts';
+import { referenceOf, describeUncomparedFields } from './judge/reference.ts';
 import type { Reference } from './judge/reference.ts';
 import type { Timing } from './judge/step-end.ts';
 import { firstVerdicts, verdict } from './judge/verdict.ts';
@@ -107,7 +107,7 @@ export class Search {
       throw new UserError([`there is no plan ${unknown}. These steps have:`, ...ids].join('\n  '));
     }
     const all = this.#plans.length;
-    for (const line of uncompared(this.#reference)) note(line);
+    for (const line of describeUncomparedFields(this.#reference)) note(line);
     note(
       `${counted(this.#clean[0]?.writes.length ?? 0, 'write')} without faults; ${counted(all, 'plan')}, ${Math.min(jobs, all)} at a time`,
     );

@@ -68,7 +68,7 @@ const replaced = <H extends History>(history: H, i: number, operation: Operation
   operations: history.operations.map((other, j) => (i === j ? operation : other)),
 });
 
-export function corruptPerhaps<H extends History>(random: Random, history: H): H {
+export function mutateRandomOperation<H extends History>(random: Random, history: H): H {
   const i = random.below(history.operations.length);
   const change = perhapsWrong[random.below(perhapsWrong.length)]!;
   const operation = change(history.operations[i]!, history.operations, random);
@@ -78,7 +78,7 @@ export function corruptPerhaps<H extends History>(random: Random, history: H): H
 }
 
 /** Returns the history with one wrong answer, and that operation's id, or undefined if the change fits no operation. */
-export function corruptSurely<H extends History>(
+export function injectWrongAnswer<H extends History>(
   random: Random,
   history: H,
   change: Change,

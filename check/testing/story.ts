@@ -65,7 +65,7 @@ const requests: readonly Request[] = [
 const neverAnswered = 16;
 
 /** Returns a new copy of the correct story, continued by `more`. */
-export function tellStory(more: readonly Request[] = []): Story {
+export function buildStory(more: readonly Request[] = []): Story {
   const store = new ReferenceStore();
   const operations = [...requests, ...more].map((request, i): Operation => {
     const id = i + 1;

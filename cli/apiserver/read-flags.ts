@@ -3,7 +3,7 @@ import { didYouMean } from '../../base/text/suggest.ts';
 import { FlagValues } from '../flags/flags.ts';
 import type { Flag, FlagValue } from '../flags/flags.ts';
 import type { TableFlag } from '../flags/flag-table.ts';
-import { readTableFlag, takeForeign } from '../flags/foreign-flag.ts';
+import { readTableFlag, acceptForeignFlag } from '../flags/foreign-flag.ts';
 import type { ForeignFlag, Notice } from '../flags/foreign-flag.ts';
 import { apiserverFlags, repeatedFlags } from './apiserver-flags.ts';
 import { readFeatureGates } from './feature-gates.ts';
@@ -80,7 +80,7 @@ function resolveFlags(flags: readonly GivenFlag[], notices: Notice[]): Pick<Apis
   const texts = new Map<string, string[]>();
   for (const { name, text } of flags) {
     const foreign = others.get(name);
-    if (foreign !== undefined) takeForeign(foreign, name, text, notices);
+    if (foreign !== undefined) acceptForeignFlag(foreign, name, text, notices);
     const own = ownFlags.get(name);
     if (own === undefined) continue;
     const known = texts.get(name) ?? [];

@@ -2,7 +2,7 @@ import { accessSync, constants, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { flagOf } from '../../base/text/flag-of.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
-import { endTogether } from '../../base/system/end-together.ts';
+import { killDescendantsOnExit } from '../../base/system/end-together.ts';
 import { print } from '../../base/print.ts';
 import { programPaths } from '../../base/system/programs.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
@@ -135,7 +135,7 @@ export async function bench(flags: BenchFlags): Promise<void> {
   // output to a closed terminal fails, but the clusters must still stop
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   const signal = abortOnEndSignals((name) => new UserError(`interrupted by ${name}`, interrupted));
-  endTogether(interrupted);
+  killDescendantsOnExit(interrupted);
   signal.addEventListener('abort', () => progress('removing what the run has created'));
   const result = await runBench({ ...options, signal, progress });
   if (result.measurements.length === 0) signal.throwIfAborted();

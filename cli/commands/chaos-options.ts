@@ -9,7 +9,7 @@ import type { ChaosOptions } from '../../chaos/run-chaos.ts';
 import { builtInScenarios } from '../../chaos/scenario/built-in.ts';
 import { readScenario } from '../../chaos/scenario/read-scenario.ts';
 import { fitScenario, hasFaultOf, hasNeed, withVersionChanges } from '../../chaos/scenario/scenario.ts';
-import type { Offer, Scenario } from '../../chaos/scenario/scenario.ts';
+import type { ClusterCapabilities, Scenario } from '../../chaos/scenario/scenario.ts';
 import { hasCluster, loadState } from '../../cluster/files.ts';
 import { namespacesOf } from '../../cluster/cluster.ts';
 import { refuse, timeOf, wholeNumber } from './fault-flags.ts';
@@ -61,7 +61,7 @@ function planNewCluster(flags: ChaosFlags, scenario: Scenario, hasCommand: boole
   if (nodes === 0) refuseFlags(flags, ['runtime'], 'without a command or nodes');
   const runtime =
     flags.runtime ?? scenario.runtime ?? (hitsNodes || hasNeed(scenario, 'containers') ? 'oci' : 'simulated');
-  const lacks: Offer['lacks'] = {
+  const lacks: ClusterCapabilities['lacks'] = {
     ...(runtime !== 'oci' && { containers: `real containers (the runtime oci, not ${runtime})` }),
     ...(flags.mixWith === undefined && { 'other-version': '--mix-with' }),
     // with a user's command, built-in scenarios must not damage data
@@ -74,7 +74,7 @@ function planNewCluster(flags: ChaosFlags, scenario: Scenario, hasCommand: boole
   return { offer, newCluster: { nodes, runtime } };
 }
 
-function offerOfRunning(flags: ChaosFlags, scenario: Scenario, tell: (text: string) => void): Offer {
+function offerOfRunning(flags: ChaosFlags, scenario: Scenario, tell: (text: string) => void): ClusterCapabilities {
   refuseFlags(flags, ['replicas', 'runtime'], 'on a running cluster');
   const ignored = (['replicas', 'nodes', 'runtime'] as const).filter((key) => scenario[key] !== undefined);
   if (ignored.length > 0)
@@ -89,16 +89,17 @@ function offerOfRunning(flags: ChaosFlags, scenario: Scenario, tell: (text: stri
   return { replicas: layout.replicas.map(({ name }) => name), nodes, lacks };
 }
 
-export const runsAlready = ({ dataDir }: ChaosFlags): boolean => dataDir !== undefined && hasCluster(dataDir);
+export const targetsExistingCluster = ({ dataDir }: ChaosFlags): boolean =>
+  dataDir !== undefined && hasCluster(dataDir);
 
 export const scenarioNameOf = (command: readonly string[], flags: ChaosFlags): string =>
-  flags.scenario ?? (command.length > 0 || runsAlready(flags) ? 'failover' : 'mixed');
+  flags.scenario ?? (command.length > 0 || targetsExistingCluster(flags) ? 'failover' : 'mixed');
 
 /** `tell` receives a notice about skipped faults and ignored keys. */
 export function settingsOf(command: readonly string[], flags: ChaosFlags, tell: (text: string) => void): ChaosSettings {
   const { duration, clients = '5', period = '25ms', auth = false, mixWith, runtime } = flags;
   const hasCommand = command.length > 0;
-  const hasClients = !hasCommand && !runsAlready(flags);
+  const hasClients = !hasCommand && !targetsExistingCluster(flags);
   if (!hasClients) refuseFlags(flags, ['clients', 'period', 'auth', 'mixWith'], 'with a command or a running cluster');
   const read = readScenario(scenarioNameOf(command, flags));
   const seed =
@@ -110,7 +111,7 @@ export function settingsOf(command: readonly string[], flags: ChaosFlags, tell: 
     periodMs: timeOf('--period', period, 1, 60_000),
     auth,
   };
-  const { offer, newCluster } = runsAlready(flags)
+  const { offer, newCluster } = targetsExistingCluster(flags)
     ? { offer: offerOfRunning(flags, read, tell), newCluster: undefined }
     : planNewCluster(flags, read, hasCommand);
   const fitted = fitScenario(read, offer, tell);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { print } from '../../base/print.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
-import { endTogether } from '../../base/system/end-together.ts';
+import { killDescendantsOnExit } from '../../base/system/end-together.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { ChaosCluster } from '../../chaos/cluster/chaos-cluster.ts';
@@ -81,7 +81,7 @@ async function runWith(command: readonly string[], settings: ChaosSettings, flag
   // output to a closed terminal fails, but the cluster must still stop
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   const signal = abortOnEndSignals((name) => new UserError(`interrupted by ${name} before anything was checked`));
-  const guard = endTogether(couldNotRun);
+  const guard = killDescendantsOnExit(couldNotRun);
   const env = { ...process.env };
   const isOwn = settings.newCluster !== undefined;
   // components that chaos restarts in the user's cluster must keep running after this process exits

@@ -12,7 +12,7 @@ import {
   healingsOf,
   isInFleet,
   isRejoining,
-  refuseElsewhere,
+  requireLocalComponent,
   mergeKubeconfig,
   missingMajority,
   noteStarted,
@@ -33,7 +33,7 @@ async function componentNamed(cluster: Cluster, target: string): Promise<string>
   }
   const name = /^\d+$/.test(target) ? `replica-${target}` : releasedName(target);
   const { layout } = cluster;
-  refuseElsewhere(layout, name);
+  requireLocalComponent(layout, name);
   const components = ownComponents(layout);
   if (!components.includes(name) && !isInFleet(layout, name)) {
     throw new UserError(`unknown component "${target}". Choose one of leader, ${components.map(plainName).join(', ')}`);

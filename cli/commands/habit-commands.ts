@@ -36,7 +36,7 @@ async function printCompletions(program: Command, words: readonly string[]): Pro
 }
 
 /** Registers the commands that people expect of any such tool. */
-export function registerHabitCommands(program: Command): void {
+export function registerStandardCommands(program: Command): void {
   const versionCommand = program.command('version').description('print the version');
   examples(versionCommand, 'kuorum version');
   versionCommand.action(() => print(`kuorum ${version}`));

@@ -18,7 +18,7 @@ import {
   withClusterFolder,
   withRun,
 } from '../../cluster/cluster.ts';
-import { dataBehind, findFolder, findState, loadState, otherMachines, ownMachine } from '../../cluster/files.ts';
+import { resolveDataDir, findFolder, findState, loadState, otherMachines, ownMachine } from '../../cluster/files.ts';
 import type { ClusterPlace, Layout } from '../../cluster/files.ts';
 import * as machines from '../../cluster/machines/machines.ts';
 import { componentOptionsOf } from '../../cluster/process.ts';
@@ -101,7 +101,7 @@ export async function join(text: string, flags: JoinFlags): Promise<void> {
   /** Returns the cluster if an earlier run of this command has already joined it. */
   const joinedCluster = (dataDir: string): Layout | undefined => {
     const existing = findState(dataDir);
-    if (existing !== undefined) machines.checkContinues(token, existing.config, place.folder);
+    if (existing !== undefined) machines.checkResumesJoin(token, existing.config, place.folder);
     return existing;
   };
   const optionsFor = (dataDir: string): machines.JoinOptions => {
@@ -183,7 +183,7 @@ export async function find(dataDir: string, addresses: readonly string[]): Promi
 
 export async function leave(flags: RemovalFlags): Promise<void> {
   const { folder } = findFolder(flags, 'project');
-  const layout = loadState(dataBehind(folder));
+  const layout = loadState(resolveDataDir(folder));
   const own = layout.config.machines && ownMachine(layout.config.machines);
   reportLongWaits();
   const steps = await machines.planLeave(layout);

@@ -8,7 +8,7 @@ import {
   describeMember,
   hexId,
   machineWith,
-  refuseElsewhere,
+  requireLocalComponent,
   mayAnswer,
   memberOf,
   refuseWorker,
@@ -28,7 +28,7 @@ function replicaNamed(layout: Layout, target: string): ReplicaPlace {
   const replica = layout.replicas.find((r) => r.name === name);
   if (replica !== undefined) return replica;
   refuseWorker(layout);
-  refuseElsewhere(layout, name);
+  requireLocalComponent(layout, name);
   const known = layout.replicas.map((r) => r.name).join(', ');
   throw new UserError(`unknown replica "${target}". Choose one of ${known}`);
 }

@@ -9,7 +9,7 @@ import { UserError } from '../../base/user-error.ts';
 import { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { changesIn, historyText, revisionAt } from '../recording/history.ts';
 import { unpackRecording } from '../recording/recording-file.ts';
-import type { About } from '../recording/recording-file.ts';
+import type { RecordingMetadata } from '../recording/recording-file.ts';
 import { startReplayed } from '../recording/replayed-cluster.ts';
 import { runCommand } from './run-command.ts';
 
@@ -48,7 +48,7 @@ async function revisionOf(folder: string, at: string | undefined): Promise<numbe
   throw new UserError(`--at ${at} is not a time or revision in this recording. \`--history\` lists them`);
 }
 
-function introduce({ recordedAt, cluster, command, exitCode }: About, kubeconfig: string): void {
+function introduce({ recordedAt, cluster, command, exitCode }: RecordingMetadata, kubeconfig: string): void {
   const why = command === undefined ? '' : `, after \`${command}\` ended with exit code ${exitCode}`;
   print(`${cluster} as it was at ${recordedAt}${why}. Nothing runs in it, and you can change it.\n`);
   print(`  export KUBECONFIG=${shellQuote(kubeconfig)}`);
@@ -72,7 +72,7 @@ export async function replay(file: string, command: readonly string[], options: 
     );
     return;
   }
-  const about = JSON.parse(readFileSync(join(folder, 'about.json'), 'utf8')) as About;
+  const about = JSON.parse(readFileSync(join(folder, 'about.json'), 'utf8')) as RecordingMetadata;
   const interrupted = untilAborted(abortOnEndSignals());
   const revision = await revisionOf(folder, at);
   const { kubeconfig } = await startReplayed({ folder, dataDir, about, port, revision });

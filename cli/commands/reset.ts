@@ -5,7 +5,7 @@ import { isSameFile } from '../../base/files/same-file.ts';
 import { UserError } from '../../base/user-error.ts';
 import {
   Cluster,
-  deleteLeftFolders,
+  deleteLeftoverFolders,
   forgetGoneClusters,
   removeFolder,
   removeLinks,
@@ -13,7 +13,7 @@ import {
   withClusterLock,
 } from '../../cluster/cluster.ts';
 import {
-  dataBehind,
+  resolveDataDir,
   findFolder,
   hasCluster,
   hasOwnStore,
@@ -26,16 +26,16 @@ import {
   ownMachine,
 } from '../../cluster/files.ts';
 import type { ClusterPlace } from '../../cluster/files.ts';
-import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
+import { removeLeftoverCgroups } from '../../node/namespaces/left-cgroups.ts';
 import { ask, canAsk } from '../ask.ts';
 
 /**
  * Stops a cluster, and deletes its data and the links of its project. `folder` is the path that the user gave.
  */
 export async function deleteCluster(folder: string, printsResult = true): Promise<void> {
-  const dataDir = dataBehind(folder);
+  const dataDir = resolveDataDir(folder);
   const projects = [folder, originOf(dataDir).links ?? folder].filter(
-    (each) => linkTarget(each) !== undefined && isSameFile(dataBehind(each), dataDir),
+    (each) => linkTarget(each) !== undefined && isSameFile(resolveDataDir(each), dataDir),
   );
   // a halted machine may be a copy of another machine, and that original must stay in the cluster
   const isHalted = haltOf(dataDir) !== undefined;
@@ -45,7 +45,7 @@ export async function deleteCluster(folder: string, printsResult = true): Promis
     await cluster.stop(undefined, 2000);
     for (const problem of await removeMerged(layout)) print(problem);
     await cluster.delete();
-    removeLeftCgroups();
+    removeLeftoverCgroups();
     return layout;
   });
   for (const links of projects) removeLinks(links);
@@ -77,7 +77,7 @@ async function deleteRemains(folder: string): Promise<boolean> {
     );
     return true;
   }
-  if (!(await deleteLeftFolders(folder))) return false;
+  if (!(await deleteLeftoverFolders(folder))) return false;
   rmdirSync(folder);
   print(`Deleted what \`rm\` had left of a cluster in ${folder}`);
   return true;
@@ -88,7 +88,7 @@ export async function reset(place: ClusterPlace, yes: boolean): Promise<void> {
   const { folder } = findFolder(place, 'project');
   if (await deleteRemains(folder)) return;
   // never delete a folder without our state file
-  const { config, dataDir } = loadStateOrDefaults(dataBehind(folder));
+  const { config, dataDir } = loadStateOrDefaults(resolveDataDir(folder));
   // scripts need no confirmation
   if (!yes && canAsk()) {
     if (otherMachines(config.machines).length > 0 && haltOf(dataDir) === undefined) {

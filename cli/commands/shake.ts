@@ -4,7 +4,7 @@ import { dirname, join, resolve } from 'node:path';
 import { dayMs, systemClock } from '../../base/clock.ts';
 import { counted } from '../../base/text/counted.ts';
 import { print } from '../../base/print.ts';
-import { endTogether } from '../../base/system/end-together.ts';
+import { killDescendantsOnExit } from '../../base/system/end-together.ts';
 import { hasProc } from '../../base/system/process-table.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
@@ -140,7 +140,7 @@ export async function shakeCommand(command: readonly string[], flags: ShakeFlags
   const abort = new AbortController();
   for (const event of ['SIGINT', 'SIGTERM', 'SIGHUP', 'disconnect']) process.on(event, () => abort.abort());
   process.stdout.on('error', () => abort.abort());
-  endTogether(couldNotRun);
+  killDescendantsOnExit(couldNotRun);
   const code = await shakeWith(command, flags, abort.signal).catch((error: unknown) => {
     process.channel?.unref();
     throw new UserError(messageOf(error), couldNotRun, { cause: error });

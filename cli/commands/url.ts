@@ -7,7 +7,7 @@ import { keyOf } from '../../client/types.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { stateOf } from '../../cluster/processes/processes.ts';
-import { namesPortOf, serviceUrls, silenceOf } from '../../cluster/services.ts';
+import { namesPortOf, serviceUrls, unavailableReasonOf } from '../../cluster/services.ts';
 import { loadState } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { nodesOf } from '../../cluster/balancer/sockets/cluster-socket.ts';
@@ -54,7 +54,7 @@ async function find(client: KubeClient, layout: Layout, text: string, namespace:
   }
   const labelSelector = `kubernetes.io/service-name=${name}`;
   const { items: slices } = await client.resource(endpointSlices).list({ namespace, labelSelector });
-  const silence = silenceOf(service, slices, nodesOf(layout));
+  const silence = unavailableReasonOf(service, slices, nodesOf(layout));
   if (silence !== undefined && silence.kind !== 'waiting') throw new UserError(silence.text);
   const urls = serviceUrls(service, namesPort);
   if (urls.length === 0) {

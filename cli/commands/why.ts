@@ -7,7 +7,7 @@ import { createKubeClient } from '../../client/kube-client.ts';
 import { ApiError } from '../../client/types.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { awaitedMachines, awaitedText } from '../../cluster/cluster.ts';
-import { someOf } from '../../diagnosis/model/causes/cluster-view.ts';
+import { abbreviatedList } from '../../diagnosis/model/causes/cluster-view.ts';
 import { kindId } from '../../diagnosis/model/kinds.ts';
 import type { ObjectLink } from '../../diagnosis/model/object.ts';
 import { replicaProblems } from '../../diagnosis/model/replica-problems.ts';
@@ -61,7 +61,7 @@ async function targetOf(
   const refusal = unread.find((each) => each.kind === kind)?.reason;
   const hint =
     same.length > 0
-      ? `; there is one in ${someOf(same.map((link) => link.namespace))}: choose with -n`
+      ? `; there is one in ${abbreviatedList(same.map((link) => link.namespace))}: choose with -n`
       : didYouMean(
           name,
           links.map((link) => link.name),
@@ -119,7 +119,9 @@ function gapsText({ unread }: Reading, { namespace, uid }: Scope): string {
     return kind === 'nodes' ? namespace === '' : !/forbidden/i.test(reason);
   };
   const kinds = unread.filter(matters).map(({ kind }) => kind);
-  return kinds.length === 0 ? '' : ` Could not check ${someOf(kinds.map((kind) => kind.replace(/\..*/, '')))}.`;
+  return kinds.length === 0
+    ? ''
+    : ` Could not check ${abbreviatedList(kinds.map((kind) => kind.replace(/\..*/, '')))}.`;
 }
 
 async function report(target: string | undefined, flags: WhyFlags): Promise<number> {

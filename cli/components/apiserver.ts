@@ -9,7 +9,7 @@ import { servingTlsFrom } from '../apiserver/serving-settings.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { logFormatOf } from '../log-format.ts';
-import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
+import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
 import type { Part } from '../../cluster/process.ts';
 
 const debugVerbosity = 4;
@@ -31,7 +31,7 @@ interface OwnClient {
 /** `kuorum apiserver`: the Kubernetes API in its own process, with our store or a real etcd. */
 export async function runApiserver(settings: ApiserverSettings, own?: OwnClient): Promise<void> {
   const log = logFrom(settings.values);
-  dieLoudly(log);
+  exitOnUncaughtError(log);
   growHeapSlowly();
   releaseMemoryWhenIdle();
   for (const { level, fields, text } of settings.notices) log[level](fields, text);
@@ -47,5 +47,5 @@ export async function runApiserver(settings: ApiserverSettings, own?: OwnClient)
   log.info({ port: server.port }, 'serving');
   const parts: Part[] = [{ name: 'API server', stop: () => server.stop() }];
   if (own !== undefined) parts.push(own.start(options.bindAddress, server.port, log));
-  await liveUntilSignal(parts, log, options.shutdownDelayMs);
+  await runUntilSignal(parts, log, options.shutdownDelayMs);
 }

@@ -13,7 +13,7 @@ import { electionFrom } from './election.ts';
 import { foreignCloudFlags } from './foreign-cloud-flags.ts';
 import { noteIgnored } from './note-ignored.ts';
 import { rangeSource } from './node-ranges.ts';
-import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
+import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
 
 /** Loads the provider's file. Its errors become UserErrors, because they are not bugs in Kuorum. */
 async function providerOf(file: string): Promise<ProviderFactory> {
@@ -58,7 +58,7 @@ export async function runCloudControllerManager(values: FlagValues): Promise<voi
   if (kubeconfig === undefined)
     throw new UserError('--kubeconfig is missing: the file with the address of the API server');
   const log = componentLog('cloud-controller-manager', values);
-  dieLoudly(log);
+  exitOnUncaughtError(log);
   noteIgnored(foreignCloudFlags, values, log);
   const client = clientOf(kubeconfig, 'kuorum-cloud-controller-manager');
   const clusterCidrs = values.list('cluster-cidr');
@@ -90,7 +90,7 @@ export async function runCloudControllerManager(values: FlagValues): Promise<voi
     await manager.stop();
     await cloud.stop();
   };
-  await liveUntilSignal(
+  await runUntilSignal(
     [
       { name: 'client', stop: () => client.close() },
       { name: 'controllers', stop },

@@ -15,7 +15,7 @@ import type { FlagValues } from '../flags/flags.ts';
 import { askNameservers, nameserversIn } from '../../cluster/balancer/sockets/ask-nameservers.ts';
 import { componentLog } from '../log-format.ts';
 import { clientOf } from './controllers.ts';
-import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
+import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
 import type { Part } from '../../cluster/process.ts';
 
 function addressFrom(flag: string, text: string, port?: number): Target {
@@ -77,7 +77,7 @@ export async function runDns(values: FlagValues): Promise<void> {
   const upstream = upstreamOf(values, addresses);
   const domain = values.text('cluster-domain').toLowerCase().replace(/\.$/, '');
   const client = clientFrom(values.optional('kubeconfig'));
-  dieLoudly(log);
+  exitOnUncaughtError(log);
   const source = new KnownNames(client, log);
   const metrics = new DnsMetrics();
   const outside = (query: Buffer): Promise<Buffer> => askNameservers(query, upstream());
@@ -93,5 +93,5 @@ export async function runDns(values: FlagValues): Promise<void> {
   ];
   for (const address of statusAddresses) parts.push(await serveStatus(address, status));
   log.info({ at: addresses.map(targetText), domain }, 'answering queries');
-  await liveUntilSignal(parts, log);
+  await runUntilSignal(parts, log);
 }

@@ -12,7 +12,7 @@ import { electionFrom } from './election.ts';
 import { schedulerSettings } from './scheduler-settings.ts';
 import { readPem } from '../flags/read-pem.ts';
 import { componentLog } from '../log-format.ts';
-import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
+import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
 
 /** Returns the client for `--kubeconfig`. */
 export const clientFrom = (values: FlagValues, userAgent: string): KubeClient =>
@@ -48,7 +48,7 @@ const keepHeapSmall = (): void => setFlagsFromString('--optimize-for-size');
 export async function runControllerManager(values: FlagValues): Promise<void> {
   keepHeapSmall();
   const log = componentLog('controller-manager', values);
-  dieLoudly(log);
+  exitOnUncaughtError(log);
   const source = rangeSource(values);
   if (source === 'provider')
     throw new UserError(
@@ -77,14 +77,14 @@ export async function runControllerManager(values: FlagValues): Promise<void> {
     { name: 'client', stop: () => client.close() },
     { name: 'controllers', stop: () => manager.stop() },
   ];
-  await liveUntilSignal(parts, log);
+  await runUntilSignal(parts, log);
 }
 
 /** `kuorum scheduler` */
 export async function runScheduler(values: FlagValues): Promise<void> {
   keepHeapSmall();
   const log = componentLog('scheduler', values);
-  dieLoudly(log);
+  exitOnUncaughtError(log);
   const { kubeconfig, ...settings } = schedulerSettings(values);
   const client = clientOf(kubeconfig, 'kuorum-scheduler');
   const scheduler = startScheduler({ client, ...settings, log });
@@ -92,5 +92,5 @@ export async function runScheduler(values: FlagValues): Promise<void> {
     { name: 'client', stop: () => client.close() },
     { name: 'scheduler', stop: () => scheduler.stop() },
   ];
-  await liveUntilSignal(parts, log);
+  await runUntilSignal(parts, log);
 }

@@ -15,7 +15,7 @@ import { InitProcess, begin, serve } from '../../node/namespaces/init-process.ts
 import { launchers } from '../../node/namespaces/launchers.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { servePulls } from '../../cluster/balancer/sockets/pull-socket.ts';
-import { liveUntilSignal } from '../../cluster/process.ts';
+import { runUntilSignal } from '../../cluster/process.ts';
 
 /** The connections from a runtime in its own namespaces to this machine's network. */
 export interface Outside {
@@ -107,5 +107,5 @@ exec ${args.map(shellQuote).join(' ')} >output 2>&1`,
     if (existsSync(pods) && readdirSync(pods).length === 0) await init.kill();
   };
   const failed = ended.then(() => new Error('it has ended'));
-  await liveUntilSignal([{ name: 'runtime', stop, failed }], log);
+  await runUntilSignal([{ name: 'runtime', stop, failed }], log);
 }

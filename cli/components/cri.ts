@@ -8,7 +8,7 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { componentLog } from '../log-format.ts';
 import { outside, placesOfUser, runCriAsUser } from './cri-as-user.ts';
-import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
+import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
 
 function endpointFrom(text: string): `unix://${string}` {
   if (text.startsWith('unix:///')) return text as `unix://${string}`;
@@ -32,7 +32,7 @@ export async function runCri(values: FlagValues): Promise<void> {
   const endpoint = endpointFrom(values.text('listen'));
   const network = networkFrom(values.text('network'));
   if (process.platform !== 'linux') throw new UserError('kuorum cri needs Linux. Run it in a Linux virtual machine');
-  dieLoudly(log);
+  exitOnUncaughtError(log);
   if (process.getuid?.() !== 0) {
     const own = placesOfUser();
     const places = {
@@ -66,5 +66,5 @@ export async function runCri(values: FlagValues): Promise<void> {
     await server.close();
     await lock.release();
   };
-  await liveUntilSignal([{ name: 'runtime', stop }], log);
+  await runUntilSignal([{ name: 'runtime', stop }], log);
 }

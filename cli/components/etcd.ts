@@ -8,9 +8,9 @@ import type { FlagValues } from '../flags/flags.ts';
 import { memberSettings } from '../etcd/member-settings.ts';
 import type { Settings } from '../etcd/read-settings.ts';
 import { tlsFrom } from '../etcd/tls-settings.ts';
-import { placeLog } from '../etcd/wal-dir.ts';
+import { linkWalDir } from '../etcd/wal-dir.ts';
 import { memberFolderFault, refuse, unusedData } from '../../cluster/files.ts';
-import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
+import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
 import { memberPlatformWithFaults } from '../../cluster/processes/faults/fault-server.ts';
 import { logFormatOf } from '../log-format.ts';
 
@@ -38,7 +38,7 @@ async function optionsFrom(settings: Settings, log: Log): Promise<EtcdMemberOpti
   const unused = unusedData(dataDir, options);
   if (unused !== undefined) log.warn({}, unused);
   const walDir = values.optional('wal-dir');
-  if (walDir !== undefined) placeLog(dataDir, walDir);
+  if (walDir !== undefined) linkWalDir(dataDir, walDir);
   const clientTls = await tlsFrom(
     values,
     { prefix: '', urls: [...listenClientUrls, ...listenClientHttpUrls], dataDir },
@@ -55,7 +55,7 @@ async function optionsFrom(settings: Settings, log: Log): Promise<EtcdMemberOpti
 /** `kuorum etcd`: a member of the store in its own process. */
 export async function runEtcd(settings: Settings): Promise<void> {
   const log = logFrom(settings.values);
-  dieLoudly(log);
+  exitOnUncaughtError(log);
   growHeapFast();
   releaseMemoryWhenIdle();
   for (const { level, fields, text } of settings.notices) log[level](fields, text);
@@ -65,5 +65,5 @@ export async function runEtcd(settings: Settings): Promise<void> {
     throw new UserError(messageOf(error), 1, { cause: error });
   });
   const { failed, ready } = member;
-  await liveUntilSignal([{ name: 'store member', stop: () => member.stop(), failed, ready }], log);
+  await runUntilSignal([{ name: 'store member', stop: () => member.stop(), failed, ready }], log);
 }

@@ -13,7 +13,7 @@ import { kubeletClient, servingCertificate } from './kubelet-identity.ts';
 import { kubeletSettings } from './kubelet-settings.ts';
 import { readPem } from '../flags/read-pem.ts';
 import { componentLog } from '../log-format.ts';
-import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
+import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
 import type { Part } from '../../cluster/process.ts';
 
 /** Reads `embedded`, `oci`, or a socket with or without its scheme. */
@@ -80,7 +80,7 @@ async function serverFrom(
 /** `kuorum kubelet` */
 export async function runKubelet(values: FlagValues): Promise<void> {
   const log = componentLog('kubelet', values);
-  dieLoudly(log);
+  exitOnUncaughtError(log);
   const settings = kubeletSettings(values, log);
   const nodeName = (values.optional('hostname-override') ?? hostname()).toLowerCase();
   const { client, parts } = await kubeletClient(values, settings, nodeName, log);
@@ -104,5 +104,5 @@ export async function runKubelet(values: FlagValues): Promise<void> {
   }).catch((error: unknown) => {
     throw new UserError(messageOf(error), 1, { cause: error });
   });
-  await liveUntilSignal([...parts, ...serverParts, { name: 'kubelet', stop: () => kubelet.stop() }], log);
+  await runUntilSignal([...parts, ...serverParts, { name: 'kubelet', stop: () => kubelet.stop() }], log);
 }

@@ -2,7 +2,7 @@ import type { FlagValues } from '../flags/flags.ts';
 import { componentLog } from '../log-format.ts';
 import { serveHealth } from '../../node/proxy/health-servers.ts';
 import { clientOf } from './controllers.ts';
-import { dieLoudly, liveUntilSignal } from '../../cluster/process.ts';
+import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
 import { foreignProxyFlags } from './foreign-proxy-flags.ts';
 import { noteIgnored } from './note-ignored.ts';
 import { proxySettings } from './proxy-settings.ts';
@@ -18,7 +18,7 @@ export async function runProxy(values: FlagValues): Promise<void> {
   if (values.boolean('init-only')) return;
   const { kubeconfig, healthAddress, metricsAddress, ignored, ...settings } = proxySettings(values);
   const { startServiceProxy } = await import('../../node/proxy/service-proxy.ts');
-  dieLoudly(log);
+  exitOnUncaughtError(log);
   noteIgnored(foreignProxyFlags, values, log);
   if (ignored.length > 0) log.info({ fields: ignored }, 'fields of the configuration file without effect');
   const client = clientOf(kubeconfig, 'kuorum-proxy');
@@ -35,5 +35,5 @@ export async function runProxy(values: FlagValues): Promise<void> {
     ...(endMetrics === undefined ? [] : [{ name: 'metrics', stop: () => Promise.resolve(endMetrics()) }]),
     ...(health === undefined ? [] : [{ name: 'health', stop: () => Promise.resolve(health()) }]),
   ];
-  await liveUntilSignal(parts, log);
+  await runUntilSignal(parts, log);
 }

@@ -1,6 +1,6 @@
 import { print } from '../../base/print.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { removeLeftCgroups } from '../../node/namespaces/left-cgroups.ts';
+import { removeLeftoverCgroups } from '../../node/namespaces/left-cgroups.ts';
 import {
   Cluster,
   checkData,
@@ -15,7 +15,7 @@ import {
   wantedFor,
 } from '../../cluster/cluster.ts';
 import type { UpOptions } from '../../cluster/cluster.ts';
-import { componentsOf, dismissalOf, findState, layoutOf } from '../../cluster/files.ts';
+import { componentsOf, removalReasonOf, findState, layoutOf } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { reportLongWaits } from '../choice/change-cluster.ts';
 import { colors as pc } from '../colors.ts';
@@ -57,7 +57,7 @@ async function checkCluster(layout: Layout, hasData: boolean): Promise<Finding[]
 /** Compares this machine with the others. It queries them even if the cluster is stopped on this machine. */
 async function checkOtherMachines(layout: Layout): Promise<Finding[]> {
   if (layout.config.machines === undefined) return [];
-  const dismissal = dismissalOf(layout.config);
+  const dismissal = removalReasonOf(layout.config);
   if (dismissal !== undefined) return [faultOf('machines', dismissal)];
   const { machines = [], warnings = [], losses = '' } = await new Cluster(layout).status();
   const silent = machines.flatMap(({ name, problem }) =>
@@ -97,7 +97,7 @@ export async function examine(options: UpOptions): Promise<Finding[]> {
 
 /** Removes the harmless cgroups that deleted clusters left behind. */
 function leftCgroups(): Finding {
-  const { length } = removeLeftCgroups();
+  const { length } = removeLeftoverCgroups();
   return ok(
     'control groups',
     length === 0 ? 'no former cluster has left any' : `removed those of ${counted(length, 'former cluster')}`,

@@ -3,7 +3,7 @@ import { FlagValues, readFlag } from '../flags/flags.ts';
 import type { Flag, FlagValue } from '../flags/flags.ts';
 import type { TableFlag } from '../flags/flag-table.ts';
 import { goBoolean } from '../flags/go-values.ts';
-import { readTableFlag, takeForeign } from '../flags/foreign-flag.ts';
+import { readTableFlag, acceptForeignFlag } from '../flags/foreign-flag.ts';
 import type { ForeignFlag, Notice } from '../flags/foreign-flag.ts';
 import { readConfigFile } from './config-file.ts';
 import { etcdFlags, olderGates, olderNames } from './etcd-flags.ts';
@@ -98,7 +98,7 @@ function resolveFlags(flags: readonly GivenFlag[], notices: Notice[]): { values:
       }
     }
     const foreign = others.get(current);
-    if (foreign !== undefined) takeForeign(foreign, name, text, notices);
+    if (foreign !== undefined) acceptForeignFlag(foreign, name, text, notices);
     else if (ownFlags.has(current)) texts.set(current, text);
   }
   if (gates.length > 0) {

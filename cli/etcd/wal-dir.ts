@@ -9,7 +9,7 @@ import { logFolderFault, refuse } from '../../cluster/files.ts';
  * that read a data directory (recovery, verification, a start without the flag) find the log. An existing log is never
  * ignored, because the member would forget its votes.
  */
-export function placeLog(dataDir: string, walDir: string): void {
+export function linkWalDir(dataDir: string, walDir: string): void {
   const inside = join(dataDir, 'raft', 'wal');
   const wanted = resolve(walDir);
   makeFolderSync(wanted, 0o700);

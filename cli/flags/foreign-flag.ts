@@ -34,7 +34,7 @@ export interface Notice {
 /**
  * Accepts a flag, or throws a UserError if its value is not supported here. `written` is the name on the command line.
  */
-export function takeForeign(flag: ForeignFlag, written: string, text: string, notices: Notice[]): void {
+export function acceptForeignFlag(flag: ForeignFlag, written: string, text: string, notices: Notice[]): void {
   const value = readFlag({ name: written, type: flag.type }, text === '' && flag.type !== 'boolean' ? '0' : text);
   const normalized = flag.type === 'boolean' ? String(value) : text;
   if (flag.only !== undefined && !flag.only.includes(normalized)) {

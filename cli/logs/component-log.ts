@@ -6,7 +6,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { readableLine } from '../../base/readable-log.ts';
 import { UserError } from '../../base/user-error.ts';
 import { colors } from '../colors.ts';
-import { refuseElsewhere } from '../../cluster/cluster.ts';
+import { requireLocalComponent } from '../../cluster/cluster.ts';
 import { ownComponents } from '../../cluster/processes/own-components.ts';
 import { logFileOf } from '../../cluster/processes/processes.ts';
 import { loadState } from '../../cluster/files.ts';
@@ -75,7 +75,7 @@ function startOfTail(path: string, lines: number): number {
 export async function componentLog(dataDir: string, component: string, flags: ComponentLogFlags): Promise<void> {
   const show = copyFor(flags);
   const layout = loadState(dataDir);
-  refuseElsewhere(layout, component);
+  requireLocalComponent(layout, component);
   const components = ownComponents(layout);
   if (!components.includes(component)) {
     throw new UserError(`unknown component "${component}". Choose one of ${components.join(', ')}`);

@@ -10,7 +10,7 @@ import { saveSnapshot } from '../backup/save-snapshot.ts';
 import { storeAddress } from '../backup/store-connection.ts';
 import { lastPart, podLogs } from './pod-logs.ts';
 import { writeRecording } from './recording-file.ts';
-import type { About, RecordedFile } from './recording-file.ts';
+import type { RecordingMetadata, RecordedFile } from './recording-file.ts';
 import { writeTrimmed } from './trimmed-store.ts';
 
 /**
@@ -55,7 +55,7 @@ async function saveStore(layout: Layout, folder: string): Promise<string> {
 export async function recordCluster(
   layout: Layout,
   file: string,
-  failure: Pick<About, 'command' | 'exitCode'> = {},
+  failure: Pick<RecordingMetadata, 'command' | 'exitCode'> = {},
 ): Promise<void> {
   const { config, balancerUrl } = layout;
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-recording-'));
@@ -63,7 +63,7 @@ export async function recordCluster(
   try {
     const [store, logs] = await Promise.all([saveStore(layout, folder), podLogs(client).catch(() => [])]);
     const nowMs = systemClock.nowMs();
-    const about: About = {
+    const about: RecordingMetadata = {
       format: 1,
       kuorum: version,
       recordedAt: rfc3339(nowMs),

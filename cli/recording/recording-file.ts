@@ -11,13 +11,13 @@ import { TarParser } from '../../node/images/tar-parser.ts';
 /**
  * A recording is a tar archive, compressed with gzip, so that people can also inspect it without Kuorum:
  *
- *     about.json                               see `About`
+ *     about.json                               see `RecordingMetadata`
  *     store.db                                 the store with its history, as an etcd snapshot
  *     logs/replica-1.log                       the end of each component's log
  *     pods/NAMESPACE/POD/CONTAINER.log         the end of each container's log
  *     pods/NAMESPACE/POD/CONTAINER.previous.log  that of the run before its last restart
  */
-export interface About {
+export interface RecordingMetadata {
   readonly format: 1;
   /** the version that wrote the file */
   readonly kuorum: string;

@@ -15,7 +15,7 @@ import { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { restoreBackup } from '../../store/etcd/backup/restore.ts';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
 import { serveRecordedNodes } from './recorded-nodes.ts';
-import type { About } from './recording-file.ts';
+import type { RecordingMetadata } from './recording-file.ts';
 import { writeTrimmed } from './trimmed-store.ts';
 
 /**
@@ -53,7 +53,7 @@ export interface ReplayOptions {
   /** the unpacked recording */
   readonly folder: string;
   readonly dataDir: string;
-  readonly about: About;
+  readonly about: RecordingMetadata;
   /** 0 or undefined for a free one */
   readonly port?: number | undefined;
   /** opens the cluster as it was after this change, by default after the last one */

@@ -9,7 +9,7 @@ import type { KubeAccess } from '../choice/kube-access.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 import { colors } from '../colors.ts';
 import { lastOf, sparkLine, usageRows } from './usage-rows.ts';
-import type { PresentUse, UsageRow } from './usage-rows.ts';
+import type { CurrentUsage, UsageRow } from './usage-rows.ts';
 
 export interface TopFlags extends KubeAccess {
   readonly namespace?: string;
@@ -31,7 +31,7 @@ const graphWidth = 30;
 const quantity = (text: string | undefined): number => Number(parseQuantity(text ?? '0').nano) / 1e9;
 
 /** Queries metrics.k8s.io, which has only the current usage but is not specific to Kuorum. */
-async function currentUsage(client: KubeClient, of: 'nodes' | 'pods', namespace?: string): Promise<PresentUse[]> {
+async function currentUsage(client: KubeClient, of: 'nodes' | 'pods', namespace?: string): Promise<CurrentUsage[]> {
   const place = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
   const path = `/apis/metrics.k8s.io/v1beta1${of === 'pods' ? place : ''}/${of}`;
   const answer = await client.request<{ items?: Metrics[] }>('GET', path).catch(() => undefined);

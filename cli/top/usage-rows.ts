@@ -11,7 +11,7 @@ export interface UsageRow {
 }
 
 /** An entry of metrics.k8s.io, in cores and bytes. */
-export interface PresentUse {
+export interface CurrentUsage {
   readonly namespace: string;
   readonly name: string;
   readonly cpuCores: number;
@@ -42,7 +42,7 @@ function groups(series: readonly UsageSeries[], of: 'nodes' | 'pods'): UsageRow[
  */
 export function usageRows(
   { series, periodSeconds }: Pick<UsageHistory, 'series' | 'periodSeconds'>,
-  present: readonly PresentUse[],
+  present: readonly CurrentUsage[],
   of: 'nodes' | 'pods',
 ): UsageRow[] {
   const rows = groups(series, of).filter((row) => isPresent(row, periodSeconds));

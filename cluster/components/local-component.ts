@@ -28,9 +28,9 @@ import { certificateRenewal } from './certificate-renewal.ts';
 import { componentOptionsOf } from './component-options.ts';
 import type { FlagReader } from './component-options.ts';
 import { replicaHealer } from './replica-healer.ts';
-import { logBound } from './log-bound.ts';
+import { startLogRotation } from './log-bound.ts';
 import { projectGuard } from './project-guard.ts';
-import { dieLoudly, liveUntilSignal } from '../processes/lifecycle/process-life.ts';
+import { exitOnUncaughtError, runUntilSignal } from '../processes/lifecycle/process-life.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
 
 const folderCheckMs = 2000;
@@ -117,15 +117,15 @@ export const loadNode = (): Promise<unknown> =>
 async function runNode(layout: Layout, node: NodePlace, inNode: boolean): Promise<void> {
   restoreCaCerts();
   const log = createLog(node.name);
-  dieLoudly(log);
+  exitOnUncaughtError(log);
   const { startNode } = await import('./node.ts');
   const { parts, podsEndMs } = await startNode(layout, node, inNode, log);
-  await liveUntilSignal([folderGuard(layout), logBound(layout, node.name, log), ...parts], log, podsEndMs);
+  await runUntilSignal([folderGuard(layout), startLogRotation(layout, node.name, log), ...parts], log, podsEndMs);
 }
 
 async function runBalancer(layout: Layout): Promise<void> {
   const log = createLog('front');
-  dieLoudly(log);
+  exitOnUncaughtError(log);
   const { startBalancer } = await import('../balancer/balancer.ts');
   const names = await namesPort(layout, log);
   const latest = latestLayout(layout);
@@ -151,7 +151,7 @@ async function runBalancer(layout: Layout): Promise<void> {
   const parts = [
     folderGuard(layout),
     projectGuard(layout),
-    logBound(layout, 'front', log),
+    startLogRotation(layout, 'front', log),
     ...startLogExport(layout, log),
     certificateRenewal(layout, log),
     ...(process.env['KUORUM_FRONT_HEALS'] === undefined ? [] : [replicaHealer(layout, log)]),
@@ -160,29 +160,32 @@ async function runBalancer(layout: Layout): Promise<void> {
     ...names,
     ...(await routerSockets(layout, log)),
   ];
-  await liveUntilSignal(parts, log);
+  await runUntilSignal(parts, log);
 }
 
 async function runLink(layout: Layout): Promise<void> {
   const log = createLog(linkName);
-  dieLoudly(log);
+  exitOnUncaughtError(log);
   const { startLink } = await import('../machines/start-link.ts');
-  const guards = [folderGuard(layout), logBound(layout, linkName, log), ...restarter(layout, linkName, log)];
-  await liveUntilSignal([...guards, ...(await startLink(layout, log))], log);
+  const guards = [folderGuard(layout), startLogRotation(layout, linkName, log), ...restarter(layout, linkName, log)];
+  await runUntilSignal([...guards, ...(await startLink(layout, log))], log);
 }
 
 async function runManyNodes(layout: Layout): Promise<void> {
   const log = createLog(fleetName);
-  dieLoudly(log);
+  exitOnUncaughtError(log);
   const { runFleet } = await import('./fleet.ts');
-  await liveUntilSignal([folderGuard(layout), logBound(layout, fleetName, log), ...(await runFleet(layout, log))], log);
+  await runUntilSignal(
+    [folderGuard(layout), startLogRotation(layout, fleetName, log), ...(await runFleet(layout, log))],
+    log,
+  );
 }
 
 async function runReplica(layout: Layout, name: string, readFlags: FlagReader): Promise<void> {
   const replica = layout.replicas.find((r) => r.name === name);
   if (replica === undefined) throw new UserError(`unknown component ${name}`);
   const log = createLog(name);
-  dieLoudly(log);
+  exitOnUncaughtError(log);
   growHeapSlowly();
   releaseMemoryWhenIdle();
   const { startReplica } = await import('./replica.ts');
@@ -207,8 +210,8 @@ async function runReplica(layout: Layout, name: string, readFlags: FlagReader): 
   });
   for (const { failed } of parts) void failed?.then(noteDamage);
   onEndClients(layout, name, endClients);
-  const bounds = [name, ...(audit ? [auditLogOf(name)] : [])].map((each) => logBound(layout, each, log));
-  await liveUntilSignal([folderGuard(layout), ...bounds, ...restarter(layout, name, log), ...parts], log);
+  const bounds = [name, ...(audit ? [auditLogOf(name)] : [])].map((each) => startLogRotation(layout, each, log));
+  await runUntilSignal([folderGuard(layout), ...bounds, ...restarter(layout, name, log), ...parts], log);
 }
 
 /** Runs one process of a cluster that `kuorum up` created. */

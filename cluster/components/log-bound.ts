@@ -9,7 +9,7 @@ import { setLogAside } from './set-log-aside.ts';
 const logCheckMs = 10_000;
 
 /** Rotates the log file of a running component when it gets too large. */
-export function logBound(layout: Layout, component: string, log: Log): Part {
+export function startLogRotation(layout: Layout, component: string, log: Log): Part {
   let checked = Promise.resolve();
   const check = (): Promise<void> =>
     setLogAside(logFileOf(layout, component), logBytesMax).catch((error: unknown) =>

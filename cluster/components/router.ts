@@ -13,9 +13,9 @@ import { routerName, clusterDomain } from '../state/layout/layout.ts';
 import { latestLayout, loadState } from '../state/layout/state.ts';
 import { relayMetrics } from './monitoring/relay-metrics.ts';
 import { renewedPair } from '../state/pki/renewed-pair.ts';
-import { logBound } from './log-bound.ts';
+import { startLogRotation } from './log-bound.ts';
 import { onceNftIsInstalled } from './once-nft-is-installed.ts';
-import { dieLoudly, liveUntilSignal } from '../processes/lifecycle/process-life.ts';
+import { exitOnUncaughtError, runUntilSignal } from '../processes/lifecycle/process-life.ts';
 
 /**
  * Runs the process that connects the pods of real nodes with the API, DNS and outside networks.
@@ -25,7 +25,7 @@ export async function runRouter(dataDir: string): Promise<void> {
   process.title = `kuorum ${routerName}`;
   const layout = loadState(dataDir);
   const log = createLog(routerName);
-  dieLoudly(log);
+  exitOnUncaughtError(log);
   const clientOf = async (user: string, userAgent: string): Promise<KubeClient> =>
     createKubeClient({
       servers: layout.apiAddresses.map((address) => `https://${hostPort(address, layout.config.port)}`),
@@ -68,7 +68,7 @@ export async function runRouter(dataDir: string): Promise<void> {
   const monitoring = await relayMetrics(layout, log);
   const parts = [
     monitoring,
-    logBound(layout, routerName, log),
+    startLogRotation(layout, routerName, log),
     ...(isInstalled('iptables') ? [] : [onceNftIsInstalled(startAgain)]),
     { name: 'boundary', stop: () => router.stop() },
     { name: 'client', stop: () => client.close() },
@@ -76,5 +76,5 @@ export async function runRouter(dataDir: string): Promise<void> {
     { name: 'names', stop: () => source.stop() },
     { name: 'ports of this machine', stop: () => hostPorts.stop() },
   ];
-  await liveUntilSignal(parts, log);
+  await runUntilSignal(parts, log);
 }

@@ -1,8 +1,8 @@
 /** The result of a request to another machine or a replica. Only an answer is evidence of its state. */
-export type Asked<T> =
+export type RemoteResult<T> =
   | { readonly state: 'answered'; readonly answer: T }
   /** `refused`: it runs, and does not accept this machine */
   | { readonly state: 'not asked' | 'no answer' | 'refused'; readonly why: string };
 
-export const answerOf = <T>(asked: Asked<T> | undefined): T | undefined =>
+export const answerOf = <T>(asked: RemoteResult<T> | undefined): T | undefined =>
   asked?.state === 'answered' ? asked.answer : undefined;

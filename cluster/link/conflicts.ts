@@ -2,7 +2,7 @@
 import { isMajority } from '../state/config/machine-table.ts';
 import type { Machine, MachineTable } from '../state/config/machine-table.ts';
 
-export interface RecoveryNews {
+export interface RecoveryFacts {
   /** the time since another machine recovered alone */
   readonly recoveredAgoMs: number;
   /** the time since this machine last served without the recovered machine; Infinity if it never did */
@@ -17,7 +17,7 @@ export interface RecoveryNews {
  * including this machine, has served since, the assumption was wrong and the recovered side must stop. Otherwise this
  * machine is outdated, and stops.
  */
-export function answerToRecovery(news: RecoveryNews): 'overrule' | 'wait' | 'stop' {
+export function answerToRecovery(news: RecoveryFacts): 'overrule' | 'wait' | 'stop' {
   if (news.isServing) return 'overrule';
   return news.servedAgoMs < news.recoveredAgoMs || !news.isFromReplica ? 'wait' : 'stop';
 }
@@ -29,7 +29,7 @@ export function answerToRecovery(news: RecoveryNews): 'overrule' | 'wait' | 'sto
 export const isOutvoted = (table: MachineTable, sender: Machine, works: (machine: Machine) => boolean): boolean =>
   isMajority(table, (machine) => machine.key !== sender.key && works(machine));
 
-export interface TwinNews {
+export interface DuplicateKeyFacts {
   /** the uptimes of this machine's link, and of the other link with the same key */
   readonly ownAgeMs: number;
   readonly twinAgeMs: number;
@@ -41,5 +41,5 @@ export interface TwinNews {
  * True if this machine must stop in favour of a twin with the same key: it started later than the twin, or no other
  * machine accepts it.
  */
-export const yieldsToTwin = ({ ownAgeMs, twinAgeMs, isAccepted }: TwinNews): boolean =>
+export const yieldsToDuplicate = ({ ownAgeMs, twinAgeMs, isAccepted }: DuplicateKeyFacts): boolean =>
   !isAccepted || ownAgeMs < twinAgeMs;

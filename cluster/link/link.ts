@@ -25,7 +25,7 @@ import {
   writeAddressFile,
 } from './addresses.ts';
 import type { Address, AddressFile } from './addresses.ts';
-import { isOutvoted, yieldsToTwin } from './conflicts.ts';
+import { isOutvoted, yieldsToDuplicate } from './conflicts.ts';
 import { newSecret } from './identity.ts';
 import type { Identity } from './identity.ts';
 import { answerSearches } from './local-search.ts';
@@ -37,8 +37,8 @@ import type { Port } from './port.ts';
 import { checked, isCount, isHost, isMachineName, isTable, machinesMax } from './shapes.ts';
 import { copyText, findOriginal, noteCopy } from './twins.ts';
 
-export type Opening = Record<string, unknown>;
-export type Request = { readonly service: string } & Opening;
+export type OpeningMessage = Record<string, unknown>;
+export type Request = { readonly service: string } & OpeningMessage;
 
 export interface LinkOptions {
   readonly dataDir: string;
@@ -51,9 +51,9 @@ export interface LinkOptions {
   readonly host?: string;
   hasVxlan?(): boolean;
   /** serves a stream of a machine in the table */
-  serve(socket: Socket, from: Machine, opening: Opening): void;
+  serve(socket: Socket, from: Machine, opening: OpeningMessage): void;
   /** serves a stream of a client whose key is not in the table */
-  serveStranger(socket: Socket, key: string, opening: Opening): void;
+  serveStranger(socket: Socket, key: string, opening: OpeningMessage): void;
   /** false if none of this machine's replicas runs */
   hasVote?(): boolean;
   /** called repeatedly while another machine claims that a recovery has removed this machine */
@@ -264,8 +264,8 @@ export class Link {
     });
   }
 
-  #handleNews(sender: Machine, { table, addresses, isRemoved, recoveredAgoMs, twin }: Opening): void {
-    if (twin !== undefined) return this.#handleTwin(twin as Opening);
+  #handleNews(sender: Machine, { table, addresses, isRemoved, recoveredAgoMs, twin }: OpeningMessage): void {
+    if (twin !== undefined) return this.#handleTwin(twin as OpeningMessage);
     if (recoveredAgoMs !== undefined) return this.#options.onRecovered?.(sender, checked(isCount, recoveredAgoMs));
     // only machines with replicas decide on cluster membership
     const decides = sender.replicas.length > 0;
@@ -282,9 +282,9 @@ export class Link {
     this.learn(checked(isAddresses, addresses));
   }
 
-  #handleTwin({ host, ageMs }: Opening): void {
+  #handleTwin({ host, ageMs }: OpeningMessage): void {
     const isAccepted = [...this.#remotes.values()].some(({ isUp }) => isUp);
-    if (!yieldsToTwin({ ownAgeMs: this.ageMs, twinAgeMs: checked(isCount, ageMs), isAccepted })) return;
+    if (!yieldsToDuplicate({ ownAgeMs: this.ageMs, twinAgeMs: checked(isCount, ageMs), isAccepted })) return;
     this.halt(copyText(this.#name, checked(isHost, host)));
   }
 
@@ -297,7 +297,7 @@ export class Link {
     this.adopt({ ...this.#table, version: this.#table.version + 1, machines: otherMachines(this.#table) });
   }
 
-  #accept(socket: TLSSocket, key: string, opening: Opening): void {
+  #accept(socket: TLSSocket, key: string, opening: OpeningMessage): void {
     const remote = this.#remotes.get(key);
     if (remote !== undefined) return remote.accept(socket, opening);
     const { own, removed, recovery } = this.#table;

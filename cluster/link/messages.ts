@@ -5,7 +5,7 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 
 export const messageBytesMax = 1024 * 1024;
 /** The limit for the first message of a connection whose key is not in the table. */
-export const strangerBytesMax = 8 * 1024;
+export const unknownPeerBytesMax = 8 * 1024;
 
 export function sendMessage(socket: Duplex, message: object): void {
   const json = Buffer.from(JSON.stringify(message));

@@ -8,16 +8,16 @@ import { hostPort } from '../../base/net/host-port.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { keyOfRemote } from './identity.ts';
 import type { Identity } from './identity.ts';
-import { messageBytesMax, readMessage, strangerBytesMax } from './messages.ts';
+import { messageBytesMax, readMessage, unknownPeerBytesMax } from './messages.ts';
 
 const ALPNProtocols = ['kuorum-link/1'];
 /** The time for a handshake and the first message. */
-export const openingMs = 10_000;
+export const handshakeTimeoutMs = 10_000;
 /**
  * The maximum number of connections that have not presented a known key. Beyond it the oldest is closed, so that
  * unknown clients cannot lock machines out with idle connections.
  */
-export const strangersMax = 256;
+export const unknownPeersMax = 256;
 const connectionsMax = 20_000;
 /** The delay between connection attempts to successive addresses. */
 const staggerMs = 100;
@@ -48,7 +48,7 @@ const originOf = ({ remoteAddress, remotePort, localAddress }: Socket): string =
 export async function openPort(options: PortOptions): Promise<Port> {
   /**
    * the connections that have not opened a stream with a known key, the oldest first.
-   * Each ends after `openingMs` unless `cancel` is called
+   * Each ends after `handshakeTimeoutMs` unless `cancel` is called
    */
   const unverified = new Map<string, { readonly raw: Socket; readonly cancel: () => void }>();
   const all = new Set<Socket>();
@@ -59,7 +59,7 @@ export async function openPort(options: PortOptions): Promise<Port> {
     if (key === '') return void socket.destroy();
     const isKnown = options.isKnown(key);
     if (isKnown) unverified.delete(origin);
-    const opening = await readMessage(socket, undefined, isKnown ? messageBytesMax : strangerBytesMax);
+    const opening = await readMessage(socket, undefined, isKnown ? messageBytesMax : unknownPeerBytesMax);
     entry?.cancel();
     options.accept(socket, key, opening);
   };
@@ -77,14 +77,14 @@ export async function openPort(options: PortOptions): Promise<Port> {
   server.on('tlsClientError', (_, socket) => socket.destroy());
   server.on('connection', (raw: Socket) => {
     const origin = originOf(raw);
-    const entry = { raw, cancel: systemClock.after(openingMs, () => raw.destroy()) };
+    const entry = { raw, cancel: systemClock.after(handshakeTimeoutMs, () => raw.destroy()) };
     all.add(raw);
     raw.once('close', () => {
       entry.cancel();
       all.delete(raw);
       if (unverified.get(origin) === entry) unverified.delete(origin);
     });
-    if (unverified.set(origin, entry).size <= strangersMax) return;
+    if (unverified.set(origin, entry).size <= unknownPeersMax) return;
     const [oldest = ''] = unverified.keys();
     unverified.get(oldest)?.raw.destroy();
     unverified.delete(oldest);

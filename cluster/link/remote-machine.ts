@@ -4,7 +4,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { newSecret } from './identity.ts';
 import { messageBytesMax, readMessage, sendMessage } from './messages.ts';
-import { openingMs } from './port.ts';
+import { handshakeTimeoutMs } from './port.ts';
 import { Presence, silentTicks } from './presence.ts';
 
 /** Streams end after this long a silence. client-go gives up on a silent connection after the same time. */
@@ -189,7 +189,7 @@ export class RemoteMachine {
     try {
       const socket = await this.#options.dial();
       sendMessage(socket, this.#hello());
-      void this.#listen(socket, true, await readMessage(socket, openingMs));
+      void this.#listen(socket, true, await readMessage(socket, handshakeTimeoutMs));
     } catch (error) {
       this.#noteTrouble(error);
     }
@@ -236,7 +236,7 @@ export class RemoteMachine {
     const ageMs = Math.round(systemClock.monotonicMs() - twin.startedMs);
     sendMessage(socket, { twin: { host: remoteHostOf(twin.socket), ageMs } });
     // wait for a confirmation. Without one, this was only a stale connection of an earlier process
-    await readMessage(socket, openingMs);
+    await readMessage(socket, handshakeTimeoutMs);
     this.#options.onCopy(host);
   }
 
@@ -290,7 +290,7 @@ export class RemoteMachine {
         if (socket === undefined) reject(new Error('it does not call back'));
         else resolve(socket);
       };
-      const cancel = systemClock.after(openingMs, () => settle(undefined));
+      const cancel = systemClock.after(handshakeTimeoutMs, () => settle(undefined));
       this.#callBacks.set(id, settle);
       this.#send(channel, { callBack: id });
     });
@@ -300,6 +300,6 @@ export class RemoteMachine {
     const socket = await this.#options.dial(remoteAddress);
     if (!this.#keep(socket)) return;
     sendMessage(socket, { service: 'call-back', id });
-    this.#options.serve(socket, await readMessage(socket, openingMs));
+    this.#options.serve(socket, await readMessage(socket, handshakeTimeoutMs));
   }
 }

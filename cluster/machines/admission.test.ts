@@ -3,7 +3,7 @@ import { version } from '../../base/version.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import { hashOf, newSecret } from '../link/identity.ts';
-import { ensurePki, leavesOf } from '../state/pki/cluster-pki.ts';
+import { ensurePki, leafCertificatesOf } from '../state/pki/cluster-pki.ts';
 import { checkClock, checkRanges, joinedConfig } from '../plan/plan-join.ts';
 import { type Host, offer, pkiFilesFor } from './admission.ts';
 import { saveInvitation } from './invitations.ts';
@@ -51,7 +51,7 @@ void t.test('a worker gets no CA key, no access to the store, and no certificate
     [],
   );
   const own = ['admin', 'controller-manager', 'kube-proxy', 'node-2', 'node-2-server'];
-  t.strictSame(Object.keys(leavesOf(layoutIn(layout.dataDir, worker.key))), own);
+  t.strictSame(Object.keys(leafCertificatesOf(layoutIn(layout.dataDir, worker.key))), own);
   await ensurePki(layout, false);
   for (const name of ['node-1', 'apiserver', 'apiserver-etcd-client', 'constructor']) {
     await t.rejects(signForWorker(layout, worker, { wishes: [{ name, publicKey: 'AA==' }] }), /w has no certificate/);

@@ -8,10 +8,10 @@ import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { ownMachine } from '../state/config/machine-table.ts';
 import type { Machine, MachineTable } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
-import { foundersOf } from '../state/layout/state.ts';
+import { initialReplicaCountOf } from '../state/layout/state.ts';
 import type { Address } from '../link/addresses.ts';
 import type { Identity } from '../link/identity.ts';
-import type { Link, Opening } from '../link/link.ts';
+import type { Link, OpeningMessage } from '../link/link.ts';
 import { dialMachine } from '../link/port.ts';
 import type { Place } from '../link/port.ts';
 import { checked, hostsMax, isHost, isKey, isPort, list, object } from '../link/shapes.ts';
@@ -68,14 +68,14 @@ const authorityFiles = [
 ];
 export const pkiFilesFor = (isReplica: boolean): string[] => (isReplica ? authorityFiles : ['ca.crt']);
 
-function observeInviter({ link, layout }: Host, { secret }: Opening): ObservedByInviter {
+function observeInviter({ link, layout }: Host, { secret }: OpeningMessage): ObservedByInviter {
   const { config, dataDir } = layout();
   const invitation = isKey(secret) ? findInvitation(dataDir, secret) : undefined;
   return { invitation, nowMs: systemClock.nowMs(), table: link.table, network: config.network };
 }
 
 /** Connects to a newcomer, to check that this machine can reach it. */
-export async function probe({ identity }: Host, opening: Opening): Promise<void> {
+export async function probe({ identity }: Host, opening: OpeningMessage): Promise<void> {
   const probed = checked(isProbed, opening);
   (await dialMachine(identity, probed.key, probed, probeMs)).destroy();
 }
@@ -99,7 +99,7 @@ async function probeFromAll(host: Host, probed: Probed): Promise<ObservedByInvit
  * If the newcomer sends its port, this runs all checks of `admit`: a majority must answer, and must be able to reach a
  * new replica.
  */
-export async function offer(host: Host, key: string, opening: Opening): Promise<Offer> {
+export async function offer(host: Host, key: string, opening: OpeningMessage): Promise<Offer> {
   const layout = host.layout();
   const { config, dataDir } = layout;
   const { isReplica } = planAdmission(key, opening, observeInviter(host, opening)).used;
@@ -111,10 +111,10 @@ export async function offer(host: Host, key: string, opening: Opening): Promise<
   // do not share the OTLP headers, because they may hold secrets
   const shared = { ...config, otlp: { ...config.otlp, headers: [] }, machines: undefined };
   const keys = isReplica ? await keysInUse(layout) : undefined;
-  return { version, nowMs: systemClock.nowMs(), config: shared, founders: foundersOf(dataDir), keys, table };
+  return { version, nowMs: systemClock.nowMs(), config: shared, founders: initialReplicaCountOf(dataDir), keys, table };
 }
 
-export async function admit(host: Host, key: string, opening: Opening): Promise<Admission> {
+export async function admit(host: Host, key: string, opening: OpeningMessage): Promise<Admission> {
   const { link } = host;
   const layout = host.layout();
   await offer(host, key, opening);

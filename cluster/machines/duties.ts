@@ -6,7 +6,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { changeCluster } from '../members/changes/cluster-lock.ts';
-import { dismissalOf, isVoting, linkName, otherMachines, ownMachine } from '../state/config/machine-table.ts';
+import { removalReasonOf, isVoting, linkName, otherMachines, ownMachine } from '../state/config/machine-table.ts';
 import type { Machine } from '../state/config/machine-table.ts';
 import { renewKubeconfigs } from '../state/kubeconfig/merged-contexts.ts';
 import type { Layout } from '../state/layout/layout.ts';
@@ -18,7 +18,7 @@ import { stopComponents } from '../processes/stop-components.ts';
 import { apiReadiness } from '../members/status/cluster-status.ts';
 import type { Host } from './admission.ts';
 import { deleteInvitation, invitationsIn, saveInvitation } from './invitations.ts';
-import { endTable } from './invite.ts';
+import { revertToSingleMachine } from './invite.ts';
 import { optionsOfLink, removeMachine } from './remove-machine.ts';
 import { changeTable } from './stored-table.ts';
 import { nextVoterChange } from '../members/table-changes.ts';
@@ -89,7 +89,7 @@ const closeIfAlone: Duty = ({ layout, link }, own, log) => {
     if (!isAlone()) return Promise.resolve();
     log.info({}, 'no other machine is left or invited, so the port closes');
     link.stop();
-    endTable(now);
+    revertToSingleMachine(now);
     return Promise.resolve(endLink(now));
   });
 };
@@ -139,7 +139,7 @@ const stopRemoved = (layout: Layout, why: string, log: Log): Promise<void> =>
   });
 
 /** Runs each duty every second, and none twice at once. */
-export function startDuties(host: Host, log: Log, more: Readonly<Record<string, Duty>>): Part {
+export function startPeriodicTasks(host: Host, log: Log, more: Readonly<Record<string, Duty>>): Part {
   const duties: Record<string, Duty> = {
     'choose the voters': chooseVoters,
     'tidy the invitations': tidyInvitations,
@@ -170,7 +170,7 @@ export function startDuties(host: Host, log: Log, more: Readonly<Record<string, 
   };
   const cancel = systemClock.every(periodMs, () => {
     const own = ownMachine(host.link.table);
-    const why = dismissalOf({ dataDir: host.layout().dataDir, machines: host.link.table });
+    const why = removalReasonOf({ dataDir: host.layout().dataDir, machines: host.link.table });
     if (why !== undefined) void run('stop this machine', () => stopRemoved(host.layout(), why, log));
     else if (own !== undefined)
       for (const [name, duty] of Object.entries(duties)) void run(name, () => duty(host, own, log));

@@ -16,7 +16,7 @@ import { addressFileOf } from '../link/link.ts';
 import { isHost, isMachineName, isPort } from '../link/shapes.ts';
 import { tokenText } from '../link/token.ts';
 import { replicaRoles } from '../members/replica-roles.ts';
-import type { Say } from '../members/set-aside.ts';
+import type { ReportProgress } from '../members/set-aside.ts';
 import { StoreAdmin } from '../members/store-admin.ts';
 import { adminClient } from '../state/pki/admin-client.ts';
 import { checkCanLink } from '../plan/check-config.ts';
@@ -88,7 +88,7 @@ function beginTable(layout: Layout, key: string, name: string): Layout {
 }
 
 /** Turns the cluster back into a single-machine cluster. Its link must not be running. */
-export function endTable({ dataDir, config }: Layout): void {
+export function revertToSingleMachine({ dataDir, config }: Layout): void {
   saveState({ ...config, machines: undefined });
   rmSync(join(dataDir, linkName), { recursive: true, force: true });
 }
@@ -111,7 +111,7 @@ async function ensureLink(before: Layout, key: string, listening: Listening, opt
     return layout;
   } catch (error) {
     await stopComponents(layout, [linkName]);
-    if (own === undefined || known === undefined) endTable(layout);
+    if (own === undefined || known === undefined) revertToSingleMachine(layout);
     else {
       writeAddressFile(path, known);
       await startOne(layout, linkName);
@@ -137,7 +137,7 @@ async function labelNodes(layout: Layout): Promise<void> {
 }
 
 /** Opens the port for other machines, and returns a token for one of them. The caller holds the cluster's lock. */
-export async function invite(before: Layout, options: InviteOptions, say: Say): Promise<string> {
+export async function invite(before: Layout, options: InviteOptions, say: ReportProgress): Promise<string> {
   const { dataDir, config } = before;
   const listening = listeningOf(options, config.port, readAddressFile(addressFileOf(dataDir)));
   const hosts = hostsOf(listening);

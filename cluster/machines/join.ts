@@ -31,7 +31,7 @@ import type { Place } from '../link/port.ts';
 import { checked, isTable } from '../link/shapes.ts';
 import type { Token } from '../link/token.ts';
 import { setReplicaRole } from '../members/replica-roles.ts';
-import type { Say } from '../members/set-aside.ts';
+import type { ReportProgress } from '../members/set-aside.ts';
 import { checkCanLink, checkConfig } from '../plan/check-config.ts';
 import { observe } from '../plan/observe.ts';
 import { isOwnKey, joinedConfig, planJoin } from '../plan/plan-join.ts';
@@ -85,7 +85,12 @@ interface Checked {
   readonly steps: readonly Step[];
 }
 
-async function checkOffer(identity: Identity, wish: Request, options: JoinOptions, say: Say): Promise<Checked> {
+async function checkOffer(
+  identity: Identity,
+  wish: Request,
+  options: JoinOptions,
+  say: ReportProgress,
+): Promise<Checked> {
   const { token, own } = options;
   const fromMs = systemClock.nowMs();
   const offer = await askInviter<Offer>(identity, token, wish);
@@ -135,7 +140,7 @@ const joinRequestOf = (options: JoinOptions): object => ({
 });
 
 /** Runs all checks of a join, and returns the descriptions of its steps. Changes nothing. */
-export async function describeJoin(options: JoinOptions, say: Say): Promise<string[]> {
+export async function describeJoin(options: JoinOptions, say: ReportProgress): Promise<string[]> {
   const { token, own } = options;
   const { dataDir } = own.config;
   checkCanLink(layoutOf(own.config));
@@ -152,7 +157,7 @@ export async function describeJoin(options: JoinOptions, say: Say): Promise<stri
   }
 }
 
-async function enter(identity: Identity, options: JoinOptions, say: Say): Promise<Layout> {
+async function enter(identity: Identity, options: JoinOptions, say: ReportProgress): Promise<Layout> {
   const { token, own } = options;
   const wish = joinRequestOf(options);
   const { config, founders, listening } = await checkOffer(identity, { service: 'offer', ...wish }, options, say);
@@ -174,7 +179,7 @@ async function enter(identity: Identity, options: JoinOptions, say: Say): Promis
 }
 
 /** Makes this folder a machine of the token's cluster, and starts nothing. A refusal leaves no file. */
-export async function joinCluster(options: JoinOptions, say: Say): Promise<Layout> {
+export async function joinCluster(options: JoinOptions, say: ReportProgress): Promise<Layout> {
   const layout = layoutOf(options.own.config);
   const { dataDir } = layout;
   checkCanLink(layout);

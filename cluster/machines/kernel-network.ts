@@ -9,19 +9,19 @@
  */
 import { networkInterfaces } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
-import { nodesApartMax } from '../state/config/network-ranges.ts';
+import { nodeProcessesMax } from '../state/config/network-ranges.ts';
 import { ip } from './pod-device.ts';
 
 /** One end of a pair. */
-export interface End {
+export interface TunnelEndpoint {
   readonly address: string;
   /** the number of the machine's first node, which identifies the machine */
   readonly node: number;
 }
 
 export interface KernelTunnel {
-  readonly own: End;
-  readonly other: End;
+  readonly own: TunnelEndpoint;
+  readonly other: TunnelEndpoint;
   readonly ranges: readonly string[];
 }
 
@@ -34,7 +34,7 @@ const nextHop = '169.254.3.1';
 const nextHopV6 = 'fe80::1';
 
 const deviceOf = ({ other }: KernelTunnel): string => `kuorum-vx${other.node}`;
-const hardwareOf = ({ node }: End): string => `02:6b:00:00:01:${node.toString(16).padStart(2, '0')}`;
+const hardwareOf = ({ node }: TunnelEndpoint): string => `02:6b:00:00:01:${node.toString(16).padStart(2, '0')}`;
 
 const interfaceWith = (address: string): string | undefined =>
   Object.entries(networkInterfaces()).find(([, all]) => all?.some((each) => each.address === address))?.[0];
@@ -42,7 +42,7 @@ const interfaceWith = (address: string): string | undefined =>
 async function open(outer: number, port: number, tunnel: KernelTunnel): Promise<void> {
   const { own, other, ranges } = tunnel;
   const device = deviceOf(tunnel);
-  const id = Math.min(own.node, other.node) * (nodesApartMax + 1) + Math.max(own.node, other.node);
+  const id = Math.min(own.node, other.node) * (nodeProcessesMax + 1) + Math.max(own.node, other.node);
   const vxlan = `id ${id} dstport ${port} local ${own.address} remote ${other.address} dev ${interfaceWith(own.address)} nolearning`;
   await ip(process.pid, [
     `link add ${device} netns ${outer} group ${group} address ${hardwareOf(own)} type vxlan ${vxlan}`,

@@ -1,11 +1,11 @@
 import { rfc3339 } from '../../base/clock.ts';
 import { hostPort } from '../../base/net/host-port.ts';
-import { dismissalOf, isVoting, linkName } from '../state/config/machine-table.ts';
+import { removalReasonOf, isVoting, linkName } from '../state/config/machine-table.ts';
 import type { Machine } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { readAddressFile } from '../link/addresses.ts';
 import { answerOf } from '../link/asked.ts';
-import type { Asked } from '../link/asked.ts';
+import type { RemoteResult } from '../link/asked.ts';
 import { addressFileOf } from '../link/link.ts';
 import { apiView, clusterStatus, lastChangeOf, processStatus, reportOf } from '../members/status/cluster-status.ts';
 import type { ClusterStatus, MachineStatus, NodeStatus, ReplicaStatus } from '../members/status/cluster-status.ts';
@@ -13,7 +13,7 @@ import { disagreements } from '../members/status/disagreements.ts';
 import { askMachines, ownFacts } from '../members/status/machine-report.ts';
 import type { MachineReport, Reports } from '../members/status/machine-report.ts';
 import { lossesText, newestTable } from '../members/status/losses.ts';
-import { rivalWarnings } from './rivals.ts';
+import { splitBrainWarnings } from './rivals.ts';
 
 const noProcess = { state: 'unknown', stopReason: null, pid: null, residentBytes: 0 } as const;
 const noMember = { role: null, term: null, revision: null, appliedIndex: null, dbSizeBytes: null, hash: null };
@@ -51,7 +51,7 @@ function copyWarnings(reports: Reports): string[] {
   );
 }
 
-const unknownHere: Asked<MachineReport> = { state: 'not asked', why: 'it joined while this machine was away' };
+const unknownHere: RemoteResult<MachineReport> = { state: 'not asked', why: 'it joined while this machine was away' };
 const stateNames = {
   answered: 'connected',
   'no answer': 'unreachable',
@@ -68,7 +68,7 @@ export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
     viewing,
     clusterStatus(layout, viewing),
     askMachines(layout),
-    rivalWarnings(layout),
+    splitBrainWarnings(layout),
   ]);
   const own = { replicas: local.replicas, nodes: local.nodes, facts: await ownFacts(layout, false) };
   const reports: Reports = new Map([...others, [known.own, { state: 'answered', answer: own }]]);
@@ -96,7 +96,7 @@ export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
   });
   const replicas = all.flatMap((share) => share.replicas).sort(byNumber);
   const [refusal] = [...others.values()].flatMap((asked) => (asked.state === 'refused' ? asked.why : []));
-  const dismissal = dismissalOf(layout.config) ?? ([...others.values()].some(answerOf) ? undefined : refusal);
+  const dismissal = removalReasonOf(layout.config) ?? ([...others.values()].some(answerOf) ? undefined : refusal);
   return {
     ...local,
     replicas,

@@ -5,7 +5,7 @@
 export { parseToken } from '../link/token.ts';
 export { type MachineChoices, invite } from './invite.ts';
 export { type JoinOptions, describeJoin, joinCluster } from './join.ts';
-export { checkContinues } from '../plan/plan-join.ts';
+export { checkResumesJoin } from '../plan/plan-join.ts';
 export { planLeave, planRemoval } from './remove-machine.ts';
 export { nextVoterChange } from '../members/table-changes.ts';
 export { forgetArchives, shareArchive } from './shared-images.ts';

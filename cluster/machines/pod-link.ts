@@ -13,7 +13,7 @@ import { nodePlace } from '../state/layout/layout.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { namespacesOf } from '../processes/real-nodes.ts';
 import type { Host } from './admission.ts';
-import { type End, KernelNetwork, type KernelTunnel } from './kernel-network.ts';
+import { type TunnelEndpoint, KernelNetwork, type KernelTunnel } from './kernel-network.ts';
 import { PacketRoutes, PacketSplitter, framed, rangesOf } from './packets.ts';
 import { PodDevice } from './pod-device.ts';
 
@@ -87,7 +87,7 @@ export class PodLink {
    */
   #kernelTunnel(machine: Machine, ranges: readonly string[]): KernelTunnel | undefined {
     const { link } = this.#host;
-    const endOf = ({ key, nodes: [node] }: Machine, address = ''): End | undefined => {
+    const endOf = ({ key, nodes: [node] }: Machine, address = ''): TunnelEndpoint | undefined => {
       const record = link.addresses.find((each) => each.key === key);
       const isDirect = record?.hasVxlan === true && record.hosts.includes(address);
       return isDirect && node !== undefined ? { address, node } : undefined;

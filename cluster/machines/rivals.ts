@@ -12,7 +12,7 @@ const askedForMs = dayMs;
 const dialMs = 1000;
 
 /** Neither side stops, because each has writes that the other lacks. So the user must choose. */
-export async function rivalWarnings(layout: Layout): Promise<string[]> {
+export async function splitBrainWarnings(layout: Layout): Promise<string[]> {
   const recovery = layout.config.machines?.recovery;
   if (recovery === undefined || systemClock.nowMs() - recovery.atMs > askedForMs) return [];
   const addresses = readAddressFile(addressFileOf(layout.dataDir))?.addresses ?? [];

@@ -12,9 +12,9 @@ import { loopbacksFor } from '../state/layout/loopbacks.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
 import { isAddresses } from '../link/addresses.ts';
 import { joinStreams } from '../link/join-streams.ts';
-import type { Opening, Request } from '../link/link.ts';
+import type { OpeningMessage, Request } from '../link/link.ts';
 import { answerCall, readMessage } from '../link/messages.ts';
-import { openingMs } from '../link/port.ts';
+import { handshakeTimeoutMs } from '../link/port.ts';
 import { checked, isKey } from '../link/shapes.ts';
 import { servePool } from '../link/stream-pool.ts';
 import { portOwner } from '../processes/port-owner.ts';
@@ -29,7 +29,7 @@ import { type ImageFetcher, archivesOf, sendArchive } from './shared-images.ts';
 import { describeRemoval, removeMachine } from './remove-machine.ts';
 import { signForWorker } from './worker-certificates.ts';
 
-export type Service = (socket: Socket, from: Machine, opening: Opening) => void;
+export type Service = (socket: Socket, from: Machine, opening: OpeningMessage) => void;
 
 const simulatedSocket = ({ runDir }: Layout): string => socketIn(runDir, 'simulated');
 
@@ -47,7 +47,7 @@ function socketOfNode(layout: Layout, name: string): string | undefined {
 export function servicesOf(host: Host, images: ImageFetcher, pods: PodLink): Map<string, Service> {
   const { layout, link } = host;
   const call =
-    (work: (from: Machine, opening: Opening) => unknown): Service =>
+    (work: (from: Machine, opening: OpeningMessage) => unknown): Service =>
     (socket, from, opening) =>
       void answerCall(socket, () => work(from, opening));
   const mirror: Service = (socket, from) =>
@@ -77,7 +77,7 @@ export function servicesOf(host: Host, images: ImageFetcher, pods: PodLink): Map
 }
 
 /** A key that is not in the table can only join. */
-export function serveStranger(host: Host, socket: Socket, key: string, opening: Opening): void {
+export function serveUnknownPeer(host: Host, socket: Socket, key: string, opening: OpeningMessage): void {
   const work = opening['service'] === 'offer' ? offer : opening['service'] === 'admit' ? admit : undefined;
   if (work === undefined) socket.destroy();
   else void answerCall(socket, () => work(host, key, opening));
@@ -86,7 +86,7 @@ export function serveStranger(host: Host, socket: Socket, key: string, opening: 
 /** Passes the streams of this machine's commands and components to services, its own or those of other machines. */
 export async function serveCommands({ link, layout }: Host, serve: Service): Promise<Part> {
   const pass = async (socket: Socket): Promise<void> => {
-    const { to, request } = (await readMessage(socket, openingMs)) as { to: string; request: Request };
+    const { to, request } = (await readMessage(socket, handshakeTimeoutMs)) as { to: string; request: Request };
     const machine = link.table.machines.find(({ key }) => key === to);
     if (machine === undefined) throw new UserError('the machine is not in the cluster');
     if (to === link.table.own) serve(socket, machine, request);

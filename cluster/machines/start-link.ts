@@ -11,10 +11,10 @@ import { stateOf } from '../processes/processes.ts';
 import { noteAnswering } from '../processes/other-machines.ts';
 import type { Host } from './admission.ts';
 import { answerRecovery, noteServing, yieldToMajority } from './dismissal.ts';
-import { startDuties } from './duties.ts';
+import { startPeriodicTasks } from './duties.ts';
 import { Mirror } from './mirror.ts';
 import { PodLink } from './pod-link.ts';
-import { serveCommands, serveSimulatedNodes, serveStranger, servicesOf } from './services.ts';
+import { serveCommands, serveSimulatedNodes, serveUnknownPeer, servicesOf } from './services.ts';
 import { ImageFetcher } from './shared-images.ts';
 import type { Service } from './services.ts';
 
@@ -52,7 +52,7 @@ export async function startLink(first: Layout, log: Log): Promise<Part[]> {
     log,
     hasVxlan: () => layout().config.network.vxlan,
     serve,
-    serveStranger: (socket, key, opening) => serveStranger(host, socket, key, opening),
+    serveStranger: (socket, key, opening) => serveUnknownPeer(host, socket, key, opening),
     hasVote: () => layout().replicas.some(({ name }) => stateOf(layout(), name).state === 'running'),
     onRecovered: (teller, agoMs) => void answerRecovery(host, teller, agoMs).catch(warn),
     onOverruled: (name) => yieldToMajority(host, name),
@@ -72,7 +72,7 @@ export async function startLink(first: Layout, log: Log): Promise<Part[]> {
     for (const part of [link, mirror, pods]) part.stop();
     return Promise.resolve();
   };
-  const duties = startDuties(host, log, {
+  const duties = startPeriodicTasks(host, log, {
     'open all ports': () => (mirror.isIncomplete ? follow() : undefined),
     'note that the cluster serves': () => noteServing(host),
     'fetch images': () => images.follow(),

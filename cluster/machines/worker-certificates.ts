@@ -7,9 +7,9 @@ import { UserError } from '../../base/user-error.ts';
 import type { Machine } from '../state/config/machine-table.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import type { Layout } from '../state/layout/layout.ts';
-import type { Opening, Request } from '../link/link.ts';
+import type { OpeningMessage, Request } from '../link/link.ts';
 import { checked, list, machinesMax, object, text } from '../link/shapes.ts';
-import { dueLeaves, leavesOf, readPair, writePair } from '../state/pki/cluster-pki.ts';
+import { dueLeafCertificates, leafCertificatesOf, readPair, writePair } from '../state/pki/cluster-pki.ts';
 
 interface SigningRequest {
   readonly name: string;
@@ -26,13 +26,13 @@ const isSigningRequests = list(
 export async function signForWorker(
   { config, pkiDir, replicas }: Layout,
   from: Machine,
-  opening: Opening,
+  opening: OpeningMessage,
 ): Promise<string[]> {
   if (config.machines === undefined || replicas.length === 0 || from.replicas.length > 0) {
     throw new UserError('only machines with a replica sign, and only for workers');
   }
   const machines = { ...config.machines, machines: [from], own: from.key };
-  const leaves = leavesOf(layoutOf({ ...config, machines }));
+  const leaves = leafCertificatesOf(layoutOf({ ...config, machines }));
   const { signCertificate } = await import('../state/pki/certificate.ts');
   const ca = readPair(pkiDir, 'ca');
   const sign = ({ name, publicKey }: SigningRequest): Promise<string> => {
@@ -47,7 +47,7 @@ export async function renewWorkerCertificates(
   layout: Layout,
   ask: (request: Request) => Promise<string[]>,
 ): Promise<string[]> {
-  const names = layout.replicas.length > 0 ? [] : dueLeaves(layout);
+  const names = layout.replicas.length > 0 ? [] : dueLeafCertificates(layout);
   if (names.length === 0) return names;
   const pairs = names.map((name) => ({ name, ...generateKeyPairSync('ec', { namedCurve: 'P-256' }) }));
   const wishes = pairs.map(({ name, publicKey }) => ({

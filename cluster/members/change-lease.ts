@@ -11,7 +11,7 @@ import type { TxnResponse } from '../../wire/proto/etcd-types.ts';
 import { ownMachine } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { BusyError } from '../link/messages.ts';
-import type { Say } from './set-aside.ts';
+import type { ReportProgress } from './set-aside.ts';
 import { StoreAdmin } from './store-admin.ts';
 
 const key = Buffer.from('/kuorum/change');
@@ -39,7 +39,11 @@ interface Holder {
  * Repeats `attempt` while the lease is taken, and reports which holder it waits for.
  * The refusal may come from another machine.
  */
-export async function inTurn<T>(attempt: () => Promise<T>, say: Say, timeoutMs = turnTimeoutMs): Promise<T> {
+export async function retryWhileLeaseHeld<T>(
+  attempt: () => Promise<T>,
+  say: ReportProgress,
+  timeoutMs = turnTimeoutMs,
+): Promise<T> {
   const endMs = systemClock.monotonicMs() + timeoutMs;
   for (let told = ''; ; await sleep(pollMs)) {
     try {
@@ -56,7 +60,7 @@ export async function inTurn<T>(attempt: () => Promise<T>, say: Say, timeoutMs =
 export interface LeaseOptions {
   /** describes the change to other commands that wait for it */
   readonly what: string;
-  readonly say: Say;
+  readonly say: ReportProgress;
   /** how long to wait for the lease; with 0, fails at once if another change is in progress */
   readonly timeoutMs?: number | undefined;
 }
@@ -83,7 +87,7 @@ export class ChangeLease {
   async hold(): Promise<void> {
     if (this.#layout.config.machines === undefined || this.#layout.replicas.length === 0) return;
     if (this.#stopRenewals === undefined) {
-      await inTurn(() => this.#take(), this.#options.say, this.#options.timeoutMs);
+      await retryWhileLeaseHeld(() => this.#take(), this.#options.say, this.#options.timeoutMs);
       this.#stopRenewals = this.#renewRegularly();
     } else if (!(await this.#replace(this.#value))) {
       // the lease has expired, so another change may have run and made the plan out of date

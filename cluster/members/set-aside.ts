@@ -4,7 +4,7 @@ import { rfc3339, systemClock } from '../../base/clock.ts';
 import { syncToDisk } from '../../base/files/write-whole.ts';
 
 /** Tells the user about the current step. */
-export type Say = (line: string) => void;
+export type ReportProgress = (line: string) => void;
 
 /** Returns a free path such as `<dir>.<why>-20260102T030405Z`. */
 function pathBeside(dir: string, why: string): string {
@@ -24,7 +24,7 @@ export function setAside(dir: string, why: string): string | undefined {
 }
 
 /** Copies a member's data before a recovery changes it, so that no failure can lose it. */
-export function keepCopy(dir: string, say: Say): void {
+export function keepCopy(dir: string, say: ReportProgress): void {
   const copy = pathBeside(dir, 'before-recover');
   // the log may be a link to another folder: see --wal-dir
   const how = { recursive: true, dereference: true, preserveTimestamps: true, mode: constants.COPYFILE_FICLONE };

@@ -7,8 +7,8 @@ import { UserError } from '../../base/user-error.ts';
 import { requireOwnStore } from '../state/config/external-store.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { explainRefusal } from './store-refusal.ts';
-import { localReach } from './store-reach.ts';
-import type { ReachedMember, StoreReach } from './store-reach.ts';
+import { localStoreConnector } from './store-reach.ts';
+import type { ReachedMember, StoreConnector } from './store-reach.ts';
 
 const callTimeoutMs = 8000;
 const pauseMs = 200;
@@ -46,14 +46,14 @@ const isTransient = ({ code, message }: GrpcError): boolean =>
  * Manages the members of a store through any member that answers. Each method is safe to repeat after an interruption.
  */
 export class StoreAdmin {
-  readonly #reach: StoreReach;
+  readonly #reach: StoreConnector;
   readonly #timeoutMs: number;
 
-  /** With a layout as `store`, it connects through `localReach`. */
-  constructor(store: Layout | StoreReach, timeoutMs = defaultTimeoutMs) {
+  /** With a layout as `store`, it connects through `localStoreConnector`. */
+  constructor(store: Layout | StoreConnector, timeoutMs = defaultTimeoutMs) {
     this.#timeoutMs = timeoutMs;
     if ('config' in store) requireOwnStore(store.config, 'a command for members', 'Use `etcdctl member`');
-    this.#reach = 'config' in store ? localReach(store) : store;
+    this.#reach = 'config' in store ? localStoreConnector(store) : store;
   }
 
   async list(): Promise<Member[]> {
@@ -91,7 +91,7 @@ export class StoreAdmin {
     }
   }
 
-  /** Promotes the learners with these peer URLs when all have caught up. The `StoreReach` must include them. */
+  /** Promotes the learners with these peer URLs when all have caught up. The `StoreConnector` must include them. */
   async promoteTogether(peerUrls: readonly string[]): Promise<void> {
     const learners = (await this.list()).filter((member) => member.isLearner && isAt(member, peerUrls));
     const { raftIndex } = (await this.#repeat(() => this.#leader())).status;

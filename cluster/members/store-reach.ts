@@ -14,7 +14,7 @@ export interface ReachedMember {
 }
 
 /** How a command reaches the members of a store. */
-export interface StoreReach {
+export interface StoreConnector {
   /** returns the members that may answer now */
   members(): readonly ReachedMember[];
   /** returns why calls cannot succeed until the user acts; undefined if waiting may help */
@@ -22,7 +22,7 @@ export interface StoreReach {
 }
 
 /** Reaches the replicas that run on this machine, and those of other machines through its link. */
-export const localReach = (layout: Layout): StoreReach => ({
+export const localStoreConnector = (layout: Layout): StoreConnector => ({
   members: () =>
     allReplicas(layout)
       .filter(({ name }) => mayAnswer(layout, name))

@@ -4,10 +4,10 @@ import { checkNetworks } from '../state/config/check-networks.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { isVoting, removedKeysMax } from '../state/config/machine-table.ts';
 import type { Machine, MachineTable } from '../state/config/machine-table.ts';
-import { nodesApartMax } from '../state/config/network-ranges.ts';
+import { nodeProcessesMax } from '../state/config/network-ranges.ts';
 import { machinesMax, replicaNumberMax } from '../link/shapes.ts';
 
-export interface Newcomer {
+export interface JoiningMachine {
   readonly name: string;
   readonly key: string;
   readonly isReplica: boolean;
@@ -21,7 +21,11 @@ const freeNumbers = (taken: readonly number[], max: number): number[] =>
  * Gives the newcomer the lowest free numbers.
  * A key that is already in the table keeps its entry, so that a join can be retried.
  */
-export function withMachine(table: MachineTable, newcomer: Newcomer, network: ClusterConfig['network']): MachineTable {
+export function withMachine(
+  table: MachineTable,
+  newcomer: JoiningMachine,
+  network: ClusterConfig['network'],
+): MachineTable {
   const { name, key, isReplica, nodeCount } = newcomer;
   const { machines } = table;
   if (machines.some((machine) => machine.key === key)) return table;
@@ -41,11 +45,13 @@ export function withMachine(table: MachineTable, newcomer: Newcomer, network: Cl
   }
   const free = freeNumbers(
     machines.flatMap((each) => each.nodes),
-    nodesApartMax,
+    nodeProcessesMax,
   );
   if (free.length < nodeCount) {
     const room = `there is room for ${free.length} more`;
-    throw new UserError(`a cluster of several machines has at most ${nodesApartMax} nodes, and ${room}. Lower --nodes`);
+    throw new UserError(
+      `a cluster of several machines has at most ${nodeProcessesMax} nodes, and ${room}. Lower --nodes`,
+    );
   }
   const nodes = free.slice(0, nodeCount);
   checkNetworks({ network, nodes: { count: nodes.at(-1) ?? 0 } });

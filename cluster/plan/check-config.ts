@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { counted } from '../../base/text/counted.ts';
-import { refuseFault } from '../../base/system/finding.ts';
+import { throwIfFault } from '../../base/system/finding.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { outsideAddresses } from '../balancer/sockets/outside-addresses.ts';
 import { checkIpv6 } from '../state/config/check-kernel.ts';
@@ -8,13 +8,13 @@ import { checkNetworks } from '../state/config/check-networks.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { requireOwnStore } from '../state/config/external-store.ts';
 import { refuseRemoved } from '../state/config/machine-table.ts';
-import { nodesApartMax } from '../state/config/network-ranges.ts';
+import { nodeProcessesMax } from '../state/config/network-ranges.ts';
 import { readKubeletConfiguration } from '../state/layout/kubelet-configuration.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { checkPorts, listenError } from '../processes/ports.ts';
 import { readSchedulerFile } from '../state/layout/scheduler-configuration.ts';
 import { checkSameCluster } from '../state/layout/state.ts';
-import type { Say } from '../members/set-aside.ts';
+import type { ReportProgress } from '../members/set-aside.ts';
 import { checkMachinePaths } from '../processes/real-nodes.ts';
 import { chooseRuntime } from '../processes/runtime/choose-runtime.ts';
 import { checkLoopback } from './start/loopback.ts';
@@ -54,17 +54,18 @@ export function checkCanLink({ config, fleet }: Layout): void {
  * Refuses settings that do not fit the machine or the existing cluster. It runs before the first write, so that a
  * failed attempt does not fix the cluster's ports for good. It does not check an existing cluster's settings again.
  */
-export async function checkConfig(layout: Layout, existing: Layout | undefined, say: Say): Promise<void> {
+export async function checkConfig(layout: Layout, existing: Layout | undefined, say: ReportProgress): Promise<void> {
   const { config } = layout;
   if (existing) checkSameCluster(existing, config);
   refuseRemoved(config);
   if (config.machines !== undefined) checkCanLink(layout);
   if (config.machines !== undefined && existing) await (await import('./check-keys.ts')).checkKeys(layout, existing);
-  refuseFault(await checkLoopback());
+  throwIfFault(await checkLoopback());
   const { count, runtime } = config.nodes;
-  if (readKubeletConfiguration(config) !== undefined && count > nodesApartMax) {
+  if (readKubeletConfiguration(config) !== undefined && count > nodeProcessesMax) {
     say(
-      `nodes.kubeletConfig and flags.kubelet have no effect on more than ${nodesApartMax} nodes, which have no kubelets`,
+      `nodes.kubeletConfig and flags.kubelet have no effect on more than ${nodeProcessesMax} nodes, ` +
+        'which have no kubelets',
     );
   }
   checkMachinePaths(config);
@@ -88,9 +89,10 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
   const hasMoreNodes = existing !== undefined && count > existing.config.nodes.count;
   if (hasMoreNodes || !isDeepStrictEqual(existing?.config.network, config.network)) checkNetworks(config);
   checkIpv6(config.network);
-  if (count > nodesApartMax && runtime !== 'auto' && runtime !== 'embedded') {
+  if (count > nodeProcessesMax && runtime !== 'auto' && runtime !== 'embedded') {
     throw new UserError(
-      `more than ${nodesApartMax} nodes can only be simulated, and nodes.runtime is ${runtime}. Add \`--runtime simulated\``,
+      `more than ${nodeProcessesMax} nodes can only be simulated, and nodes.runtime is ${runtime}. ` +
+        'Add `--runtime simulated`',
     );
   }
   if (config.cloud !== 'local' && config.cloud !== 'external') {

@@ -9,7 +9,7 @@ import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { externalTls, hasOwnStore } from '../state/config/external-store.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { everStarted } from '../members/lost-replicas.ts';
-import type { Say } from '../members/set-aside.ts';
+import type { ReportProgress } from '../members/set-aside.ts';
 import { runningComponents } from '../processes/processes.ts';
 
 const askTimeoutMs = 10_000;
@@ -68,7 +68,11 @@ async function hasClusterData(config: ClusterConfig): Promise<boolean> {
 /**
  * Refuses an external etcd that does not work, and a change of the store that would leave the cluster's data behind.
  */
-export async function checkStore(config: ClusterConfig, existing: Layout | undefined, say: Say): Promise<void> {
+export async function checkStore(
+  config: ClusterConfig,
+  existing: Layout | undefined,
+  say: ReportProgress,
+): Promise<void> {
   checkKeys(config);
   const wasOwn = existing !== undefined && hasOwnStore(existing.config);
   if (hasOwnStore(config)) {

@@ -5,7 +5,7 @@
 import t from 'tap';
 import { messageOf } from '../../base/user-error.ts';
 import { ModelRun } from './testing/model-run.ts';
-import type { Planted } from './testing/model-world.ts';
+import type { PlantedBug } from './testing/model-world.ts';
 
 const [first = 1, last = first] = (process.env['KUORUM_SEEDS'] ?? '1-2000').split('-').map(Number);
 t.setTimeout(600_000);
@@ -15,7 +15,7 @@ Error.stackTraceLimit = 3; // most commands are refused, and their stacks would 
 function firstViolation(
   from: number,
   to: number,
-  planted: Planted[],
+  planted: PlantedBug[],
   completed = new Set<string>(),
 ): string | undefined {
   for (let seed = from; seed <= to; seed++) {
@@ -39,7 +39,7 @@ void t.test('no command breaks a rule, on any machine at any moment', (t) => {
   t.end();
 });
 
-const plantedFaults: Readonly<Record<Planted, RegExp>> = {
+const plantedFaults: Readonly<Record<PlantedBug, RegExp>> = {
   'recover asks nobody': /^rule 1: recover on \w+ went ahead beside a majority/,
   'a majority obeys a recovery': /^rule 1: a healthy majority was stopped/,
   'no lease': /^rule [13]: /,
@@ -47,7 +47,7 @@ const plantedFaults: Readonly<Record<Planted, RegExp>> = {
 
 for (const [planted, expected] of Object.entries(plantedFaults)) {
   void t.test(`the model finds a planted fault: ${planted}`, (t) => {
-    t.match(firstViolation(1, 2000, [planted as Planted]) ?? 'nothing', expected);
+    t.match(firstViolation(1, 2000, [planted as PlantedBug]) ?? 'nothing', expected);
     t.end();
   });
 }

@@ -3,7 +3,7 @@ import { messageOf } from '../../base/user-error.ts';
 import { type Machines, otherMachines } from '../state/config/machine-table.ts';
 import { type Layout, type ReplicaPlace, allReplicas, everyPlace, layoutOf } from '../state/layout/layout.ts';
 import { findState } from '../state/layout/state.ts';
-import { type Asked, answerOf } from '../link/asked.ts';
+import { type RemoteResult, answerOf } from '../link/asked.ts';
 import { isRejoining } from '../members/damage.ts';
 import type { MemberView } from '../members/healing-obstacle.ts';
 import { replicaRoles } from '../members/replica-roles.ts';
@@ -20,7 +20,7 @@ const askTimeoutMs = 5000;
 const startMs = 10_000;
 const pauseMs = 200;
 
-async function askReplica(layout: Layout, replica: ReplicaPlace): Promise<Asked<MemberView>> {
+async function askReplica(layout: Layout, replica: ReplicaPlace): Promise<RemoteResult<MemberView>> {
   const endMs = systemClock.monotonicMs() + startMs;
   for (; mayAnswer(layout, replica.name); await sleep(pauseMs)) {
     const answer = await describeMember(layout, replica, askTimeoutMs).catch(messageOf);
@@ -43,7 +43,7 @@ export async function observeMembers(given: Layout, readTable?: () => Promise<Ma
     isLearner: member.isLearner,
     hasStarted: member.name !== '',
   }));
-  const ask = async (name: string): Promise<Asked<MemberView>> => {
+  const ask = async (name: string): Promise<RemoteResult<MemberView>> => {
     const replica = allReplicas(layout).find((each) => each.name === name);
     if (replica !== undefined) return askReplica(layout, replica);
     const isOurs = table !== undefined && name.startsWith('replica-');

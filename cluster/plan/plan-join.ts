@@ -7,7 +7,7 @@ import { valuesOf, withValues } from '../state/config/config-keys.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { type MachineTable, ownMachine } from '../state/config/machine-table.ts';
 import { blocksOf } from '../state/config/network-ranges.ts';
-import type { Opening } from '../link/link.ts';
+import type { OpeningMessage } from '../link/link.ts';
 import { checked, isCount, isMachineName, object } from '../link/shapes.ts';
 import type { Invitation, Token } from '../link/token.ts';
 import { withMachine } from '../members/table-changes.ts';
@@ -32,7 +32,7 @@ const isJoinRequest = object({ name: isMachineName, nodeCount: isCount });
 /** Returns the table with the newcomer, and its invitation marked as used. Throws if it may not join. */
 export function planAdmission(
   key: string,
-  wish: Opening,
+  wish: OpeningMessage,
   { invitation, nowMs, table, network, unreachedBy }: ObservedByInviter,
 ): { readonly table: MachineTable; readonly used: Invitation } {
   const again = 'Get a new one with `kuorum invite`';
@@ -60,7 +60,11 @@ export function planAdmission(
 }
 
 /** Throws unless an earlier run of the same join has made the cluster that is in `folder`. */
-export function checkContinues(token: Pick<Token, 'key' | 'isReplica'>, existing: ClusterConfig, folder: string): void {
+export function checkResumesJoin(
+  token: Pick<Token, 'key' | 'isReplica'>,
+  existing: ClusterConfig,
+  folder: string,
+): void {
   const table = existing.machines;
   const own = table && ownMachine(table);
   if (own && own.key !== token.key && table.machines.some(({ key }) => key === token.key)) {
@@ -125,7 +129,7 @@ export function checkRanges(
   }
 }
 
-export interface ObservedByNewcomer {
+export interface ObservedByJoiner {
   /** as it would be after the join */
   readonly config: ClusterConfig;
   readonly machine: Observed;
@@ -140,7 +144,7 @@ export interface ObservedByNewcomer {
 }
 
 /** Returns the steps that follow the admission. Throws if this machine does not fit the cluster. */
-export function planJoin(observed: ObservedByNewcomer): readonly Step[] {
+export function planJoin(observed: ObservedByJoiner): readonly Step[] {
   const { config, machine, takenPorts, ownKeys, invitersKeys } = observed;
   checkClock(...observed.times);
   checkRanges(config.network, observed.hosts);

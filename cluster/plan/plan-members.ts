@@ -3,7 +3,7 @@ import { UserError } from '../../base/user-error.ts';
 import { isVoting, ownMachine } from '../state/config/machine-table.ts';
 import type { Machine, Machines } from '../state/config/machine-table.ts';
 import { answerOf } from '../link/asked.ts';
-import type { Asked } from '../link/asked.ts';
+import type { RemoteResult } from '../link/asked.ts';
 import { healingObstacle } from '../members/healing-obstacle.ts';
 import type { MemberView } from '../members/healing-obstacle.ts';
 import type { ReplicaRoles } from '../members/replica-roles.ts';
@@ -30,7 +30,7 @@ export interface ObservedMembers {
   /** as reported by a majority */
   readonly members: readonly StoreMember[];
   /** each member's status, by name. Members that other tools have added are not asked */
-  readonly views: Readonly<Record<string, Asked<MemberView>>>;
+  readonly views: Readonly<Record<string, RemoteResult<MemberView>>>;
   /** the roles of this machine's replicas, and of leaving replicas on other machines */
   readonly roles: ReplicaRoles;
   /** the cause of the damage for each of this machine's replicas that must heal */

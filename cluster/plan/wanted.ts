@@ -10,7 +10,7 @@ import { findState } from '../state/layout/state.ts';
 import { onReservedPorts } from '../processes/reserve-ports.ts';
 import { originOf } from '../state/project/origin.ts';
 import type { Origin } from '../state/project/origin.ts';
-import { dataBehind } from '../state/folders/linked-folder.ts';
+import { resolveDataDir } from '../state/folders/linked-folder.ts';
 import { fileIn, findFolder } from '../state/project/find-folder.ts';
 import type { ClusterPlace, FoundFolder } from '../state/project/find-folder.ts';
 
@@ -60,7 +60,9 @@ function fileOf(options: UpOptions, place: FoundFolder, last: string | undefined
   if (place.file !== undefined || options.dataDir === undefined) return place;
   const file = fileIn(resolve('.'));
   const description = loadDescription(file);
-  return isNew || dataBehind(description.config.dataDir) === dataBehind(place.folder) ? { file, description } : {};
+  return isNew || resolveDataDir(description.config.dataDir) === resolveDataDir(place.folder)
+    ? { file, description }
+    : {};
 }
 
 /**

@@ -34,7 +34,7 @@ export const machineWith = ({ config }: Layout, component: string): Machine | un
       nodes.some((number) => component === `node-${number}`),
   );
 
-export function refuseElsewhere(layout: Layout, component: string): void {
+export function requireLocalComponent(layout: Layout, component: string): void {
   const machine = machineWith(layout, component);
   if (machine) throw new UserError(`${component} is on the machine ${machine.name}. Run the command there`);
 }

@@ -2,7 +2,7 @@ import { isConflict, isNotFound } from '../../client/api-errors.ts';
 import type { KubeObject, ResourceClient } from '../../client/types.ts';
 
 /** Deletes this object by its uid, so never another one with the same name. Succeeds if it is already gone. */
-export async function deleteExactly<T extends KubeObject>(client: ResourceClient<T>, object: T): Promise<void> {
+export async function deleteByUid<T extends KubeObject>(client: ResourceClient<T>, object: T): Promise<void> {
   const { name = '', namespace, uid } = object.metadata ?? {};
   try {
     await client.delete(name, namespace, { preconditions: { uid } });

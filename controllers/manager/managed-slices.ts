@@ -4,7 +4,7 @@ import { endpointSlices } from '../../client/resources.ts';
 import type { Informer, ResourceClient } from '../../client/types.ts';
 import { splitKey } from './controller-context.ts';
 import type { ControllerContext } from './controller-context.ts';
-import { deleteExactly } from './delete-exactly.ts';
+import { deleteByUid } from './delete-exactly.ts';
 import { managedByLabel, serviceNameLabel } from './endpointslice/plan.ts';
 import type { SlicePlan } from './endpointslice/plan.ts';
 import { Expectations } from './expectations.ts';
@@ -63,7 +63,7 @@ export class ManagedSlices implements Source {
 
   async removeAll(key: string): Promise<void> {
     this.#expectations.forget(key);
-    for (const slice of this.of(key)) await deleteExactly(this.#client, slice);
+    for (const slice of this.of(key)) await deleteByUid(this.#client, slice);
   }
 
   async apply(key: string, plan: SlicePlan): Promise<void> {
@@ -75,7 +75,7 @@ export class ManagedSlices implements Source {
     try {
       for (const slice of plan.update) await this.#client.update(slice);
       for (const slice of plan.create) await this.#client.create(slice, splitKey(key).namespace);
-      for (const slice of plan.remove) await deleteExactly(this.#client, slice);
+      for (const slice of plan.remove) await deleteByUid(this.#client, slice);
     } catch (error) {
       this.#expectations.forget(key);
       if (!isNamespaceTerminating(error)) throw error;

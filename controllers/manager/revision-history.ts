@@ -7,7 +7,7 @@ import { controllerRevisions } from '../../client/resources.ts';
 import type { Informer, KubeObject, ResourceClient, ResourceRef } from '../../client/types.ts';
 import { claimObjects, controllerRef } from './claim.ts';
 import type { ControllerContext } from './controller-context.ts';
-import { deleteExactly } from './delete-exactly.ts';
+import { deleteByUid } from './delete-exactly.ts';
 import { templateHash } from './deployment/template-hash.ts';
 
 /**
@@ -132,6 +132,6 @@ export class RevisionHistory<O extends RevisionedOwner> {
     revisions: readonly ControllerRevision[],
     isLive: (revision: ControllerRevision) => boolean,
   ): Promise<void> {
-    for (const revision of surplusRevisions(owner, revisions, isLive)) await deleteExactly(this.#client, revision);
+    for (const revision of surplusRevisions(owner, revisions, isLive)) await deleteByUid(this.#client, revision);
   }
 }

@@ -12,7 +12,7 @@ import type { CSINode, StorageClass } from '../../api/types/storage-v1.ts';
 import * as refs from '../../client/resources.ts';
 import { seededRandom } from '../../base/random.ts';
 import { bindCompleted } from '../../api/volumes/binding.ts';
-import { chooseNode, feasibleEnough } from './choose-node.ts';
+import { chooseNode, feasibleNodesToFind } from './choose-node.ts';
 import { ClusterCache } from './cache/cluster-cache.ts';
 import { podInfoOf } from './cache/pod-info.ts';
 import { StoredObjects } from './testing/stored-objects.ts';
@@ -277,7 +277,7 @@ void t.test('an assumed pod counts until it is forgotten', (t) => {
 
 void t.test('feasibleEnough is a share of the nodes in large clusters', (t) => {
   t.strictSame(
-    [3, 100, 1000, 5000].map((nodes) => feasibleEnough(nodes)),
+    [3, 100, 1000, 5000].map((nodes) => feasibleNodesToFind(nodes)),
     [3, 100, 420, 500],
   );
   t.end();

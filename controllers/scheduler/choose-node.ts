@@ -31,7 +31,7 @@ const sampledMin = 100;
 const sampledPercentMin = 5;
 
 /** The scheduler stops after this many feasible nodes: all of 100, 420 of 1,000, a tenth of 5,000. */
-export function feasibleEnough(nodes: number, percentage = 0): number {
+export function feasibleNodesToFind(nodes: number, percentage = 0): number {
   if (nodes < sampledMin) return nodes;
   const percent = percentage || Math.max(sampledPercentMin, 50 - Math.floor(nodes / 125));
   return Math.max(sampledMin, Math.floor((nodes * percent) / 100));
@@ -65,7 +65,7 @@ export function feasibleNodes(pod: PodInfo, view: ClusterView, options: ChooseOp
   }
   const only = filter.onlyNodes();
   const candidates = only ? [...only.names].flatMap((name) => view.nodeNamed(name) ?? []) : view.nodes;
-  const enough = feasibleEnough(candidates.length, options.percentageOfNodesToScore);
+  const enough = feasibleNodesToFind(candidates.length, options.percentageOfNodesToScore);
   const nodes: NodeInfo[] = [];
   const reasons = new Map<string, number>();
   const plugins = new Set<string>(only?.plugins);

@@ -7,7 +7,7 @@ import { namespaces } from '../../client/resources.ts';
 import { ClusterCache } from './cache/cluster-cache.ts';
 import { chooseNode } from './choose-node.ts';
 import type { ClusterEvent, FilterPlugin } from './framework.ts';
-import { wakenByOf } from './known-refusals.ts';
+import { queueingHintOf } from './known-refusals.ts';
 import { podInfoOf } from './cache/pod-info.ts';
 import { PodFilter } from './pod-filter.ts';
 import { interPodAffinityFilter, interPodAffinityScore } from './plugins/inter-pod-affinity.ts';
@@ -280,7 +280,7 @@ void t.test('an event that makes a refused pod fit wakes it', (t) => {
       const before = chooseNode(info, cache, options);
       const events = both.step();
       if (before.node !== undefined) continue;
-      const isWoken = events.some(wakenByOf(info, before.plugins, cache));
+      const isWoken = events.some(queueingHintOf(info, before.plugins, cache));
       const fits = chooseNode(info, cache, options).node !== undefined;
       if (fits) fitted++;
       if (!isWoken) slept++;

@@ -1,24 +1,24 @@
 import type { Volume } from '../../api/types/core-v1.ts';
 import type { ClusterView, FilterPlugin, PodInfo } from './framework.ts';
 import { filterPlugins } from './plugins/index.ts';
-import type { WakenBy } from './scheduling-queue.ts';
+import type { QueueingHint } from './scheduling-queue.ts';
 
 /** The reason why a pod fits on no node, and the events that may change it. */
 export interface KnownRefusal {
   readonly message: string;
-  readonly wakenBy: WakenBy;
+  readonly wakenBy: QueueingHint;
 }
 
 /** the plugin name that stands for any extender that refused a pod */
 export const extenderName = 'Extender';
 
 /** Returns the filter for events that may help, from the plugins that refused the pod. A new node may always help. */
-export function wakenByOf(
+export function queueingHintOf(
   refused: PodInfo,
   plugins: ReadonlySet<string>,
   view: ClusterView,
   filters: readonly FilterPlugin[] = filterPlugins,
-): WakenBy {
+): QueueingHint {
   // any event could change an extender's decision
   if (plugins.has(extenderName)) return () => true;
   const refusing = filters.filter(({ name }) => plugins.has(name));

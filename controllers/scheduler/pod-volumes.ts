@@ -39,11 +39,11 @@ export interface WaitingClaim {
   /** volumes of this class that are free, or reserved for the claim */
   readonly volumes: readonly PersistentVolume[];
   /** where its driver could provision a volume; undefined if the driver does not report capacity */
-  readonly rooms: readonly Room[] | undefined;
+  readonly rooms: readonly FreeCapacity[] | undefined;
 }
 
 /** Free storage that some nodes can use. */
-export interface Room {
+export interface FreeCapacity {
   readonly capacity: string | undefined;
   readonly reaches: LabelMatcher;
 }
@@ -132,7 +132,7 @@ function roomsFor(
   claim: PersistentVolumeClaim,
   { metadata, provisioner }: StorageClass,
   { csiDrivers, capacities }: StorageListers,
-): Room[] | undefined {
+): FreeCapacity[] | undefined {
   if (claim.spec?.resources?.requests?.['storage'] === undefined) return undefined;
   if (!csiDrivers.get(provisioner)?.spec?.storageCapacity) return undefined;
   const size = sizeOf(claim);
@@ -147,7 +147,7 @@ function roomsFor(
 /**
  * Returns the storage capacity that the node can use for the claim; `unknown` if the driver does not report capacity.
  */
-export const roomOn = (node: Node, { rooms }: WaitingClaim): Room | 'unknown' | undefined =>
+export const freeCapacityOn = (node: Node, { rooms }: WaitingClaim): FreeCapacity | 'unknown' | undefined =>
   rooms === undefined ? 'unknown' : rooms.find(({ reaches }) => reaches.matches(node.metadata?.labels));
 
 const noVolume = "node(s) didn't find available persistent volumes to bind";
@@ -175,7 +175,7 @@ export function decideClaims({ waiting }: PodVolumes, node: Node): ClaimDecision
     const { storageClass } = one;
     const canBeMade = storageClass.provisioner !== 'kubernetes.io/no-provisioner' && isInTopology(node, storageClass);
     if (!canBeMade) return noVolume;
-    if (!roomOn(node, one)) return 'node(s) did not have enough free storage';
+    if (!freeCapacityOn(node, one)) return 'node(s) did not have enough free storage';
   }
   return decisions;
 }

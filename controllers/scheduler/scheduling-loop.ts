@@ -16,7 +16,7 @@ import type { ClaimBinder } from './devices/claim-binder.ts';
 import type { Extender } from './extender.ts';
 import type { ClusterChange, PodInfo } from './framework.ts';
 import { GroupScheduler } from './groups/group-scheduler.ts';
-import { KnownRefusals, wakenByOf } from './known-refusals.ts';
+import { KnownRefusals, queueingHintOf } from './known-refusals.ts';
 import type { KnownRefusal } from './known-refusals.ts';
 import { noteDecision } from './note-decision.ts';
 import type { Nominations } from './nominations.ts';
@@ -251,7 +251,7 @@ export class SchedulingLoop {
   ): KnownRefusal {
     const { cache, claims } = this.#options;
     const text = typeof preemption === 'string' ? ` preemption: ${preemption}` : '';
-    const refusal = { message: message + text, wakenBy: wakenByOf(info, plugins, cache, profile.filters) };
+    const refusal = { message: message + text, wakenBy: queueingHintOf(info, plugins, cache, profile.filters) };
     const free = plugins.has(claims.name) ? claims.freeFor(info, cache.nodes) : undefined;
     this.#requests.add(this.#refuse(info.pod, refusal, typeof preemption === 'object' ? preemption : undefined, free));
     return refusal;

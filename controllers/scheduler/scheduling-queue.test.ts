@@ -3,14 +3,14 @@ import type { Pod, PodSpec } from '../../api/types/core-v1.ts';
 import { Heap } from './heap.ts';
 import type { ClusterChange } from './framework.ts';
 import { SchedulingQueue } from './scheduling-queue.ts';
-import type { WakenBy } from './scheduling-queue.ts';
+import type { QueueingHint } from './scheduling-queue.ts';
 
 const pod = (name: string, spec: Partial<PodSpec> = {}): Pod => ({
   metadata: { name, uid: name, namespace: 'default' },
   spec: { containers: [], ...spec },
 });
 const only =
-  (change: ClusterChange): WakenBy =>
+  (change: ClusterChange): QueueingHint =>
   (event) =>
     event.change === change;
 const popped = (queue: SchedulingQueue, nowMs: number): string | undefined => queue.pop(nowMs)?.metadata?.name;
@@ -101,7 +101,7 @@ void t.test('pods without a wake-up are tried again after five minutes', (t) => 
 void t.test('an event is checked once for all pods with the same reason', (t) => {
   const queue = new SchedulingQueue();
   let asked = 0;
-  const wakenBy: WakenBy = () => ++asked < 0;
+  const wakenBy: QueueingHint = () => ++asked < 0;
   for (let i = 0; i < 900; i++) queue.set(pod(`p${i}`), 0);
   for (let name = popped(queue, 0); name !== undefined; name = popped(queue, 0)) queue.unschedulable(name, wakenBy, 0);
   queue.changed({ change: 'pod-added' }, 1);

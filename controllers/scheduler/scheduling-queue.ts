@@ -11,7 +11,7 @@ export interface QueueOptions {
 }
 
 /** True if the event may make a refused pod fit. Equal pods share one function, so it runs once per event. */
-export type WakenBy = (event: ClusterEvent) => boolean;
+export type QueueingHint = (event: ClusterEvent) => boolean;
 
 /** the limit of recorded events while a pod is in flight; after more, the pod is tried again anyway */
 const missedEventsMax = 64;
@@ -20,7 +20,7 @@ const missedEventsMax = 64;
 export type Waiting = Pod | PodGroup;
 
 /** Says how a change affects an object that is already in the queue. */
-export interface QueueNews {
+export interface RequeueOptions {
   /** true to try the object again although its own spec has not changed */
   readonly hasNews?: boolean;
   /** true if the object's last attempt has just failed, so that it waits for its backoff */
@@ -38,7 +38,7 @@ interface Entry {
   /** true if the object has changed while it was in flight */
   hasNews: boolean;
   /** undefined if every event may help */
-  wakenBy: WakenBy | undefined;
+  wakenBy: QueueingHint | undefined;
   /** distinguishes the entry's place in a heap from an earlier one that is no longer valid */
   ticket: number;
 }
@@ -79,7 +79,7 @@ export class SchedulingQueue {
   }
 
   /** Adds or updates a pod without a node, or a group of them. Ignores gated pods until their gates are removed. */
-  set(object: Waiting, nowMs: number, { hasNews = false, hasFailed = false }: QueueNews = {}): void {
+  set(object: Waiting, nowMs: number, { hasNews = false, hasFailed = false }: RequeueOptions = {}): void {
     const uid = object.metadata?.uid ?? '';
     const known = this.#entries.get(uid);
     if (isGated(object)) {
@@ -136,7 +136,7 @@ export class SchedulingQueue {
   }
 
   /** Requeues a pod that fits on no node; it waits for an event that may help. */
-  unschedulable(uid: string, wakenBy: WakenBy, nowMs: number): void {
+  unschedulable(uid: string, wakenBy: QueueingHint, nowMs: number): void {
     const entry = this.#entries.get(uid);
     if (entry?.place !== 'in-flight') return;
     const missed = this.#missed.get(uid) ?? [];
@@ -159,8 +159,8 @@ export class SchedulingQueue {
   /** Wakes the pods that the event may help. */
   changed(event: ClusterEvent, nowMs: number): void {
     for (const missed of this.#missed.values()) if (missed.length <= missedEventsMax) missed.push(event);
-    const answers = new Map<WakenBy, boolean>();
-    const helps = (wakenBy: WakenBy): boolean => {
+    const answers = new Map<QueueingHint, boolean>();
+    const helps = (wakenBy: QueueingHint): boolean => {
       const answer = answers.get(wakenBy) ?? wakenBy(event);
       answers.set(wakenBy, answer);
       return answer;

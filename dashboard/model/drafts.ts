@@ -6,7 +6,7 @@ export interface ObjectRef {
   readonly name: string;
 }
 
-export type Wish =
+export type DraftAction =
   | { readonly type: 'edit'; readonly yaml: string }
   | { readonly type: 'scale'; readonly replicas: number }
   /** a rolling restart of the pods */
@@ -17,7 +17,7 @@ export type Wish =
 /** A change that the API server checks first. `isDryRun` writes nothing. */
 export interface DraftRequest {
   readonly of: ObjectRef;
-  readonly wish: Wish;
+  readonly wish: DraftAction;
   readonly isDryRun: boolean;
 }
 
@@ -30,7 +30,7 @@ const scaled = new Set(['deployments.apps', 'statefulsets.apps', 'replicasets.ap
 const rolled = new Set(['deployments.apps', 'statefulsets.apps', 'daemonsets.apps']);
 
 /** The buttons that make sense for a kind. */
-export const wishesFor = (kind: string): readonly Wish['type'][] => [
+export const draftActionsFor = (kind: string): readonly DraftAction['type'][] => [
   ...(scaled.has(kind) ? (['scale'] as const) : []),
   ...(rolled.has(kind) ? (['restart'] as const) : []),
   ...(kind === 'deployments.apps' ? (['rollback'] as const) : []),

@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
 
 /** Lets one loop sleep until something has happened. Several rings while the loop is busy count as one. */
-export class Bell {
+export class WakeSignal {
   #isRung = false;
   #wake = (): void => {};
 

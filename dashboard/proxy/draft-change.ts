@@ -4,7 +4,7 @@ import { rfc3339, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
 import { resourcePath } from '../../client/resources.ts';
 import { differencesOf } from '../../diagnosis/model/differences.ts';
-import type { DraftRequest, Wish } from '../model/drafts.ts';
+import type { DraftRequest, DraftAction } from '../model/drafts.ts';
 import type { AnyObject } from '../../diagnosis/model/object.ts';
 import type { ApiAccess } from './api-access.ts';
 import type { Handler } from './exchange.ts';
@@ -72,7 +72,7 @@ function edited(live: AnyObject, yaml: string): AnyObject {
 async function wanted(
   api: ApiAccess,
   live: AnyObject,
-  { of, wish }: { of: DraftRequest['of']; wish: Wish },
+  { of, wish }: { of: DraftRequest['of']; wish: DraftAction },
 ): Promise<AnyObject> {
   if (wish.type === 'edit') return edited(live, wish.yaml);
   if (wish.type === 'restart') return restarted(live);

@@ -1,6 +1,6 @@
 import { systemClock } from '../../base/clock.ts';
 import type { InputOf, TopicName, ValueOf } from '../model/messages.ts';
-import { Bell } from './bell.ts';
+import { WakeSignal } from './bell.ts';
 import type { Handler } from './exchange.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 
@@ -24,7 +24,7 @@ export interface View<T extends TopicName> {
 export const sendChanges =
   <T extends TopicName>(record: ClusterRecord, { read, essence = (all) => all, againMs }: View<T>): Handler<T> =>
   async (first, { signal, send, onMore }) => {
-    const bell = new Bell();
+    const bell = new WakeSignal();
     let request = first;
     onMore((next) => {
       request = next;
@@ -41,7 +41,7 @@ export const sendChanges =
         if (text !== sent) await send(value);
         sent = text;
         const tookMs = systemClock.monotonicMs() - began;
-        await new Bell().wait(Math.min(quietMsMax, Math.max(quietMsMin, quietFactor * tookMs)));
+        await new WakeSignal().wait(Math.min(quietMsMax, Math.max(quietMsMin, quietFactor * tookMs)));
         await bell.wait(againMs);
       }
     } finally {

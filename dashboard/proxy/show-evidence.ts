@@ -11,7 +11,7 @@ import { inspectContainer } from '../../diagnosis/inspect-container.ts';
 import { nodeVerdicts } from './node-verdicts.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import { RecordView } from '../../diagnosis/record/record-view.ts';
-import type { Knows } from '../../diagnosis/record/record-view.ts';
+import type { HasAllObjects } from '../../diagnosis/record/record-view.ts';
 import { excerptOf } from './yaml-lines.ts';
 
 const logLines = 30;
@@ -51,7 +51,7 @@ function fieldLines(record: ClusterRecord, { of, root, field = '' }: EvidenceReq
 
 /** Collects the evidence for a problem: the wrong field, events, the last log lines, and each node's reason. */
 export const showEvidence =
-  (api: ApiAccess, record: ClusterRecord, knows: Knows): Handler<'evidence'> =>
+  (api: ApiAccess, record: ClusterRecord, knows: HasAllObjects): Handler<'evidence'> =>
   async (request, { send }) => {
     const { of, field, log, wantsNode = false, at } = request;
     const atMs = at === '' ? Infinity : Date.parse(at);

@@ -3,10 +3,10 @@ import { messageOf } from '../../base/message-of.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { LogLine, LogRequest } from '../model/log-lines.ts';
 import type { ApiAccess } from './api-access.ts';
-import { Bell } from './bell.ts';
+import { WakeSignal } from './bell.ts';
 import type { Exchange, Handler } from './exchange.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
-import { podsBelow } from '../../diagnosis/record/pods-below.ts';
+import { podsOwnedBy } from '../../diagnosis/record/pods-below.ts';
 
 const sourcesMax = 50;
 const tailLines = 500;
@@ -33,7 +33,7 @@ class LogReader {
   readonly #signal: AbortSignal;
   readonly #reading = new Map<string, Promise<void>>();
   readonly #failures = new Map<string, string>();
-  readonly #bell = new Bell();
+  readonly #bell = new WakeSignal();
   #waiting: LogLine[] = [];
 
   constructor(api: ApiAccess, record: ClusterRecord, request: LogRequest, signal: AbortSignal) {
@@ -56,7 +56,7 @@ class LogReader {
 
   /** Adds new pods while the page is open. */
   #findSources(): void {
-    for (const recorded of podsBelow(this.#record, this.#request)) {
+    for (const recorded of podsOwnedBy(this.#record, this.#request)) {
       const pod = this.#record.versionAt(recorded) as Pod | undefined;
       const containers = [...(pod?.spec?.initContainers ?? []), ...(pod?.spec?.containers ?? [])];
       for (const { name: container } of containers) {

@@ -8,13 +8,13 @@ import type { AnyObject } from '../../diagnosis/model/object.ts';
 import type { ObjectRequest, ObjectView, Relative } from '../model/object-view.ts';
 import { levelRanks } from '../../diagnosis/model/state-words.ts';
 import type { ApiAccess } from './api-access.ts';
-import { Bell } from './bell.ts';
+import { WakeSignal } from './bell.ts';
 import type { Handler } from './exchange.ts';
 import { followList } from './follow-list.ts';
 import type { ClusterRecord, Recorded } from '../../diagnosis/record/cluster-record.ts';
 import { hideSecrets } from '../../diagnosis/record/hide-secrets.ts';
 import { RecordView } from '../../diagnosis/record/record-view.ts';
-import type { Knows } from '../../diagnosis/record/record-view.ts';
+import type { HasAllObjects } from '../../diagnosis/record/record-view.ts';
 import { yamlOf } from './yaml-lines.ts';
 
 const relativesMax = 100;
@@ -85,7 +85,7 @@ function ownView(object: AnyObject, { kind, namespace, name, reveals }: ObjectRe
 
 interface Others {
   readonly record: ClusterRecord;
-  readonly knows: Knows;
+  readonly knows: HasAllObjects;
   /** a Service's EndpointSlices; unknown for past moments */
   readonly slices?: readonly EndpointSlice[];
 }
@@ -128,7 +128,7 @@ function pastView(others: Others, request: ObjectRequest, atMs: number): ObjectV
 function followSlices(
   api: ApiAccess,
   { namespace, name }: ObjectRequest,
-  bell: Bell,
+  bell: WakeSignal,
   signal: AbortSignal,
 ): () => EndpointSlice[] | undefined {
   const slices = new Map<string | undefined, EndpointSlice>();
@@ -157,11 +157,11 @@ function followSlices(
 
 /** Sends an object with all that belongs to it, and again when any of that changes. */
 export const showObject =
-  (api: ApiAccess, record: ClusterRecord, knows: Knows): Handler<'object'> =>
+  (api: ApiAccess, record: ClusterRecord, knows: HasAllObjects): Handler<'object'> =>
   async (request, { signal, send }) => {
     const { kind, namespace, name, at } = request;
     if (at !== '') return send(pastView({ record, knows }, request, Date.parse(at)));
-    const bell = new Bell();
+    const bell = new WakeSignal();
     let own = missing;
     let failure: Error | undefined;
     let sent = '';
@@ -204,7 +204,7 @@ export const showObject =
         const text = JSON.stringify(view);
         if (text !== sent) await send(view);
         sent = text;
-        await new Bell().wait(Math.max(quietMsMin, quietFactor * (systemClock.monotonicMs() - began)));
+        await new WakeSignal().wait(Math.max(quietMsMin, quietFactor * (systemClock.monotonicMs() - began)));
       }
     } finally {
       stop();

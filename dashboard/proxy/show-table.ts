@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
 import type { TableRequest, TableRow, TableWindow } from '../model/tables.ts';
 import type { ApiAccess } from './api-access.ts';
-import { Bell } from './bell.ts';
+import { WakeSignal } from './bell.ts';
 import type { Handler } from './exchange.ts';
 import { arrangeRows, isSelector } from './row-order.ts';
 import { pastTable } from './past-table.ts';
@@ -26,9 +26,9 @@ const orderIdOf = ({ filter, sortBy, isDescending }: TableRequest): string =>
 /** The list behind one table of a page. Scrolling reuses the sorted rows. */
 class TableView {
   /** rings when there may be something to send */
-  readonly bell = new Bell();
+  readonly bell = new WakeSignal();
   /** rings when the page sends a new request, which should be answered at once */
-  readonly asked = new Bell();
+  readonly asked = new WakeSignal();
   readonly #api: ApiAccess;
   #request: TableRequest;
   readonly #record: ClusterRecord;

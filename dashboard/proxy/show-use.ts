@@ -11,7 +11,7 @@ import type { ApiAccess } from './api-access.ts';
 import type { Handler } from './exchange.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import { unpack } from '../../diagnosis/record/packed.ts';
-import { podsBelow } from '../../diagnosis/record/pods-below.ts';
+import { podsOwnedBy } from '../../diagnosis/record/pods-below.ts';
 
 const root = '/apis/metrics.k8s.io/v1beta1';
 /** Kubelets measure every 15 s. */
@@ -33,7 +33,7 @@ async function usagesNow(api: ApiAccess, record: ClusterRecord, of: ObjectRef): 
     const path = `${root}/nodes/${encodeURIComponent(of.name)}`;
     return [(await api.client.request<{ usage: Usage }>('GET', path)).usage];
   }
-  const names = new Set(podsBelow(record, of).map(({ link }) => link.name));
+  const names = new Set(podsOwnedBy(record, of).map(({ link }) => link.name));
   const path = `${root}/namespaces/${encodeURIComponent(of.namespace)}/pods`;
   const { items } = await api.client.request<{ items: readonly PodMetrics[] }>('GET', path);
   return items
@@ -71,7 +71,7 @@ function commonPrefix([first = '', ...others]: readonly string[]): string {
 /** Fetches the usage history from the nodes. Returns undefined if they keep none. */
 async function historyOf(api: ApiAccess, record: ClusterRecord, of: UseRequest): Promise<UseView | undefined> {
   const isNode = of.kind === 'nodes';
-  const pods = isNode ? [] : podsBelow(record, of, true);
+  const pods = isNode ? [] : podsOwnedBy(record, of, true);
   const nodeNames = new Set<string>();
   const slices = new Slices();
   for (const pod of pods) {

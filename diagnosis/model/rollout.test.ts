@@ -1,10 +1,10 @@
 import t from 'tap';
 import type { AnyObject } from './object.ts';
 import { rolloutOf } from './rollout.ts';
-import type { Life, Version } from './rollout.ts';
+import type { ObjectHistory, Version } from './rollout.ts';
 
 const beganMs = Date.parse('2026-01-02T03:00:00Z');
-const life = (kind: string, name: string, ...versions: [number, AnyObject | undefined][]): Life => ({
+const life = (kind: string, name: string, ...versions: [number, AnyObject | undefined][]): ObjectHistory => ({
   link: { kind, namespace: 'shop', name, uid: name },
   versions: versions.map(([afterMs, object]): Version => ({ atMs: beganMs + afterMs, object })),
 });

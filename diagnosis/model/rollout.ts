@@ -4,7 +4,7 @@ import type { AnyObject, ObjectLink } from './object.ts';
 import type { Level } from './state-words.ts';
 
 /** An object's versions of the last hour, the oldest first. */
-export interface Life {
+export interface ObjectHistory {
   readonly link: ObjectLink;
   readonly versions: readonly Version[];
 }
@@ -47,7 +47,7 @@ const framesMax = 400;
 
 /** Returns when the workload's spec changed last, and how. Changes before `knownMs` are unknown. */
 function lastSpecChange(
-  { versions }: Life,
+  { versions }: ObjectHistory,
   knownMs: number,
 ): { readonly atMs: number; readonly event: string } | undefined {
   for (let i = versions.length - 1; i >= 0; i--) {
@@ -74,7 +74,7 @@ interface Shown {
   readonly pod?: RolloutPod;
 }
 
-function shownOf({ link, versions }: Life, { object }: Version): Shown | undefined {
+function shownOf({ link, versions }: ObjectHistory, { object }: Version): Shown | undefined {
   if (object === undefined) return undefined;
   if (link.kind !== 'pods') {
     // StatefulSets and DaemonSets own their pods directly
@@ -87,7 +87,7 @@ function shownOf({ link, versions }: Life, { object }: Version): Shown | undefin
   return { group: groupOf(first), pod: { name: link.name, state: text, level } };
 }
 
-function eventOf({ link }: Life, before: Shown | undefined, after: Shown | undefined): string {
+function eventOf({ link }: ObjectHistory, before: Shown | undefined, after: Shown | undefined): string {
   if (after === undefined) return `${link.name} is gone`;
   if (after.pod !== undefined) return before === undefined ? `${link.name} is new` : `${link.name}: ${after.pod.state}`;
   return `${link.name} wants ${after.wanted} ${after.wanted === 1 ? 'pod' : 'pods'}`;
@@ -111,11 +111,16 @@ function groupsOf(shown: Iterable<Shown>): RolloutGroup[] {
  * objects that own its pods: the ReplicaSets of a Deployment, or else the workload itself. The past before `knownMs` is
  * unknown.
  */
-export function rolloutOf(workload: Life, owners: readonly Life[], pods: readonly Life[], knownMs: number): Rollout {
+export function rolloutOf(
+  workload: ObjectHistory,
+  owners: readonly ObjectHistory[],
+  pods: readonly ObjectHistory[],
+  knownMs: number,
+): Rollout {
   const begin = lastSpecChange(workload, knownMs);
   if (begin === undefined) return { since: '', frames: [] };
   const shown = new Map<string, Shown>();
-  const steps: { readonly life: Life; readonly version: Version }[] = [];
+  const steps: { readonly life: ObjectHistory; readonly version: Version }[] = [];
   for (const life of [...owners, ...pods]) {
     for (const version of life.versions) {
       if (version.atMs >= begin.atMs) {

@@ -11,7 +11,7 @@ import type { AnyObject, ObjectLink } from '../model/object.ts';
 import type { Version } from '../model/rollout.ts';
 import { EventNotes } from './event-notes.ts';
 import { hideSecrets } from './hide-secrets.ts';
-import { pack, packBeside, packTogether, unpack, unpackBeside } from './packed.ts';
+import { pack, packWithDictionary, packTogether, unpack, unpackWithDictionary } from './packed.ts';
 import type { Packed, PackedTogether } from './packed.ts';
 
 export const changeAgeMsMax = 3_600_000;
@@ -68,11 +68,12 @@ function joinPast(object: Recorded, past: Recorded): void {
   let oldest = object.lastChange;
   for (let change = oldest; change !== undefined; change = change.older) {
     if (change.type === 'created') return;
-    if (change.before !== undefined) text = unpackBeside(change.before, text);
+    if (change.before !== undefined) text = unpackWithDictionary(change.before, text);
     oldest = change;
   }
   const last = past.lastChange;
-  if (last?.before !== undefined) last.before = packBeside(unpackBeside(last.before, unpack(past.newest)), text);
+  if (last?.before !== undefined)
+    last.before = packWithDictionary(unpackWithDictionary(last.before, unpack(past.newest)), text);
   if (oldest === undefined) object.lastChange = last;
   else oldest.older = last;
   if (last !== undefined) last.newer = oldest;
@@ -170,7 +171,7 @@ export class ClusterRecord {
     let text = unpack(object.newest);
     for (let change = object.lastChange; change !== undefined && change.atMs > atMs; change = change.older) {
       if (change.type === 'created') return undefined;
-      if (change.before !== undefined) text = unpackBeside(change.before, text);
+      if (change.before !== undefined) text = unpackWithDictionary(change.before, text);
     }
     return JSON.parse(text) as AnyObject;
   }
@@ -183,7 +184,7 @@ export class ClusterRecord {
       const { atMs, type, before } = change;
       versions.push({ atMs, object: type === 'deleted' ? undefined : (JSON.parse(text) as AnyObject) });
       if (type === 'created') return versions.reverse();
-      if (before !== undefined) text = unpackBeside(before, text);
+      if (before !== undefined) text = unpackWithDictionary(before, text);
     }
     versions.push({ atMs: object.createdMs, object: JSON.parse(text) as AnyObject });
     return versions.reverse();
@@ -193,12 +194,12 @@ export class ClusterRecord {
   versionsOf(change: Change): { readonly before: AnyObject | undefined; readonly after: AnyObject | undefined } {
     let text = unpack(change.object.newest);
     for (let newer = change.object.lastChange; newer !== undefined && newer !== change; newer = newer.older) {
-      if (newer.before !== undefined) text = unpackBeside(newer.before, text);
+      if (newer.before !== undefined) text = unpackWithDictionary(newer.before, text);
     }
     const after = JSON.parse(text) as AnyObject;
     if (change.type === 'deleted') return { before: after, after: undefined };
     const before =
-      change.before === undefined ? undefined : (JSON.parse(unpackBeside(change.before, text)) as AnyObject);
+      change.before === undefined ? undefined : (JSON.parse(unpackWithDictionary(change.before, text)) as AnyObject);
     return { before, after };
   }
 
@@ -312,13 +313,13 @@ export class ClusterRecord {
     // only the paths matter here
     const differences = differencesOf(JSON.parse(old) as AnyObject, object, () => '');
     if (differences.length > 0) {
-      this.#note(known, 'changed', packBeside(old, text), isIntended(differences), atMs);
+      this.#note(known, 'changed', packWithDictionary(old, text), isIntended(differences), atMs);
       return;
     }
     // a heartbeat is not recorded as a change.
     // But the last change uses the newest text as its dictionary, so it must be compressed again
     const last = known.lastChange;
-    if (last?.before !== undefined) last.before = packBeside(unpackBeside(last.before, old), text);
+    if (last?.before !== undefined) last.before = packWithDictionary(unpackWithDictionary(last.before, old), text);
   }
 
   #note(object: Recorded, type: Change['type'], before: Packed | undefined, isWanted: boolean, atMs: number): void {

@@ -45,7 +45,7 @@ export function unpack(packed: Packed | PackedTogether): string {
   return last.texts[packed.index] ?? '';
 }
 
-export const packBeside = (text: string, newer: string): Packed =>
+export const packWithDictionary = (text: string, newer: string): Packed =>
   deflateRawSync(text, { dictionary: dictionaryOf(newer) }).toString('latin1');
-export const unpackBeside = (packed: Packed, newer: string): string =>
+export const unpackWithDictionary = (packed: Packed, newer: string): string =>
   inflateRawSync(Buffer.from(packed, 'latin1'), { dictionary: dictionaryOf(newer) }).toString();

@@ -5,7 +5,7 @@ import type { ClusterRecord, Recorded } from './cluster-record.ts';
  * Returns the pods that belong to an object, such as those of a Deployment.
  * A pod belongs to itself. `withDeleted` adds those of the last hour.
  */
-export function podsBelow(record: ClusterRecord, of: Omit<ObjectLink, 'uid'>, withDeleted = false): Recorded[] {
+export function podsOwnedBy(record: ClusterRecord, of: Omit<ObjectLink, 'uid'>, withDeleted = false): Recorded[] {
   const below = (each: Recorded): Recorded[] =>
     each.link.kind === 'pods' ? [each] : record.ownedBy(each.link.uid).flatMap(below);
   const top = record.named(of);

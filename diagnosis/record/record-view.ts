@@ -7,7 +7,7 @@ import type { ObjectLink } from '../model/object.ts';
 import type { ClusterRecord, Recorded } from './cluster-record.ts';
 
 /** Says whether a record has all objects of a kind in a namespace; '' means all namespaces. */
-export type Knows = (kind: string, namespace: string) => boolean;
+export type HasAllObjects = (kind: string, namespace: string) => boolean;
 
 /** Views of the same moment can share the objects that they have read: each pending pod reads all nodes. */
 export type Unpacked = Map<string, unknown>;
@@ -18,12 +18,18 @@ export class RecordView implements ClusterView {
   readonly read = new Set<string>();
   readonly nowMs: number;
   readonly #record: ClusterRecord;
-  readonly #knows: Knows;
+  readonly #knows: HasAllObjects;
   readonly #atMs: number;
   readonly #unpacked: Unpacked;
 
   /** `atMs` is Infinity for the present. */
-  constructor(record: ClusterRecord, knows: Knows, nowMs: number, atMs = Infinity, unpacked: Unpacked = new Map()) {
+  constructor(
+    record: ClusterRecord,
+    knows: HasAllObjects,
+    nowMs: number,
+    atMs = Infinity,
+    unpacked: Unpacked = new Map(),
+  ) {
     this.#unpacked = unpacked;
     this.#record = record;
     this.#knows = knows;

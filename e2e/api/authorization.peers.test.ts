@@ -17,7 +17,7 @@ import {
 } from '../../apiserver/authorization/testing/play-cases.ts';
 import { startTestServer } from '../../apiserver/testing/test-server.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
-import { findPeer, lacking } from '../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
 
@@ -46,26 +46,30 @@ async function realPlayer(t: Test): Promise<CasePlayer> {
   return new CasePlayer(real.url, readFileSync(real.caFile, 'utf8'));
 }
 
-void t.test(`${cases} generated cases get the same verdicts`, { skip: lacking('kube-apiserver') }, async (t) => {
-  const own = await startTestServer({ tokenFile: { name: 'tokens', text: tokenFile(seeds) } });
-  t.teardown(() => own.stop());
-  const real = await realPlayer(t);
-  const ours = new CasePlayer(`https://127.0.0.1:${own.server.port}`, own.ca.cert);
-  t.teardown(() => [ours, real].forEach((player) => player.close()));
-  await Promise.all([ours.prepare(), real.prepare()]);
-  const found: string[] = [];
-  const verdicts: string[][] = [];
-  for (const seed of seeds) {
-    const [ourVerdicts, realVerdicts] = await Promise.all([ours.verdicts(seed), real.verdicts(seed)]);
-    found.push(...differences(seed, ourVerdicts, realVerdicts));
-    verdicts.push(realVerdicts);
-  }
-  if (process.env['KUORUM_REWRITE'] === '1' && firstSeed === 1) {
-    const lines = verdicts.slice(0, recordedSeeds).map((each) => `${each.join(' ')}\n`);
-    writeFileSync(recordedFile, lines.join(''));
-  }
-  for (const difference of found) t.comment(difference);
-  t.equal(found.length, 0, 'no differences');
-  const refused = verdicts.flat().filter((verdict) => verdict === '403' || verdict === 'no').length;
-  t.ok(refused > cases * 0.2 && refused < cases * 0.8, `both outcomes are common: ${refused} refusals`);
-});
+void t.test(
+  `${cases} generated cases get the same verdicts`,
+  { skip: skipUnlessInstalled('kube-apiserver') },
+  async (t) => {
+    const own = await startTestServer({ tokenFile: { name: 'tokens', text: tokenFile(seeds) } });
+    t.teardown(() => own.stop());
+    const real = await realPlayer(t);
+    const ours = new CasePlayer(`https://127.0.0.1:${own.server.port}`, own.ca.cert);
+    t.teardown(() => [ours, real].forEach((player) => player.close()));
+    await Promise.all([ours.prepare(), real.prepare()]);
+    const found: string[] = [];
+    const verdicts: string[][] = [];
+    for (const seed of seeds) {
+      const [ourVerdicts, realVerdicts] = await Promise.all([ours.verdicts(seed), real.verdicts(seed)]);
+      found.push(...differences(seed, ourVerdicts, realVerdicts));
+      verdicts.push(realVerdicts);
+    }
+    if (process.env['KUORUM_REWRITE'] === '1' && firstSeed === 1) {
+      const lines = verdicts.slice(0, recordedSeeds).map((each) => `${each.join(' ')}\n`);
+      writeFileSync(recordedFile, lines.join(''));
+    }
+    for (const difference of found) t.comment(difference);
+    t.equal(found.length, 0, 'no differences');
+    const refused = verdicts.flat().filter((verdict) => verdict === '403' || verdict === 'no').length;
+    t.ok(refused > cases * 0.2 && refused < cases * 0.8, `both outcomes are common: ${refused} refusals`);
+  },
+);

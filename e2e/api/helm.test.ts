@@ -4,7 +4,7 @@ import t from 'tap';
 import { writeHelmChart } from '../testing/peers/helm-chart.ts';
 import { kubectlBinaries, startCluster } from '../../testing/local-cluster.ts';
 import { findPeer } from '../../testing/peers.ts';
-import { createNamespace, ShellSession, untilLike } from '../testing/shell-session.ts';
+import { createNamespace, ShellSession, untilMatches } from '../testing/shell-session.ts';
 import type { Step } from '../testing/shell-session.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
@@ -16,7 +16,7 @@ const helms = ['helm', 'helm-3', 'helm-4'].flatMap((name) => {
 const skip = (helms.length === 0 && 'helm not installed') || (kubectl === '' && 'kubectl not installed');
 
 /** Helm waits for ReplicaSets; a Deployment's ready count follows a moment later. */
-const readyLike = (pattern: string): string => untilLike('kubectl get deploy shop -o wide', pattern);
+const readyLike = (pattern: string): string => untilMatches('kubectl get deploy shop -o wide', pattern);
 
 /** `chart` is the path of the chart */
 const steps = (chart: string): readonly Step[] => [

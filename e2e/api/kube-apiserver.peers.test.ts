@@ -21,7 +21,7 @@ import { startEtcd } from '../../testing/etcd-process.ts';
 import type { EtcdProcesses } from '../../testing/etcd-process.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { kubectlBinaries, pause } from '../../testing/local-cluster.ts';
-import { findPeer, lacking } from '../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { RestClient } from '../../client/rest-client.ts';
 import { ShellSession, untilPrints } from '../testing/shell-session.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
@@ -254,33 +254,37 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
   });
 
   const others = ['kube-controller-manager', 'kube-scheduler'] as const;
-  await t.test('the real controllers and scheduler work with it', { skip: lacking(...others) }, async (t) => {
-    // use a long grace period, because no kubelet sends heartbeats for the node
-    const own = { 'kube-controller-manager': ['--node-monitor-grace-period=1h'], 'kube-scheduler': [] };
-    const flags = [`--kubeconfig=${apiserver.kubeconfig}`, '--leader-elect=true', '--secure-port=0'];
-    const running = others.map((name) =>
-      spawn(findPeer(name) ?? '', [...flags, ...own[name]], { stdio: 'ignore', cwd: folder }),
-    );
-    t.teardown(() => Promise.all(running.map(killed)));
-    const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'paper' } };
-    await rest.request('POST', '/api/v1/nodes', { body: node });
-    const capacity = { cpu: '4', memory: '8Gi', pods: '110' };
-    const status = { capacity, allocatable: capacity, conditions: [{ type: 'Ready', status: 'True' }] };
-    await rest.request('PATCH', '/api/v1/nodes/paper/status', { body: { status }, contentType: mergePatch });
-    await untilPrints(
-      session,
-      'kubectl taint nodes paper node.kubernetes.io/not-ready- || kubectl get node paper',
-      /./,
-    );
-    await session.play(t, [['kubectl create deployment web --image=none --replicas=2', /created/]]);
-    const placed = 'kubectl get pods -l app=web -o jsonpath="{.items[*].spec.nodeName}"';
-    await untilPrints(session, placed, /^paper paper/);
-    await session.play(t, [
-      ['kubectl get leases -n kube-system -o name', /kube-controller-manager[^]*kube-scheduler/],
-      ['kubectl delete deployment web', /deleted/],
-      ['kubectl wait --for=delete rs -l app=web --timeout=150s && echo gone', /gone/],
-    ]);
-  });
+  await t.test(
+    'the real controllers and scheduler work with it',
+    { skip: skipUnlessInstalled(...others) },
+    async (t) => {
+      // use a long grace period, because no kubelet sends heartbeats for the node
+      const own = { 'kube-controller-manager': ['--node-monitor-grace-period=1h'], 'kube-scheduler': [] };
+      const flags = [`--kubeconfig=${apiserver.kubeconfig}`, '--leader-elect=true', '--secure-port=0'];
+      const running = others.map((name) =>
+        spawn(findPeer(name) ?? '', [...flags, ...own[name]], { stdio: 'ignore', cwd: folder }),
+      );
+      t.teardown(() => Promise.all(running.map(killed)));
+      const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'paper' } };
+      await rest.request('POST', '/api/v1/nodes', { body: node });
+      const capacity = { cpu: '4', memory: '8Gi', pods: '110' };
+      const status = { capacity, allocatable: capacity, conditions: [{ type: 'Ready', status: 'True' }] };
+      await rest.request('PATCH', '/api/v1/nodes/paper/status', { body: { status }, contentType: mergePatch });
+      await untilPrints(
+        session,
+        'kubectl taint nodes paper node.kubernetes.io/not-ready- || kubectl get node paper',
+        /./,
+      );
+      await session.play(t, [['kubectl create deployment web --image=none --replicas=2', /created/]]);
+      const placed = 'kubectl get pods -l app=web -o jsonpath="{.items[*].spec.nodeName}"';
+      await untilPrints(session, placed, /^paper paper/);
+      await session.play(t, [
+        ['kubectl get leases -n kube-system -o name', /kube-controller-manager[^]*kube-scheduler/],
+        ['kubectl delete deployment web', /deleted/],
+        ['kubectl wait --for=delete rs -l app=web --timeout=150s && echo gone', /gone/],
+      ]);
+    },
+  );
 
   await t.test('kill -9 of the leader under write load', async (t) => {
     const writer = countingWriter(apiserver.kubeconfig, 'counter');

@@ -5,7 +5,7 @@ import { eventually } from '../../testing/eventually.ts';
 import type { Send } from '../kinds/play.ts';
 import { withOwnServer } from '../kinds/own-server.ts';
 import { withRealServer } from '../kinds/real-server.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 const settings = { served: 'internal.apiserver.k8s.io/v1alpha1', features: ['StorageVersionAPI'] as const };
 
@@ -20,8 +20,12 @@ async function reportsOf(send: Send): Promise<Record<string, readonly unknown[]>
   );
 }
 
-void t.test('storage versions are those of kube-apiserver', { skip: lacking('kube-apiserver') }, async (t) => {
-  const expected = await withRealServer(reportsOf, settings);
-  t.ok(Object.keys(expected).length > 50);
-  t.strictSame(await withOwnServer(reportsOf, settings), expected);
-});
+void t.test(
+  'storage versions are those of kube-apiserver',
+  { skip: skipUnlessInstalled('kube-apiserver') },
+  async (t) => {
+    const expected = await withRealServer(reportsOf, settings);
+    t.ok(Object.keys(expected).length > 50);
+    t.strictSame(await withOwnServer(reportsOf, settings), expected);
+  },
+);

@@ -9,13 +9,13 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { execute } from '../../testing/local-cluster.ts';
 import { mustRun, packInto } from '../testing/packed.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(3_600_000); // npm fetches everything that builds the package; busy machines are slow
 
 const nobody = '65534';
 const isRoot = process.getuid?.() === 0;
-const skip = lacking('npm', 'git', 'kubectl', ...(isRoot ? ['setpriv', 'unshare', 'ip'] : []));
+const skip = skipUnlessInstalled('npm', 'git', 'kubectl', ...(isRoot ? ['setpriv', 'unshare', 'ip'] : []));
 
 /** Drops the settings of this test's own npm and of Kuorum's tests, which a user would not have. */
 const usual = Object.entries(process.env).filter(([name]) => !/^(npm_|KUORUM_|NODE_OPTIONS|TMPDIR)/i.test(name));

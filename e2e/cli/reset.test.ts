@@ -7,7 +7,7 @@ import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { execute, kuorum, kuorumProgram } from '../../testing/local-cluster.ts';
 import type { Outcome } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const dir = mkdtempSync(join(tmpdir(), 'kuorum-reset-'));
@@ -21,7 +21,7 @@ function place(name: string): string {
 }
 
 // script(1) gives a command a terminal; its flags differ on systems other than Linux
-const skip = process.platform === 'linux' ? lacking('script') : 'needs script(1) of Linux';
+const skip = process.platform === 'linux' ? skipUnlessInstalled('script') : 'needs script(1) of Linux';
 
 void t.test('reset asks on a terminal, and deletes only after a yes', { skip }, async (t) => {
   const dataDir = place('asked');

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { parseClusterConfig, saveState } from '../../cluster/files.ts';
 import { execute, kuorumProgram } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(300_000);
 const skip = process.platform !== 'linux' && 'needs Linux';
@@ -46,20 +46,24 @@ void t.test('a unit is written, enabled and removed for its own cluster only', {
   ]);
 });
 
-void t.test('systemd-analyze finds no fault in the units', { skip: skip || lacking('systemd-analyze') }, async (t) => {
-  for (const [scope, flags] of [
-    ['--user', []],
-    ['--system', ['--system']],
-  ] as const) {
-    const file = join(folder, 'checked.service');
-    writeFileSync(file, (await service(awkward, 'install', '--dry-run', ...flags)).stdout);
-    const { code, stderr } = await execute('systemd-analyze', [scope, 'verify', file], {
-      env: { XDG_RUNTIME_DIR: folder },
-    });
-    t.strictSame(
-      { code, faults: stderr.split('\n').filter((line) => line.includes('checked.service')) },
-      { code: 0, faults: [] },
-      scope,
-    );
-  }
-});
+void t.test(
+  'systemd-analyze finds no fault in the units',
+  { skip: skip || skipUnlessInstalled('systemd-analyze') },
+  async (t) => {
+    for (const [scope, flags] of [
+      ['--user', []],
+      ['--system', ['--system']],
+    ] as const) {
+      const file = join(folder, 'checked.service');
+      writeFileSync(file, (await service(awkward, 'install', '--dry-run', ...flags)).stdout);
+      const { code, stderr } = await execute('systemd-analyze', [scope, 'verify', file], {
+        env: { XDG_RUNTIME_DIR: folder },
+      });
+      t.strictSame(
+        { code, faults: stderr.split('\n').filter((line) => line.includes('checked.service')) },
+        { code: 0, faults: [] },
+        scope,
+      );
+    }
+  },
+);

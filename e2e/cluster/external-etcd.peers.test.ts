@@ -9,13 +9,13 @@ import type { Test } from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { playSession, sessionOf } from '../testing/documented-session.ts';
 import { buildOnce, execute, freePortBlock } from '../../testing/local-cluster.ts';
-import { findPeer, lacking } from '../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { freePorts } from '../../testing/ports.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
 
 t.setTimeout(1_500_000); // only catches a hang; busy machines are slow
 
-const skip = lacking('kubectl', 'etcd-3.7', 'etcdutl-3.7', 'kube-apiserver');
+const skip = skipUnlessInstalled('kubectl', 'etcd-3.7', 'etcdutl-3.7', 'kube-apiserver');
 const folder = mkdtempSync(join(tmpdir(), 'kuorum-external-'));
 const port = await freePortBlock(3);
 const [clientPort, peerPort] = await freePorts(2);

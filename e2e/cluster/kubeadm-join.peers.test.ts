@@ -15,7 +15,7 @@ import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-netw
 import { playSession, sessionOf } from '../testing/documented-session.ts';
 import { buildOnce, execute } from '../../testing/local-cluster.ts';
 import { isolatedKubeletConfig } from '../testing/modest-kubelet.ts';
-import { findPeer, lacking } from '../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 
 const timeout = 1_200_000;
 t.setTimeout(timeout);
@@ -54,7 +54,7 @@ nsenter -t ${pid} -n sh -ec 'ip link set lo up; ip address add ${controlAddress}
 
 const server = 'echo serving; echo hello > /tmp/index.html; exec httpd -f -p 8080 -h /tmp';
 
-const skip = containerdMissing() ?? lacking('kubelet', 'kubeadm', 'kubectl');
+const skip = containerdMissing() ?? skipUnlessInstalled('kubelet', 'kubeadm', 'kubectl');
 if (!hasOwnNetwork) void t.test('a stock kubelet joins', { skip, timeout }, (t) => inOwnNetwork(t, timeout));
 else {
   void t.test(

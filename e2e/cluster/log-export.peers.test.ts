@@ -7,7 +7,7 @@ import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
-import { findPeer, lacking } from '../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { freePort } from '../../testing/ports.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
@@ -54,7 +54,7 @@ const counting = `let i = 0; setInterval(() => i < ${linesMax} && console.log('l
 
 void t.test(
   'a real collector gets each line of a container once, though kubelet and front restart',
-  { skip: lacking('otelcol', 'kubectl') || (ociMissing() ?? false) },
+  { skip: skipUnlessInstalled('otelcol', 'kubectl') || (ociMissing() ?? false) },
   async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'kuorum-otlp-'));
     t.teardown(() => rmSync(folder, { recursive: true, force: true }));

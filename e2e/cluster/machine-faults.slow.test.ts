@@ -3,8 +3,8 @@
  * The tests build on each other.
  */
 import t, { type Test } from 'tap';
-import { joinBy, patientTimeouts } from '../testing/machine-session.ts';
-import { type TestMachine, machinesLack, startMachines } from '../testing/test-machines.ts';
+import { joinBy, longTimeoutsYaml } from '../testing/machine-session.ts';
+import { type TestMachine, machinesSkipReason, startMachines } from '../testing/test-machines.ts';
 
 const timeout = 3_600_000;
 t.setTimeout(timeout);
@@ -16,12 +16,12 @@ const write = (machine: TestMachine) =>
 const filesOf = (machine: TestMachine) =>
   machine.ok('find .kuorum .local/state/kuorum/clusters -mindepth 1 2>/dev/null || :');
 
-void t.test('a cluster of several machines', { skip: machinesLack(), timeout }, async (t) => {
+void t.test('a cluster of several machines', { skip: machinesSkipReason(), timeout }, async (t) => {
   const { machines, stop } = await startMachines('a', 'b', 'c', 'd');
   t.teardown(stop);
   const { a, b, c, d } = machines;
   const step = (title: string, work: (t: Test) => Promise<void>) => t.test(title, { timeout }, work);
-  await a.ok('cat >cluster.yaml; kuorum up --detach', `nodes: {count: 1}\n${patientTimeouts}`);
+  await a.ok('cat >cluster.yaml; kuorum up --detach', `nodes: {count: 1}\n${longTimeoutsYaml}`);
   for (const machine of [b, c]) await machine.ok('cat >cluster.yaml', 'nodes: {count: 0}');
   await d.ok('cat >cluster.yaml', 'nodes: {runtime: simulated}');
 

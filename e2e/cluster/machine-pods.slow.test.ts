@@ -8,8 +8,8 @@ import t, { type Test } from 'tap';
 import { createCa, issueCertificate } from '../../cluster/state/pki/certificate.ts';
 import { shellLayer } from '../testing/image-files.ts';
 import { buildImages } from '../testing/image-layout.ts';
-import { joinBy, machinePlayer, machineSessionOf, patientTimeouts } from '../testing/machine-session.ts';
-import { machinesLack, startMachines } from '../testing/test-machines.ts';
+import { joinBy, machinePlayer, machineSessionOf, longTimeoutsYaml } from '../testing/machine-session.ts';
+import { machinesSkipReason, startMachines } from '../testing/test-machines.ts';
 
 const timeout = 3_600_000;
 t.setTimeout(timeout);
@@ -43,7 +43,7 @@ const webhook = `require('https').createServer({ key: process.env.KEY, cert: pro
   response.end(JSON.stringify({ ...review, response: { uid: review.request.uid, allowed: false, status: { message: 'no, says the pod' } } }));
 }).listen(443)`;
 
-void t.test('pods on several machines', { skip: machinesLack(), timeout }, async (t) => {
+void t.test('pods on several machines', { skip: machinesSkipReason(), timeout }, async (t) => {
   const { machines, stop } = await startMachines('a', 'b', 'c', 'd');
   t.teardown(stop);
   const { a, b, c, d } = machines;
@@ -56,7 +56,7 @@ void t.test('pods on several machines', { skip: machinesLack(), timeout }, async
   const play = machinePlayer(machines);
   const guide = machineSessionOf('docs/guides/several-machines.md');
   const leaving = guide.findIndex(({ command }) => command.startsWith('kuorum leave'));
-  await a.ok('cat >cluster.yaml', `nodes: {count: 1}\n${patientTimeouts}`);
+  await a.ok('cat >cluster.yaml', `nodes: {count: 1}\n${longTimeoutsYaml}`);
   await b.ok('cat >cluster.yaml', 'network: {openOn: [eth0]}');
 
   await step("the guide's session works", (t) => play(t, guide.slice(0, leaving)));

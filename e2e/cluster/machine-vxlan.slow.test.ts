@@ -1,20 +1,20 @@
 /** `network.vxlan` on two machines with root, beside one without it. */
 import t from 'tap';
 import { shellQuote } from '../../base/text/shell-quote.ts';
-import { joinBy, patientTimeouts } from '../testing/machine-session.ts';
-import { machinesLack, startMachines } from '../testing/test-machines.ts';
+import { joinBy, longTimeoutsYaml } from '../testing/machine-session.ts';
+import { machinesSkipReason, startMachines } from '../testing/test-machines.ts';
 
 const timeout = 1_500_000;
 t.setTimeout(timeout);
 
 const server = `require('http').createServer((request, response) => response.end(request.socket.remoteAddress + ' '.repeat(3e6))).listen(80, '0.0.0.0')`;
 
-void t.test('the kernel carries the packets of pods', { skip: machinesLack(), timeout }, async (t) => {
+void t.test('the kernel carries the packets of pods', { skip: machinesSkipReason(), timeout }, async (t) => {
   const { machines, stop } = await startMachines('a', 'b', 'c');
   t.teardown(stop);
   const { a, b, c } = machines;
   a.isRoot = b.isRoot = true;
-  const settings = `replicas: 1\nnodes: {count: 1}\nnetwork: {vxlan: true}\n${patientTimeouts}`;
+  const settings = `replicas: 1\nnodes: {count: 1}\nnetwork: {vxlan: true}\n${longTimeoutsYaml}`;
   for (const machine of [a, b, c]) await machine.ok('cat >cluster.yaml', settings);
   t.match((await c.run('kuorum up --detach')).stderr, /network.vxlan needs root/);
   await c.ok('rm cluster.yaml');

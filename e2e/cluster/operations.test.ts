@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { playSession, sessionOf } from '../testing/documented-session.ts';
 import { execute, freePortBlock } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
@@ -28,26 +28,30 @@ const withPorts = (text: string, cluster: number, store: number): string =>
     .replaceAll(/(?<=127\.0\.0\.1:)64(\d\d)\b/g, (_, port) => String(cluster + Number(port) - 43))
     .replaceAll(/:(\d?)23(79|80)\b/g, (_, member, port) => `:${store + 10 * Number(member) + Number(port) - 79}`);
 
-void t.test('the commands of the guides on operations', { skip: lacking('kubectl', 'etcdctl', 'curl') }, async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-operations-'));
-  const port = await freePortBlock(5);
-  const pages = guides.map((name) => readFileSync(`docs/guides/${name}.md`, 'utf8')).join('\n');
-  const steps = sessionOf(withPorts(pages, port, await freePortBlock(3)));
-  t.ok(steps.length > 30, 'the pages show commands');
-  const program = `${process.execPath} ${join(process.cwd(), 'bin', 'kuorum.cjs')}`;
-  const run = (command: string) => {
-    // like the reader's cluster, this one is in ./.kuorum, but it has its own folder and port
-    const own = command
-      .replaceAll(/\bkuorum (?=[a-z])/g, `${program} `)
-      .replace(/ up (?=--replicas)/, ` up --port ${port} --runtime simulated `)
-      .replace(/&$/, '& echo $! >> members.pid');
-    const env = { KUBECONFIG: join(folder, '.kuorum', 'kubeconfig'), HOME: folder, NO_COLOR: '1', ETCDCTL_API: '3' };
-    return execute('sh', ['-c', own], { env, cwd: folder, timeoutMs: 180_000 });
-  };
-  t.teardown(async () => {
-    await run('kuorum reset');
-    await run('kill -KILL $(cat members.pid)');
-    rmSync(folder, { recursive: true, force: true, maxRetries: 20 }); // processes may still be exiting
-  });
-  await playSession(t, steps, run);
-});
+void t.test(
+  'the commands of the guides on operations',
+  { skip: skipUnlessInstalled('kubectl', 'etcdctl', 'curl') },
+  async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'kuorum-operations-'));
+    const port = await freePortBlock(5);
+    const pages = guides.map((name) => readFileSync(`docs/guides/${name}.md`, 'utf8')).join('\n');
+    const steps = sessionOf(withPorts(pages, port, await freePortBlock(3)));
+    t.ok(steps.length > 30, 'the pages show commands');
+    const program = `${process.execPath} ${join(process.cwd(), 'bin', 'kuorum.cjs')}`;
+    const run = (command: string) => {
+      // like the reader's cluster, this one is in ./.kuorum, but it has its own folder and port
+      const own = command
+        .replaceAll(/\bkuorum (?=[a-z])/g, `${program} `)
+        .replace(/ up (?=--replicas)/, ` up --port ${port} --runtime simulated `)
+        .replace(/&$/, '& echo $! >> members.pid');
+      const env = { KUBECONFIG: join(folder, '.kuorum', 'kubeconfig'), HOME: folder, NO_COLOR: '1', ETCDCTL_API: '3' };
+      return execute('sh', ['-c', own], { env, cwd: folder, timeoutMs: 180_000 });
+    };
+    t.teardown(async () => {
+      await run('kuorum reset');
+      await run('kill -KILL $(cat members.pid)');
+      rmSync(folder, { recursive: true, force: true, maxRetries: 20 }); // processes may still be exiting
+    });
+    await playSession(t, steps, run);
+  },
+);

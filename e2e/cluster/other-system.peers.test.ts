@@ -1,6 +1,6 @@
 import t from 'tap';
-import { onOtherSystem, otherSystemLacks } from '../systems/other-system.ts';
-import { findPeer, lacking } from '../../testing/peers.ts';
+import { onOtherSystem, otherSystemSkipReason } from '../systems/other-system.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(3_000_000); // only catches a hang; busy machines are slow
 
@@ -16,14 +16,18 @@ const cases: Readonly<Record<string, { differences: string[]; needs?: string; sa
   },
 };
 for (const [name, { differences, needs = 'nft', says = /Ready/ }] of Object.entries(cases)) {
-  void t.test(`real containers run if ${name}`, { skip: otherSystemLacks(needs) }, async (t) => {
+  void t.test(`real containers run if ${name}`, { skip: otherSystemSkipReason(needs) }, async (t) => {
     const { isRight, output } = await onOtherSystem(differences);
     t.ok(isRight, 'all steps pass', { output });
     t.match(output, says);
   });
 }
 
-void t.test('read-only holds with runc 1.4', { skip: otherSystemLacks() || lacking('runc-1.4') }, async (t) => {
-  const { isRight, output } = await onOtherSystem(['without=crun', `program=runc:${findPeer('runc-1.4')}`]);
-  t.ok(isRight, 'all steps pass', { output });
-});
+void t.test(
+  'read-only holds with runc 1.4',
+  { skip: otherSystemSkipReason() || skipUnlessInstalled('runc-1.4') },
+  async (t) => {
+    const { isRight, output } = await onOtherSystem(['without=crun', `program=runc:${findPeer('runc-1.4')}`]);
+    t.ok(isRight, 'all steps pass', { output });
+  },
+);

@@ -1,11 +1,11 @@
 import t from 'tap';
-import { onOtherSystem, otherSystemLacks } from '../systems/other-system.ts';
+import { onOtherSystem, otherSystemSkipReason } from '../systems/other-system.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 void t.test(
   "an ordinary user runs a real image beside Docker, with a newer system's programs, and pods keep out of the user's files",
-  { skip: otherSystemLacks() },
+  { skip: otherSystemSkipReason() },
   async (t) => {
     const { isRight, output } = await onOtherSystem(['docker', 'habits', 'nft-1.0.9', 'new-mount']);
     t.ok(isRight, 'all steps pass', { output });

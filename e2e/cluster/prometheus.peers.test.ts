@@ -8,7 +8,7 @@ import { nodes } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { prometheusObjects } from '../testing/peers/prometheus-pod.ts';
 import { dashboardQueries, prometheusFiles, renderStack } from '../testing/peers/prometheus-stack.ts';
 
@@ -17,7 +17,7 @@ t.setTimeout(700_000); // only catches a hang; busy machines are slow
 /** a checkout of prometheus-community/helm-charts */
 const charts = process.env['KUORUM_HELM_CHARTS'];
 const skip =
-  lacking('prometheus', 'helm-4', 'kubectl') ||
+  skipUnlessInstalled('prometheus', 'helm-4', 'kubectl') ||
   (ociMissing() ??
     (charts === undefined && 'KUORUM_HELM_CHARTS names no checkout of prometheus-community/helm-charts'));
 

@@ -8,12 +8,12 @@ import { eventually } from '../../testing/eventually.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(1_500_000); // only catches a hang; busy machines are slow
 
 const restartsCount = Number(process.env['KUORUM_RESTARTS'] ?? 8);
-const options = { skip: ociMissing() ?? lacking('kubectl'), timeout: 1_400_000 };
+const options = { skip: ociMissing() ?? skipUnlessInstalled('kubectl'), timeout: 1_400_000 };
 /** a request counts as hung after this time */
 const answerMsMax = 30_000;
 

@@ -1,11 +1,11 @@
 import t from 'tap';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { playSeparateComponents } from '../testing/separate-components.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 void t.test(
   'components in their own processes survive the loss of the store’s leader',
-  { skip: lacking('kubectl') },
+  { skip: skipUnlessInstalled('kubectl') },
   (t) => playSeparateComponents(t, 'kuorum'),
 );

@@ -10,10 +10,10 @@ import { eventually } from '../../testing/eventually.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { buildOnce, execute, placeCluster } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { countingWriter } from '../testing/writers.ts';
 
-const options = { skip: ociMissing() ?? lacking('kubectl'), timeout: 1_500_000 };
+const options = { skip: ociMissing() ?? skipUnlessInstalled('kubectl'), timeout: 1_500_000 };
 t.setTimeout(options.timeout);
 
 function copyOfThis(folder: string): string {

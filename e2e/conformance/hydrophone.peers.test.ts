@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { kuorum, startCluster } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { buildHydrophoneImages, hydrophoneOutcomes, hydrophonePrograms, runHydrophone } from './hydrophone.ts';
 
 t.setTimeout(900_000); // only catches a hang; busy machines are slow
 
-void t.test('hydrophone', { skip: lacking(...hydrophonePrograms) }, async (t) => {
+void t.test('hydrophone', { skip: skipUnlessInstalled(...hydrophonePrograms) }, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-hydrophone-'));
   process.env['KUORUM_IMAGES'] = join(folder, 'store');
   t.teardown(async () => {

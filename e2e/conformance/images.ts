@@ -14,7 +14,7 @@ const tools = ['bash', 'curl', 'dig', 'getent', 'nc', 'printenv', 'wget'] as con
 const hostTools = ['ip', 'iperf', 'nsenter', 'socat', 'ss'] as const;
 
 /** Returns the names of missing programs. */
-export const imagesLack = (): string[] =>
+export const missingImagePrograms = (): string[] =>
   [...programs, ...tools, ...hostTools, 'stress'].filter((name) => findPeer(name) === undefined);
 
 const testImage = (name: string): string => `registry.k8s.io/e2e-test-images/${name}`;

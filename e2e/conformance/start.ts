@@ -26,7 +26,7 @@ import { buildHydrophoneImages, hydrophoneOutcomes, hydrophonePrograms, runHydro
 import { runInLanes } from './lanes.ts';
 import { obstacleOf } from './obstacles.ts';
 import { containerdClusterMissing, startContainerdCluster } from './containerd-cluster.ts';
-import { imagesLack } from './images.ts';
+import { missingImagePrograms } from './images.ts';
 import { addonPrograms } from '../testing/peers/kubeadm-addons.ts';
 import { startOwnCluster } from './own-cluster.ts';
 import { areaOf, countOutcomes, hasRun, mergeOutcomes, parseReport, summaryOf, tableOf } from './report.ts';
@@ -145,7 +145,7 @@ function isWanted({ name, outcome }: TestOutcome): boolean {
 function clusterMissing(): string | undefined {
   if (!withContainers) return undefined;
   const missing = [
-    ...imagesLack(),
+    ...missingImagePrograms(),
     ...(flags.hydrophone ? hydrophonePrograms : []).filter((name) => findPeer(name) === undefined),
     ...(addons.length > 0 ? addonPrograms : []).filter((name) => findPeer(name) === undefined),
   ];

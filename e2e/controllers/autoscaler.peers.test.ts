@@ -21,7 +21,7 @@ import { AutoscalerCases } from '../testing/cases/autoscaler-cases.ts';
 import type { AutoscalerCase } from '../testing/cases/autoscaler-cases.ts';
 import { registerAdapter, startMetricsAdapter } from '../testing/peers/metrics-adapter.ts';
 import type { PreparedAnswers } from '../testing/peers/metrics-adapter.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { startRealComponent } from '../testing/peers/real-component.ts';
 
 t.setTimeout(900_000); // only catches a hang; busy machines are slow
@@ -166,7 +166,7 @@ const theirFlags = (kubeconfig: string): string[] => [
   '--concurrent-horizontal-pod-autoscaler-syncs=20',
 ];
 
-const skip = lacking('kube-controller-manager');
+const skip = skipUnlessInstalled('kube-controller-manager');
 void t.test(`it decides as kube-controller-manager does (KUORUM_SEED=${seed})`, { skip }, async (t) => {
   const answers: PreparedAnswers = new Map();
   const adapter = await startMetricsAdapter(answers);

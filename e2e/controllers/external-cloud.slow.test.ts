@@ -6,13 +6,13 @@ import t from 'tap';
 import type { Node, Service } from '../../api/types/core-v1.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startCluster, startKuorum } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 void t.test(
   'an external cloud controller manager serves the cluster',
-  { skip: lacking('kubectl'), timeout: 600_000 },
+  { skip: skipUnlessInstalled('kubectl'), timeout: 600_000 },
   async (t) => {
     const settings = { cloud: 'external', timeouts: { nodeGracePeriod: '20s' } };
     const cluster = await startCluster({ replicas: 1, nodes: 2, settings });

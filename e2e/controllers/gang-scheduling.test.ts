@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import t from 'tap';
 import { playSession, sessionOf } from '../testing/documented-session.ts';
 import { execute, freePortBlock } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
-void t.test('the example of docs/guides/gang-scheduling.md', { skip: lacking('kubectl') }, async (t) => {
+void t.test('the example of docs/guides/gang-scheduling.md', { skip: skipUnlessInstalled('kubectl') }, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-gang-'));
   const page = readFileSync('docs/guides/gang-scheduling.md', 'utf8');
   for (const [, name = '', text = ''] of page.matchAll(/```yaml\n# (\S+\.yaml)\n([\s\S]*?)```/g)) {

@@ -12,7 +12,7 @@ import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 import { claims, requests, rules, slices } from '../../controllers/manager/pool-status/testing/pools.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { startRealComponent } from '../testing/peers/real-component.ts';
 
 t.setTimeout(300_000);
@@ -60,7 +60,7 @@ async function answersOf(server: TestServer): Promise<Record<string, unknown>> {
   );
 }
 
-void t.test('pools have the same status', { skip: lacking('kube-controller-manager') }, async (t) => {
+void t.test('pools have the same status', { skip: skipUnlessInstalled('kube-controller-manager') }, async (t) => {
   const theirs = await startWithPools(t);
   const ours = await startWithPools(t);
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-pools-'));

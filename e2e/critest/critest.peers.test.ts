@@ -5,12 +5,12 @@ import { promisify } from 'node:util';
 import t from 'tap';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
-import { findPeer, lacking } from '../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { serveRuntime } from './served-runtime.ts';
 
 const run = promisify(execFile);
 const timeout = 1_800_000;
-const skip = ociMissing() ?? lacking('crictl', 'critest', 'effective-uid');
+const skip = ociMissing() ?? skipUnlessInstalled('crictl', 'critest', 'effective-uid');
 
 /** These tests cannot pass with locally built images. */
 const expectedFailures = [

@@ -13,7 +13,7 @@ import type { CriContainer } from '../../node/cri/types.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { isolatedKubeletConfig } from '../testing/modest-kubelet.ts';
-import { findPeer, lacking } from '../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { serveRuntime } from './served-runtime.ts';
 
 const run = promisify(execFile);
@@ -54,7 +54,7 @@ const pod = {
 
 const hasExited = ({ state }: CriContainer): boolean => state === containerState.exited;
 
-const skip = ociMissing() ?? lacking('kubelet');
+const skip = ociMissing() ?? skipUnlessInstalled('kubelet');
 if (!hasOwnNetwork)
   void t.test("Kubernetes' kubelet with kuorum cri", { skip, timeout }, (t) => inOwnNetwork(t, timeout));
 else {

@@ -11,11 +11,11 @@ import { named, pointerTo, writeLayout } from '../../node/images/testing/images.
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { kuorum, startCluster } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(900_000); // only catches a hang; busy machines are slow
 
-const skip = ociMissing() ?? lacking('kubectl', 'losetup', 'mkfs.ext4');
+const skip = ociMissing() ?? skipUnlessInstalled('kubectl', 'losetup', 'mkfs.ext4');
 const options = { skip, timeout: 850_000 };
 const timeoutMs = 200_000;
 

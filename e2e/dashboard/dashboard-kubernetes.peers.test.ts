@@ -6,7 +6,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { openDashboard, openPage, startBrowser } from '../testing/browser.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
-import { findPeer, lacking } from '../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { RestClient } from '../../client/rest-client.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
 
@@ -34,7 +34,7 @@ const definition = {
 
 void t.test(
   'the dashboard shows a cluster of Kubernetes itself',
-  { skip: lacking('chromium', 'kube-apiserver') },
+  { skip: skipUnlessInstalled('chromium', 'kube-apiserver') },
   async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'kuorum-dashboard-'));
     t.teardown(() => rmSync(folder, { recursive: true, force: true }));

@@ -4,11 +4,11 @@ import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { testRuntime } from '../../node/runtime/testing/runtime.ts';
 import { openDashboard, openPage, startBrowser } from '../testing/browser.ts';
 import { startOneNode } from '../testing/one-node.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(300_000); // busy machines are slow
 
-const skip = lacking('chromium') || (ociMissing() ?? false);
+const skip = skipUnlessInstalled('chromium') || (ociMissing() ?? false);
 
 void t.test('the dashboard opens a terminal in a container', { skip, timeout: 300_000 }, async (t) => {
   if (!hasOwnNetwork) {

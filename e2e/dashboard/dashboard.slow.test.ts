@@ -5,7 +5,7 @@ import t from 'tap';
 import { clusterReplicas } from '../../cli/dashboard/cluster-replicas.ts';
 import { openDashboard, openPage, startBrowser } from '../testing/browser.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(900_000); // busy machines are slow
 
@@ -62,7 +62,7 @@ const causes = [
 
 const views = ['', 'changes', 'list/pods', 'list/nodes', 'object/deployments.apps/default/crash'];
 
-void t.test('the dashboard of a running cluster', { skip: lacking('chromium', 'kubectl') }, async (t) => {
+void t.test('the dashboard of a running cluster', { skip: skipUnlessInstalled('chromium', 'kubectl') }, async (t) => {
   const cluster = await startCluster({ replicas: 3, nodes: 2 });
   t.teardown(() => cluster.destroy());
   const browser = await startBrowser(t);

@@ -5,13 +5,13 @@ import { startTestServer } from '../../apiserver/testing/test-server.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { addEvent, createNamespace, createWorkload, running, waitingFor } from '../../dashboard/testing/demo-shop.ts';
 import { openDashboard, openPage, reboundName, startBrowser } from '../testing/browser.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(300_000); // busy machines are slow
 
 const markup = '<img src=x onerror="document.title=1">';
 
-void t.test('a page of the dashboard', { skip: lacking('chromium') }, async (t) => {
+void t.test('a page of the dashboard', { skip: skipUnlessInstalled('chromium') }, async (t) => {
   const [server, browser] = await Promise.all([startTestServer(), startBrowser(t)]);
   t.teardown(() => server.stop());
   const { admin } = server;

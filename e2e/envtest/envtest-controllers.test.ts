@@ -15,7 +15,7 @@ import {
 } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { buildOnce, execute, kuorum } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
 import { startMember } from '../../testing/etcd-process.ts';
@@ -61,7 +61,11 @@ void t.test('envtest with controllers collects garbage and deletes namespaces', 
   t.strictSame((await client.resource(pods).list()).items, []);
 });
 
-void t.test("its kubectl is the user's, even if the folder is in PATH", { skip: lacking('kubectl') }, async (t) => {
-  const env = { PATH: `${assets}:${process.env['PATH']}` };
-  t.match((await execute(join(assets, 'kubectl'), ['version', '--client'], { env })).stdout, /^Client Version/);
-});
+void t.test(
+  "its kubectl is the user's, even if the folder is in PATH",
+  { skip: skipUnlessInstalled('kubectl') },
+  async (t) => {
+    const env = { PATH: `${assets}:${process.env['PATH']}` };
+    t.match((await execute(join(assets, 'kubectl'), ['version', '--client'], { env })).stdout, /^Client Version/);
+  },
+);

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import { execute } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(1_800_000); // the first run compiles client-go; busy machines are slow
 
@@ -16,7 +16,7 @@ const source = fileURLToPath(new URL('.', import.meta.url));
 const kuorum = fileURLToPath(new URL('../../bin/kuorum.cjs', import.meta.url));
 const timeoutMs = 1_700_000;
 
-void t.test("an operator's tests run on Kuorum", { skip: lacking('go', 'kubectl') }, async (t) => {
+void t.test("an operator's tests run on Kuorum", { skip: skipUnlessInstalled('go', 'kubectl') }, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-envtest-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const program = join(folder, 'operator.test');

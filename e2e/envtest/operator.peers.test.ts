@@ -12,11 +12,11 @@ import { makeImage, named, pointerTo, writeLayout } from '../../node/images/test
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { execute, kuorum, startCluster } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(1_800_000); // the first run compiles client-go; busy machines are slow
 
-const skip = ociMissing() ?? lacking('go', 'kubectl');
+const skip = ociMissing() ?? skipUnlessInstalled('go', 'kubectl');
 const options = { skip, timeout: 1_700_000 };
 const source = fileURLToPath(new URL('.', import.meta.url));
 

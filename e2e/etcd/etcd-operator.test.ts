@@ -14,14 +14,14 @@ import { startEtcd } from '../../testing/etcd-process.ts';
 import { execute, freePortBlock, kuorum, startKuorum } from '../../testing/local-cluster.ts';
 import type { Outcome } from '../../testing/local-cluster.ts';
 import { grpcServerFrom } from '../../store/etcd/options/grpc-server-choice.ts';
-import { findPeer, lacking } from '../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 type Teardown = { teardown(fn: () => unknown): unknown };
 
 /** etcdctl of each release line that is installed */
 const programs = ['etcdctl', 'etcdctl-3.6', 'etcdctl-3.7'].flatMap((name) => findPeer(name) ?? []);
-const skip = lacking('etcdctl');
+const skip = skipUnlessInstalled('etcdctl');
 
 class Folder {
   readonly path = mkdtempSync(join(tmpdir(), 'kuorum-operator-'));
@@ -170,7 +170,7 @@ void t.test('a running cluster takes new certificates, including those of a new 
 
 void t.test("every flag of a real etcd's --help is known: it works, is accepted, or is refused by name", async (t) => {
   for (const name of ['etcd', 'etcd-3.6', 'etcd-3.7']) {
-    await t.test(name, { skip: lacking(name) }, async (t) => {
+    await t.test(name, { skip: skipUnlessInstalled(name) }, async (t) => {
       const { stdout, stderr } = await execute(findPeer(name)!, ['--help']);
       const flags = [...new Set(`${stdout}${stderr}`.match(/^ +--[a-z0-9-]+/gm)?.map((flag) => flag.trim()))];
       t.ok(flags.length >= 80, `it has ${flags.length}`);

@@ -9,7 +9,7 @@ import { TestCa } from '../../testing/certificates.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import { execute } from '../../testing/local-cluster.ts';
 import type { Outcome } from '../../testing/local-cluster.ts';
-import { etcdctlReleases, findPeer, lacking } from '../../testing/peers.ts';
+import { etcdctlReleases, findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
@@ -129,47 +129,51 @@ async function untilAllSay(program: string, urls: readonly string[], says: RegEx
 }
 
 for (const release of etcdctlReleases()) {
-  void t.test(`${release}: user, role and auth, on three members`, { skip: lacking(release) }, async (t) => {
-    const { urls, stop } = await startEtcd({ program: 'kuorum', count: 3, flags: ['--bcrypt-cost=4'] });
-    t.teardown(stop);
-    const program = findPeer(release) ?? '';
-    const shell = new Shell(
-      program,
-      urls.map((url) => new URL(url).host),
-    );
-    await shell.play(t, beforeEnable);
-    await untilAllSay(program, urls, /etcdserver: user name is empty/);
-    await shell.play(t, whileEnabled);
-    await t.test('user passwd asks for the new password', async (t) => {
-      const args = [
-        `--endpoints=${new URL(urls[0] ?? '').host}`,
-        '--user',
-        'root:rootpw',
-        'user',
-        'passwd',
-        '--interactive=false',
-        'root',
-      ];
-      const { stdout } = await execute(program, args, { env: { ETCDCTL_API: '3' }, input: 'new\n' });
-      t.equal(stdout, 'Password updated\n');
-      await shell.play(t, [
-        [`${r} user list`, failed],
-        ['--user root:new user list', /^c\nroot$/m],
-        ['--user root:new auth disable', /^Authentication Disabled$/m],
-      ]);
-      await untilAllSay(program, urls, /exit code 0$/);
-      await shell.play(t, [['get mine/a', /^mine\/a\n1$/m]]);
-    });
-    if (release === 'etcdctl') return;
-    await t.test('auth status', async (t) => {
-      await shell.play(t, [['auth status', /Authentication Status: false\nAuthRevision: \d+/]]);
-    });
-  });
+  void t.test(
+    `${release}: user, role and auth, on three members`,
+    { skip: skipUnlessInstalled(release) },
+    async (t) => {
+      const { urls, stop } = await startEtcd({ program: 'kuorum', count: 3, flags: ['--bcrypt-cost=4'] });
+      t.teardown(stop);
+      const program = findPeer(release) ?? '';
+      const shell = new Shell(
+        program,
+        urls.map((url) => new URL(url).host),
+      );
+      await shell.play(t, beforeEnable);
+      await untilAllSay(program, urls, /etcdserver: user name is empty/);
+      await shell.play(t, whileEnabled);
+      await t.test('user passwd asks for the new password', async (t) => {
+        const args = [
+          `--endpoints=${new URL(urls[0] ?? '').host}`,
+          '--user',
+          'root:rootpw',
+          'user',
+          'passwd',
+          '--interactive=false',
+          'root',
+        ];
+        const { stdout } = await execute(program, args, { env: { ETCDCTL_API: '3' }, input: 'new\n' });
+        t.equal(stdout, 'Password updated\n');
+        await shell.play(t, [
+          [`${r} user list`, failed],
+          ['--user root:new user list', /^c\nroot$/m],
+          ['--user root:new auth disable', /^Authentication Disabled$/m],
+        ]);
+        await untilAllSay(program, urls, /exit code 0$/);
+        await shell.play(t, [['get mine/a', /^mine\/a\n1$/m]]);
+      });
+      if (release === 'etcdctl') return;
+      await t.test('auth status', async (t) => {
+        await shell.play(t, [['auth status', /Authentication Status: false\nAuthRevision: \d+/]]);
+      });
+    },
+  );
 }
 
 void t.test(
   'etcdctl with tokens that are JWTs, and with names in certificates',
-  { skip: lacking('etcdctl') },
+  { skip: skipUnlessInstalled('etcdctl') },
   async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'kuorum-auth-'));
     t.teardown(() => rmSync(folder, { recursive: true, force: true }));

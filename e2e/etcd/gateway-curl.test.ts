@@ -2,7 +2,7 @@ import { execFile, spawn } from 'node:child_process';
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { startMember } from '../../testing/etcd-process.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
@@ -36,25 +36,29 @@ function conversation(url: string) {
   };
 }
 
-void t.test('the JSON gateway by curl, over TLS and HTTP/2 and over HTTP/1.1', { skip: lacking('curl') }, async (t) => {
-  const { port } = await startMember(t, { tls: ['--auto-tls', '--peer-auto-tls'] });
-  for (const [version, flag] of [
-    ['2', '--http2'],
-    ['1.1', '--http1.1'],
-  ] as const) {
-    const url = (path: string): string => `https://127.0.0.1:${port}/v3/${path}`;
-    const key = base64(`k${version}`);
-    t.match(await curl(url('kv/put'), { key, value: base64('v') }, flag), { header: { revision: /^\d+$/ } });
-    t.match(await curl(url('kv/range'), { key }, flag), { kvs: [{ key, value: base64('v') }], count: '1' });
-    t.match(await curl(url('lock/lock'), { name: base64(`m${version}`) }, flag), { key: /./ });
-    const campaign = await curl(url('election/campaign'), { name: base64(`e${version}`), value: base64('me') }, flag);
-    t.match(campaign, { leader: { name: base64(`e${version}`), rev: /^\d+$/, lease: /^\d+$/ } });
-    const { leader } = campaign;
-    t.match(await curl(url('election/resign'), { leader: leader as object }, flag), { header: Object });
-  }
-});
+void t.test(
+  'the JSON gateway by curl, over TLS and HTTP/2 and over HTTP/1.1',
+  { skip: skipUnlessInstalled('curl') },
+  async (t) => {
+    const { port } = await startMember(t, { tls: ['--auto-tls', '--peer-auto-tls'] });
+    for (const [version, flag] of [
+      ['2', '--http2'],
+      ['1.1', '--http1.1'],
+    ] as const) {
+      const url = (path: string): string => `https://127.0.0.1:${port}/v3/${path}`;
+      const key = base64(`k${version}`);
+      t.match(await curl(url('kv/put'), { key, value: base64('v') }, flag), { header: { revision: /^\d+$/ } });
+      t.match(await curl(url('kv/range'), { key }, flag), { kvs: [{ key, value: base64('v') }], count: '1' });
+      t.match(await curl(url('lock/lock'), { name: base64(`m${version}`) }, flag), { key: /./ });
+      const campaign = await curl(url('election/campaign'), { name: base64(`e${version}`), value: base64('me') }, flag);
+      t.match(campaign, { leader: { name: base64(`e${version}`), rev: /^\d+$/, lease: /^\d+$/ } });
+      const { leader } = campaign;
+      t.match(await curl(url('election/resign'), { leader: leader as object }, flag), { header: Object });
+    }
+  },
+);
 
-void t.test('a watch by curl stays open while events arrive', { skip: lacking('curl') }, async (t) => {
+void t.test('a watch by curl stays open while events arrive', { skip: skipUnlessInstalled('curl') }, async (t) => {
   for (const secure of [false, true]) {
     const { port } = await startMember(t, { tls: secure ? ['--auto-tls', '--peer-auto-tls'] : undefined });
     const url = `${secure ? 'https' : 'http'}://127.0.0.1:${port}/v3`;

@@ -3,7 +3,7 @@ import t from 'tap';
 import { gatewayCases, malformedCases } from '../testing/cases/gateway-cases.ts';
 import type { GatewayCase } from '../testing/cases/gateway-cases.ts';
 import { startMember } from '../../testing/etcd-process.ts';
-import { findPeer, lacking } from '../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
@@ -93,7 +93,7 @@ const shown = ({ path, body, method = 'POST', headers = {} }: GatewayCase): stri
   `${method} ${path} ${(typeof body === 'string' ? body : (JSON.stringify(body) ?? '')).slice(0, 200)} ${JSON.stringify(headers)}`;
 
 for (const peer of ['etcd-3.7', 'etcd-3.6']) {
-  void t.test(`answers of the JSON gateway are those of ${peer}`, { skip: lacking(peer) }, async (t) => {
+  void t.test(`answers of the JSON gateway are those of ${peer}`, { skip: skipUnlessInstalled(peer) }, async (t) => {
     const { port: ours } = await startMember(t);
     const { port: theirs } = await startMember(t, { program: findPeer(peer)! });
     const cases = [...gatewayCases, ...malformedCases];
@@ -105,16 +105,20 @@ for (const peer of ['etcd-3.7', 'etcd-3.6']) {
   });
 }
 
-void t.test('answers equal those of etcd 3.4 for requests that both support', { skip: lacking('etcd') }, async (t) => {
-  const { port: ours } = await startMember(t);
-  const { port: theirs } = await startMember(t, { program: findPeer('etcd')! });
-  const cases = gatewayCases.filter((one) => one.since === undefined);
-  const [mine, etcds] = await Promise.all([askAll(ours, cases), askAll(theirs, cases)]);
-  for (const [i, one] of cases.entries()) {
-    // etcd 3.4's errors have one more field, and it returns 405 for some requests
-    const code = (text: string): unknown => /"code":(\d+)/.exec(text)?.[1];
-    const show = ({ status, text }: Answer) =>
-      status === 200 ? { status, lines: comparable(text) } : { refused: true, code: code(text) };
-    t.strictSame(show(mine[i]!), show(etcds[i]!), shown(one));
-  }
-});
+void t.test(
+  'answers equal those of etcd 3.4 for requests that both support',
+  { skip: skipUnlessInstalled('etcd') },
+  async (t) => {
+    const { port: ours } = await startMember(t);
+    const { port: theirs } = await startMember(t, { program: findPeer('etcd')! });
+    const cases = gatewayCases.filter((one) => one.since === undefined);
+    const [mine, etcds] = await Promise.all([askAll(ours, cases), askAll(theirs, cases)]);
+    for (const [i, one] of cases.entries()) {
+      // etcd 3.4's errors have one more field, and it returns 405 for some requests
+      const code = (text: string): unknown => /"code":(\d+)/.exec(text)?.[1];
+      const show = ({ status, text }: Answer) =>
+        status === 200 ? { status, lines: comparable(text) } : { refused: true, code: code(text) };
+      t.strictSame(show(mine[i]!), show(etcds[i]!), shown(one));
+    }
+  },
+);

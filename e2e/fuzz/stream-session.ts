@@ -50,7 +50,7 @@ const way = (name: string, path: string, [method, headers]: Protocol, frame: Way
   headers,
   frame,
 });
-export const ways: readonly Way[] = [
+export const streamVariants: readonly Way[] = [
   way('exec', exec, webSocket('v5.channel.k8s.io'), hostileWebSocket),
   way('attach', `${pod}/attach?${streams}&tty=true`, webSocket('v5.channel.k8s.io'), hostileWebSocket),
   way('exec, v4', exec, webSocket('v4.channel.k8s.io'), hostileWebSocket),
@@ -134,7 +134,7 @@ export class StreamSession {
   async step(index: number): Promise<{ readonly way: string; readonly wasUpgraded: boolean }> {
     const random = seededRandom(this.#seed * 1_000_003 + index);
     this.#current.random = seededRandom(this.#seed * 7_919 + index);
-    const way = ways[random.below(ways.length)] as Way;
+    const way = streamVariants[random.below(streamVariants.length)] as Way;
     const socket = connect({
       port: this.#server.server.port,
       host: '127.0.0.1',

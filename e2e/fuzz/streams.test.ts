@@ -1,5 +1,5 @@
 import t from 'tap';
-import { StreamSession, ways } from './stream-session.ts';
+import { StreamSession, streamVariants } from './stream-session.ts';
 
 t.setTimeout(300_000);
 const connections = 120;
@@ -16,6 +16,6 @@ void t.test(
     }
     t.strictSame(await session.problems(), []);
     t.comment(JSON.stringify(Object.fromEntries(upgraded)));
-    t.equal(upgraded.size, ways.length, 'each kind of stream reached the runtime at least once');
+    t.equal(upgraded.size, streamVariants.length, 'each kind of stream reached the runtime at least once');
   },
 );

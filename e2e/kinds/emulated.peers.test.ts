@@ -1,6 +1,6 @@
 /** With `--emulated-version=1.36`, all requests get the answers of a real kube-apiserver with this flag. */
 import t from 'tap';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { allGroups } from './all-groups.ts';
 import type { KindAnswer } from './kind-case.ts';
 import { isKnownLine, knownDifference } from './known-differences.ts';
@@ -22,7 +22,7 @@ async function playAll(send: Send): Promise<Map<string, KindAnswer[]>> {
   return answers;
 }
 
-void t.test('answers as Kubernetes 1.36', { skip: lacking('kube-apiserver', 'etcd') }, async (t) => {
+void t.test('answers as Kubernetes 1.36', { skip: skipUnlessInstalled('kube-apiserver', 'etcd') }, async (t) => {
   const real = await withRealServer(playAll, settings);
   const ours = await withOwnServer(playAll, settings);
   for (const { name } of groups) {

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import type { Test } from 'tap';
 import { startCluster } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { copyOf, runs } from './run-suite.ts';
 
 t.setTimeout(3_600_000); // the first run fetches the clients; busy machines are slow
@@ -52,12 +52,16 @@ const clients: Record<string, { needs: string[]; prepare(t: Test, folder: string
 };
 
 for (const [language, client] of Object.entries(clients)) {
-  void t.test(`the client of ${language} gets every answer`, { skip: lacking(...client.needs) }, async (t) => {
-    const folder = copyOf(t, 'mixed-calls');
-    const [program = '', ...args] = await client.prepare(t, folder);
-    const cluster = await startCluster({ replicas: 1, nodes: 0 });
-    t.teardown(() => cluster.destroy());
-    const all = [...args, ...[rounds, ...sizes].map(String)];
-    t.equal(await runs(t, folder, program, all, { KUBECONFIG: cluster.kubeconfig }), `${rounds * 10} calls\n`);
-  });
+  void t.test(
+    `the client of ${language} gets every answer`,
+    { skip: skipUnlessInstalled(...client.needs) },
+    async (t) => {
+      const folder = copyOf(t, 'mixed-calls');
+      const [program = '', ...args] = await client.prepare(t, folder);
+      const cluster = await startCluster({ replicas: 1, nodes: 0 });
+      t.teardown(() => cluster.destroy());
+      const all = [...args, ...[rounds, ...sizes].map(String)];
+      t.equal(await runs(t, folder, program, all, { KUBECONFIG: cluster.kubeconfig }), `${rounds * 10} calls\n`);
+    },
+  );
 }

@@ -1,14 +1,14 @@
 /** An operator with kopf and its webhooks, and the official Python client, under pytest. */
 import { join } from 'node:path';
 import t from 'tap';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { copyOf, runs, runsWithCluster } from './run-suite.ts';
 
 t.setTimeout(1_800_000); // the first run fetches the packages; busy machines are slow
 
 void t.test(
   'an operator with kopf passes its tests under pytest',
-  { skip: lacking('python3', 'openssl') },
+  { skip: skipUnlessInstalled('python3', 'openssl') },
   async (t) => {
     const folder = copyOf(t, 'python');
     await runs(t, folder, 'python3', ['-m', 'venv', 'venv']);

@@ -6,7 +6,7 @@ import type { Random } from '../../base/random.ts';
 import type { ClusterStatus } from '../../cluster/cluster.ts';
 import type { TestMachine } from '../testing/test-machines.ts';
 
-export interface Typing {
+export interface CommandContext {
   readonly machine: TestMachine;
   /** the name of its replica */
   readonly replica: string;
@@ -23,7 +23,7 @@ const membersOn = (machine: TestMachine): Promise<string> =>
   machine.ok("kuorum member list | awk '{print $1, $2, $3}'");
 
 /** Runs a command line that is a dry run, or that must be refused. */
-async function changesNothing({ machine, voters }: Typing, line: string, isRefused: boolean): Promise<void> {
+async function changesNothing({ machine, voters }: CommandContext, line: string, isRefused: boolean): Promise<void> {
   const witness = voters.find((each) => each !== machine)!;
   const before = await membersOn(witness);
   const { code, stdout, stderr } = await machine.run(line);
@@ -41,7 +41,7 @@ const restartsIn = (output: string): { fromMs: number; toMs: number }[] =>
 
 let installations = 0;
 
-export const commands: Record<string, (typing: Typing) => Promise<unknown>> = {
+export const commands: Record<string, (typing: CommandContext) => Promise<unknown>> = {
   'dry runs': async (typing) => {
     const other = typing.voters.find((each) => each !== typing.machine)!.name;
     const lines = [`replace ${typing.replica}`, `machine remove ${other}`, 'leave', 'upgrade', 'up'];

@@ -14,7 +14,7 @@ import { parseArgs } from 'node:util';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { print } from '../../base/print.ts';
 import { seededRandom } from '../../base/random.ts';
-import { joinBy, patientTimeouts } from '../testing/machine-session.ts';
+import { joinBy, longTimeoutsYaml } from '../testing/machine-session.ts';
 import { type TestMachine, startMachines } from '../testing/test-machines.ts';
 import { commands } from './chaos-commands.ts';
 
@@ -81,7 +81,7 @@ async function typeCommand(at: number, restarts: (at: number) => void): Promise<
 try {
   await a.ok(
     'cat >cluster.yaml; kuorum up --detach',
-    `replicas: 1\nnodes: {count: 0}\n${flags.patient ? patientTimeouts : ''}`,
+    `replicas: 1\nnodes: {count: 0}\n${flags.patient ? longTimeoutsYaml : ''}`,
   );
   for (const machine of [b, c, d]) await joinBy(a, machine, '--replica', '--nodes 0');
   const dataDir = join(d.home, dirname(await d.ok('kuorum kubeconfig --path')).replace('/home/d', ''));

@@ -9,13 +9,13 @@ import { once } from 'node:events';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildConformanceImages } from '../conformance/images.ts';
-import { joinBy, patientTimeouts } from '../testing/machine-session.ts';
+import { joinBy, longTimeoutsYaml } from '../testing/machine-session.ts';
 import { startMachines } from '../testing/test-machines.ts';
 
 const { machines, stop } = await startMachines('a', 'b');
 const { a, b } = machines;
 try {
-  await a.ok('cat >cluster.yaml; kuorum up --detach', `replicas: 1\nnodes: {count: 1}\n${patientTimeouts}`);
+  await a.ok('cat >cluster.yaml; kuorum up --detach', `replicas: 1\nnodes: {count: 1}\n${longTimeoutsYaml}`);
   await joinBy(a, b);
   const images = await buildConformanceImages(join(a.home, 'images'));
   execFileSync('chmod', ['-R', 'a+rX', images]);

@@ -13,12 +13,12 @@ import { eventually } from '../../testing/eventually.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 const ipv6Missing = existsSync('/proc/sys/net/ipv6') ? false : 'the kernel has no IPv6';
-const options = { skip: ociMissing() ?? (ipv6Missing || lacking('kubectl')), timeout: 300_000 };
+const options = { skip: ociMissing() ?? (ipv6Missing || skipUnlessInstalled('kubectl')), timeout: 300_000 };
 
 /** Answers with the client's address. */
 const server = `require('node:http')
@@ -162,7 +162,7 @@ else {
       api.map((url) => `${url} 200`),
     );
 
-    if (!lacking('slirp4netns')) {
+    if (!skipUnlessInstalled('slirp4netns')) {
       await answerOutside(t);
       await run('datagrams', 'node-1', [datagrams, ...outside]);
       t.strictSame(

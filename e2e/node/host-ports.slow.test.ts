@@ -10,12 +10,12 @@ import { eventually } from '../../testing/eventually.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { freePorts } from '../../testing/ports.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
-const options = { skip: ociMissing() ?? lacking('kubectl'), timeout: 300_000 };
+const options = { skip: ociMissing() ?? skipUnlessInstalled('kubectl'), timeout: 300_000 };
 
 /** Uses a new connection, because open connections survive the closing of their port. */
 const answers = (port: number, host = '127.0.0.1'): Promise<boolean> =>

@@ -15,7 +15,7 @@ import { busyboxImage } from '../../node/images/testing/busybox-image.ts';
 import { named, pointerTo, writeLayout } from '../../node/images/testing/images.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { execute, kuorumProgram } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { freePortBlock } from '../../testing/ports.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
@@ -159,6 +159,6 @@ const user = missing === undefined ? ordinaryUser() : undefined;
 const noUser = user === undefined ? 'needs an ordinary user with subordinate ids' : false;
 void t.test(
   'an ordinary user runs nodes with real containers',
-  { skip: missing ?? (lacking('newuidmap', 'setpriv') || noUser) },
+  { skip: missing ?? (skipUnlessInstalled('newuidmap', 'setpriv') || noUser) },
   (t) => lifeAndDeath(t, user),
 );

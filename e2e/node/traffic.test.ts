@@ -11,11 +11,11 @@ import { eventually } from '../../testing/eventually.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../../node/kubelet/testing/own-network.ts';
 import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 import { startCluster } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
-const options = { skip: ociMissing() ?? lacking('kubectl'), timeout: 300_000 };
+const options = { skip: ociMissing() ?? skipUnlessInstalled('kubectl'), timeout: 300_000 };
 
 /** Fetches a page on a new connection. Resolves with its first line, or with the error. */
 const greeting = (port: number, host = 'localhost'): Promise<string> =>

@@ -18,12 +18,12 @@ import { selfSigned } from '../../cli/etcd/self-signed.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { buildProjectImages, projectsFolder } from './images.ts';
 import { execute, kuorum, startCluster } from '../../testing/local-cluster.ts';
-import { findPeer, lacking } from '../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(900_000);
 
 const needed = ['kubectl', 'go', 'redis-server', 'etcd-3.7', 'etcdctl-3.7', 'traefik', 'helm-4'];
-const skip = projectsFolder === undefined ? 'KUORUM_PROJECTS names no folder' : lacking(...needed);
+const skip = projectsFolder === undefined ? 'KUORUM_PROJECTS names no folder' : skipUnlessInstalled(...needed);
 const own = fileURLToPath(new URL('./', import.meta.url));
 const traefikImage = 'docker.io/traefik:v3.6.12';
 

@@ -5,7 +5,7 @@ import t from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { systemRandom } from '../../base/random.ts';
 import { csiDrivers, deviceClasses, namespaces, pods, storageClasses } from '../../client/resources.ts';
-import { choosing } from './extender.ts';
+import { failBindingAnnotation } from './extender.ts';
 import { OurScheduler } from './our-scheduler.ts';
 import { owners } from './owners.ts';
 import { schedulerMissing, startPeerScheduler } from './peer-scheduler.ts';
@@ -62,7 +62,7 @@ async function judge(api: ScratchApi, peer: PeerScheduler, waiting: readonly Pod
 function choosingPod({ metadata, spec }: Pod): Pod | undefined {
   if (/accelerator|deviceclass/.test(JSON.stringify(spec))) return undefined;
   const { volumes: _, resourceClaims: __, ...rest } = spec!;
-  return { metadata: { ...metadata, annotations: { [choosing]: 'true' } }, spec: rest };
+  return { metadata: { ...metadata, annotations: { [failBindingAnnotation]: 'true' } }, spec: rest };
 }
 
 interface Choice {

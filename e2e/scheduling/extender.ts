@@ -15,7 +15,7 @@ interface FilterRequest {
 }
 
 /** Pods with this annotation pass the extender's filter and reach the binding, which the extender fails. */
-export const choosing = 'test/choose';
+export const failBindingAnnotation = 'test/choose';
 
 export interface RecordingExtender {
   readonly url: string;
@@ -32,7 +32,7 @@ export async function startRecordingExtender(): Promise<RecordingExtender> {
   const chosen = new Map<string, string>();
   const filter = ({ Pod: { metadata }, NodeNames }: FilterRequest): object => {
     passed.set(metadata?.uid ?? '', [...NodeNames].sort());
-    return { NodeNames: metadata?.annotations?.[choosing] ? NodeNames : [] };
+    return { NodeNames: metadata?.annotations?.[failBindingAnnotation] ? NodeNames : [] };
   };
   const bind = ({ PodUID, Node }: BindRequest): object => {
     chosen.set(PodUID, Node);

@@ -6,7 +6,7 @@ import type { Pod } from '../../api/types/core-v1.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { readSchedulerConfiguration } from '../../controllers/scheduler/configuration/scheduler-configuration.ts';
 import type { Profile } from '../../controllers/scheduler/profile.ts';
-import { findPeer, lacking } from '../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { startRealComponent } from '../testing/peers/real-component.ts';
 import { configurationWith } from './configuration.ts';
 import { startRecordingExtender } from './extender.ts';
@@ -18,7 +18,7 @@ const minorMin = 37;
 /** Returns the option `skip` for tests that need a kube-scheduler of this release. */
 export function schedulerMissing(): false | string {
   const program = findPeer('kube-scheduler');
-  if (program === undefined) return lacking('kube-scheduler');
+  if (program === undefined) return skipUnlessInstalled('kube-scheduler');
   const version = execFileSync(program, ['--version'], { encoding: 'utf8' });
   return Number(/1\.(\d+)/.exec(version)?.[1]) < minorMin && `kube-scheduler 1.${minorMin} not installed`;
 }
@@ -36,7 +36,7 @@ export interface PeerScheduler {
   readonly profiles: readonly Profile[];
   verdictOn(pod: Pod): Promise<Verdict>;
   /**
-   * Returns the node that a pod with the annotation `choosing` would get, while no other pod waits.
+   * Returns the node that a pod with the annotation `failBindingAnnotation` would get, while no other pod waits.
    * Undefined if it fits nowhere.
    */
   choiceFor(pod: Pod): Promise<string | undefined>;

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { playSession, sessionOf } from '../testing/documented-session.ts';
 import { execute, freePortBlock } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // only catches hangs; busy machines are slow
 
@@ -21,7 +21,7 @@ const withPorts = (text: string, first: number): string =>
 
 void t.test(
   'the commands of docs/reference/security.md',
-  { skip: lacking('kubectl', 'etcdctl', 'curl') },
+  { skip: skipUnlessInstalled('kubectl', 'etcdctl', 'curl') },
   async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'kuorum-security-'));
     const steps = sessionOf(withPorts(readFileSync('docs/reference/security.md', 'utf8'), await freePortBlock(3)));

@@ -7,11 +7,11 @@ import t from 'tap';
 import { patternOf, sessionOf } from '../testing/documented-session.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import { execute } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // only catches hangs; busy machines are slow
 
-void t.test('the commands of docs/guides/users-and-roles.md', { skip: lacking('etcdctl') }, async (t) => {
+void t.test('the commands of docs/guides/users-and-roles.md', { skip: skipUnlessInstalled('etcdctl') }, async (t) => {
   const steps = sessionOf(readFileSync('docs/guides/users-and-roles.md', 'utf8'));
   t.ok(steps.length > 20, 'the page shows commands');
   // a single member: with several, one could learn a moment later that authentication is enabled

@@ -11,7 +11,7 @@ import type { KubeClient } from '../../client/types.ts';
 import { startKubelet } from '../../node/kubelet/kubelet.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';
-import { findPeer, lacking } from '../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { startKuorum } from '../../testing/local-cluster.ts';
 import { startRealComponent } from '../testing/peers/real-component.ts';
 import { CertificateFolder } from '../../testing/certificate-folder.ts';
@@ -39,7 +39,7 @@ const realEtcd = (): string | undefined =>
 
 /** The option `skip` for tests that need all upstream components. */
 export const realPartsMissing: false | string =
-  lacking('kube-apiserver', 'kube-controller-manager', 'kube-scheduler') ||
+  skipUnlessInstalled('kube-apiserver', 'kube-controller-manager', 'kube-scheduler') ||
   (realEtcd() === undefined && 'etcd not installed');
 
 type Stop = () => Promise<void>;

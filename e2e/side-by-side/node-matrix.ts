@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { containerdClusterMissing } from '../conformance/containerd-cluster.ts';
 import { ownNamespaces } from '../../node/kubelet/testing/own-network.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { makers } from '../testing/maker.ts';
 import { nameOf, printRow } from './print-row.ts';
 import type { Maker } from '../testing/maker.ts';
@@ -29,7 +29,7 @@ async function tryParts(kubelet: Maker, proxy: Maker): Promise<string> {
  * a line for each of the four mixes. Returns the number of those that failed.
  */
 export async function printNodeMatrix(): Promise<number> {
-  const missing = containerdClusterMissing() ?? lacking('kubelet');
+  const missing = containerdClusterMissing() ?? skipUnlessInstalled('kubelet');
   if (missing) throw new Error(`no such nodes here: ${missing}`);
   printRow('kubelet', 'proxy, nameserver', 'result');
   let failed = 0;

@@ -20,7 +20,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { print } from '../../base/print.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
-import { findPeer, lacking } from '../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { type Suite, suites } from './suites.ts';
 
 const kuorum = fileURLToPath(new URL('../../bin/kuorum.cjs', import.meta.url));
@@ -97,7 +97,7 @@ function runSuite(name: string, suite: Suite): boolean {
 const names = positionals.length > 0 ? positionals : Object.keys(suites);
 const unknown = names.find((name) => !Object.hasOwn(suites, name));
 if (unknown !== undefined) refuse(`there is no suite ${unknown}; use ${Object.keys(suites).join(', ')}`);
-const missing = lacking('etcdctl-3.7', 'etcdutl-3.7', ...names.map((name) => suites[name]!.program));
+const missing = skipUnlessInstalled('etcdctl-3.7', 'etcdutl-3.7', ...names.map((name) => suites[name]!.program));
 if (missing) refuse(`${missing}: run \`npm run peers -- etcd-suites storage-suite\``);
 const logs = resolve(values.logs ?? mkdtempSync(join(tmpdir(), 'kuorum-suites-')));
 mkdirSync(logs, { recursive: true });

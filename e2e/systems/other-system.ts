@@ -9,7 +9,7 @@ import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
 /** Returns the option `skip` for tests on another machine that need these additional programs. */
-export function otherSystemLacks(...programs: readonly string[]): false | string {
+export function otherSystemSkipReason(...programs: readonly string[]): false | string {
   const absent = ['kubectl', 'newuidmap', 'nft', ...programs].filter((name) => !isInstalled(name));
   if (absent.length > 0) return `${absent.join(' and ')} not installed`;
   return ociMissing() ?? (!existsSync('/etc/subuid') && 'needs /etc/subuid');

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../base/message-of.ts';
 import { print } from '../../base/print.ts';
-import { patientTimeouts } from '../testing/machine-session.ts';
+import { longTimeoutsYaml } from '../testing/machine-session.ts';
 import { findPeer } from '../../testing/peers.ts';
 import { Emulator } from './emulator.ts';
 import { onOtherSystem } from './other-system.ts';
@@ -96,7 +96,7 @@ const unitSession: readonly Step[] = [
   {
     command: 'cd /home/user && rm -rf kuorum/node_modules/node-unix-socket* served .local && install -d -o user served',
   },
-  { command: `echo '${patientTimeouts}' >served/cluster.yaml` },
+  { command: `echo '${longTimeoutsYaml}' >served/cluster.yaml` },
   { command: 'systemctl set-environment KUORUM_NO_BUILD=1' },
   { command: `cd /home/user/served && ${asUser} up --detach --replicas 1 --nodes 1 --runtime oci`, minutes: 20 },
   { command: `${asUser} down && ${kuorum} service install --system`, minutes: 10 },

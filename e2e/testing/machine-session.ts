@@ -25,7 +25,7 @@ export function machinePlayer(machines: Readonly<Record<string, TestMachine>>) {
 }
 
 /** Timeouts long enough to avoid spurious elections on a busy machine, for tests that do not measure time. */
-export const patientTimeouts = 'timeouts: {heartbeat: 1s, election: 6s, lease: 30s}';
+export const longTimeoutsYaml = 'timeouts: {heartbeat: 1s, election: 6s, lease: 30s}';
 
 /** Lets `newcomer` join with an invitation from `inviter`, and resolves with what it prints. */
 export const joinBy = async (inviter: TestMachine, newcomer: TestMachine, invite = '', join = ''): Promise<string> =>

@@ -91,7 +91,7 @@ export class ShellSession {
 }
 
 /** Returns a line that repeats the command until its output matches (grep -E), for results that come a moment later. */
-export const untilLike = (command: string, pattern: string): string =>
+export const untilMatches = (command: string, pattern: string): string =>
   `until ${command} 2>&1 | grep -E '${pattern}'; do sleep 0.5; done`;
 
 /** Creates a namespace, and waits for its service account and CA, which pods need. */

@@ -11,7 +11,7 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { childrenOf } from '../../base/system/process-table.ts';
 import { searchPath } from '../../base/system/programs.ts';
-import { otherSystemLacks } from '../systems/other-system.ts';
+import { otherSystemSkipReason } from '../systems/other-system.ts';
 import type { Outcome } from '../../testing/local-cluster.ts';
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
@@ -19,7 +19,8 @@ const env = { PATH: searchPath() };
 const timeoutMs = 300_000;
 
 /** Returns tap's `skip` option for tests that need these machines: the reason, or false. */
-export const machinesLack = (): false | string => (process.getuid?.() === 0 ? otherSystemLacks() : 'needs root');
+export const machinesSkipReason = (): false | string =>
+  process.getuid?.() === 0 ? otherSystemSkipReason() : 'needs root';
 
 const inNetwork = (pid: number, line: string): void =>
   void execFileSync('nsenter', ['-t', String(pid), '-n', 'sh', '-ec', line], { env });

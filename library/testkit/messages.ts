@@ -2,7 +2,7 @@ import type { KubeObject } from '../../client/types.ts';
 import type { ListOptions, Target } from './types.ts';
 
 /** The state of an object, as a waiting test sees it. */
-export interface Sighting {
+export interface ObservedState {
   /** undefined if the object does not exist */
   readonly object?: KubeObject | undefined;
   /** changes with each state of the object; `absent` if it does not exist, `unknown` if the API cannot answer */
@@ -19,7 +19,7 @@ export interface ObjectCalls {
   setStatus(target: Target, status: object, namespace?: string): Promise<KubeObject>;
   delete(target: Target, namespace?: string): Promise<void>;
   /** Resolves when the object's version differs from `known`, or after `withinMs`. */
-  observe(target: Target, namespace: string | undefined, known: string, withinMs: number): Promise<Sighting>;
+  observe(target: Target, namespace: string | undefined, known: string, withinMs: number): Promise<ObservedState>;
   /** Describes the object, its events and the logs of its pods. */
   explain(target: Target, namespace?: string): Promise<string>;
   /** Describes the cluster's last warnings. */

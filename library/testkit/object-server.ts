@@ -8,7 +8,7 @@ import { lacksStatus, statusAdvice } from '../apply-objects.ts';
 import { explainObject, explainWarnings } from './explain.ts';
 import { ResourceNames, UnknownResourceError } from './find-target.ts';
 import type { FoundTarget } from './find-target.ts';
-import type { ObjectCalls, ObjectRequest, Sighting } from './messages.ts';
+import type { ObjectCalls, ObjectRequest, ObservedState } from './messages.ts';
 import { saveRecording } from './save-recording.ts';
 import type { ListOptions, Target } from './types.ts';
 
@@ -22,7 +22,7 @@ const typed = (object: KubeObject, ref: ResourceRef): KubeObject => ({
   ...object,
 });
 
-const sightingOf = (object: KubeObject): Sighting => ({
+const sightingOf = (object: KubeObject): ObservedState => ({
   object,
   version: `${object.metadata?.uid} ${object.metadata?.resourceVersion}`,
 });
@@ -94,7 +94,12 @@ export class ObjectServer implements ObjectCalls {
     }
   }
 
-  async observe(target: Target, namespace: string | undefined, known: string, withinMs: number): Promise<Sighting> {
+  async observe(
+    target: Target,
+    namespace: string | undefined,
+    known: string,
+    withinMs: number,
+  ): Promise<ObservedState> {
     const deadline = systemClock.monotonicMs() + withinMs;
     const left = (): number => deadline - systemClock.monotonicMs();
     for (;;) {
@@ -128,10 +133,10 @@ export class ObjectServer implements ObjectCalls {
     namespace: string | undefined,
     known: string,
     left: () => number,
-  ): Promise<Sighting> {
+  ): Promise<ObservedState> {
     try {
       const found = await this.#names.target(target, namespace);
-      const gone: Sighting = { version: 'absent', absence: `${describe(found)} does not exist` };
+      const gone: ObservedState = { version: 'absent', absence: `${describe(found)} does not exist` };
       const resource = this.#client.resource(found.ref);
       const only = { namespace: found.namespace, fieldSelector: `metadata.name=${found.name}` };
       const { items, metadata } = await resource.list(only);
@@ -150,7 +155,7 @@ export class ObjectServer implements ObjectCalls {
   }
 
   /** A resource may not be served yet, and an API server may be restarting. Other errors are permanent. */
-  #absence(error: unknown): Sighting {
+  #absence(error: unknown): ObservedState {
     const isBusy = error instanceof ApiError && (error.code === 0 || error.code >= 500 || isPathNotFound(error));
     if (!isBusy && !(error instanceof UnknownResourceError)) throw error;
     return { version: 'unknown', absence: messageOf(error) };

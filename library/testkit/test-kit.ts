@@ -3,7 +3,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { checkOptions } from './check-options.ts';
 import { missing } from './condition.ts';
-import type { ObjectCalls, ObjectRequest, Sighting } from './messages.ts';
+import type { ObjectCalls, ObjectRequest, ObservedState } from './messages.ts';
 import type {
   Condition,
   Fetched,
@@ -46,7 +46,7 @@ function namespaceIn(call: string, options: TargetOptions): string | undefined {
 const nothing = (): string => '';
 
 /** Describes why an object is not gone yet; undefined if it is gone. */
-function presence({ object, version, absence }: Sighting): string | undefined {
+function presence({ object, version, absence }: ObservedState): string | undefined {
   if (object === undefined) return version === 'absent' ? undefined : absence;
   const { deletionTimestamp, finalizers = [] } = object.metadata ?? {};
   if (deletionTimestamp === undefined) return 'it exists, and nothing has deleted it';
@@ -95,7 +95,7 @@ export class TestKit implements ObjectHelpers {
     options: WaitOptions = {},
   ): Promise<Fetched<T>> {
     checkOptions('waitFor', options, waitOptions);
-    const judge = async ({ object, absence }: Sighting): Promise<string | undefined> =>
+    const judge = async ({ object, absence }: ObservedState): Promise<string | undefined> =>
       object === undefined ? absence : missing(object, condition);
     const { seen, why } = await this.#follow(target, options, judge);
     if (why === undefined) return seen.object as Fetched<T>;
@@ -104,7 +104,7 @@ export class TestKit implements ObjectHelpers {
 
   async waitUntilGone(target: Target, options: WaitOptions = {}): Promise<void> {
     checkOptions('waitUntilGone', options, waitOptions);
-    const judge = (sighting: Sighting): Promise<string | undefined> => Promise.resolve(presence(sighting));
+    const judge = (sighting: ObservedState): Promise<string | undefined> => Promise.resolve(presence(sighting));
     const { why } = await this.#follow(target, options, judge);
     if (why !== undefined) throw await this.#timeoutError(target, options, why);
   }
@@ -136,8 +136,8 @@ export class TestKit implements ObjectHelpers {
   async #follow(
     target: Target,
     { namespace, timeoutMs = timeoutMsDefault }: WaitOptions,
-    judge: (seen: Sighting) => Promise<string | undefined>,
-  ): Promise<{ seen: Sighting; why: string | undefined }> {
+    judge: (seen: ObservedState) => Promise<string | undefined>,
+  ): Promise<{ seen: ObservedState; why: string | undefined }> {
     const deadline = systemClock.monotonicMs() + timeoutMs;
     const object = named(target);
     let seen = await this.#call('observe', object, namespace, '', 0);

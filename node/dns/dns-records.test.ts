@@ -2,7 +2,7 @@ import { decode, encode } from 'dns-packet';
 import type { Answer, Question } from 'dns-packet';
 import t from 'tap';
 import { isTruncated } from './dns-message.ts';
-import { fitted, withShortNames } from './dns-records.ts';
+import { truncateForUdp, withShortNames } from './dns-records.ts';
 
 const question: Question = { type: 'SRV', name: '_http._tcp.db.shop.svc.cluster.local' };
 const opt: Answer = {
@@ -52,7 +52,7 @@ void t.test('an answer that is too long for UDP keeps the records that fit, and 
     { name: 'additional records may be missing', count: 14, query: query([opt]), answers: 14, isCut: false },
   ];
   for (const { name, count, query, answers, isCut } of cases) {
-    const short = fitted(withShortNames(answerOf(count)), query);
+    const short = truncateForUdp(withShortNames(answerOf(count)), query);
     const { answers: kept = [], additionals = [] } = decode(short);
     t.equal(kept.length, answers, name);
     t.equal(isTruncated(short), isCut, name);
@@ -64,7 +64,7 @@ void t.test('an answer that is too long for UDP keeps the records that fit, and 
 void t.test('an unreadable answer is cut to its question', (t) => {
   const bad = Buffer.concat([answerOf(0).subarray(0, 54), Buffer.alloc(700, 7)]);
   bad.writeUInt16BE(3, 6);
-  const short = fitted(bad, query());
+  const short = truncateForUdp(bad, query());
   t.ok(isTruncated(short));
   t.equal(short.length, query().length);
   t.end();

@@ -114,7 +114,7 @@ function cut(answer: Buffer, bytesMax: number): Buffer {
 }
 
 /** Fits an answer to a client that uses UDP. If it is too long, the truncation flag tells the client to use TCP. */
-export function fitted(answer: Buffer, query: Buffer): Buffer {
+export function truncateForUdp(answer: Buffer, query: Buffer): Buffer {
   const bytesMax = answerBytesMax(query);
   if (answer.length <= bytesMax) return answer;
   try {

@@ -3,7 +3,7 @@ import { createServer, isIPv6 } from 'node:net';
 import type { Socket } from 'node:net';
 import { messageOf } from '../../base/message-of.ts';
 import { framed, isQuery, messageReader } from './dns-message.ts';
-import { fitted } from './dns-records.ts';
+import { truncateForUdp } from './dns-records.ts';
 import { targetText } from '../../base/net/connect-target.ts';
 import type { Target } from '../../base/net/connect-target.ts';
 
@@ -56,7 +56,8 @@ async function listenUdp({ host, port }: Target, answer: AnswerQuery): Promise<D
   });
   socket.on('message', (query, { port: clientPort, address: client }) => {
     if (!isQuery(query)) return;
-    const reply = (found: Buffer): void => socket.send(fitted(found, query), clientPort, client, () => {}); // the client may be gone
+    // ignore send errors, because the client may be gone
+    const reply = (found: Buffer): void => socket.send(truncateForUdp(found, query), clientPort, client, () => {});
     const found = answer(query);
     if (Buffer.isBuffer(found)) reply(found);
     else void found.then(reply);

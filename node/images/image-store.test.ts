@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import t from 'tap';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { digestOf } from './digest.ts';
 import { ImageStore } from './image-store.ts';
 import { thisPlatform } from './manifest.ts';
@@ -137,7 +137,7 @@ void t.test('load chooses this machine’s image from an index, even if the arch
   await t.rejects(store.load(join(root, 'missing')), { code: 'not-found', message: `lacks its content for ${text}` });
 });
 
-void t.test('images of umoci can be loaded', { skip: lacking('umoci') }, async (t) => {
+void t.test('images of umoci can be loaded', { skip: skipUnlessInstalled('umoci') }, async (t) => {
   const root = t.testdir({ files: { hello: 'world' } });
   const layout = join(root, 'made');
   await run('umoci', ['init', '--layout', layout]);

@@ -6,7 +6,7 @@ import type { Platform } from './manifest.ts';
 import { ProgressReport } from './pull-progress.ts';
 import type { ImageReference } from './reference.ts';
 import { noteAnswer } from './registry/last-answer.ts';
-import { endpointsFor, fromFirst, imageOf, unchangedImage } from './registry/pull.ts';
+import { endpointsFor, tryEndpoints, imageOf, unchangedImage } from './registry/pull.ts';
 import type { RegistryImage } from './registry/pull.ts';
 import { RegistryClient } from './registry/registry-client.ts';
 import type { PullAuth } from './registry/settings.ts';
@@ -37,7 +37,7 @@ export async function pullImage<Stored>(
   target: PullTarget<Stored>,
 ): Promise<Stored> {
   const { folder, platform, hostsFolders } = target;
-  return fromFirst(await endpointsFor(reference, hostsFolders, auth), async (endpoint) => {
+  return tryEndpoints(await endpointsFor(reference, hostsFolders, auth), async (endpoint) => {
     const client = new RegistryClient(endpoint, reference.repository, () => noteAnswer(folder));
     let report: ProgressReport | undefined;
     const onBytes = (bytes: number): void => report?.add(bytes);

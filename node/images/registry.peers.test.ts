@@ -6,7 +6,7 @@ import bcrypt from 'bcrypt';
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { freePort } from '../../testing/ports.ts';
-import { findPeer, lacking } from '../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { digestOf } from './digest.ts';
 import { ImageStore } from './image-store.ts';
 import { makeImage, ociManifest } from './testing/images.ts';
@@ -14,7 +14,7 @@ import { makeImage, ociManifest } from './testing/images.ts';
 const login = { username: 'ann', password: 'secret' };
 const authorization = `Basic ${Buffer.from('ann:secret').toString('base64')}`;
 
-void t.test('pull works with Docker’s own registry', { skip: lacking('docker-registry') }, async (t) => {
+void t.test('pull works with Docker’s own registry', { skip: skipUnlessInstalled('docker-registry') }, async (t) => {
   const folder = t.testdir();
   const port = await freePort();
   await writeFile(join(folder, 'users'), `ann:${await bcrypt.hash('secret', 4)}\n`);

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import t from 'tap';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { decompressed } from './decompress.ts';
 import type { LayerRules } from './layer-entries.ts';
 import { hardLinkTo, symlinkTo, tarOf } from './testing/archives.ts';
@@ -71,7 +71,7 @@ void t.test(
 
 void t.test(
   'unpackLayer reads zstd archives, with skippable frames and several frames',
-  { skip: lacking('zstd') },
+  { skip: skipUnlessInstalled('zstd') },
   async (t) => {
     const root = t.testdir();
     const archive = tarOf(

@@ -15,12 +15,12 @@ import { KubeletServer } from './server/kubelet-server.ts';
 import { DiskStats } from './stats/disk-stats.ts';
 import { UsageReader } from './stats/usage-reader.ts';
 import { StaticPods } from './static/static-pods.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { KubeletEnvironment } from './surroundings.ts';
 
 /** The parts of a kubelet around its pods' workers: sources of pods, and maintenance of the node. */
 export interface ServiceParts {
   readonly options: KubeletOptions;
-  readonly surroundings: Surroundings;
+  readonly surroundings: KubeletEnvironment;
   readonly files: PodFiles;
   readonly workers: PodWorkers;
   readonly recorder: EventRecorder;
@@ -103,7 +103,7 @@ function makeHousekeeping(parts: ServiceParts, usage: UsageReader, history: Usag
 
 /** Returns undefined if the runtime creates cgroups by itself. */
 export function podCgroupsOf(
-  { settings, resources, cgroups, isSimulated, log }: Surroundings,
+  { settings, resources, cgroups, isSimulated, log }: KubeletEnvironment,
   pods: () => readonly Pod[],
 ) {
   if (isSimulated || !settings.cgroupsPerQOS) return undefined;

@@ -36,8 +36,8 @@ import { hostHasAppArmor, securityFailure } from './containers/security-admissio
 import type { RuntimeHealth } from './runtime/runtime-health.ts';
 import { shutdownNotReady } from './shutdown/node-shutdown.ts';
 import { isMirror } from './static/static-pods.ts';
-import { findSurroundings } from './surroundings.ts';
-import type { Surroundings } from './surroundings.ts';
+import { detectEnvironment } from './surroundings.ts';
+import type { KubeletEnvironment } from './surroundings.ts';
 import { UserNamespaces } from './containers/user-namespaces.ts';
 
 export type { Kubelet, KubeletOptions } from './kubelet-options.ts';
@@ -49,7 +49,7 @@ const clusterDomainDefault = 'cluster.local';
 
 /** Runs this machine as a node. Rejects if the runtime is unreachable. The API server may start later. */
 export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
-  const surroundings = await findSurroundings(options);
+  const surroundings = await detectEnvironment(options);
   try {
     const kubelet = new NodeKubelet(options, surroundings);
     await kubelet.start();
@@ -64,7 +64,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
 class NodeKubelet implements Kubelet {
   readonly registered: Promise<void>;
   readonly #options: KubeletOptions;
-  readonly #surroundings: Surroundings;
+  readonly #surroundings: KubeletEnvironment;
   readonly #factory: InformerFactory;
   readonly #pods: Informer<Pod>;
   readonly #recorder: EventRecorder;
@@ -88,7 +88,7 @@ class NodeKubelet implements Kubelet {
   #refreshing: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
 
-  constructor(options: KubeletOptions, surroundings: Surroundings) {
+  constructor(options: KubeletOptions, surroundings: KubeletEnvironment) {
     const { client, nodeName, podCidr } = options;
     const { clock, log, dataDir, runtime, health } = surroundings;
     this.#options = options;

@@ -23,7 +23,7 @@ import { runtimeHealth } from './runtime/runtime-health.ts';
 import type { RuntimeHealth } from './runtime/runtime-health.ts';
 
 /** The environment in which a kubelet starts. */
-export interface Surroundings {
+export interface KubeletEnvironment {
   readonly clock: Clock;
   readonly log: Log;
   readonly dataDir: string;
@@ -49,7 +49,7 @@ async function cgroupDriver(
 }
 
 /** Rejects if the runtime is unreachable. */
-export async function findSurroundings(options: KubeletOptions): Promise<Surroundings> {
+export async function detectEnvironment(options: KubeletOptions): Promise<KubeletEnvironment> {
   const { settings = localSettings } = options;
   const clock = options.clock ?? systemClock;
   const log = (options.log ?? silentLog).child({ node: options.nodeName });

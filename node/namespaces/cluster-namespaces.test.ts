@@ -7,7 +7,7 @@ import { processStateOf } from '../../base/system/process-table.ts';
 import { eventually } from '../../testing/eventually.ts';
 import type { InitProcess } from './init-process.ts';
 import { ClusterNamespaces } from './cluster-namespaces.ts';
-import { removeLeftCgroups } from './left-cgroups.ts';
+import { removeLeftoverCgroups } from './left-cgroups.ts';
 import { tryInNode } from './try-in-node.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'kuorum-namespaces-'));
@@ -68,7 +68,7 @@ void t.test(
     t.teardown(() => namespaces.end());
     const [first, second] = await Promise.all([node(1), node(2)]);
     t.notOk(
-      removeLeftCgroups().includes(namespaces.cgroup),
+      removeLeftoverCgroups().includes(namespaces.cgroup),
       'a running cluster’s cgroups are not removed as leftovers',
     );
     const answer = join(dir, 'answer');

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { childrenOf } from '../../base/system/process-table.ts';
-import { clusterCgroup, removeLeftCgroups } from './left-cgroups.ts';
+import { clusterCgroup, removeLeftoverCgroups } from './left-cgroups.ts';
 
 const root = '/sys/fs/cgroup';
 /** version 1 has a folder for each controller */
@@ -33,7 +33,7 @@ void t.test(
     });
     await eventually('it runs', () => childrenOf(first.pid ?? 0).length > 0);
 
-    const removed = removeLeftCgroups();
+    const removed = removeLeftoverCgroups();
     t.ok(removed.includes(gone));
     t.notOk(removed.includes(running));
     const left = readdirSync(hierarchy);
@@ -44,7 +44,7 @@ void t.test(
     t.ok(existsSync(join(hierarchy, running, 'node-1', 'kubepods')));
 
     for (const pid of childrenOf(first.pid ?? 0)) process.kill(pid);
-    await eventually('the cluster has ended', () => removeLeftCgroups().includes(running));
+    await eventually('the cluster has ended', () => removeLeftoverCgroups().includes(running));
     for (const path of ['node-1/kubepods', 'node-1', '']) rmdirSync(join(hierarchy, stranger, path));
   },
 );

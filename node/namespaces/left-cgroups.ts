@@ -63,7 +63,7 @@ function removeEmpty(path: string): void {
  *
  * In a container, clusters outside are not visible, so nothing is removed there.
  */
-export function removeLeftCgroups(root = machineCgroups): string[] {
+export function removeLeftoverCgroups(root = machineCgroups): string[] {
   try {
     if (readlinkSync('/proc/self/ns/pid') !== machineProcesses) return [];
     // a new cluster has an init process before it has cgroups, so read the processes last

@@ -8,7 +8,7 @@ import { nodes as nodesRef, pods as podsRef, services as servicesRef } from '../
 import type { Informer, KubeClient, ResourceRef } from '../../client/types.ts';
 import { SyncLoop } from '../proxy/sync-loop.ts';
 import { planBalancerPorts } from './plan-balancer-ports.ts';
-import { entranceOf, planHostPorts, portsOfNodes } from './plan-host-ports.ts';
+import { nodePortAddressesOf, planHostPorts, portsOfNodes } from './plan-host-ports.ts';
 import type { PortWarning } from './plan-host-ports.ts';
 import { hostPortsOf, onlyHostPorts, planPodPorts } from './plan-pod-ports.ts';
 import { ownerOfNodes, PortRequests } from './port-requests.ts';
@@ -71,7 +71,7 @@ export class HostPorts {
     });
     const wake = (): void => this.#wake();
     services.addHandlers({ added: wake, updated: wake, deleted: wake });
-    const entranceText = (node: Node): string => JSON.stringify(entranceOf(node));
+    const entranceText = (node: Node): string => JSON.stringify(nodePortAddressesOf(node));
     this.#nodes.addHandlers({
       added: wake,
       updated: (before, after) => void (entranceText(before) !== entranceText(after) && wake()),
@@ -100,7 +100,7 @@ export class HostPorts {
     const services = this.#options.services.lister.list();
     const { listen } = planHostPorts(services, {});
     const refused = await this.#requests.ask(listen);
-    const entrances = this.#nodes.lister.list().flatMap((node) => entranceOf(node) ?? []);
+    const entrances = this.#nodes.lister.list().flatMap((node) => nodePortAddressesOf(node) ?? []);
     const refusedAtNodes = await this.#requests.ask(portsOfNodes(listen, entrances), ownerOfNodes);
     const pods = this.#pods.lister.list();
     const { atLocalhost, atNodes } = planPodPorts(pods, entrances);

@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { Node, Service, ServicePort } from '../../api/types/core-v1.ts';
-import { entranceOf, planHostPorts, portId, portsOfNodes, tooManyPorts } from './plan-host-ports.ts';
+import { nodePortAddressesOf, planHostPorts, portId, portsOfNodes, tooManyPorts } from './plan-host-ports.ts';
 import type { RefusedPorts } from './plan-host-ports.ts';
 
 const port = (own: number, nodePort?: number, protocol = 'TCP'): ServicePort => ({
@@ -100,7 +100,7 @@ void t.test('portsOfNodes routes each node’s address on this machine to that n
     node('InternalIP 10.95.0.5'),
   ];
   const { listen } = planHostPorts([service('web', 'NodePort', [port(80, 30080)])], {});
-  const entrances = nodes.flatMap((each) => entranceOf(each) ?? []);
+  const entrances = nodes.flatMap((each) => nodePortAddressesOf(each) ?? []);
   t.strictSame(portsOfNodes(listen, entrances), [
     { port: 30080, address: '127.25.43.1', to: { host: '10.95.0.2', port: 30080 } },
     { port: 30080, address: '127.25.43.2', to: { host: '10.95.0.3', port: 30080 } },

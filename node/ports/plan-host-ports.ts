@@ -26,7 +26,7 @@ export const portId = ({ port, protocol }: Pick<HostPort, 'port' | 'protocol'>):
   protocol === 'UDP' ? `${port}/udp` : String(port);
 
 /** The address on this machine for a node's NodePorts, and the node's addresses in the cluster's network. */
-export interface NodeEntrance {
+export interface NodePortAddresses {
   readonly address: string;
   /** one address for each family */
   readonly node: readonly string[];
@@ -42,7 +42,7 @@ export const addressFor = ({ to }: Pick<HostPort, 'to'>, addresses: readonly str
     : (addresses.find((each) => !each.includes(':')) ?? addresses[0]);
 
 /** Returns undefined if the node has no address on this machine. */
-export function entranceOf({ status }: Node): NodeEntrance | undefined {
+export function nodePortAddressesOf({ status }: Node): NodePortAddresses | undefined {
   const of = (wanted: string): string[] =>
     (status?.addresses ?? []).filter(({ type }) => type === wanted).map(({ address }) => address);
   const address = of('ExternalIP').find((each) => each.startsWith('127.'));
@@ -116,7 +116,7 @@ export function portWarning(
 }
 
 /** Returns the same ports at the nodes' addresses. Each routes to its own node. */
-export const portsOfNodes = (listen: readonly HostPort[], entrances: readonly NodeEntrance[]): HostPort[] =>
+export const portsOfNodes = (listen: readonly HostPort[], entrances: readonly NodePortAddresses[]): HostPort[] =>
   entrances.flatMap(({ address, node }) =>
     listen.flatMap((port) => {
       const host = addressFor(port, node);

@@ -6,7 +6,7 @@
  */
 import type { ContainerPort, Pod } from '../../api/types/core-v1.ts';
 import { addressFor, byAge, portId, portWarning } from './plan-host-ports.ts';
-import type { HostPort, NodeEntrance, PortWarning, RefusedPorts } from './plan-host-ports.ts';
+import type { HostPort, NodePortAddresses, PortWarning, RefusedPorts } from './plan-host-ports.ts';
 
 export interface PodPortsPlan {
   readonly atLocalhost: readonly HostPort[];
@@ -32,7 +32,7 @@ export function onlyHostPorts(pod: Pod): Pod {
 }
 
 /** Returns undefined if the port is open only at an address that others cannot reach, such as the node's 127.0.0.1. */
-function nodeAddressOf({ hostIP = '' }: ContainerPort, { node }: NodeEntrance): string | undefined {
+function nodeAddressOf({ hostIP = '' }: ContainerPort, { node }: NodePortAddresses): string | undefined {
   if (hostIP === '' || hostIP === '0.0.0.0') return addressFor({ to: { port: 0 } }, node);
   return node.find((address) => address === hostIP || (hostIP === '::' && address.includes(':')));
 }
@@ -40,7 +40,7 @@ function nodeAddressOf({ hostIP = '' }: ContainerPort, { node }: NodeEntrance): 
 /** `refusedAtNodes` are the ports that could not be opened at the nodes' addresses. */
 export function planPodPorts(
   pods: readonly Pod[],
-  entrances: readonly NodeEntrance[],
+  entrances: readonly NodePortAddresses[],
   refused: RefusedPorts = {},
   refusedAtNodes: RefusedPorts = {},
 ): PodPortsPlan {

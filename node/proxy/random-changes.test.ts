@@ -4,7 +4,7 @@ import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import type { NetworkPolicy } from '../../api/types/networking-v1.ts';
 import { seededRandom, type Random } from '../../base/random.ts';
 import { policyParts } from './policies/policy-rules.ts';
-import { RuleBook, withGone } from './nftables/rule-book.ts';
+import { RuleBook, withRemovals } from './nftables/rule-book.ts';
 import type { RulePart } from './nftables/rule-part.ts';
 import { serviceRules } from './nftables/service-rules.ts';
 import { NftModel } from './testing/nft-model.ts';
@@ -111,7 +111,7 @@ void t.test('after random changes of NetworkPolicies, the rules equal those comp
     for (let change = 0; change < 30; change++) {
       const before = parts;
       parts = anyRules(random);
-      for (const step of book.change(withGone(before, parts))) kernel.apply(step);
+      for (const step of book.change(withRemovals(before, parts))) kernel.apply(step);
     }
     const fresh = new NftModel();
     for (const step of new RuleBook('ip t').change(parts)) fresh.apply(step);

@@ -7,7 +7,7 @@ import { sleep } from '../../base/clock.ts';
 import { seededRandom } from '../../base/random.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startKuorum } from '../../testing/local-cluster.ts';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { hasOwnNetwork, inOwnNetwork } from '../kubelet/testing/own-network.ts';
 import { listedRules } from './nftables/listed-rules.ts';
 
@@ -16,7 +16,7 @@ const changesCount = 500;
 const changesEach = 90;
 const pauseMs = 60;
 const last = '10.244.1.200';
-const options = { skip: process.getuid?.() === 0 ? lacking('nft') : 'needs root', timeout: 600_000 };
+const options = { skip: process.getuid?.() === 0 ? skipUnlessInstalled('nft') : 'needs root', timeout: 600_000 };
 
 const rulesNow = (): Record<string, readonly string[]> =>
   listedRules(execFileSync('nft', ['-j', 'list', 'ruleset'], { encoding: 'utf8', maxBuffer: 2 ** 28 }));

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import t from 'tap';
-import { lacking } from '../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
 
 const here = (name: string): string => fileURLToPath(new URL(`testing/${name}`, import.meta.url));
 
@@ -13,7 +13,7 @@ const isRoot = process.getuid?.() === 0;
 const namespaces = ['--net', '--mount', '--pid', '--fork', '--mount-proc', '--kill-child'];
 if (!isRoot) namespaces.push('--user', '--map-root-user');
 const skip =
-  lacking('unshare', 'ip', 'nft') ||
+  skipUnlessInstalled('unshare', 'ip', 'nft') ||
   (!existsSync('/proc/sys/net/ipv6') && 'the kernel has no IPv6') ||
   (spawnSync('unshare', [...namespaces, 'true']).status !== 0 && 'this machine lets this user make no namespaces');
 

@@ -18,8 +18,8 @@ import { PodNetwork } from './pod/pod-network.ts';
 import { podRanges } from './pod/pod-users.ts';
 import { Sandboxes } from './pod/sandboxes.ts';
 import type { SandboxRecord } from './pod/sandboxes.ts';
-import { Shortcomings } from './shortcomings.ts';
-import type { StreamingEntrance } from './streaming/streaming-server.ts';
+import { MissingFeatures } from './shortcomings.ts';
+import type { StreamingAddress } from './streaming/streaming-server.ts';
 
 export interface OciContainerRuntimeOptions {
   /** for sandboxes, containers and their state */
@@ -31,7 +31,7 @@ export interface OciContainerRuntimeOptions {
   readonly network: 'own' | 'current';
   readonly podCidr?: string;
   /** for clients that are not in this process's network */
-  readonly streaming?: StreamingEntrance;
+  readonly streaming?: StreamingAddress;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -42,7 +42,7 @@ interface Parts {
   readonly commands: OciCommands;
   readonly sandboxes: Sandboxes;
   readonly containers: Containers;
-  readonly shortcomings: Shortcomings;
+  readonly shortcomings: MissingFeatures;
   readonly hostPorts: HostPorts;
   readonly hasPodUsers: boolean;
 }
@@ -55,7 +55,7 @@ export class OciContainerRuntime {
   readonly commands: OciCommands;
   readonly sandboxes: Sandboxes;
   readonly containers: Containers;
-  readonly shortcomings: Shortcomings;
+  readonly shortcomings: MissingFeatures;
   /** True if pods can get their own user namespaces. */
   readonly hasPodUsers: boolean;
   readonly #hostPorts: HostPorts;
@@ -82,7 +82,7 @@ export class OciContainerRuntime {
     const cgroups = await Cgroups.ofMachine();
     const commands = new OciCommands(options.oci ?? (await findOciRuntime()), join(folder, 'oci'), cgroups.areThere);
     const shared = { cgroups, commands, clock, log };
-    const shortcomings = new Shortcomings(log);
+    const shortcomings = new MissingFeatures(log);
     const hostPorts = new HostPorts(folder, options.network === 'own' ? network.namespace : undefined);
     const machine = await machineLimits();
     const ofPods = { folder: join(folder, 'sandboxes'), network, hostPorts, users: machine };

@@ -1,7 +1,7 @@
 import type { Log } from '../../base/log.ts';
 
 /** Features that containers lack on this machine, by name. Each is logged once. */
-export class Shortcomings {
+export class MissingFeatures {
   readonly #log: Log;
   readonly #found = new Map<string, string>();
 

@@ -137,7 +137,7 @@ function hasHeardQuorum({ id: own, tracker }: Raft): boolean {
  * Lets an idle leader send its heartbeat and check its quorum early. The check runs only if a quorum has responded, so
  * this call never makes the leader step down sooner than its ticks would.
  */
-export function heartbeatAhead(raft: Raft): void {
+export function maybeHeartbeatEarly(raft: Raft): void {
   const { heartbeatTicks } = raft.config;
   if (raft.role !== 'leader' || raft.heartbeatElapsed < heartbeatTicks || !isAtRest(raft)) return;
   if (hasHeardQuorum(raft)) {

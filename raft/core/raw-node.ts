@@ -2,7 +2,13 @@ import { encodeConfChange } from './conf-change-codec.ts';
 import { confStateOf } from './configuration.ts';
 import { handlePeerClosed, maybeCampaign } from './election.ts';
 import { Inspection } from './inspection.ts';
-import { handleSnapshotReport, handleUnreachable, heartbeatAhead, heartbeatInterval, tickLeader } from './leader.ts';
+import {
+  handleSnapshotReport,
+  handleUnreachable,
+  maybeHeartbeatEarly,
+  heartbeatInterval,
+  tickLeader,
+} from './leader.ts';
 import { ownAppendDurable, releaseUncommitted, type Proposal } from './leader-log.ts';
 import { appliedTo, applyConfChange } from './membership.ts';
 import { wholeMessage } from './message.ts';
@@ -101,7 +107,7 @@ export class RawNode implements RawNodeApi {
   }
 
   heartbeatAhead(): void {
-    heartbeatAhead(this.#raft);
+    maybeHeartbeatEarly(this.#raft);
   }
 
   get isElectingEarly(): boolean {

@@ -15,7 +15,7 @@ import type { MemberParts } from './member-parts.ts';
 import { nodeStatus } from './node-status.ts';
 import { PeerLinks } from './leadership/peer-links.ts';
 import { Persister } from './log/persister.ts';
-import { Ticker, restingBeatMs, ticksPerHeartbeat } from './ticker.ts';
+import { Ticker, idleHeartbeatMs, ticksPerHeartbeat } from './ticker.ts';
 import { TurnScheduler } from './turn-scheduler.ts';
 import type { PeerTransport } from './platform.ts';
 import type { TransportEvents } from './transport/transport.ts';
@@ -147,7 +147,7 @@ export class RaftMember implements RaftNode, TransportEvents {
       onPause: (ms) => log.warn({ pausedMs: Math.round(ms) }, 'this process did not run for a while'),
       ticksAtRest: () => raw.ticksAtRest,
       isBusy: () => this.#reads.isBusy || this.#applier.isHeldUp || this.#parts.recovered.wal.busyMs > 0,
-      beatMs: restingBeatMs(options.electionMs),
+      beatMs: idleHeartbeatMs(options.electionMs),
       onBeat: () => this.#enter(() => raw.heartbeatAhead()),
     });
     const { voters } = raw.status().confState;

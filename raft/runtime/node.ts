@@ -8,7 +8,7 @@ import { systemPlatform } from './platform.ts';
 import type { RaftPlatform } from './platform.ts';
 import { recover } from './log/recover.ts';
 import type { Recovered } from './log/recover.ts';
-import { restingBeatMs, ticksPerHeartbeat } from './ticker.ts';
+import { idleHeartbeatMs, ticksPerHeartbeat } from './ticker.ts';
 import type { DropMessage } from './transport/transport.ts';
 import type { RaftNodeOptions } from './types.ts';
 import type { DiskFault } from './wal/wal.ts';
@@ -25,7 +25,8 @@ const limits = {
 } as const;
 
 /**
- * The interval of an idle group's heartbeats, as a share of the election timeout, if `restingBeatMs` returns undefined.
+ * The interval of an idle group's heartbeats, as a share of the election timeout, if `idleHeartbeatMs` returns
+ * undefined.
  */
 const restingShare = 1 / 3;
 /** How many ticks the shared wake-up (see ticker.ts) may be late before the leader's own timer sends the heartbeat. */
@@ -90,7 +91,7 @@ export async function openRaftNode(options: RaftNodeOptions, hooks: RaftNodeHook
 }
 
 function restingHeartbeatTicks({ electionMs, heartbeatMs }: RaftNodeOptions, electionTicks: number): number {
-  const beatMs = restingBeatMs(electionMs);
+  const beatMs = idleHeartbeatMs(electionMs);
   if (beatMs === undefined) return Math.max(ticksPerHeartbeat, Math.floor(electionTicks * restingShare));
   return Math.ceil((beatMs / heartbeatMs) * ticksPerHeartbeat) + beatSpareTicks;
 }

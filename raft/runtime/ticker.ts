@@ -16,7 +16,7 @@ const sharedMs = 500;
  * Returns the heartbeat interval of an idle group, aligned to the shared wake-ups.
  * Undefined if the election timeout is too short for that.
  */
-export function restingBeatMs(electionMs: number): number | undefined {
+export function idleHeartbeatMs(electionMs: number): number | undefined {
   const beatMs = Math.floor(electionMs / 2 / sharedMs) * sharedMs;
   return beatMs > 0 ? beatMs : undefined;
 }

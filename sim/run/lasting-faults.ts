@@ -2,7 +2,7 @@ import type { Random } from '../../base/random.ts';
 import { smallSegmentBytes } from '../simulator/sim-member.ts';
 import type { SimMember } from '../simulator/types.ts';
 import type { FaultEnv } from './fault-env.ts';
-import { eachAnswers } from './liveness.ts';
+import { checkMembersRespond } from './liveness.ts';
 import type { LivenessParts } from './liveness.ts';
 import type { RunConfig } from './run-config.ts';
 
@@ -76,7 +76,7 @@ export function checkLastingFaults(parts: LivenessParts, { electionMs, segmentBy
   sim.trace('nemesis', () => since);
   const limitMs = progressBoundMs(electionMs, Math.max(...syncsMs));
   for (let round = 0; round < rounds; round++) {
-    if (!eachAnswers({ ...parts, since }, majority, limitMs) || !sim.runFor(2 * electionMs)) return false;
+    if (!checkMembersRespond({ ...parts, since }, majority, limitMs) || !sim.runFor(2 * electionMs)) return false;
   }
   sim.trace('nemesis', () => 'the lasting faults end');
   env.healAll();

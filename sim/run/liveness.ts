@@ -95,7 +95,7 @@ const askAgainMs = 200;
  * Checks that each member responds. Without this check, clients could succeed through the other members while one
  * member never responds.
  */
-export function eachAnswers(parts: LivenessParts, members: readonly SimMember[], limitMs: number): boolean {
+export function checkMembersRespond(parts: LivenessParts, members: readonly SimMember[], limitMs: number): boolean {
   const { sim, env } = parts;
   const open = new Set<string>();
   const ask = async (member: SimMember, [method, request]: (typeof quorumRequests)[number]): Promise<void> => {
@@ -154,7 +154,7 @@ export function checkLiveness(parts: LivenessParts): boolean {
       () => env.members.every(({ life }) => life === 'running'),
       () => `not all members run: ${describeAll(parts)}`,
     ) &&
-    eachAnswers(parts, env.members, bounds.leaderMs)
+    checkMembersRespond(parts, env.members, bounds.leaderMs)
   );
 }
 

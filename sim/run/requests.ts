@@ -13,7 +13,7 @@ import type {
 import type { Sorting } from '../../check/wire.ts';
 
 /** A client's knowledge, from which it makes its requests. */
-export interface Knowledge {
+export interface ClientState {
   /** the greatest revision seen in a response */
   revision: number;
   compactRevision: number;
@@ -74,7 +74,7 @@ export class RequestSource {
     this.#total = this.#kinds.reduce((sum, kind) => sum + weights[kind], 0);
   }
 
-  next(known: Knowledge): Drawn {
+  next(known: ClientState): Drawn {
     const kind = this.#kind(known);
     switch (kind) {
       case 'put':
@@ -123,7 +123,7 @@ export class RequestSource {
     return { kind: 'put', key: this.key(), value: this.value() };
   }
 
-  #kind(known: Knowledge): Request['kind'] {
+  #kind(known: ClientState): Request['kind'] {
     let at = this.#random.next() * this.#total;
     const drawn = this.#kinds.find((kind) => (at -= this.#weights[kind]) < 0) ?? 'put';
     if (drawn === 'lease-grant' && known.leases.length >= leasesPerClientMax) return 'lease-keep-alive';
@@ -132,7 +132,7 @@ export class RequestSource {
     return drawn;
   }
 
-  #put(key: Key, known: Knowledge): TxnStep {
+  #put(key: Key, known: ClientState): TxnStep {
     const withLease = known.leases.length > 0 && this.#chance(0.3);
     const ignoreValue = this.#chance(0.04);
     const ignoreLease = !withLease && this.#chance(0.04);
@@ -152,14 +152,14 @@ export class RequestSource {
     return { kind: 'delete', ...range, ...(this.#chance(0.5) && { prevKv: true }) };
   }
 
-  #range(known: Knowledge): Drawn {
+  #range(known: ClientState): Drawn {
     const request: RangeRequest = { ...this.#rangeStep(known), ...(this.#chance(0.25) && { serializable: true }) };
     const sortable = request.rangeEnd !== undefined && request.limit === undefined && this.#chance(0.3);
     if (!sortable) return { request };
     return { request, sorting: { sortOrder: 1 + this.#random.below(2), sortTarget: this.#random.below(5) } };
   }
 
-  #rangeStep(known: Knowledge): RangeRequest {
+  #rangeStep(known: ClientState): RangeRequest {
     const span = this.#chance(0.5) ? { key: this.key() } : this.#span();
     return {
       kind: 'range',
@@ -171,7 +171,7 @@ export class RequestSource {
     };
   }
 
-  #txn(known: Knowledge): TxnRequest {
+  #txn(known: ClientState): TxnRequest {
     const shape = this.#random.below(4);
     const key = this.key();
     const seen = known.seen.get(key);
@@ -195,7 +195,7 @@ export class RequestSource {
   }
 
   /** Returns writes without a duplicate key, which etcd would refuse. */
-  #writes(keys: Key[], known: Knowledge, nested: boolean): TxnStep[] {
+  #writes(keys: Key[], known: ClientState, nested: boolean): TxnStep[] {
     const steps: TxnStep[] = [];
     const count = 1 + this.#random.below(3);
     for (let i = 0; i < count; i++) {
@@ -212,7 +212,7 @@ export class RequestSource {
     return steps;
   }
 
-  #compare(known: Knowledge): Compare {
+  #compare(known: ClientState): Compare {
     const target = this.#pick(compareTargets);
     const key = this.key();
     const seen = known.seen.get(key);
@@ -233,14 +233,14 @@ export class RequestSource {
     return { key: prefix, rangeEnd: String.fromCharCode(prefix.charCodeAt(0) + 1) };
   }
 
-  #pastRevision({ revision, compactRevision }: Knowledge): number {
+  #pastRevision({ revision, compactRevision }: ClientState): number {
     if (this.#chance(0.05)) return revision + 1 + this.#random.below(50);
     const oldest = this.#chance(0.25) ? 1 : Math.max(1, compactRevision);
     return oldest + this.#random.below(Math.max(1, revision - oldest + 1));
   }
 
   /** Often returns the revision of a delete, because a compaction must handle its tombstone with care. */
-  #compactTo(known: Knowledge): number {
+  #compactTo(known: ClientState): number {
     const { lastDelete, compactRevision } = known;
     return lastDelete > compactRevision && this.#chance(0.4) ? lastDelete : this.#pastRevision(known);
   }

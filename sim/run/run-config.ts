@@ -4,7 +4,7 @@ import { defaultSegmentBytes } from '../../raft/runtime/wal/wal.ts';
 import { smallSegmentBytes } from '../simulator/sim-member.ts';
 import { defaultWeights } from './requests.ts';
 import type { Weights } from './requests.ts';
-import { drawSchedule, faultGroups, faultNames, faultPlans, sparing } from './schedule.ts';
+import { drawSchedule, faultGroups, faultNames, faultPlans, limitConcurrentOutages } from './schedule.ts';
 import type { FaultGroup, FaultName, PlannedFault } from './schedule.ts';
 
 /** The configuration of a run, drawn from the seed. A smaller one may reproduce the same failure. */
@@ -87,7 +87,7 @@ export function drawConfig(seed: number, options: RunOptions = {}): RunConfig {
   const all = drawSchedule(random, { faults, meanGapMs, startMs: firstFaultMs, endMs });
   const safetyMs = Math.min(endMs, options.untilMs ?? endMs);
   const spareable = Math.max(1, Math.floor((shared.members - 1) / 2));
-  const drawn = random.next() < sparingShare ? sparing(all, spareable) : all;
+  const drawn = random.next() < sparingShare ? limitConcurrentOutages(all, spareable) : all;
   const schedule = drawn.filter(({ id, atMs }) => atMs < safetyMs && (options.only?.includes(id) ?? true));
   const strictReconfigCheck = random.next() < 0.6;
   const segmentBytes = random.next() < smallSegmentsShare ? smallSegmentBytes : defaultSegmentBytes;

@@ -136,7 +136,7 @@ const outages: ReadonlySet<FaultGroup> = new Set<FaultGroup>(['partitions', 'cra
  * Leaves out faults that would take away too many members at once, because a cluster that makes no progress for most of
  * a run tests little. `spareable` is how many members may be unavailable.
  */
-export function sparing(planned: readonly PlannedFault[], spareable: number): PlannedFault[] {
+export function limitConcurrentOutages(planned: readonly PlannedFault[], spareable: number): PlannedFault[] {
   let away: PlannedFault[] = [];
   return planned.filter((fault) => {
     if (!outages.has(faultPlans[fault.fault].group)) return true;

@@ -2,7 +2,7 @@ import type { Random } from '../../base/random.ts';
 import type { Kv, LeaseGrantResult, Outcome, Request } from '../../check/history.ts';
 import type { SimCallError, SimClient } from '../simulator/types.ts';
 import { RequestSource } from './requests.ts';
-import type { Drawn, Knowledge, Weights } from './requests.ts';
+import type { Drawn, ClientState, Weights } from './requests.ts';
 import { takeLock } from './take-lock.ts';
 import { isSorted } from './sorted.ts';
 import { isRefusal, methods, responseOf, stateErrorOf, wireRequest } from '../../check/wire.ts';
@@ -57,7 +57,7 @@ export class WorkloadClient {
   readonly #random: Random;
   readonly #source: RequestSource;
   readonly #client: SimClient;
-  readonly #known: Knowledge = { revision: 1, compactRevision: 0, lastDelete: 0, leases: [], seen: new Map() };
+  readonly #known: ClientState = { revision: 1, compactRevision: 0, lastDelete: 0, leases: [], seen: new Map() };
   #place: number;
   #stopped = false;
   #probing = false;

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { EventQueue, Life } from './event-queue.ts';
+import { EventQueue, ProcessLifetime } from './event-queue.ts';
 
 const runAll = (queue: EventQueue): void => {
   while (queue.step(Infinity)) continue;
@@ -50,7 +50,7 @@ void t.test('many events are sorted', (t) => {
 
 void t.test('a paused process delays its events, and an ended process drops them', (t) => {
   const queue = new EventQueue();
-  const life = new Life(queue);
+  const life = new ProcessLifetime(queue);
   const seen: string[] = [];
   const note = (name: string) => (): void => void seen.push(`${name}@${queue.timeUs}`);
   queue.plan(10, life, note('a'));

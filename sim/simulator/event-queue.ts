@@ -4,14 +4,14 @@ export interface SimEvent {
   /** breaks ties: the event that was planned first comes first */
   sequence: number;
   action: (() => void) | undefined;
-  life: Life | undefined;
+  life: ProcessLifetime | undefined;
 }
 
 /**
  * One run of one process. Its events wait while the process is paused, and never happen after its end. So the
  * async functions of a crashed member never continue.
  */
-export class Life {
+export class ProcessLifetime {
   #alive = true;
   #paused = false;
   #waiting: SimEvent[] = [];
@@ -77,7 +77,7 @@ export class EventQueue {
   }
 
   /** Plans an event. `delayUs` is rounded up; 0 means after all other immediate events. */
-  plan(delayUs: number, life: Life | undefined, action: () => void): SimEvent {
+  plan(delayUs: number, life: ProcessLifetime | undefined, action: () => void): SimEvent {
     const event: SimEvent = { timeUs: 0, sequence: 0, action, life };
     this.again(event, delayUs);
     return event;

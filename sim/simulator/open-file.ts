@@ -1,5 +1,5 @@
 import type { DiskFile } from '../../raft/runtime/disk/disk.ts';
-import type { Life } from './event-queue.ts';
+import type { ProcessLifetime } from './event-queue.ts';
 import type { SimDisk } from './sim-disk.ts';
 import { systemError } from './system-error.ts';
 import { sectorBytes } from './sim-file.ts';
@@ -9,12 +9,12 @@ import type { SimFile } from './sim-file.ts';
 export class OpenFile implements DiskFile {
   readonly writevSynced: DiskFile['writevSynced'];
   readonly #disk: SimDisk;
-  readonly #life: Life;
+  readonly #life: ProcessLifetime;
   readonly #path: string;
   readonly #file: SimFile;
   #open = true;
 
-  constructor(disk: SimDisk, life: Life, path: string, file: SimFile) {
+  constructor(disk: SimDisk, life: ProcessLifetime, path: string, file: SimFile) {
     this.#disk = disk;
     this.#life = life;
     this.#path = path;

@@ -2,7 +2,7 @@ import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 import type { Method } from '../../wire/grpc/server.ts';
 import type { CallPeer } from '../../store/etcd/driver/ask-peer.ts';
 import { SimCallContext } from './call-context.ts';
-import type { Life } from './event-queue.ts';
+import type { ProcessLifetime } from './event-queue.ts';
 import type { SimNetwork } from './sim-network.ts';
 import { chance } from './sim-random.ts';
 import type { Place } from './types.ts';
@@ -10,7 +10,7 @@ import type { Place } from './types.ts';
 const unavailable = (what: string): GrpcError => new GrpcError(grpcCode.unavailable, what);
 
 /** Lets a member call its peers for purposes other than Raft. Each call has its own connection. */
-export function peerCalls(network: SimNetwork, place: Place, life: Life): CallPeer {
+export function peerCalls(network: SimNetwork, place: Place, life: ProcessLifetime): CallPeer {
   const { queue } = network;
   return (url, path, request, timeoutMs) =>
     new Promise((resolve, reject) => {

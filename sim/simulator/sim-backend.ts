@@ -1,6 +1,6 @@
 import { latin1Of } from '../../base/text/latin1.ts';
 import type { Backend, BackendEntry, BackendSnapshot, EntryRange, WriteOp } from '../../store/backend/backend.ts';
-import type { Life } from './event-queue.ts';
+import type { ProcessLifetime } from './event-queue.ts';
 import type { SimDisk } from './sim-disk.ts';
 
 const bytesOf = (name: string): Uint8Array => new Uint8Array(Buffer.from(name, 'latin1'));
@@ -43,7 +43,7 @@ export class BackendStore {
   }
 
   /** Returns the database as one process sees it. */
-  of(life: Life): Backend {
+  of(life: ProcessLifetime): Backend {
     const disk = this.#disk;
     return {
       write: async (ops) => {
@@ -98,7 +98,7 @@ export class BackendStore {
     this.#unsynced.push(undo);
   }
 
-  async #sync(life: Life): Promise<void> {
+  async #sync(life: ProcessLifetime): Promise<void> {
     const mark = this.#settled + this.#unsynced.length;
     await this.#disk.pass(life, 'sync');
     // after a failed sync, a power failure may still lose these writes
@@ -115,7 +115,7 @@ export class BackendStore {
     };
   }
 
-  async #replace(life: Life, entries: AsyncIterable<readonly BackendEntry[]>): Promise<void> {
+  async #replace(life: ProcessLifetime, entries: AsyncIterable<readonly BackendEntry[]>): Promise<void> {
     const content: Content = new Map();
     let bytes = 0;
     for await (const batch of entries) {

@@ -1,11 +1,11 @@
 import t from 'tap';
-import { EventQueue, Life } from './event-queue.ts';
+import { EventQueue, ProcessLifetime } from './event-queue.ts';
 import { MachineClock } from './sim-clock.ts';
 import { randomStream } from './sim-random.ts';
 
 function machine(turnUsMax = 0) {
   const queue = new EventQueue();
-  const life = new Life(queue);
+  const life = new ProcessLifetime(queue);
   const control = new MachineClock(queue, randomStream(1, 'clock'), turnUsMax);
   const runTo = (ms: number): void => {
     while (queue.step(ms * 1000)) continue;

@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
-import type { EventQueue, Life, SimEvent } from './event-queue.ts';
+import type { EventQueue, ProcessLifetime, SimEvent } from './event-queue.ts';
 import type { SimClockControl } from './types.ts';
 
 /** 2026-01-01T00:00:00Z, the approximate start of all members' wall clocks. */
@@ -38,7 +38,7 @@ export class MachineClock implements SimClockControl {
   }
 
   /** Returns the clock as a process sees it. */
-  of(life: Life): Clock {
+  of(life: ProcessLifetime): Clock {
     const queue = this.#queue;
     let turnUs = -1;
     const cancellation = (event: SimEvent) => (): void => {

@@ -3,7 +3,7 @@ import { runConformanceSuite } from '../../store/backend/testing/conformance.ts'
 import { b, dump, put } from '../../store/backend/testing/conformance.ts';
 import type { Backend } from '../../store/backend/backend.ts';
 import type { Disk } from '../../raft/runtime/disk/disk.ts';
-import { EventQueue, Life } from './event-queue.ts';
+import { EventQueue, ProcessLifetime } from './event-queue.ts';
 import { BackendStore } from './sim-backend.ts';
 import { SimDisk } from './sim-disk.ts';
 import { settle } from './testing/settle.ts';
@@ -11,7 +11,7 @@ import { settle } from './testing/settle.ts';
 function machine(seed = 1) {
   const queue = new EventQueue();
   const disk = new SimDisk(queue, seed, 'n0');
-  const life = new Life(queue);
+  const life = new ProcessLifetime(queue);
   const run = <T>(promise: Promise<T>): Promise<T> => settle(queue, promise);
   return { queue, disk, life, files: disk.of(life), run };
 }
@@ -130,7 +130,7 @@ void t.test(
     t.notOk(told);
     life.end();
     disk.lose('lost');
-    const next = disk.of(new Life(queue));
+    const next = disk.of(new ProcessLifetime(queue));
     t.equal((await run(next.readFile('/d/a'))).toString(), 'kept');
     t.notOk(told);
   },
@@ -139,7 +139,7 @@ void t.test(
 void t.test('a directory has one owner, until that process ends', async (t) => {
   const { queue, disk, life, files, run } = machine();
   const lock = await run(files.lock('/d'));
-  const other = disk.of(new Life(queue));
+  const other = disk.of(new ProcessLifetime(queue));
   await t.rejects(run(other.lock('/d')), { name: 'Error', message: /in use/ });
   await run(lock.release());
   await run(other.lock('/d'));

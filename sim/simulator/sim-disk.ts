@@ -2,9 +2,9 @@ import { dirname } from 'node:path';
 import type { Random } from '../../base/random.ts';
 import { DataDirLockedError } from '../../raft/runtime/disk/data-dir-lock.ts';
 import type { Disk } from '../../raft/runtime/disk/disk.ts';
-import type { EventQueue, Life } from './event-queue.ts';
+import type { EventQueue, ProcessLifetime } from './event-queue.ts';
 import { OpenFile } from './open-file.ts';
-import { chance, randomStream, tailed } from './sim-random.ts';
+import { chance, randomStream, randomExponential } from './sim-random.ts';
 import { SimFile } from './sim-file.ts';
 import type { DiskOperation, SimDiskControl, UnsyncedFate } from './types.ts';
 import { systemError } from './system-error.ts';
@@ -42,7 +42,7 @@ export class SimDisk implements SimDiskControl {
   #durableNames = new Map<string, SimFile>();
   #nameChanges: NameChange[] = [];
   readonly #directories = new Set<string>();
-  #owners = new Map<string, Life>();
+  #owners = new Map<string, ProcessLifetime>();
   #slowness = 1;
   #slowSyncMs = 0;
   #slowUntilUs = 0;
@@ -70,7 +70,7 @@ export class SimDisk implements SimDiskControl {
   }
 
   /** Returns the disk as one process sees it. */
-  of(life: Life): Disk {
+  of(life: ProcessLifetime): Disk {
     const name = async (action: () => void): Promise<void> => {
       await this.pass(life, 'name');
       action();
@@ -199,7 +199,7 @@ export class SimDisk implements SimDiskControl {
    * Waits for the latency of an operation. `effect` happens when the machine is done, even if the process never notices
    * (a paused process notices when it resumes).
    */
-  pass(life: Life, operation: DiskOperation, effect?: () => void): Promise<void> {
+  pass(life: ProcessLifetime, operation: DiskOperation, effect?: () => void): Promise<void> {
     return new Promise((resolve) => {
       // the operation of a paused process continues; that of an ended process no longer matters
       const done = (): void => {
@@ -247,7 +247,7 @@ export class SimDisk implements SimDiskControl {
 
   #latencyUs(operation: DiskOperation): number {
     const [least, mean] = latencyUs[operation];
-    const usual = (least + tailed(this.#random, mean)) * this.#slowness;
+    const usual = (least + randomExponential(this.#random, mean)) * this.#slowness;
     const slow = operation === 'sync' && this.#queue.timeUs < this.#slowUntilUs;
     return slow ? Math.max(usual, this.#slowSyncMs * 1000) : usual;
   }
@@ -285,7 +285,7 @@ export class SimDisk implements SimDiskControl {
     this.#nameChanges.push(change);
   }
 
-  async #syncDir(life: Life, dir: string): Promise<void> {
+  async #syncDir(life: ProcessLifetime, dir: string): Promise<void> {
     const changes = this.#nameChanges.filter((change) => change.dir === dir);
     await this.pass(life, 'sync');
     this.failBy('sync', 'fsync', dir);

@@ -12,7 +12,7 @@ import type { EtcdMember } from '../../store/etcd/member/etcd-member.ts';
 import { openMember } from '../../store/etcd/member/open-member.ts';
 import { MemberRemovedError } from '../../store/etcd/driver/membership.ts';
 import { StoreMachine } from '../../store/etcd/state-machine/store-machine.ts';
-import { Life } from './event-queue.ts';
+import { ProcessLifetime } from './event-queue.ts';
 import { observedCore } from './observed-core.ts';
 import { peerCalls } from './peer-calls.ts';
 import { BackendStore } from './sim-backend.ts';
@@ -53,7 +53,7 @@ export class ClusterMember implements SimMember {
   starts = 0;
   etcd: EtcdMember | undefined;
   view: Inspection | undefined;
-  #process: Life | undefined;
+  #process: ProcessLifetime | undefined;
   #transport: SimTransport | undefined;
   #server: SimServer | undefined;
   #machine: StoreMachine | undefined;
@@ -91,7 +91,7 @@ export class ClusterMember implements SimMember {
     this.life = 'starting';
     this.error = undefined;
     this.disk.started();
-    const process = new Life(this.#sim.queue);
+    const process = new ProcessLifetime(this.#sim.queue);
     this.#process = process;
     // the start is a separate event, so that its immediate consequences are complete before the next one
     this.#sim.queue.plan(0, process, () => {
@@ -147,14 +147,14 @@ export class ClusterMember implements SimMember {
     this.#sim.invariants?.restarted(this.id, true);
   }
 
-  #opened(process: Life, etcd: EtcdMember): void {
+  #opened(process: ProcessLifetime, etcd: EtcdMember): void {
     this.etcd = etcd;
     this.life = 'running';
     this.#sim.note(this.name, () => 'is ready');
     void etcd.failed.then((error) => this.#failed(process, error));
   }
 
-  #stopped(process: Life): void {
+  #stopped(process: ProcessLifetime): void {
     if (this.#process !== process) return;
     this.#sim.note(this.name, () => 'has stopped');
     this.#end(false);
@@ -162,7 +162,7 @@ export class ClusterMember implements SimMember {
   }
 
   /** Called if the process ends itself because it cannot continue. */
-  #failed(process: Life, error: Error): void {
+  #failed(process: ProcessLifetime, error: Error): void {
     if (this.#process !== process) return;
     this.#sim.note(this.name, () => `ends itself: ${error.message}`);
     const expected = this.disk.mayFail || error instanceof MemberRemovedError;
@@ -185,7 +185,7 @@ export class ClusterMember implements SimMember {
     this.#machine = undefined;
   }
 
-  #platform(process: Life): MemberPlatform {
+  #platform(process: ProcessLifetime): MemberPlatform {
     const { place } = this;
     const { seed, options } = this.#sim;
     const { decorate } = options;
@@ -214,7 +214,7 @@ export class ClusterMember implements SimMember {
 
   #openRaft(
     raftOptions: RaftNodeOptions,
-    process: Life,
+    process: ProcessLifetime,
     clock: MemberPlatform['clock'],
     random: MemberPlatform['random'],
   ): ReturnType<MemberPlatform['openRaft']> {

@@ -1,5 +1,5 @@
 import type { EventQueue } from './event-queue.ts';
-import { calmLink, SimPath } from './sim-path.ts';
+import { healthyLink, SimPath } from './sim-path.ts';
 import { randomStream } from './sim-random.ts';
 import type { SimTransport } from './sim-transport.ts';
 import type { Transfer } from './snapshot-stream.ts';
@@ -25,8 +25,8 @@ export class SimNetwork implements SimNetworkControl {
   readonly #places = new Map<string, Place>();
   /** the faults of single links, which are independent of the general ones */
   readonly #linkFaults = new Map<SimPath, LinkFaults>();
-  #peerFaults = calmLink;
-  #clientFaults = calmLink;
+  #peerFaults = healthyLink;
+  #clientFaults = healthyLink;
 
   constructor(queue: EventQueue, seed: number, encode: boolean) {
     this.queue = queue;
@@ -93,7 +93,7 @@ export class SimNetwork implements SimNetworkControl {
   }
 
   setPeerFaults(faults: Partial<LinkFaults>): void {
-    this.#peerFaults = { ...calmLink, ...faults };
+    this.#peerFaults = { ...healthyLink, ...faults };
     for (const path of this.#everyPath()) {
       if (isPeerPath(path)) path.faults = this.#linkFaults.get(path) ?? this.#peerFaults;
     }
@@ -102,12 +102,12 @@ export class SimNetwork implements SimNetworkControl {
   setLinkFaults(from: Place, to: Place, faults: Partial<LinkFaults> | undefined): void {
     const path = this.path(from, to);
     if (faults === undefined) this.#linkFaults.delete(path);
-    else this.#linkFaults.set(path, { ...calmLink, ...faults });
+    else this.#linkFaults.set(path, { ...healthyLink, ...faults });
     path.faults = this.#linkFaults.get(path) ?? this.#peerFaults;
   }
 
   setClientFaults(faults: Partial<LinkFaults>): void {
-    this.#clientFaults = { ...calmLink, ...faults };
+    this.#clientFaults = { ...healthyLink, ...faults };
     for (const path of this.#everyPath()) if (!isPeerPath(path)) path.faults = this.#clientFaults;
   }
 

@@ -1,9 +1,9 @@
 import type { Random } from '../../base/random.ts';
-import type { EventQueue, Life } from './event-queue.ts';
-import { chance, tailed } from './sim-random.ts';
+import type { EventQueue, ProcessLifetime } from './event-queue.ts';
+import { chance, randomExponential } from './sim-random.ts';
 import type { Endpoint, LinkFaults } from './types.ts';
 
-export const calmLink: LinkFaults = {
+export const healthyLink: LinkFaults = {
   latencyMinMs: 0.05,
   latencyMeanMs: 0.25,
   loss: 0,
@@ -96,7 +96,7 @@ export class SimPath {
   /** Returns the delay of a message that is sent now, with all faults, in microseconds. */
   delayUs(): number {
     const { latencyMinMs, latencyMeanMs, loss } = this.faults;
-    let ms = latencyMinMs + tailed(this.#random, latencyMeanMs);
+    let ms = latencyMinMs + randomExponential(this.#random, latencyMeanMs);
     for (let i = 0; i < retransmissionsMax && chance(this.#random, loss); i++) ms += retransmitMs * 2 ** i;
     return ms * 1000 + Math.max(0, this.#cloggedUntilUs - this.#queue.timeUs);
   }
@@ -106,12 +106,12 @@ export class SimPath {
 export class OrderedStream {
   readonly path: SimPath;
   /** the receiver's process; undefined for a client, which never ends */
-  readonly #life: Life | undefined;
+  readonly #life: ProcessLifetime | undefined;
   #lastUs = 0;
   #held: (() => void)[] = [];
   #closed = false;
 
-  constructor(path: SimPath, life: Life | undefined) {
+  constructor(path: SimPath, life: ProcessLifetime | undefined) {
     this.path = path;
     this.#life = life;
     path.streams.add(this);

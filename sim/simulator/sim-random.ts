@@ -15,6 +15,6 @@ function mixed(seed: number, name: string): number {
 export const randomStream = (seed: number, name: string): Random => seededRandom(mixed(seed, name));
 
 /** Returns an exponential random number: most are small, and a few far greater. */
-export const tailed = (random: Random, mean: number): number => -Math.log(1 - random.next()) * mean;
+export const randomExponential = (random: Random, mean: number): number => -Math.log(1 - random.next()) * mean;
 
 export const chance = (random: Random, probability: number): boolean => probability > 0 && random.next() < probability;

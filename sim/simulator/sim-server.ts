@@ -1,5 +1,5 @@
 import type { GrpcServer, GrpcServerOptions, Method } from '../../wire/grpc/server.ts';
-import type { Life } from './event-queue.ts';
+import type { ProcessLifetime } from './event-queue.ts';
 import type { SimNetwork } from './sim-network.ts';
 import type { Place } from './types.ts';
 
@@ -12,14 +12,14 @@ export interface ServedCall {
 /** The client port of a member's process. */
 export class SimServer implements GrpcServer {
   readonly ports: readonly number[] = [2379];
-  readonly life: Life;
+  readonly life: ProcessLifetime;
   readonly calls = new Set<ServedCall>();
   readonly #network: SimNetwork;
   readonly #methods: ReadonlyMap<string, Method>;
   readonly #onClosed: () => void;
   #closed = false;
 
-  constructor(network: SimNetwork, life: Life, options: GrpcServerOptions, onClosed: () => void) {
+  constructor(network: SimNetwork, life: ProcessLifetime, options: GrpcServerOptions, onClosed: () => void) {
     this.#network = network;
     this.life = life;
     this.#methods = new Map(options.methods.map((method) => [method.path, method]));

@@ -7,7 +7,7 @@ import { decodeMessages, encodeMessages } from '../../raft/runtime/transport/mes
 import { laneOf } from '../../raft/runtime/transport/peer-protocol.ts';
 import type { TransportEvents, TransportOptions } from '../../raft/runtime/transport/transport.ts';
 import type { PeerAddress } from '../../raft/runtime/types.ts';
-import type { Life } from './event-queue.ts';
+import type { ProcessLifetime } from './event-queue.ts';
 import { PeerLane } from './peer-lane.ts';
 import type { SimNetwork } from './sim-network.ts';
 import { sendSnapshot } from './snapshot-stream.ts';
@@ -26,7 +26,7 @@ export type SentObserver = (message: Message) => Message | undefined;
 export class SimTransport implements PeerTransport {
   readonly network: SimNetwork;
   readonly place: Place;
-  readonly life: Life;
+  readonly life: ProcessLifetime;
   readonly id: NodeId;
   readonly urls: readonly string[];
   readonly events: TransportEvents;
@@ -40,7 +40,13 @@ export class SimTransport implements PeerTransport {
   readonly #peers = new Map<NodeId, Peer>();
   #closed = false;
 
-  constructor(network: SimNetwork, place: Place, life: Life, options: TransportOptions, onSent: SentObserver) {
+  constructor(
+    network: SimNetwork,
+    place: Place,
+    life: ProcessLifetime,
+    options: TransportOptions,
+    onSent: SentObserver,
+  ) {
     this.network = network;
     this.place = place;
     this.life = life;

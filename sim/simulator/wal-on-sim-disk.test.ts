@@ -5,7 +5,7 @@ import type { Random } from '../../base/random.ts';
 import { emptyConfState } from '../../raft/core/memory-storage.ts';
 import type { Entry } from '../../raft/core/types.ts';
 import { openWal } from '../../raft/runtime/wal/open-wal.ts';
-import { EventQueue, Life } from './event-queue.ts';
+import { EventQueue, ProcessLifetime } from './event-queue.ts';
 import { drainMicrotasks } from './microtasks.ts';
 import { MachineClock } from './sim-clock.ts';
 import { SimDisk } from './sim-disk.ts';
@@ -19,7 +19,7 @@ class WalHarness {
   readonly #random: Random;
   readonly disk: SimDisk;
   readonly #clock: MachineClock;
-  #life = new Life(this.#queue);
+  #life = new ProcessLifetime(this.#queue);
   #entries: Entry[] = [];
   /** acknowledged */
   durable = 0;
@@ -37,7 +37,7 @@ class WalHarness {
 
   /** simulates one process: opens the log, checks it, appends entries, and stops at a random point */
   live(): string | undefined {
-    const life = new Life(this.#queue);
+    const life = new ProcessLifetime(this.#queue);
     this.#life = life;
     this.disk.started();
     let problem: string | undefined;
@@ -59,7 +59,7 @@ class WalHarness {
     if (power) this.disk.lose(undefined);
   }
 
-  async #open(life: Life): Promise<void> {
+  async #open(life: ProcessLifetime): Promise<void> {
     const { wal, state } = await openWal({
       dir: '/d/wal',
       metadata: { nodeId: 'a', clusterId: 'c' },

@@ -4,7 +4,7 @@ import { noKey, KeyTable } from './key-table.ts';
 import type { KeyId } from './key-table.ts';
 import type { KeyName } from './key-name.ts';
 import { noPosition } from './record-log.ts';
-import type { Keeper, Position, RecordLog } from './record-log.ts';
+import type { PositionTracker, Position, RecordLog } from './record-log.ts';
 
 /** the number of keys to move to a new chunk if keys arrive in ascending order */
 const splitRest = 32;
@@ -18,7 +18,7 @@ const splitRest = 32;
  *     version       1  2  0  1      at revision 4: the value of 3; at 5, 6, 7: nothing; from 8 on: the value of 8
  *     created       2  2  0  8
  */
-export class KeyIndex implements Keeper {
+export class KeyIndex implements PositionTracker {
   readonly #log: RecordLog;
   readonly #table: KeyTable;
   readonly #chunks: KeyChunk[] = [];

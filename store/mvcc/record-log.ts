@@ -6,7 +6,7 @@ import type { StoredValue } from './types.ts';
 
 /**
  * The position of a record: segment × 4096 + slot, a small integer.
- * It is valid until the record is dropped or moved; the log tells the `Keeper` about moves.
+ * It is valid until the record is dropped or moved; the log tells the `PositionTracker` about moves.
  */
 export type Position = number;
 export const noPosition: Position = -1;
@@ -33,7 +33,7 @@ const defaults: SegmentLimits = { slotsMin: 16, slotsMax: slotMask + 1, bytesMin
 const liveShareMin = 1 / 4;
 
 /** Keeps positions of records, and updates them when the log moves a record. */
-export interface Keeper {
+export interface PositionTracker {
   /** the record at `from` is still readable during the call */
   moved(from: Position, to: Position): void;
 }
@@ -201,7 +201,7 @@ export class RecordLog {
   }
 
   /** Moves records out of nearly empty segments. It scans up to `budget` records and returns how many it scanned. */
-  repack(budget: number, keeper: Keeper): number {
+  repack(budget: number, keeper: PositionTracker): number {
     let scanned = 0;
     for (const segment of this.#sparse) {
       for (; segment.live > 0 && scanned < budget; scanned++) {

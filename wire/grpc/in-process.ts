@@ -1,5 +1,5 @@
 import { systemClock } from '../../base/clock.ts';
-import { ownTurn } from '../../base/time/slices.ts';
+import { waitForExclusiveTurn } from '../../base/time/slices.ts';
 import { MessageQueue } from './frames/message-queue.ts';
 import { GrpcError, grpcCode } from './server.ts';
 import type { CallContext, GrpcServer, GrpcServerOptions, Method, ServerStream } from './server.ts';
@@ -149,7 +149,7 @@ class Stream extends Context implements ServerStream<unknown, unknown>, CallerSt
   /** Calls the listener in a later turn, so that its errors do not end up in the handler. */
   #deliverSoon(isLarge = false): void {
     if (this.#outbound.length > 0) return;
-    if (isLarge) void ownTurn().then(() => this.#deliver());
+    if (isLarge) void waitForExclusiveTurn().then(() => this.#deliver());
     else queueMicrotask(() => this.#deliver());
   }
 

@@ -4,7 +4,7 @@
  */
 import type { Expr } from '../syntax/ast.ts';
 import type { Overload } from '../environment.ts';
-import { endless, exactly, nothing, one, productOf, scaled, sumOf, type Range } from '../range.ts';
+import { uint64Limit, exactly, nothing, one, productOf, scaled, sumOf, type Range } from '../range.ts';
 import type { CelType } from '../types.ts';
 
 export interface Operand {
@@ -79,7 +79,7 @@ const selector: Estimator = ({ args: [first] }) => {
 /** Estimates the size after replacing `old`, from its lowest and highest number of occurrences. */
 const replacedSize = (text: Range, old: Range, by: Range): Range => {
   const bound = (length: number, oldLength: number, keepsLength: boolean): readonly [count: number, left: number] => {
-    if (oldLength === 0) return [Math.min(length + 1, endless), length];
+    if (oldLength === 0) return [Math.min(length + 1, uint64Limit), length];
     return keepsLength ? [0, length] : [Math.ceil(length / oldLength), 0];
   };
   const [most, leftMost] = bound(text.max, old.min, by.max <= old.min);
@@ -143,7 +143,7 @@ const comparesAll = (list: Operand, element: CelType | undefined): CallEstimate 
 /** If a slice starts after its end, the difference overflows in cel-go, so it counts as unbounded. */
 const slice: Estimator = ({ target, args: [start, end] }) => {
   const size = (literalInt(end!) ?? target!.size.max) - (literalInt(start!) ?? 0);
-  return makesList(1, exactly(size < 0 ? endless : size));
+  return makesList(1, exactly(size < 0 ? uint64Limit : size));
 };
 
 const setProduct =
@@ -177,7 +177,7 @@ const opaqueEquality: Readonly<Record<string, (other: Operand) => CallEstimate>>
   'kubernetes.authorization.Decision': constantCost,
   'kubernetes.NamedFormat': () => ({ cost: scaled({ min: 1, max: formatSizeMax }, traversalFactor) }),
   'kubernetes.URL': ({ size }) => ({
-    cost: scaled({ min: 1, max: size.max === endless ? 1 : size.max }, traversalFactor),
+    cost: scaled({ min: 1, max: size.max === uint64Limit ? 1 : size.max }, traversalFactor),
   }),
 };
 
@@ -209,7 +209,7 @@ const quote: Estimator = ({ args: [text] }) => {
   const { min, max } = text!.size;
   return {
     cost: scaled(text!.size, traversalFactor),
-    size: { min: min + 2, max: max === endless ? 0 : max * 2 + 2 },
+    size: { min: min + 2, max: max === uint64Limit ? 0 : max * 2 + 2 },
   };
 };
 
@@ -239,10 +239,10 @@ const estimators: Readonly<Record<string, Estimator>> = {
   ...names(setProduct(1), 'sets.contains', 'sets.intersects'),
   'sets.equivalent': setProduct(2),
   slice,
-  'lists.range': ({ args: [end] }) => makesList(1, exactly(literalInt(end!) ?? endless)),
+  'lists.range': ({ args: [end] }) => makesList(1, exactly(literalInt(end!) ?? uint64Limit)),
   reverse: ({ target }) => makesList(1, target!.size),
   flatten: ({ target, args: [depth] }) =>
-    makesList(depth === undefined ? 1 : (literalInt(depth) ?? endless), target!.size),
+    makesList(depth === undefined ? 1 : (literalInt(depth) ?? uint64Limit), target!.size),
   distinct: ({ target }) => comparesAll(target!, undefined),
   sort: ({ target, overload }) => comparesAll(target!, overload.args[0]!.parameters[0]),
   '@sortByAssociatedKeys': ({ args: [keys], overload }) => comparesAll(keys!, overload.args[1]!.parameters[0]),

@@ -8,7 +8,7 @@
 import type { CallNode, ComprehensionNode, Expr, ListNode, MapNode, SelectNode } from '../syntax/ast.ts';
 import { estimateCall, type Operand } from './call-estimates.ts';
 import type { Checked } from './checker.ts';
-import { anySize, endless, exactly, nothing, one, productOf, sumOf, unionOf, type Range } from '../range.ts';
+import { anySize, uint64Limit, exactly, nothing, one, productOf, sumOf, unionOf, type Range } from '../range.ts';
 import type { Shape } from '../schema-shape.ts';
 import { isOptional, stringType, type CelType } from '../types.ts';
 
@@ -228,7 +228,7 @@ class Estimator {
     const args = expr.args.map((arg) => this.#operand(arg));
     const targetCost = isMember ? this.cost(expr.target!) : nothing;
     const target = isMember ? this.#operand(expr.target!) : undefined;
-    let cost: Range = { min: endless, max: 0 };
+    let cost: Range = { min: uint64Limit, max: 0 };
     let size: Range | undefined;
     for (const overload of this.#checked.overloads.get(expr) ?? []) {
       const estimate = estimateCall({ overload, target, args });

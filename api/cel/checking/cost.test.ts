@@ -3,7 +3,7 @@ import t from 'tap';
 import { compile, evaluate } from '../cel.ts';
 import { estimateCost } from './cost-estimate.ts';
 import { kubernetesEnvironment } from '../kubernetes-environment.ts';
-import { endless } from '../range.ts';
+import { uint64Limit } from '../range.ts';
 import { shapeOf, structsOf, type SchemaNode } from '../schema-shape.ts';
 import { valueOf } from '../schema-values.ts';
 
@@ -105,7 +105,7 @@ const cases: readonly (readonly [expression: string, estimate: number, cost: num
   ['self.tags.distinct().size() == self.tags.size()', 218, 36],
   ['self.tags.sort() == self.tags', 226, 34],
   ['sets.contains(self.tags, ["red"])', 23, 6],
-  ['self.tags.transformList(i, tag, string(i) + tag).size() == 3', endless, 53],
+  ['self.tags.transformList(i, tag, string(i) + tag).size() == 3', uint64Limit, 53],
   ['self.labels.transformMap(key, value, value.size()).size() == 2', 75, 15],
   ['self.?name.orValue("").size() > 0', 5, 4],
   ['self.tags[?7].optMap(tag, tag.size()).orValue(0) == 0', 23, 5],

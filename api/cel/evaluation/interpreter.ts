@@ -8,7 +8,7 @@ import { planCall } from './dispatch.ts';
 import type { Environment } from '../environment.ts';
 import { EvaluationError, noSuchKey } from '../errors.ts';
 import { Frame } from './frame.ts';
-import { constantPlan, partOf, pathOn, pathPlan, type Plan, type Step } from './plan.ts';
+import { constantPlan, partOf, extendPath, pathPlan, type Plan, type Step } from './plan.ts';
 import { compilePattern } from '../regex.ts';
 import { selectField, selectIndex, testField } from './selection.ts';
 import { isOptional } from '../types.ts';
@@ -106,7 +106,7 @@ class Planner {
     if (this.#checked.names.has(expr)) return this.#name(expr, scope);
     const operand = this.plan(expr.operand, scope);
     const { field } = expr;
-    if (!expr.testOnly) return pathOn(operand, false, (target) => selectField(target, field));
+    if (!expr.testOnly) return extendPath(operand, false, (target) => selectField(target, field));
     const before = partOf(operand);
     return pathPlan((frame) => {
       const target = before(frame);
@@ -165,7 +165,7 @@ class Planner {
         const index = partOf(plan(1));
         const isOptionalStep = name !== '_[_]';
         const select = isOptionalStep ? optionalIndex : selectIndex;
-        return pathOn(plan(0), isOptionalStep, (target, frame) => select(target, index(frame)));
+        return extendPath(plan(0), isOptionalStep, (target, frame) => select(target, index(frame)));
       }
       default:
         return undefined;

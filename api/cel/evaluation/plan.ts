@@ -35,7 +35,7 @@ export const pathPlan = (path: Step, endCost: number): Plan => {
 export const partOf = ({ path, step }: Plan): Step => path ?? step;
 
 /** Adds a step to a path. An optional step without a value costs nothing. */
-export const pathOn = (
+export const extendPath = (
   start: Plan,
   isOptional: boolean,
   select: (target: CelValue, frame: Frame) => CelValue,

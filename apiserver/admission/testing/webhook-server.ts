@@ -132,7 +132,7 @@ export const removeAll = async (setup: Setup): Promise<void> => {
   }
   const isAsSent = ({ status, json }: RestAnswer): boolean =>
     status === 201 && JSON.stringify(json['data']) === JSON.stringify(data);
-  await until(() => poster(setup)('a'), isAsSent);
+  await until(() => configMapCreator(setup)('a'), isAsSent);
 };
 
 export const until = async (
@@ -148,7 +148,7 @@ export const until = async (
 
 const data = { a: 'b' };
 
-export const poster =
+export const configMapCreator =
   ({ server }: Setup, query = '?dryRun=All') =>
   (name: string, metadata: object = {}): Promise<RestAnswer> => {
     const body: KubeObject = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, ...metadata }, data };

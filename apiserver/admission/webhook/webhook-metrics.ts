@@ -4,7 +4,7 @@ import { Counts, histograms, metric, Series } from '../../../base/metrics/metric
 
 const durationBounds = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25];
 
-export interface Called {
+export interface WebhookCall {
   readonly name: string;
   readonly type: string;
   readonly operation: string;
@@ -18,13 +18,13 @@ export class WebhookMetrics {
   readonly #rejections = new Counts();
   readonly #failOpen = new Counts();
 
-  called({ name, type, operation, code, rejected }: Called, seconds: number): void {
+  called({ name, type, operation, code, rejected }: WebhookCall, seconds: number): void {
     const labels = { name, type, operation, rejected: String(rejected) };
     this.#duration.update(labels, (known) => known ?? new DurationHistogram(durationBounds)).add(seconds);
     this.#total.add({ name, type, operation, code: String(code), rejected: String(rejected) });
   }
 
-  rejected({ name, type, operation }: Omit<Called, 'code' | 'rejected'>, errorType: string, code: number): void {
+  rejected({ name, type, operation }: Omit<WebhookCall, 'code' | 'rejected'>, errorType: string, code: number): void {
     // limit the codes, because each would create a new series
     const shown = code > 600 ? 600 : code;
     this.#rejections.add({ name, type, operation, error_type: errorType, rejection_code: String(shown) });

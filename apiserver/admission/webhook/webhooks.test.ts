@@ -2,13 +2,13 @@ import { networkInterfaces } from 'node:os';
 import t from 'tap';
 import { sleep } from '../../../base/clock.ts';
 import { cronTabs, definitionsPath, waitServed } from '../../testing/custom-definitions.ts';
-import { install, patch, poster, removeAll, setUp, until } from '../testing/webhook-server.ts';
+import { install, patch, configMapCreator, removeAll, setUp, until } from '../testing/webhook-server.ts';
 import type { RestAnswer } from '../../../client/rest-client.ts';
 
 void t.test('validating webhooks', async (t) => {
   const setup = await setUp(t);
   const { hooks, server } = setup;
-  const post = poster(setup);
+  const post = configMapCreator(setup);
   const refused = (name: string): Promise<RestAnswer> =>
     until(
       () => post(name),
@@ -194,7 +194,7 @@ void t.test('validating webhooks', async (t) => {
 void t.test('mutating webhooks', async (t) => {
   const setup = await setUp(t);
   const { hooks } = setup;
-  const post = poster(setup);
+  const post = configMapCreator(setup);
 
   await t.test('patch in order, and again if they request it', async (t) => {
     hooks.at('/a-first', ({ request }) =>

@@ -6,7 +6,7 @@ import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import { bindPod } from '../../objects/bind-pod.ts';
 import { admitSubresource } from '../../objects/object-write.ts';
 import { sendAny } from '../answer.ts';
-import { formOf } from '../negotiation.ts';
+import { negotiateOrThrow } from '../negotiation.ts';
 import { objectOf } from '../request-body.ts';
 import { writeOptions } from '../request-options.ts';
 import { writeOf, type ResourceRequest } from '../resource-request.ts';
@@ -22,7 +22,7 @@ function checkTarget(binding: Binding): void {
 /** POST of pods/binding, or of bindings with the pod's name in the body, which schedulers send. */
 export async function bind(request: ResourceRequest): Promise<void> {
   const { ctx } = request;
-  const form = { ...formOf(ctx), as: 'object' as const };
+  const form = { ...negotiateOrThrow(ctx), as: 'object' as const };
   const options = writeOptions(ctx, 'CreateOptions');
   const binding = objectOf(ctx, bindingKind, options) as unknown as Binding;
   const name = ctx.info.name || (binding.metadata?.name ?? '');

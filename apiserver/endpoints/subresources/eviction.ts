@@ -7,7 +7,7 @@ import { evictPod } from '../../objects/evict-pod.ts';
 import { admitSubresource } from '../../objects/object-write.ts';
 import { sendAny } from '../answer.ts';
 import { created } from './binding.ts';
-import { formOf } from '../negotiation.ts';
+import { negotiateOrThrow } from '../negotiation.ts';
 import { objectOf } from '../request-body.ts';
 import { isDryRun, writeOptions } from '../request-options.ts';
 import { writeOf, type ResourceRequest } from '../resource-request.ts';
@@ -29,7 +29,7 @@ function deleteOptionsOf(eviction: Eviction, dryRun: boolean, name: string): Del
 export async function evict(request: ResourceRequest): Promise<void> {
   const { ctx } = request;
   const { name } = ctx.info;
-  const form = { ...formOf(ctx), as: 'object' as const };
+  const form = { ...negotiateOrThrow(ctx), as: 'object' as const };
   const options = writeOptions(ctx, 'CreateOptions');
   const eviction = objectOf(ctx, evictionKind, options) as unknown as Eviction;
   if ((eviction.metadata?.name ?? '') !== name) {

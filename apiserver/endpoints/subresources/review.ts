@@ -3,14 +3,14 @@ import { newUnauthorized } from '../../../api/meta/status.ts';
 import type { RequestContext } from '../../request/request-context.ts';
 import type { ResourceInfo } from '../../../api/schema/resources.ts';
 import { sendAny } from '../answer.ts';
-import { formOf } from '../negotiation.ts';
+import { negotiateOrThrow } from '../negotiation.ts';
 import { objectOf } from '../request-body.ts';
 import { writeOptions } from '../request-options.ts';
 
 /** POST of a review, which is answered with its status and never stored. */
 export async function review(ctx: RequestContext, info: ResourceInfo, endpoint: ReviewEndpoint): Promise<void> {
   // a review is not stored, so it has no columns
-  const form = { ...formOf(ctx, undefined, false), as: 'object' as const };
+  const form = { ...negotiateOrThrow(ctx, undefined, false), as: 'object' as const };
   if (ctx.user === undefined) throw newUnauthorized();
   const object = objectOf(ctx, info, writeOptions(ctx, 'CreateOptions'));
   const answer = await endpoint.create(object, ctx.user, ctx.info.namespace);

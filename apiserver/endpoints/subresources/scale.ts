@@ -9,7 +9,7 @@ import { applierOf } from '../verbs/apply.ts';
 import { managerOf } from '../field-manager.ts';
 import { fieldScopeOfKind } from '../../objects/field-scope.ts';
 import { isApply } from '../media-types.ts';
-import { formOf } from '../negotiation.ts';
+import { negotiateOrThrow } from '../negotiation.ts';
 import { patcherOf } from '../verbs/patch.ts';
 import { objectOf } from '../request-body.ts';
 import { writeOptions, type WriteOptions } from '../request-options.ts';
@@ -41,7 +41,7 @@ export async function scale(request: ResourceRequest): Promise<void> {
   const { ctx, entry } = request;
   const access = entry.scale;
   if (access === undefined) throw newPathNotFound();
-  const form = formOf(ctx);
+  const form = negotiateOrThrow(ctx);
   const { printer, clock } = request.services;
   const object = await scaled(request, access);
   if (form.as === 'table') {

@@ -1,7 +1,7 @@
 import { newBadRequest, StatusError } from '../../../api/meta/status.ts';
 import { admitSubresource } from '../../objects/object-write.ts';
 import { sendAny } from '../answer.ts';
-import { formOf } from '../negotiation.ts';
+import { negotiateOrThrow } from '../negotiation.ts';
 import { objectOf } from '../request-body.ts';
 import { writeOptions } from '../request-options.ts';
 import { writeOf, type ResourceRequest } from '../resource-request.ts';
@@ -12,7 +12,7 @@ const tokenRequestKind = { group: 'authentication.k8s.io', version: 'v1', kind: 
 export async function requestToken(request: ResourceRequest): Promise<void> {
   const { ctx, services } = request;
   const { name, namespace } = ctx.info;
-  const form = { ...formOf(ctx), as: 'object' as const };
+  const form = { ...negotiateOrThrow(ctx), as: 'object' as const };
   const options = writeOptions(ctx, 'CreateOptions');
   const object = objectOf(ctx, tokenRequestKind, options);
   if (services.mintToken === undefined) {

@@ -8,15 +8,15 @@ import { fieldScopeOf } from '../../objects/field-scope.ts';
 import { isLarge } from '../../objects/large-steps.ts';
 import type { BodyContext } from '../../request/body-context.ts';
 import { sendObject } from '../answer.ts';
-import { makeLarge } from '../large-bodies.ts';
-import { formOf } from '../negotiation.ts';
+import { buildLargeObject } from '../large-bodies.ts';
+import { negotiateOrThrow } from '../negotiation.ts';
 import { writeOptions, type WriteOptions } from '../request-options.ts';
 import { writeOf, type ResourceRequest } from '../resource-request.ts';
 
 /** PATCH with `application/apply-patch+yaml`: server-side apply. Creates the object if it does not exist. */
 export async function apply(request: ResourceRequest): Promise<void> {
   const { ctx, entry, services } = request;
-  const form = formOf(ctx, entry);
+  const form = negotiateOrThrow(ctx, entry);
   const options = writeOptions(ctx, 'PatchOptions');
   const write = { ...writeOf(request, options.dryRun), keepsManagers: true };
   const applier = (): Applier => applierOf(ctx, options, fieldScopeOf(entry, ctx.info.subresource), services.clock);
@@ -24,7 +24,7 @@ export async function apply(request: ResourceRequest): Promise<void> {
   const { object, created } = await applyObject(write, {
     // another thread reads a large body
     apply: large ? (live) => applier()(live) : applier(),
-    applyLarge: (live) => makeLarge(request, live),
+    applyLarge: (live) => buildLargeObject(request, live),
     isLarge: large,
     mayCreate: () => services.authorize(ctx, 'create'),
   });

@@ -4,19 +4,19 @@ import { isLarge, preparedLarge } from '../../objects/large-steps.ts';
 import type { ObjectWrite } from '../../objects/object-write.ts';
 import { keyOf } from '../../registry/resource-names.ts';
 import { sendObject } from '../answer.ts';
-import { makeLarge } from '../large-bodies.ts';
-import { formOf } from '../negotiation.ts';
+import { buildLargeObject } from '../large-bodies.ts';
+import { negotiateOrThrow } from '../negotiation.ts';
 import { resourceOf } from '../request-body.ts';
 import { writeOptions } from '../request-options.ts';
 import { writeOf, type ResourceRequest } from '../resource-request.ts';
 
 export async function create(request: ResourceRequest): Promise<void> {
   const { ctx, entry, services } = request;
-  const form = formOf(ctx, entry);
+  const form = negotiateOrThrow(ctx, entry);
   const options = writeOptions(ctx, 'CreateOptions');
   const write = writeOf(request, options.dryRun);
   const large = isLarge(write);
-  const object = large ? await makeLarge(request) : resourceOf(ctx, entry, options);
+  const object = large ? await buildLargeObject(request) : resourceOf(ctx, entry, options);
   const stored = await createObject(write, object, large ? preparedLarge : {}).catch(async (error: unknown) => {
     throw await explained(write, error);
   });

@@ -3,7 +3,7 @@ import { deleteObject } from '../../objects/delete-object.ts';
 import { deleteOptionsOf } from './delete.ts';
 import { sendList } from './list-answer.ts';
 import { listQuery } from './list.ts';
-import { formOf } from '../negotiation.ts';
+import { negotiateOrThrow } from '../negotiation.ts';
 import { isDryRun } from '../request-options.ts';
 import { writeOf, type ResourceRequest } from '../resource-request.ts';
 
@@ -13,7 +13,7 @@ const parallelDeletes = 8;
 /** Deletes all objects that a list would show. Ignores objects that others have deleted. */
 export async function deleteCollection(request: ResourceRequest): Promise<void> {
   const { ctx, entry, services, storage } = request;
-  const form = formOf(ctx, entry);
+  const form = negotiateOrThrow(ctx, entry);
   const options = deleteOptionsOf(ctx);
   const write = writeOf(request, isDryRun(options));
   const found = await storage.reader.list(listQuery(request));

@@ -7,7 +7,7 @@ import { keyOfPlace } from '../../objects/get-object.ts';
 import { groupResourceOf } from '../../registry/resource-names.ts';
 import { sendAny, sendObject } from '../answer.ts';
 import { mediaTypeOf } from '../media-types.ts';
-import { formOf, type Form } from '../negotiation.ts';
+import { negotiateOrThrow, type Form } from '../negotiation.ts';
 import { deleteOptionsOfQuery, isDryRun, validateDeleteOptions } from '../request-options.ts';
 import { ignoreReadErrors, placeOf, writeOf, type ResourceRequest } from '../resource-request.ts';
 
@@ -49,7 +49,7 @@ async function removeUnreadable(request: ResourceRequest, options: DeleteOptions
 
 export async function remove(request: ResourceRequest): Promise<void> {
   const { ctx, entry, services } = request;
-  const form = formOf(ctx, entry);
+  const form = negotiateOrThrow(ctx, entry);
   const options = deleteOptionsOf(ctx);
   if (
     entry.deleteWarning !== undefined &&

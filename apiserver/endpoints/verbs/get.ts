@@ -1,13 +1,13 @@
 import { getObject } from '../../objects/get-object.ts';
 import { sendObject } from '../answer.ts';
-import { formOf } from '../negotiation.ts';
+import { negotiateOrThrow } from '../negotiation.ts';
 import { versionOf } from '../request-options.ts';
 import { placeOf, type ResourceRequest } from '../resource-request.ts';
 
 /** GET of one object: the latest version, or with resourceVersion any version that is not older. */
 export async function get(request: ResourceRequest): Promise<void> {
   const { ctx, entry, services } = request;
-  const form = formOf(ctx, entry);
+  const form = negotiateOrThrow(ctx, entry);
   const found = await getObject(placeOf(request), versionOf(ctx.query.get('resourceVersion') ?? ''));
   await sendObject(ctx, services.printer, entry, 200, found, form, services.clock.nowMs());
 }

@@ -14,7 +14,7 @@ import { encodeLarge } from '../large-bodies.ts';
 import { metaVersion, partialOf, sendAny, tableOf } from '../answer.ts';
 import { jsonParts, partBytes } from './json-parts.ts';
 import type { Form } from '../negotiation.ts';
-import { presented } from '../../objects/stored-version.ts';
+import { inRequestedVersion } from '../../objects/stored-version.ts';
 
 /**
  * Longer lists are sent while they are encoded.
@@ -42,7 +42,7 @@ async function all(parts: AsyncIterable<Buffer>): Promise<Buffer[]> {
 const jsonIn =
   (entry: ResourceEntry, slim = false) =>
   (item: CachedObject): string => {
-    const object = presented(entry, item);
+    const object = inRequestedVersion(entry, item);
     const shown = slim ? object.slim : object;
     return entry.custom === undefined ? shown.bareJson : shown.json;
   };
@@ -122,7 +122,7 @@ export async function sendList(
   nowMs: number,
 ): Promise<void> {
   const metadata = listMetadata(result, entry.custom !== undefined && form.as === 'object');
-  const objectOf = (item: CachedObject): KubeObject => presented(entry, item).object;
+  const objectOf = (item: CachedObject): KubeObject => inRequestedVersion(entry, item).object;
   const isJson = form.mediaType === 'application/json' && !form.pretty;
   if (form.as === 'table') {
     const options = { ...metadata, nowMs };

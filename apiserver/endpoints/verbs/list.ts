@@ -2,7 +2,7 @@ import { newStorageReadError } from '../../../api/meta/status.ts';
 import { groupResourceOf } from '../../registry/resource-names.ts';
 import { UnreadableError } from '../../storage/etcd-client.ts';
 import { sendList } from './list-answer.ts';
-import { formOf } from '../negotiation.ts';
+import { negotiateOrThrow } from '../negotiation.ts';
 import { listOptions } from '../request-options.ts';
 import { listPrefix, type ResourceRequest } from '../resource-request.ts';
 import type { ListQuery } from '../../storage/list-reader.ts';
@@ -16,7 +16,7 @@ export function listQuery(request: ResourceRequest): ListQuery {
 
 export async function list(request: ResourceRequest): Promise<void> {
   const { ctx, entry, storage, services } = request;
-  const form = formOf(ctx, entry);
+  const form = negotiateOrThrow(ctx, entry);
   const query = listQuery(request);
   const result = await storage.reader.list(query).catch((error: unknown) => {
     if (!(error instanceof UnreadableError)) throw error;

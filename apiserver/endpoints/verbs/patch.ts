@@ -2,10 +2,10 @@ import { applyPatch, parsePatch, patchMediaTypes, type PatchKind } from '../../.
 import { newUnsupportedMediaType, StatusError } from '../../../api/meta/status.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import { isLarge } from '../../objects/large-steps.ts';
-import { makeLarge } from '../large-bodies.ts';
+import { buildLargeObject } from '../large-bodies.ts';
 import { sendObject } from '../answer.ts';
 import { apply } from './apply.ts';
-import { formOf } from '../negotiation.ts';
+import { negotiateOrThrow } from '../negotiation.ts';
 import { checkName, checkVersion } from '../../objects/object-preparation.ts';
 import { applyMediaType, isApply, mediaTypeOf } from '../media-types.ts';
 import { writeOptions } from '../request-options.ts';
@@ -66,7 +66,7 @@ export function patcherOf(
 export async function patch(request: ResourceRequest): Promise<void> {
   if (isApply(request.ctx)) return apply(request);
   const { ctx, entry, services } = request;
-  const form = formOf(ctx, entry);
+  const form = negotiateOrThrow(ctx, entry);
   const options = writeOptions(ctx, 'PatchOptions');
   patchKindOf(ctx, entry.custom);
   const patcher = (): Patcher => patcherOf(ctx, gvkOf(entry), options.fieldValidation, entry.custom?.kind);
@@ -74,7 +74,7 @@ export async function patch(request: ResourceRequest): Promise<void> {
   // another thread reads a large body
   const patched: Patcher = isLarge(write) ? (current) => patcher()(current) : patcher();
   const result = await changeObject(write, patched, {
-    makeLarge: (current) => makeLarge(request, current),
+    makeLarge: (current) => buildLargeObject(request, current),
     accept: (next, current) => {
       checkName(write, next);
       // A patch with a version applies only to that version.

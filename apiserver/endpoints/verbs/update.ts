@@ -3,7 +3,7 @@ import { checkName } from '../../objects/object-preparation.ts';
 import { replaceObject } from '../../objects/replace-object.ts';
 import { sendObject } from '../answer.ts';
 import { readLarge } from '../large-bodies.ts';
-import { formOf } from '../negotiation.ts';
+import { negotiateOrThrow } from '../negotiation.ts';
 import { resourceOf } from '../request-body.ts';
 import { writeOptions } from '../request-options.ts';
 import { writeOf, type ResourceRequest } from '../resource-request.ts';
@@ -11,7 +11,7 @@ import { writeOf, type ResourceRequest } from '../resource-request.ts';
 /** PUT of an object, its `/status`, or a namespace's `/finalize`. */
 export async function update(request: ResourceRequest): Promise<void> {
   const { ctx, entry, services } = request;
-  const form = formOf(ctx, entry);
+  const form = negotiateOrThrow(ctx, entry);
   const options = writeOptions(ctx, 'UpdateOptions');
   const write = writeOf(request, options.dryRun);
   const body = isLarge(write) ? await readLarge(request) : resourceOf(ctx, entry, options);

@@ -12,7 +12,7 @@ import { encodeLarge } from '../large-bodies.ts';
 import { partialOf, tableOf } from '../answer.ts';
 import type { Form } from '../negotiation.ts';
 import { gvkOf } from '../../registry/resource-names.ts';
-import { presented } from '../../objects/stored-version.ts';
+import { inRequestedVersion } from '../../objects/stored-version.ts';
 
 export type EventType = 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR';
 
@@ -49,7 +49,7 @@ export class WatchFrames {
   }
 
   event(type: EventType, stored: CachedObject): Uint8Array | Promise<Uint8Array> {
-    const shown = presented(this.#entry, stored);
+    const shown = inRequestedVersion(this.#entry, stored);
     if (this.#form.as === 'table') return jsonFrame(type, exactJson(this.#table(shown.object)));
     const form = `${this.#form.mediaType} ${this.#form.as} ${this.#form.slim} ${type}`;
     if (this.isProtobuf && this.#form.as === 'object' && stored.storedBytes >= largeBytes) {

@@ -1,4 +1,4 @@
-import { ownTurn } from '../../../base/time/slices.ts';
+import { waitForExclusiveTurn } from '../../../base/time/slices.ts';
 import type { ReplyStream } from '../../request/reply.ts';
 import { largeBytes } from '../../storage/large-bytes.ts';
 
@@ -72,7 +72,7 @@ export class WatchStream {
     if (this.#pumping || this.#ended) return;
     this.#pumping = true;
     const pump = (): void => void this.#pump().catch(() => this.abort());
-    if (isLarge) void ownTurn().then(pump);
+    if (isLarge) void waitForExclusiveTurn().then(pump);
     else queueMicrotask(pump);
   }
 

@@ -14,7 +14,7 @@ import type { WatchCache } from '../../storage/watch-cache.ts';
 import { watchOverWebSocket } from '../../streams/watch-socket.ts';
 import { offeredProtocols } from '../../streams/web-sockets.ts';
 import { canGzipChunks, gzipChunk } from './gzip-chunk.ts';
-import { formOf } from '../negotiation.ts';
+import { negotiateOrThrow } from '../negotiation.ts';
 import { listOptions, type ListOptions } from '../request-options.ts';
 import { keyOf } from '../../registry/resource-names.ts';
 import { listPrefix, type ResourceRequest } from '../resource-request.ts';
@@ -38,7 +38,7 @@ interface Start {
 /** GET with watch=true. */
 export async function watch(request: ResourceRequest): Promise<void> {
   const { ctx, entry, services } = request;
-  const form = formOf(ctx, entry);
+  const form = negotiateOrThrow(ctx, entry);
   if (form.mediaType === 'application/yaml') {
     throw newNotAcceptable(['application/json;stream=watch', 'application/vnd.kubernetes.protobuf;stream=watch']);
   }

@@ -1,10 +1,10 @@
 import t from 'tap';
 import type { KubeObject } from '../../../client/types.ts';
-import type { Act, Run, Write } from '../run.ts';
+import type { OperatorAction, Run, Write } from '../run.ts';
 import { fieldsOf } from './fields.ts';
 import { parseIgnored } from './ignored.ts';
 import { plansOf } from './plans.ts';
-import { differencesOf, referenceOf, uncompared } from './reference.ts';
+import { differencesOf, referenceOf, describeUncomparedFields } from './reference.ts';
 import type { StepRange } from './reference.ts';
 import { namedOf, noNaming } from './state.ts';
 import { unhealthy } from './unhealthy.ts';
@@ -26,9 +26,9 @@ function runOf(objects: readonly KubeObject[], more: Partial<Run> = {}): Run {
 const secret = (password: string) => object('Secret', 'a', { data: { password } });
 const generated = (suffix: string) => object('Job', `job-${suffix}`, {}, { generateName: 'job-', uid: `u${suffix}` });
 const shop = (status: object) => object('Shop', 'a', { status });
-const deletion: Act = { ...namedOf(secret('')), step: 1, what: 'deleted' };
+const deletion: OperatorAction = { ...namedOf(secret('')), step: 1, what: 'deleted' };
 
-type Case = [first: KubeObject[], second: KubeObject[], got: KubeObject[], texts: string[], acts?: Act[]];
+type Case = [first: KubeObject[], second: KubeObject[], got: KubeObject[], texts: string[], acts?: OperatorAction[]];
 const cases: Record<string, Case> = {
   'a random value': [[secret('x')], [secret('y')], [secret('z')], []],
   'a random value that is absent': [
@@ -148,7 +148,7 @@ void t.test('a plan names the field that its write changes', async (t) => {
 
 void t.test('uncompared names the fields that differ between clean runs, except passwords', async (t) => {
   const lines = (...runs: KubeObject[][]): string[] =>
-    uncompared(
+    describeUncomparedFields(
       referenceOf(
         runs.map((objects) => runOf(objects)),
         [],
@@ -166,7 +166,7 @@ void t.test('plansOf prefers old state from a step that deleted an object that t
   const best = (deletingStep: number, ...states: [turns: number, objects: KubeObject[]][]): string | undefined => {
     const [start] = runOf([]).steps;
     const outcomes = states.map(([turns, objects]) => ({ ...start!, objects, turns: { Shop: turns, Pod: 1 } }));
-    const acts: Act[] = [{ ...namedOf(claim), step: deletingStep, what: 'deleted' }];
+    const acts: OperatorAction[] = [{ ...namedOf(claim), step: deletingStep, what: 'deleted' }];
     const run = runOf([], { steps: [start, ...outcomes], acts, watched });
     const objects = [{ apiVersion: 'example.test/v1', kind: 'Shop', metadata: { name: 'a' } }];
     const steps = states.map(() => ({ name: '', action: 'apply' as const, objects }));

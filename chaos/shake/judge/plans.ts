@@ -1,5 +1,5 @@
 import { grouped } from '../../../base/grouped.ts';
-import type { Fault, Moment, Run, Watched, Write, WriteFault } from '../run.ts';
+import type { Fault, PastState, Run, Watched, Write, WriteFault } from '../run.ts';
 import type { Step } from '../steps.ts';
 import { idOf, nameIn, namedOf } from './state.ts';
 import type { Naming } from './state.ts';
@@ -92,7 +92,7 @@ function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
  * object that is needed now. So the best moments lie in a step with such a deletion, or at the end of the step before.
  * Restarts after later steps rank better, because more objects can be lost.
  */
-function oldStateRank(run: Run, step: number, moment: Moment, of: Watched | undefined, naming: Naming): number {
+function oldStateRank(run: Run, step: number, moment: PastState, of: Watched | undefined, naming: Naming): number {
   const objectsAfter = (one: number) => run.steps[one]?.objects ?? [];
   const needed = new Set(objectsAfter(step).map((object) => idOf(namedOf(object), naming)));
   const deletesNeeded = (during: number): boolean =>
@@ -109,7 +109,7 @@ function oldStateRank(run: Run, step: number, moment: Moment, of: Watched | unde
 
 function oldStatePlans(run: Run, step: number, steps: readonly Step[], naming: Naming): Plan[] {
   const old = run.watched.filter(({ allowsOld }) => allowsOld);
-  const plan = (moment: Moment, of: Watched | undefined, delay: number): Plan => {
+  const plan = (moment: PastState, of: Watched | undefined, delay: number): Plan => {
     const name = steps[moment.step - 1]?.name;
     const when = name === undefined ? 'before the first step' : `${moment.turn ? 'during' : 'after'} ${name}`;
     return {

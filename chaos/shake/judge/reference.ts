@@ -1,6 +1,6 @@
 import { grouped } from '../../../base/grouped.ts';
 import type { KubeObject } from '../../../client/types.ts';
-import type { Act, Difference, Run } from '../run.ts';
+import type { OperatorAction, Difference, Run } from '../run.ts';
 import type { Fields } from './fields.ts';
 import { isIgnored } from './ignored.ts';
 import type { Ignored } from './ignored.ts';
@@ -19,7 +19,7 @@ export interface Reference {
    */
   readonly chance: ReadonlyMap<string, 'value' | 'presence'>;
   /** the creations, deletions and Secret changes of each clean run */
-  readonly acts: readonly (readonly Act[])[];
+  readonly acts: readonly (readonly OperatorAction[])[];
   readonly ignored: readonly Ignored[];
   /** the time within which the operator reacts to a step */
   readonly reactionMs: number;
@@ -72,7 +72,7 @@ export function referenceOf(runs: readonly Run[], ignored: readonly Ignored[]): 
  * Returns lines that list the fields that differ between clean runs. They are not compared, but the cause may be a race
  * in the operator. Omits passwords and certificates, which are expected to differ.
  */
-export function uncompared({ chance }: Reference): string[] {
+export function describeUncomparedFields({ chance }: Reference): string[] {
   const fields = [...chance.keys()].filter((key) => !/^Secret \S+ data\.|\.caBundle$/.test(key));
   const more = fields.length - uncomparedMax;
   const lines = [...fields.slice(0, uncomparedMax), ...(more > 0 ? [`… and ${more} more`] : [])];
@@ -135,8 +135,13 @@ const actTexts = {
   rekeyed: 'gets new values, although it keeps them without the fault',
 };
 
-function actDifferences(reference: Reference, acts: readonly Act[], steps: StepRange, wanted: State): Ranked[] {
-  const counts = (all: readonly Act[]): Map<string, Act[]> =>
+function actDifferences(
+  reference: Reference,
+  acts: readonly OperatorAction[],
+  steps: StepRange,
+  wanted: State,
+): Ranked[] {
+  const counts = (all: readonly OperatorAction[]): Map<string, OperatorAction[]> =>
     grouped(
       all.filter(({ step }) => step >= steps.from && step <= steps.to),
       (act) => `${idOf(act, reference.naming)} ${act.what}`,

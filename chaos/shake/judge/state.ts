@@ -31,7 +31,7 @@ export const isLock = ({ kind, metadata }: KubeObject): boolean =>
   metadata?.annotations?.['control-plane.alpha.kubernetes.io/leader'] !== undefined;
 
 /** False for objects that change all the time, and those that every cluster has. */
-export const matters = (object: KubeObject): boolean =>
+export const isSignificant = (object: KubeObject): boolean =>
   object.kind !== undefined &&
   !['Event', 'IPAddress'].includes(object.kind) &&
   !isLock(object) &&

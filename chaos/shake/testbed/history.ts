@@ -10,7 +10,7 @@ import { readPair } from '../../../cluster/cluster.ts';
 import type { Layout } from '../../../cluster/files.ts';
 import { changedPaths, fieldsOf } from '../judge/fields.ts';
 import type { Fields } from '../judge/fields.ts';
-import { isLock, matters } from '../judge/state.ts';
+import { isLock, isSignificant } from '../judge/state.ts';
 
 export interface Change {
   readonly key: string;
@@ -75,7 +75,7 @@ export class History {
   }
 
   get objects(): KubeObject[] {
-    return [...this.#objects.values()].filter(matters);
+    return [...this.#objects.values()].filter(isSignificant);
   }
 
   /** Returns the objects of this name, by their keys. */
@@ -115,7 +115,7 @@ export class History {
     const before = this.#objects.get(key);
     if (after === undefined) this.#objects.delete(key);
     else this.#objects.set(key, after);
-    if (!matters(after ?? before ?? {}) || this.changes.length >= changesMax) return;
+    if (!isSignificant(after ?? before ?? {}) || this.changes.length >= changesMax) return;
     const paths = before && after ? changedPaths(this.#fieldsOf(before), this.#fieldsOf(after)) : [];
     if (before && after && paths.length === 0) return;
     const isTurn =

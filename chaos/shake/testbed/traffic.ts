@@ -1,7 +1,7 @@
 import { decodeObject, hasProtobufPrefix } from '../../../api/codec/protobuf.ts';
 import type { KubeObject } from '../../../client/types.ts';
 import { isLock, namedOf } from '../judge/state.ts';
-import type { Act, Named, Write } from '../run.ts';
+import type { OperatorAction, Named, Write } from '../run.ts';
 import type { Step } from '../steps.ts';
 import { deletersOf, isDeletion } from './deleters.ts';
 import type { Change, History } from './history.ts';
@@ -46,7 +46,7 @@ function isExpected({ verb }: Request['info'], code: number, message: string): b
   return code < 400 || code === 409 || code === 410 || isMissingObject;
 }
 
-function actOf({ before, after, paths }: Change, isOperators: boolean): Act['what'] | undefined {
+function actOf({ before, after, paths }: Change, isOperators: boolean): OperatorAction['what'] | undefined {
   const { kind } = after ?? before ?? {};
   if (before === undefined) return kind === 'Job' && isOperators ? 'created' : undefined;
   const isDeleted = isDeletion({ before, after });
@@ -99,7 +99,7 @@ export class Traffic {
     return this.#history.changes.slice(this.#starts[step] ?? Infinity, this.#starts[step + 1]);
   }
 
-  get acts(): Act[] {
+  get acts(): OperatorAction[] {
     return this.#starts.flatMap((_, step) =>
       this.changesOf(step).flatMap((change) => {
         const what = actOf(change, this.#own.has(change));

@@ -53,7 +53,7 @@ export function localName(host: string | undefined): string | undefined {
 }
 
 /** True if the host is plain localhost or a loopback address, as opposed to the name of a Service or an Ingress. */
-export const isPortItself = (host: string | undefined): boolean => isMachine(hostName(host));
+export const isPlainLocalhost = (host: string | undefined): boolean => isMachine(hostName(host));
 
 /**
  * True if the request has no Origin, or comes from a page that this machine serves, including through an Ingress at

@@ -9,11 +9,11 @@ import type { Service } from '../../../api/types/core-v1.ts';
 import { timeoutSignal } from '../../../base/time/timeout.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
-import { silenceOf } from '../services/silence.ts';
+import { unavailableReasonOf } from '../services/silence.ts';
 import { isHttps } from '../services/web-port.ts';
 import type { ClusterNode } from '../sockets/cluster-routes.ts';
 import type { DialService } from '../sockets/dial-service.ts';
-import { isLocalOrigin, isPortItself, localName, nameRoute } from './name-route.ts';
+import { isLocalOrigin, isPlainLocalhost, localName, nameRoute } from './name-route.ts';
 import type { NamedObjects, ServiceRoute } from './name-route.ts';
 import { knownUrls, pageBody } from './names-page.ts';
 import type { Page } from './names-page.ts';
@@ -121,7 +121,7 @@ export class NamedServices {
     if (route.kind === 'nowhere')
       throw new PageError({ status: 404, title: 'Nothing is here', text: route.why, links });
     const text = 'Services open at NAME.NAMESPACE.localhost. These exist:';
-    if (!isPortItself(host))
+    if (!isPlainLocalhost(host))
       throw new PageError({ status: 404, title: `No Service or Ingress is named ${name}`, text, links });
     if (path === '/') throw new PageError({ status: 200, title: 'Services of this cluster', text, links });
     throw new PageError({ status: 404, title: `No Ingress without a host has the path ${path}`, text, links });
@@ -177,7 +177,7 @@ export class NamedServices {
   }
 
   async #unavailablePage(service: Service, otherwise: string): Promise<PageError> {
-    const silence = silenceOf(service, await this.#slicesOf(service).catch(() => []), this.#options.nodes());
+    const silence = unavailableReasonOf(service, await this.#slicesOf(service).catch(() => []), this.#options.nodes());
     const text = `${silence?.text ?? otherwise}.`;
     return new PageError({
       status: 503,

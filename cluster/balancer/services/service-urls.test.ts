@@ -2,7 +2,7 @@ import t from 'tap';
 import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import { serviceUrls } from './service-urls.ts';
-import { silenceOf } from './silence.ts';
+import { unavailableReasonOf } from './silence.ts';
 
 const service = (type: string, ports: ServicePort[], ingress: object[] = []): Service => ({
   metadata: { name: 'web', namespace: 'shop' },
@@ -84,7 +84,7 @@ const silences: readonly (readonly [what: string, slices: EndpointSlice[], kind:
 ];
 for (const [what, slices, kind] of silences) {
   void t.test(`silenceOf: ${what}`, (t) => {
-    t.equal(silenceOf(service('ClusterIP', [{ port: 80 }]), slices, nodes)?.kind, kind);
+    t.equal(unavailableReasonOf(service('ClusterIP', [{ port: 80 }]), slices, nodes)?.kind, kind);
     t.end();
   });
 }

@@ -6,7 +6,7 @@ import { addressesIn } from '../sockets/cluster-routes.ts';
 import type { ClusterNode } from '../sockets/cluster-routes.ts';
 
 /** Why a Service does not answer. `waiting` means that the cause may go away by itself. */
-export interface Silence {
+export interface UnavailableReason {
   readonly kind: 'waiting' | 'simulated' | 'external';
   readonly text: string;
 }
@@ -32,11 +32,11 @@ export function aliasText({ metadata, spec }: Service): string | undefined {
 }
 
 /** Returns undefined if a ready pod can answer. `slices` belong to the Service. */
-export function silenceOf(
+export function unavailableReasonOf(
   service: Service,
   slices: readonly EndpointSlice[],
   nodes: readonly ClusterNode[],
-): Silence | undefined {
+): UnavailableReason | undefined {
   const alias = aliasText(service);
   if (alias !== undefined) return { kind: 'external', text: alias };
   const { selector } = service.spec ?? {};

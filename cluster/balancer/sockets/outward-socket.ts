@@ -11,7 +11,7 @@ import type { ClusterRanges } from './cluster-routes.ts';
  * Ranges that pods must not reach: loopback, link-local (including cloud metadata services), multicast, and invalid
  * destinations.
  */
-export const neverForPods = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/4', '240.0.0.0/4'];
+export const forbiddenRangesV4 = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/4', '240.0.0.0/4'];
 
 /** IPv6 addresses that route to an IPv4 address: mapped and compatible ones, and those of NAT64, 6to4 and Teredo. */
 const translated = [
@@ -24,13 +24,13 @@ const translated = [
   '2001::/32',
 ];
 /** The IPv6 ranges that pods must not reach, including cloud metadata services. */
-const neverForPodsV6 = ['::/127', 'fe80::/10', 'fec0::/10', 'ff00::/8', 'fd00:ec2::254/128', 'fd20:ce::254/128'];
-export const closedV6 = [...neverForPodsV6, ...translated];
+const forbiddenRangesV6 = ['::/127', 'fe80::/10', 'fec0::/10', 'ff00::/8', 'fd00:ec2::254/128', 'fd20:ce::254/128'];
+export const blockedRangesV6 = [...forbiddenRangesV6, ...translated];
 
 /** Returns a function that tells why this machine must not connect to `host` for a pod. Undefined if it may. */
 export function outwardRefusal(ranges: ClusterRanges): (host: string) => string | undefined {
   const isOfCluster = addressesIn(ranges.podCidr, ranges.serviceCidr, ranges.nodeCidr);
-  const isForbidden = addressesIn(...neverForPods, ...neverForPodsV6);
+  const isForbidden = addressesIn(...forbiddenRangesV4, ...forbiddenRangesV6);
   const isTranslated = addressesIn(...translated);
   return (host) => {
     // names could resolve to any address, and zone IDs could select this machine's interfaces

@@ -2,7 +2,7 @@ import { familyItems } from '../../../base/net/ip-block.ts';
 import { installCommand } from '../../../base/system/install-command.ts';
 import { isInstalled } from '../../../base/system/programs.ts';
 import type { ClusterRanges } from './cluster-routes.ts';
-import { neverForPods, closedV6 } from './outward-socket.ts';
+import { forbiddenRangesV4, blockedRangesV6 } from './outward-socket.ts';
 
 const link = 'outward';
 /** The link's own addresses, which never leave a machine. */
@@ -87,7 +87,7 @@ table ${family} kuorum-uplink {
 export function routesOutward({ podCidr, serviceCidr, nodeCidr }: ClusterRanges): string {
   const ofCluster = [podCidr, serviceCidr, nodeCidr].flatMap(familyItems);
   const hasIpv6 = ofCluster.some(isV6);
-  const closed = [...ofCluster, ...neverForPods, ...(hasIpv6 ? closedV6 : [])].filter(
+  const closed = [...ofCluster, ...forbiddenRangesV4, ...(hasIpv6 ? blockedRangesV6 : [])].filter(
     (range) => range !== '127.0.0.0/8',
   );
   const masquerade = `-t nat -A POSTROUTING -o ${link} -j MASQUERADE`;

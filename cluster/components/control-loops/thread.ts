@@ -15,7 +15,7 @@ import { readSchedulerConfiguration } from '../../../controllers/scheduler/confi
 import { runScheduler } from '../../../controllers/scheduler/scheduler.ts';
 import type { SchedulingOptions } from '../../../controllers/scheduler/scheduler.ts';
 import { tlsFromFiles } from '../../../wire/grpc/tls-files.ts';
-import { installClockFault, shiftClockAsTold } from '../../processes/faults/clock-fault.ts';
+import { installClockFault, applyClockShift } from '../../processes/faults/clock-fault.ts';
 import { startTaskCloud } from './task-cloud.ts';
 import type { ControlLoopTask, ThreadMessage, ThreadMetrics } from './task.ts';
 
@@ -72,7 +72,7 @@ function metricsNow(): ThreadMetrics {
 const abort = new AbortController();
 parentPort?.on('message', (message: ThreadMessage) => {
   if (typeof message === 'object') advanceWallClock(message.advanceMs);
-  else if (message === 'clock') shiftClockAsTold();
+  else if (message === 'clock') applyClockShift();
   else if (message === 'metrics') parentPort?.postMessage(metricsNow(), []);
   else abort.abort(new Error('no longer the leader'));
 });

@@ -6,7 +6,7 @@ import type { Collector } from './collector.ts';
 import type { EventFeed } from './event-feed.ts';
 import type { FoundLog, LogFinder } from './find-logs.ts';
 import type { Attributes, LogGroup } from './log-record.ts';
-import { isFull, readOn } from './log-tail.ts';
+import { isFull, readNextChunk } from './log-tail.ts';
 import type { Position } from './log-tail.ts';
 import type { PodFacts } from './pod-facts.ts';
 
@@ -153,7 +153,7 @@ export class LogExporter {
 
   async #read(log: FoundLog, batch: Batch): Promise<void> {
     const nowMs = this.#options.clock.nowMs();
-    const chunk = readOn(log, this.#positions.get(log.id), nowMs);
+    const chunk = readNextChunk(log, this.#positions.get(log.id), nowMs);
     if (chunk === undefined) {
       // all rotated files are read. If the newest file is empty, move the position to its start
       const newest = this.#seen.get(log.id);

@@ -68,7 +68,7 @@ function placeOf(parts: readonly string[], { file, offset, atMs }: Position): Pl
 }
 
 /** Returns the next bytes after a position, or from the beginning of the oldest part. Undefined if there are none. */
-export function readOn(log: GrowingLog, position: Position | undefined, nowMs: number): Chunk | undefined {
+export function readNextChunk(log: GrowingLog, position: Position | undefined, nowMs: number): Chunk | undefined {
   const newest = find(log.path);
   if (position !== undefined && newest?.ino === position.file && newest.size === position.offset) return undefined;
   const parts = [...log.older(), log.path];

@@ -7,11 +7,11 @@ import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import { copyAsRoot, removeAsRoot } from '../../../node/namespaces/container-files.ts';
 import { refuseOnMachines } from '../../state/config/machine-table.ts';
 import { namesIn } from '../../state/folders/folder-content.ts';
-import { dataBehind, hasCluster, linkTarget } from '../../state/folders/linked-folder.ts';
+import { resolveDataDir, hasCluster, linkTarget } from '../../state/folders/linked-folder.ts';
 import { clusterFolderFault, refuse } from '../../state/folders/refuse-folder.ts';
 import { isOfCluster } from '../../state/layout/layout.ts';
 import { loadState } from '../../state/layout/state.ts';
-import type { Say } from '../set-aside.ts';
+import type { ReportProgress } from '../set-aside.ts';
 import { runningComponents } from '../../processes/processes.ts';
 import type { ClusterFolder } from '../../state/project/find-folder.ts';
 import { ignoreInGit, isLink, linkTo, removeFolder, removeLinks, renewLinks } from '../../state/project/links.ts';
@@ -31,7 +31,7 @@ const isDataDirItself = (folder: string): boolean =>
 
 /** Returns the data folder of the cluster, which may not exist yet. */
 export function dataDirFor({ folder, isDefault }: ClusterFolder): string {
-  const dataDir = dataBehind(folder);
+  const dataDir = resolveDataDir(folder);
   return dataDir === folder && isDefault && !isDataDirItself(folder) && hasStateHome() ? freeDataDir(folder) : dataDir;
 }
 
@@ -39,10 +39,10 @@ export function dataDirFor({ folder, isDefault }: ClusterFolder): string {
  * Gives the copy of a project its own copy of the cluster.
  * Nodes start from scratch, and users' kubeconfigs stay with the original.
  */
-async function copyCluster(folder: string, original: string, say: Say): Promise<void> {
-  const from = dataBehind(folder);
+async function copyCluster(folder: string, original: string, say: ReportProgress): Promise<void> {
+  const from = resolveDataDir(folder);
   const copy = async (): Promise<void> => {
-    if (dataBehind(folder) !== from) return; // another command has already made the copy
+    if (resolveDataDir(folder) !== from) return; // another command has already made the copy
     const layout = loadState(from);
     refuseOnMachines(layout.config, 'a copy of the project', 'To begin with an empty cluster, run `kuorum reset` here');
     if (runningComponents(layout).length > 0) {
@@ -74,14 +74,14 @@ async function copyCluster(folder: string, original: string, say: Say): Promise<
 export async function withClusterFolder<T>(
   place: ClusterFolder,
   work: (dataDir: string) => Promise<T>,
-  say: Say,
+  say: ReportProgress,
   waitMs?: number,
 ): Promise<T> {
   const { folder, isDefault } = place;
   const original = originalOf(folder);
   if (original !== undefined) await copyCluster(folder, original, say);
   const former = linkTarget(folder);
-  if (former !== undefined && dataBehind(folder) === folder) {
+  if (former !== undefined && resolveDataDir(folder) === folder) {
     say(`${folder} linked to ${former}, which is gone. This is a new cluster`);
     removeLinks(folder);
   }

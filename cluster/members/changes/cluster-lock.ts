@@ -6,7 +6,7 @@ import { DiskError } from '../../../raft/runtime/disk/disk-error.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { loadState } from '../../state/layout/state.ts';
-import type { Say } from '../set-aside.ts';
+import type { ReportProgress } from '../set-aside.ts';
 import { finishWork } from './unfinished-work.ts';
 
 /** How long to wait for the lock. Longer than a component takes to stop, and usually longer than it takes to start. */
@@ -67,7 +67,11 @@ export async function withClusterLock<T>(
  * Like `withClusterLock`, for an existing cluster.
  * It first finishes the work of an interrupted command, and reports that to `say`.
  */
-export async function changeCluster<T>(dataDir: string, change: (layout: Layout) => Promise<T>, say: Say): Promise<T> {
+export async function changeCluster<T>(
+  dataDir: string,
+  change: (layout: Layout) => Promise<T>,
+  say: ReportProgress,
+): Promise<T> {
   loadState(dataDir); // check first, because the lock would create a missing folder
   return withClusterLock(dataDir, async () => {
     await finishWork(loadState(dataDir), say);

@@ -5,10 +5,10 @@ import { saveTable, withOnlyOwnReplicas } from '../../state/config/machine-table
 import type { Layout } from '../../state/layout/layout.ts';
 import { setReplicaRole } from '../replica-roles.ts';
 import { setAside } from '../set-aside.ts';
-import type { Say } from '../set-aside.ts';
+import type { ReportProgress } from '../set-aside.ts';
 
 /** Makes the replica the only member. The others will copy its data. */
-export async function continueAlone(layout: Layout, replica: string, term: number, say: Say): Promise<void> {
+export async function continueAlone(layout: Layout, replica: string, term: number, say: ReportProgress): Promise<void> {
   for (const { name, dir } of layout.replicas) {
     if (name === replica) continue;
     setReplicaRole(layout, name, 'joins');

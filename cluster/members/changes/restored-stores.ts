@@ -3,13 +3,13 @@ import type { Layout } from '../../state/layout/layout.ts';
 import { noteRestored } from '../../state/layout/state.ts';
 import { setReplicaRole } from '../replica-roles.ts';
 import { setAside } from '../set-aside.ts';
-import type { Say } from '../set-aside.ts';
+import type { ReportProgress } from '../set-aside.ts';
 
 /** Returns the folder for a replica's restored store, until it replaces the old one. */
 export const restoredDirOf = ({ dataDir }: Layout, name: string): string => `${dataDir}/${name}.restored`;
 
 /** Replaces the old stores by the restored ones. */
-export function swapInRestoredStores(layout: Layout, say: Say): void {
+export function swapInRestoredStores(layout: Layout, say: ReportProgress): void {
   for (const { name, dir } of layout.replicas) {
     if (existsSync(restoredDirOf(layout, name))) {
       const aside = setAside(dir, 'before-restore');

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { syncToDisk, writeWholeSync } from '../../../base/files/write-whole.ts';
 import type { Layout } from '../../state/layout/layout.ts';
-import type { Say } from '../set-aside.ts';
+import type { ReportProgress } from '../set-aside.ts';
 
 /**
  * An in-progress change that affects all replicas, recorded in <data-dir>/unfinished.json. The command writes the file
@@ -15,7 +15,7 @@ export type Work =
 
 const fileOf = ({ dataDir }: Layout): string => join(dataDir, 'unfinished.json');
 
-async function perform(layout: Layout, work: Work, say: Say): Promise<void> {
+async function perform(layout: Layout, work: Work, say: ReportProgress): Promise<void> {
   // load these modules only now, because both load the whole store
   if (work.kind === 'restore') (await import('./restored-stores.ts')).swapInRestoredStores(layout, say);
   else {
@@ -26,7 +26,7 @@ async function perform(layout: Layout, work: Work, say: Say): Promise<void> {
   syncToDisk(layout.dataDir);
 }
 
-export async function doWork(layout: Layout, work: Work, say: Say): Promise<void> {
+export async function doWork(layout: Layout, work: Work, say: ReportProgress): Promise<void> {
   writeWholeSync(fileOf(layout), `${JSON.stringify(work)}\n`);
   await perform(layout, work, say);
 }
@@ -35,7 +35,7 @@ export const unfinishedWork = (layout: Layout): Work | undefined =>
   existsSync(fileOf(layout)) ? (JSON.parse(readFileSync(fileOf(layout), 'utf8')) as Work) : undefined;
 
 /** Finishes the work of a killed command. Call it while no other command changes the cluster. */
-export async function finishWork(layout: Layout, say: Say): Promise<void> {
+export async function finishWork(layout: Layout, say: ReportProgress): Promise<void> {
   const work = unfinishedWork(layout);
   if (work === undefined) return;
   say(`finishing \`kuorum ${work.kind}\`, which was interrupted`);

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { parseClusterConfig } from '../../state/config/cluster-config.ts';
 import { layoutOf } from '../../state/layout/layout.ts';
-import type { Asked } from '../../link/asked.ts';
+import type { RemoteResult } from '../../link/asked.ts';
 import { tableOf } from '../testing/made-up-machines.ts';
 import { disagreements, keyChangeObstacle } from './disagreements.ts';
 import type { MachineFacts, MachineReport, Reports } from './machine-report.ts';
@@ -26,7 +26,7 @@ const settingsOf = (yaml: string) => sharedSettingsOf(layoutOf(parseClusterConfi
 
 function reportsOf(...all: (Partial<MachineFacts & MachineReport> | 'older' | 'silent')[]): Reports {
   return new Map(
-    all.map((given, i): [string, Asked<MachineReport>] => {
+    all.map((given, i): [string, RemoteResult<MachineReport>] => {
       const { key } = machines[i]!;
       if (given === 'silent') return [key, { state: 'no answer', why: '' }];
       const facts = { version: '1', settings: settingsOf(''), keys: {}, ...(given as object) } as MachineFacts;

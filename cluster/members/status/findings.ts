@@ -12,7 +12,7 @@ import { checkIpv6 } from '../../state/config/check-kernel.ts';
 import { checkNetworks } from '../../state/config/check-networks.ts';
 import { damagesOf, lossText, lostReplicas, repairOf } from '../lost-replicas.ts';
 import { familiesOf } from '../../state/config/network-ranges.ts';
-import { networkLack } from '../../processes/runtime/network-note.ts';
+import { missingNetworkFeature } from '../../processes/runtime/network-note.ts';
 import { probeOci } from '../../processes/runtime/probe-oci.ts';
 import { runtimeProblem } from '../../processes/runtime/probe-runtime.ts';
 import { containerdSocket } from '../../processes/runtime/choose-runtime.ts';
@@ -55,7 +55,7 @@ export async function checkRuntime(layout: Layout): Promise<Finding[]> {
         : warning('runtime', `containers are simulated, because ${what}`, next),
     ];
   }
-  const lacks = [networkLack(), ...probed.lacks].flatMap((lack) =>
+  const lacks = [missingNetworkFeature(), ...probed.lacks].flatMap((lack) =>
     lack ? [warning('runtime', lack.what, lack.next)] : [],
   );
   return [...lacks, ok('runtime', `${probed.runtime} runs the containers of all nodes`)];

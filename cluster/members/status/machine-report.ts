@@ -9,7 +9,7 @@ import type { Machine, MachineTable } from '../../state/config/machine-table.ts'
 import type { Layout } from '../../state/layout/layout.ts';
 import { readAddressFile } from '../../link/addresses.ts';
 import { askLink } from '../../link/ask-link.ts';
-import type { Asked } from '../../link/asked.ts';
+import type { RemoteResult } from '../../link/asked.ts';
 import { ensureIdentity } from '../../link/identity.ts';
 import { addressFileOf } from '../../link/link.ts';
 import { RefusalError, readAnswer, sendMessage } from '../../link/messages.ts';
@@ -44,7 +44,7 @@ export interface MachineFacts {
 }
 
 /** The answers of the other machines, by their keys. */
-export type Reports = ReadonlyMap<string, Asked<MachineReport>>;
+export type Reports = ReadonlyMap<string, RemoteResult<MachineReport>>;
 
 const dialMs = 3000;
 const askMs = 8000;
@@ -83,7 +83,7 @@ export async function askDirectly(
   { dataDir }: Layout,
   { key }: Pick<Machine, 'key'>,
   withinMs = dialMs,
-): Promise<Asked<MachineReport>> {
+): Promise<RemoteResult<MachineReport>> {
   const place = readAddressFile(addressFileOf(dataDir))?.addresses.find((each) => each.key === key);
   if (place === undefined) return { state: 'not asked', why: 'no address is known' };
   try {
@@ -95,7 +95,7 @@ export async function askDirectly(
   }
 }
 
-async function askByLinkOrDirectly(layout: Layout, machine: Machine): Promise<Asked<MachineReport>> {
+async function askByLinkOrDirectly(layout: Layout, machine: Machine): Promise<RemoteResult<MachineReport>> {
   if (haltOf(layout.dataDir) !== undefined) return { state: 'not asked', why: 'this machine is out of the cluster' };
   // the link also reaches machines that cannot be dialed
   if (!answeringMachines(layout).includes(machine.key)) return askDirectly(layout, machine);
@@ -106,7 +106,7 @@ async function askByLinkOrDirectly(layout: Layout, machine: Machine): Promise<As
   }
 }
 
-async function ask(layout: Layout, machine: Machine): Promise<Asked<MachineReport>> {
+async function ask(layout: Layout, machine: Machine): Promise<RemoteResult<MachineReport>> {
   const fromMs = systemClock.nowMs();
   const asked = await askByLinkOrDirectly(layout, machine);
   if (asked.state !== 'answered' || asked.answer.facts === undefined) return asked;

@@ -1,6 +1,6 @@
 /** Tables of machines and their answers, for tests of pure decisions. */
 import type { MachineTable } from '../../state/config/machine-table.ts';
-import type { Asked } from '../../link/asked.ts';
+import type { RemoteResult } from '../../link/asked.ts';
 import type { ReplicaStatus } from '../status/cluster-status.ts';
 import type { MachineReport, Reports } from '../status/machine-report.ts';
 
@@ -29,7 +29,7 @@ const replicaStates: Readonly<Record<string, Partial<ReplicaStatus>>> = {
 /** `a:serves b:stopped c:refused`. Machines that are not listed give no answer. */
 export function reportsOf({ machines }: MachineTable, text: string): Reports {
   const states = new Map(text.split(' ').map((word) => word.split(':') as [string, string]));
-  const askedOf = (name: string, numbers: readonly number[]): Asked<MachineReport> => {
+  const askedOf = (name: string, numbers: readonly number[]): RemoteResult<MachineReport> => {
     const state = states.get(name);
     if (state === undefined) return { state: 'no answer', why: 'timeout' };
     if (state === 'refused' || state === 'unasked')

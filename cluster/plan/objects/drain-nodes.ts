@@ -8,7 +8,7 @@ import { ifFound } from '../../../client/api-errors.ts';
 import { nodes, pods } from '../../../client/resources.ts';
 import { ApiError, controllerOf, keyOf } from '../../../client/types.ts';
 import type { KubeClient } from '../../../client/types.ts';
-import type { Say } from '../../members/set-aside.ts';
+import type { ReportProgress } from '../../members/set-aside.ts';
 
 /** Marks a node that a drain has cordoned. The user's own cordons have no mark, and stay. */
 const drainAnnotation = 'kuorum.dev/draining';
@@ -22,7 +22,7 @@ export const cordonPatch = (isCordoned: boolean): object => ({
 });
 
 export interface DrainOptions {
-  readonly say?: Say;
+  readonly say?: ReportProgress;
   /** how long evictions may be refused without any progress; default 2 minutes */
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;

@@ -6,7 +6,7 @@ import { nodes } from '../../../client/resources.ts';
 import { type Machine, linkName, ownMachine, refuseRemoved } from '../../state/config/machine-table.ts';
 import { loadState } from '../../state/layout/state.ts';
 import { askLink } from '../../link/ask-link.ts';
-import { inTurn } from '../../members/change-lease.ts';
+import { retryWhileLeaseHeld } from '../../members/change-lease.ts';
 import { replicaRoles } from '../../members/replica-roles.ts';
 import { withChanged, withoutMachine } from '../../members/table-changes.ts';
 import { isManagedByUp, removeNodes } from '../objects/wanted-nodes.ts';
@@ -31,7 +31,7 @@ async function pollUntil(isDone: () => boolean): Promise<boolean> {
  * because someone may have to start the other machines by hand. The components become ready later, when a majority
  * answers.
  */
-export const meetMachines: StepKind = {
+export const waitForMajority: StepKind = {
   text: () => 'connect to a majority of the machines',
   async perform(_, { layout, starts }) {
     await endStart(layout, starts.get(linkName) ?? runningStart(layout, linkName));
@@ -54,7 +54,7 @@ export const askToRemove: StepKind<{ remover: Machine; gone: Machine; steps: rea
   async perform({ remover, gone }, { layout, say }) {
     const request = { service: 'remove', key: gone.key };
     try {
-      await inTurn(() => askLink(layout, remover, request, removalMs), say);
+      await retryWhileLeaseHeld(() => askLink(layout, remover, request, removalMs), say);
     } catch (error) {
       if (error instanceof UserError) throw error;
       // a machine that leaves is disconnected before the answer arrives
@@ -83,7 +83,7 @@ export const dropMachine: StepKind<{ machine: Machine }> = {
   perform: ({ machine }, { options }) => options.changeTable!((now) => withoutMachine(now, machine.key)),
 };
 
-export const removeLeftNodes: StepKind = {
+export const removeOrphanedNodes: StepKind = {
   text: () => 'delete the Nodes that no machine has, with their pods',
   async perform(_, { client, options }) {
     const { items } = await client().resource<Node>(nodes).list();

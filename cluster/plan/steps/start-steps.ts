@@ -1,6 +1,6 @@
 /** The steps that prepare, start and stop the components of this machine. */
 import { counted } from '../../../base/text/counted.ts';
-import { removeLeftCgroups } from '../../../node/namespaces/left-cgroups.ts';
+import { removeLeftoverCgroups } from '../../../node/namespaces/left-cgroups.ts';
 import { type Work, finishWork } from '../../members/changes/unfinished-work.ts';
 import { renewKubeconfigs } from '../../state/kubeconfig/merged-contexts.ts';
 import { replicaNamed, routerName } from '../../state/layout/layout.ts';
@@ -57,7 +57,7 @@ export const save: StepKind<{ changed: readonly string[] | undefined; origin: Or
     saveState(layout.config, everStarted(findState(layout.dataDir) ?? layout));
     keepSchedulerFile(layout);
     if (origin !== undefined) noteOrigin(layout.dataDir, origin);
-    removeLeftCgroups();
+    removeLeftoverCgroups();
     return endUnusedNamespaces(layout); // the next node makes new ones, with the new settings
   },
 };

@@ -2,7 +2,7 @@ import type { KubeClient } from '../../../client/types.ts';
 import type { MachineTable, Machines } from '../../state/config/machine-table.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import type { ChangeLease } from '../../members/change-lease.ts';
-import type { Say } from '../../members/set-aside.ts';
+import type { ReportProgress } from '../../members/set-aside.ts';
 import type { Start } from '../start/start-one.ts';
 import type { Progress, StartOutcome } from '../start-outcome.ts';
 
@@ -11,9 +11,9 @@ export type WithLock = <T>(work: () => Promise<T>) => Promise<T>;
 
 export interface RunOptions {
   readonly progress?: Progress;
-  readonly say?: Say;
+  readonly say?: ReportProgress;
   /** gets a line for each change of a member */
-  readonly detail?: Say;
+  readonly detail?: ReportProgress;
   /** ends the run before its next step */
   readonly signal?: AbortSignal;
   /** how long disruption budgets may hold up a drain */
@@ -33,7 +33,7 @@ export interface Run {
   readonly layout: Layout;
   readonly isNew: boolean;
   readonly progress: Progress;
-  readonly say: Say;
+  readonly say: ReportProgress;
   readonly options: RunOptions;
   readonly outcome: StartOutcome;
   readonly starts: Map<string, Start>;

@@ -30,11 +30,11 @@ const kinds = {
   'delete-old-data': members.deleteOldData,
   forget: members.forget,
   'continue-alone': members.continueAlone,
-  'meet-machines': machines.meetMachines,
+  'meet-machines': machines.waitForMajority,
   'ask-to-remove': machines.askToRemove,
   'change-machines': machines.changeMachines,
   'drop-machine': machines.dropMachine,
-  'remove-nodes': machines.removeLeftNodes,
+  'remove-nodes': machines.removeOrphanedNodes,
 };
 
 type Kinds = typeof kinds;

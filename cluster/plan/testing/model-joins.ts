@@ -4,10 +4,10 @@ import { UserError } from '../../../base/user-error.ts';
 import { version } from '../../../base/version.ts';
 import { type MachineTable, ownMachine } from '../../state/config/machine-table.ts';
 import type { Invitation } from '../../link/token.ts';
-import { checkContinues, planAdmission, planJoin } from '../plan-join.ts';
+import { checkResumesJoin, planAdmission, planJoin } from '../plan-join.ts';
 import { ModelCommand } from './model-command.ts';
 import { configOf, observeHost } from './model-views.ts';
-import { type Host, Violation, type World, emptyReplica, isOut } from './model-world.ts';
+import { type Host, Violation, type World, emptyReplica, isRemovedOrHalted } from './model-world.ts';
 
 const hostsMax = 7;
 const tokenLife = 30;
@@ -29,7 +29,12 @@ export class ModelJoins {
    */
   attempt(inviter: Host, trace: string[]): Host | undefined {
     const world = this.#world;
-    if (world.hosts.length >= hostsMax || inviter.replicas.length === 0 || isOut(inviter) || !world.storeOf(inviter))
+    if (
+      world.hosts.length >= hostsMax ||
+      inviter.replicas.length === 0 ||
+      isRemovedOrHalted(inviter) ||
+      !world.storeOf(inviter)
+    )
       return undefined;
     const last = this.#sometimes() ? this.#invitations.get(inviter) : undefined;
     const invitation = last ?? { id: '', isReplica: !this.#sometimes(), untilMs: world.now + tokenLife };
@@ -37,7 +42,7 @@ export class ModelJoins {
     try {
       const existing = world.hosts.find((host) => host.key === key && host.table !== undefined);
       if (existing === undefined) return this.#enter(inviter, invitation, key);
-      checkContinues({ key: inviter.key, isReplica: invitation.isReplica }, configOf(existing), key);
+      checkResumesJoin({ key: inviter.key, isReplica: invitation.isReplica }, configOf(existing), key);
       return existing;
     } catch (error) {
       if (!(error instanceof UserError)) throw error;

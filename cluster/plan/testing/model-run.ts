@@ -5,7 +5,7 @@
 import { type Random, seededRandom } from '../../../base/random.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { isVoting, otherMachines, ownMachine } from '../../state/config/machine-table.ts';
-import { yieldsToTwin } from '../../link/conflicts.ts';
+import { yieldsToDuplicate } from '../../link/conflicts.ts';
 import { nextVoterChange } from '../../members/table-changes.ts';
 import { tableOf } from '../../members/testing/made-up-machines.ts';
 import { lossesText, newestTable } from '../../members/status/losses.ts';
@@ -15,11 +15,11 @@ import { ModelJoins } from './model-joins.ts';
 import { askMachines, damagedOn } from './model-views.ts';
 import {
   type Host,
-  type Planted,
+  type PlantedBug,
   Violation,
   World,
   emptyReplica,
-  isOut,
+  isRemovedOrHalted,
   isVoter,
   stopHost,
   votersIn,
@@ -38,7 +38,7 @@ interface Running {
   readonly isDuty: boolean;
 }
 
-function worldOf(beginning: string | number, planted: readonly Planted[]): World {
+function worldOf(beginning: string | number, planted: readonly PlantedBug[]): World {
   const world = new World(planted);
   const whole = tableOf(typeof beginning === 'number' ? 'A'.repeat(beginning) : beginning);
   const table = typeof beginning === 'number' ? undefined : whole;
@@ -73,7 +73,7 @@ export class ModelRun {
   #snapshot: Host | undefined;
   #build = 0;
 
-  constructor(seed: number, planted: readonly Planted[] = []) {
+  constructor(seed: number, planted: readonly PlantedBug[] = []) {
     this.#random = seededRandom(seed);
     const beginning = this.#pick(beginnings)!;
     this.trace.push(`begin with ${beginning}`);
@@ -182,8 +182,8 @@ export class ModelRun {
     if (this.#world.peersOf(host).length < 2) return;
     const clone = { ...copyOf(host), name: `copy of ${host.name}` };
     const isAccepted = this.#random.below(2) === 0;
-    clone.isHalted = yieldsToTwin({ ownAgeMs: 0, twinAgeMs: this.#world.now + 1, isAccepted });
-    host.isHalted = yieldsToTwin({ ownAgeMs: this.#world.now + 1, twinAgeMs: 0, isAccepted: true });
+    clone.isHalted = yieldsToDuplicate({ ownAgeMs: 0, twinAgeMs: this.#world.now + 1, isAccepted });
+    host.isHalted = yieldsToDuplicate({ ownAgeMs: this.#world.now + 1, twinAgeMs: 0, isAccepted: true });
     if (!clone.isHalted || host.isHalted)
       throw new Violation(1, `the wrong one of ${host.name} and its copy continues`);
   }
@@ -192,7 +192,7 @@ export class ModelRun {
     const isBusy = this.#running.some(
       (each) => each.command.host === host && (!isDuty || !each.isDuty || each.title === title),
     );
-    if (isOut(host) || isBusy) return;
+    if (isRemovedOrHalted(host) || isBusy) return;
     const command = new ModelCommand(this.#world, host, () => this.#running.map((each) => each.command));
     this.trace.push(`${host.name}$ ${title}`);
     this.#running.push({ title, command, work: work(command), isDuty });
@@ -219,7 +219,7 @@ export class ModelRun {
 
   /** `kuorum machine remove`, or `kuorum leave` if the chosen machine is the host itself. */
   #remove(host: Host, gone = this.#pick(host.table!.machines)): void {
-    if (isOut(host) || !host.isLinked || gone === undefined) return;
+    if (isRemovedOrHalted(host) || !host.isLinked || gone === undefined) return;
     const peers = this.#world.peersOf(host);
     try {
       const { key } = removerOf(
@@ -243,7 +243,7 @@ export class ModelRun {
   }
 
   #recover(host: Host): void {
-    if (isOut(host)) return;
+    if (isRemovedOrHalted(host)) return;
     if (this.#random.below(4) > 0) {
       this.#world.faults++; // counts as a fault, because `kuorum down` stops the machine on purpose
       this.#stop(host);
@@ -270,7 +270,7 @@ export class ModelRun {
       this.#interrupt((each) => each === running);
       command.release();
     };
-    if (isOut(command.host)) return this.#interrupt((each) => each === running);
+    if (isRemovedOrHalted(command.host)) return this.#interrupt((each) => each === running);
     this.#guarded(() => {
       try {
         if (work.next().done !== true) return;
@@ -288,7 +288,7 @@ export class ModelRun {
 
   /** Checks rule 5. Returns the sentence of `kuorum status` about tolerated failures. */
   #checkStatus(host: Host): string {
-    if (host.table === undefined || isOut(host)) return '';
+    if (host.table === undefined || isRemovedOrHalted(host)) return '';
     const reports = askMachines(this.#world, host);
     const table = newestTable(host.table, reports);
     const text = lossesText(table, reports);
@@ -338,7 +338,9 @@ export class ModelRun {
   #followAdvice(host: Host): void {
     const world = this.#world;
     const isGone = (key: string): boolean =>
-      world.hosts.some((each) => each.key === key && (isOut(each) || each.table!.removed.includes(host.key)));
+      world.hosts.some(
+        (each) => each.key === key && (isRemovedOrHalted(each) || each.table!.removed.includes(host.key)),
+      );
     const gone = otherMachines(host.table).find(({ key }) => isGone(key));
     const broken = host.replicas.find(
       (each) => each.damage !== undefined && each.role === undefined && !damagedOn(host).includes(each),

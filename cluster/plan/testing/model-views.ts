@@ -2,7 +2,7 @@
 import type { Survivor } from '../../../store/etcd/member/member.ts';
 import { parseClusterConfig } from '../../state/config/cluster-config.ts';
 import type { ClusterConfig } from '../../state/config/config-schema.ts';
-import type { Asked } from '../../link/asked.ts';
+import type { RemoteResult } from '../../link/asked.ts';
 import type { MemberView } from '../../members/healing-obstacle.ts';
 import type { ReplicaStatus } from '../../members/status/cluster-status.ts';
 import type { MachineFacts, MachineReport, Reports } from '../../members/status/machine-report.ts';
@@ -35,7 +35,7 @@ export function observeMembers(world: World, host: Host, { log, leader, reached 
     peerUrls: [],
     clientUrls: [],
   }));
-  const viewOf = (id: number, name: string): Asked<MemberView> =>
+  const viewOf = (id: number, name: string): RemoteResult<MemberView> =>
     reached.some((replica) => replica.id === id)
       ? {
           state: 'answered',
@@ -104,7 +104,7 @@ function reportOf(world: World, host: Host, stores: readonly Store[]): MachineRe
 /** Returns the answers of all machines in the host's table, including its own. */
 export function askMachines(world: World, host: Host): Reports {
   const stores = world.stores();
-  const ask = (key: string): Asked<MachineReport> => {
+  const ask = (key: string): RemoteResult<MachineReport> => {
     const other = key === host.key ? host : world.hosts.find((each) => each.key === key && world.canDial(host, each));
     if (other?.table?.removed.includes(host.key) === true) return { state: 'refused', why: 'removed' };
     if (other === undefined || !entryOf(other, host.key)) return { state: 'no answer', why: 'silent' };

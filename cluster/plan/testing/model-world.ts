@@ -58,7 +58,7 @@ export interface Store {
 }
 
 /** Bugs of earlier versions, which the test plants and must find. */
-export type Planted = 'recover asks nobody' | 'a majority obeys a recovery' | 'no lease';
+export type PlantedBug = 'recover asks nobody' | 'a majority obeys a recovery' | 'no lease';
 
 export class Violation extends Error {
   constructor(rule: number, text: string) {
@@ -77,7 +77,8 @@ export const emptyReplica = (name: string, role?: ReplicaRole): Replica => ({
   build: 0,
 });
 
-export const isOut = ({ table, isHalted }: Host): boolean => isHalted || (table !== undefined && !ownMachine(table));
+export const isRemovedOrHalted = ({ table, isHalted }: Host): boolean =>
+  isHalted || (table !== undefined && !ownMachine(table));
 export const votersIn = ({ members }: Log): Member[] => members.filter(({ isLearner }) => !isLearner);
 export const isVoter = ({ id }: Replica, log: Log): boolean =>
   log.members.some((member) => member.id === id && !member.isLearner);
@@ -98,10 +99,10 @@ export class World {
   readonly acknowledged: Log[] = [];
   /** the histories that a serving majority has overruled */
   readonly overruled = new Set<number>();
-  readonly planted: readonly Planted[];
+  readonly planted: readonly PlantedBug[];
   #ids = 0;
 
-  constructor(planted: readonly Planted[]) {
+  constructor(planted: readonly PlantedBug[]) {
     this.planted = planted;
   }
 
@@ -179,7 +180,7 @@ export class World {
     host.table = { ...table, own: host.key };
     const numbers = ownMachine(host.table)?.replicas ?? [];
     host.replicas = host.replicas.filter(({ name }) => numbers.some((number) => name === `replica-${number}`));
-    if (isOut(host)) stopHost(host);
+    if (isRemovedOrHalted(host)) stopHost(host);
   }
 
   #replicate(store: Store): void {

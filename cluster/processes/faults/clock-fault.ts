@@ -5,7 +5,7 @@ import { shiftWallClock } from '../../../base/time/wall-clock-shift.ts';
 const shiftFile = process.env['KUORUM_CLOCK_SHIFT_FILE'] ?? '';
 
 /** Shifts the clock by the file's current value. Each thread has its own clock. */
-export function shiftClockAsTold(): void {
+export function applyClockShift(): void {
   if (shiftFile === '') return;
   try {
     shiftWallClock(Number(readFileSync(shiftFile, 'utf8')) || 0);
@@ -26,6 +26,6 @@ export function onClockFault(action: () => void): () => void {
 
 /** Reads the file at once and at each SIGUSR2. */
 export function installClockFault(): void {
-  onClockFault(shiftClockAsTold);
-  shiftClockAsTold();
+  onClockFault(applyClockShift);
+  applyClockShift();
 }

@@ -8,16 +8,16 @@ const skip = !existsSync('/dev/full') && 'no /dev/full on this machine';
 const urlOf = (path: string): string => JSON.stringify(new URL(path, import.meta.url).href);
 const component = `
 import { createLog } from ${urlOf('../../../base/log.ts')};
-import { dieLoudly, liveUntilSignal } from ${urlOf('./process-life.ts')};
+import { exitOnUncaughtError, runUntilSignal } from ${urlOf('./process-life.ts')};
 const log = createLog('test');
-dieLoudly(log);
+exitOnUncaughtError(log);
 log.info({}, 'a line that cannot be written');
 process.on('message', () => {
   log.info({}, 'another');
   process.send('served');
 });
 process.send('ready');
-await liveUntilSignal([{ name: 'part', stop: async () => process.disconnect() }], log);`;
+await runUntilSignal([{ name: 'part', stop: async () => process.disconnect() }], log);`;
 
 void t.test('a component whose log is on a full disk keeps serving and stops on a signal', { skip }, async (t) => {
   const fd = openSync('/dev/full', 'w');

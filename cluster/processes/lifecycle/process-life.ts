@@ -31,7 +31,7 @@ async function stopAll(parts: readonly Part[], log: Log): Promise<void> {
  * Tells systemd when all parts are ready. Runs until SIGTERM, SIGINT or a part's failure, and then stops the parts, the
  * newest first. `moreMs` extends the grace period for stopping.
  */
-export async function liveUntilSignal(parts: readonly Part[], log: Log, moreMs = 0): Promise<void> {
+export async function runUntilSignal(parts: readonly Part[], log: Log, moreMs = 0): Promise<void> {
   const signalled = new Promise<string>((resolve) => {
     for (const name of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.once(name, () => resolve(name));
   });
@@ -50,7 +50,7 @@ export async function liveUntilSignal(parts: readonly Part[], log: Log, moreMs =
 }
 
 /** Logs unhandled errors and ends the process, because its state is unknown after them. */
-export function dieLoudly(log: Log): void {
+export function exitOnUncaughtError(log: Log): void {
   process.on('uncaughtException', (error) => {
     log.error({ error: error.stack ?? error.message }, 'uncaught exception');
     systemClock.after(100, () => process.exit(1));

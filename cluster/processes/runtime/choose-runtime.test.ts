@@ -10,14 +10,14 @@ import { containerdMissing } from '../../../node/kubelet/testing/containerd.ts';
 import { saveState } from '../../state/layout/state.ts';
 import { parseClusterConfig } from '../../state/config/cluster-config.ts';
 import { chooseRuntime, runtimeForNode } from './choose-runtime.ts';
-import type { Lack } from './machine-advice.ts';
+import type { MissingFeature } from './machine-advice.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'kuorum-runtime-'));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
 
 const embedded = { endpoint: 'embedded' };
 const real = { endpoint: 'oci', lacks: [], refusedRules: [] };
-const probeWith = (problem?: Lack) => () =>
+const probeWith = (problem?: MissingFeature) => () =>
   Promise.resolve(problem ? { problem } : { runtime: 'crun 1.21', lacks: [], refusedRules: [] });
 
 void t.test('auto: an unusable socket is reported, a missing one is not', async (t) => {
@@ -44,7 +44,7 @@ void t.test('auto: a runtime that does not respond is skipped after a time limit
 });
 
 void t.test('auto runs real containers if possible, and otherwise tells what to change', async (t) => {
-  const choose = (runtime: string, problem?: Lack) =>
+  const choose = (runtime: string, problem?: MissingFeature) =>
     chooseRuntime(runtime, { auto: 'oci', probe: probeWith(problem) });
   t.strictSame(await choose('auto'), real);
   const problem = { what: 'runc is missing', next: 'Run `apt-get install runc`' };

@@ -7,7 +7,7 @@ import { installCommand } from '../../../base/system/install-command.ts';
 import { isInstalled } from '../../../base/system/programs.ts';
 import type { TrialReport } from './node-trial.ts';
 
-export interface Lack {
+export interface MissingFeature {
   /** the feature that is missing, and the reason */
   readonly what: string;
   /** how to get it */
@@ -47,7 +47,7 @@ const hasCgroupV2 = ({ exists }: MachineFacts): boolean => exists('/sys/fs/cgrou
 const needed = { ip: 'iproute2', unshare: 'util-linux', nsenter: 'util-linux', mount: 'mount', tar: 'tar' };
 
 /** Reports the missing programs that must be installed before a trial can run. */
-export function missingPrograms(machine: MachineFacts): Lack | undefined {
+export function missingPrograms(machine: MachineFacts): MissingFeature | undefined {
   const { has, isRoot } = machine;
   const missing = Object.entries(needed).filter(([program]) => !has(program));
   const hasRuntime = has('crun') || has('runc');
@@ -120,13 +120,13 @@ function whyUnlimited(unlimited: readonly string[], machine: MachineFacts): read
   return ['systemd does not delegate this controller to users', next];
 }
 
-function limitsLack({ unlimited }: TrialReport, machine: MachineFacts): Lack[] {
+function limitsLack({ unlimited }: TrialReport, machine: MachineFacts): MissingFeature[] {
   if (unlimited.length === 0) return [];
   const [why, next] = whyUnlimited(unlimited, machine);
   return [{ what: `limits of ${unlimited.join(' and ').replace('cpu', 'CPU')} do not hold, because ${why}`, next }];
 }
 
-function usersLack({ hasUsers }: TrialReport, machine: MachineFacts): Lack[] {
+function usersLack({ hasUsers }: TrialReport, machine: MachineFacts): MissingFeature[] {
   if (hasUsers) return [];
   const what = 'all containers run as root, so images that switch users fail, because';
   if (!machine.has('newuidmap'))
@@ -136,7 +136,7 @@ function usersLack({ hasUsers }: TrialReport, machine: MachineFacts): Lack[] {
   return [{ what: `${what} this user has no ids in /etc/subuid and /etc/subgid`, next }];
 }
 
-function rulesLack({ refusedRules }: TrialReport, machine: MachineFacts): Lack[] {
+function rulesLack({ refusedRules }: TrialReport, machine: MachineFacts): MissingFeature[] {
   if (refusedRules.length === 0) return [];
   const why = `the first rules were refused (${refusedRules.map(({ reason }) => reason).join('; ')})`;
   const kernel = 'Use a kernel with nf_tables and nft_fib; on WSL2, run `wsl --update`';
@@ -147,11 +147,11 @@ function rulesLack({ refusedRules }: TrialReport, machine: MachineFacts): Lack[]
   return [{ what: `NetworkPolicies have no effect and Services are slower, because ${why}`, next }];
 }
 
-function terminalLack(_: TrialReport, machine: MachineFacts): Lack[] {
+function terminalLack(_: TrialReport, machine: MachineFacts): MissingFeature[] {
   const what = '`kubectl exec -t` and containers with `tty: true` fail, because script is not installed';
   return machine.has('script') ? [] : [{ what, next: install(['bsdutils'], machine) }];
 }
 
 /** Returns the features that real containers lack on a machine that can run them. */
-export const lacksOf = (report: TrialReport, machine: MachineFacts): Lack[] =>
+export const missingFeaturesOf = (report: TrialReport, machine: MachineFacts): MissingFeature[] =>
   [limitsLack, usersLack, rulesLack, terminalLack].flatMap((find) => find(report, machine));

@@ -1,12 +1,12 @@
 import { isInstalled } from '../../../base/system/programs.ts';
 import { installCommand } from '../../../base/system/install-command.ts';
-import type { Lack } from './machine-advice.ts';
+import type { MissingFeature } from './machine-advice.ts';
 
 /**
  * Returns the features that real pods lack if this machine has neither nft nor iptables.
  * If either is installed later, running nodes detect it within seconds.
  */
-export function networkLack(has = isInstalled): Lack | undefined {
+export function missingNetworkFeature(has = isInstalled): MissingFeature | undefined {
   if (has('nft') || has('iptables')) return undefined;
   const what =
     'pods cannot reach addresses outside of the cluster, NetworkPolicies have no effect and Services are slower, ' +
@@ -15,6 +15,6 @@ export function networkLack(has = isInstalled): Lack | undefined {
 }
 
 export function networkNote(has = isInstalled): string | undefined {
-  const lack = networkLack(has);
+  const lack = missingNetworkFeature(has);
   return lack && `${lack.what}. ${lack.next}`;
 }

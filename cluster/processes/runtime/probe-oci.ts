@@ -5,17 +5,17 @@ import { messageOf } from '../../../base/user-error.ts';
 import { tryInNode } from '../../../node/namespaces/try-in-node.ts';
 import { ownProgram, programFolders } from '../../state/layout/own-program.ts';
 import * as advice from './machine-advice.ts';
-import type { Lack } from './machine-advice.ts';
+import type { MissingFeature } from './machine-advice.ts';
 import type { TrialReport } from './node-trial.ts';
 
 export type OciProbe =
   /** why this machine cannot run containers with runc or crun, and how to change that */
-  | { readonly problem: Lack }
+  | { readonly problem: MissingFeature }
   | {
       readonly problem?: undefined;
       /** such as `crun 1.21` */
       readonly runtime: string;
-      readonly lacks: readonly Lack[];
+      readonly lacks: readonly MissingFeature[];
       /** the programs that nodes must not use for firewall rules */
       readonly refusedRules: readonly string[];
     };
@@ -61,5 +61,9 @@ export async function probeOci(
   if (layersError !== undefined)
     return failed(`images cannot be mounted (${layersError})`, advice.layersAdvice(machine));
   if (runtime === undefined) return failed(`no container starts (${containerError})`, advice.containerAdvice(machine));
-  return { runtime, lacks: advice.lacksOf(report, machine), refusedRules: refusedRules.map(({ program }) => program) };
+  return {
+    runtime,
+    lacks: advice.missingFeaturesOf(report, machine),
+    refusedRules: refusedRules.map(({ program }) => program),
+  };
 }

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { checkNetworks } from './check-networks.ts';
 import { parseClusterConfig } from './cluster-config.ts';
-import { freeNodeCidr, roomFor } from './network-ranges.ts';
+import { freeNodeCidr, widenPodCidrFor } from './network-ranges.ts';
 
 const check =
   (serviceCidr: string, podCidr: string, count = 2, nodeCidr = freeNodeCidr({ serviceCidr, podCidr })) =>
@@ -70,7 +70,7 @@ void t.test('default ranges have the same families as a chosen one', (t) => {
 
 void t.test('the default pod range grows with the number of nodes', (t) => {
   const wide = (source: string, count: number): string =>
-    roomFor(count, parseClusterConfig(source, 'c').network).podCidr;
+    widenPodCidrFor(count, parseClusterConfig(source, 'c').network).podCidr;
   t.equal(wide('', 255), '10.244.0.0/16');
   t.equal(wide('', 256), '10.128.0.0/10');
   t.equal(wide('network: {serviceCidr: "10.96.0.0/16,fd00::/112"}', 256), '10.128.0.0/10,fd00:10:244::/48');

@@ -1,5 +1,5 @@
 import { UserError } from '../../../base/user-error.ts';
-import { blocksOf, familiesOf, nodeBits, nodesApartMax } from './network-ranges.ts';
+import { blocksOf, familiesOf, nodeBits, nodeProcessesMax } from './network-ranges.ts';
 import type { NetworkRanges } from './network-ranges.ts';
 
 const overlap = (a: string, b: string): boolean =>
@@ -43,7 +43,7 @@ function checkSizes({ podCidr, serviceCidr, nodeCidr }: NetworkRanges, count: nu
   }
   for (const block of blocksOf(nodeCidr)) {
     // the network needs its own address, the API server's, one for each node, and the broadcast address
-    if (count > nodesApartMax || count + 3 <= Number(block.size)) continue;
+    if (count > nodeProcessesMax || count + 3 <= Number(block.size)) continue;
     throw new UserError(`network.nodeCidr (${String(block)}) is too small for ${count} nodes. Choose a larger range`);
   }
 }

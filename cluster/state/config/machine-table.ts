@@ -113,13 +113,13 @@ interface MachinePlace {
 }
 
 /** Returns why this machine is out of its cluster; undefined if it is not. */
-export function dismissalOf({ dataDir, machines }: MachinePlace): string | undefined {
+export function removalReasonOf({ dataDir, machines }: MachinePlace): string | undefined {
   if (machines === undefined) return undefined;
   return ownMachine(machines) === undefined ? removedText : haltOf(dataDir);
 }
 
 export function refuseRemoved(config: MachinePlace): void {
-  const why = dismissalOf(config);
+  const why = removalReasonOf(config);
   if (why !== undefined) throw new UserError(why);
 }
 

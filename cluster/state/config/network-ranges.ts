@@ -8,7 +8,7 @@ export const nodeBits: Readonly<Record<IpFamily, number>> = { IPv4: 24, IPv6: 64
  * The maximum number of nodes with their own process. A larger cluster simulates all nodes in one process, without
  * their own addresses.
  */
-export const nodesApartMax = 50;
+export const nodeProcessesMax = 50;
 
 /** One range, or one for each family with a comma between them. '' if the user chose none. */
 export type NetworkRanges = Pick<ClusterConfig['network'], 'podCidr' | 'serviceCidr' | 'nodeCidr'>;
@@ -92,7 +92,7 @@ export function withRanges<N extends NetworkRanges>(
 const nodesInUsualRange = 255;
 
 /** Enlarges the default range of pods for many nodes, each of which needs 256 addresses or more. */
-export function roomFor<N extends NetworkRanges>(count: number, network: N): N {
+export function widenPodCidrFor<N extends NetworkRanges>(count: number, network: N): N {
   const families = familiesOf(network.podCidr);
   const isUsual = network.podCidr === usual(families, 'podCidr');
   return count > nodesInUsualRange && isUsual ? { ...network, podCidr: usual(families, 'widePodCidr') } : network;

@@ -2,7 +2,7 @@ import { flagOf } from '../../../base/text/flag-of.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { configSchema } from './config-schema.ts';
 import type { ClusterConfig } from './config-schema.ts';
-import { roomFor, withRanges } from './network-ranges.ts';
+import { widenPodCidrFor, withRanges } from './network-ranges.ts';
 import type { Rule } from './rule.ts';
 
 /** The user's choices that are not in cluster.yaml. */
@@ -49,7 +49,7 @@ export function withChoices(
   return {
     ...base,
     name: accept('name', configSchema.name, choices.name ?? base.name),
-    network: isNew ? roomFor(count, network) : network,
+    network: isNew ? widenPodCidrFor(count, network) : network,
     replicas: accept('replicas', configSchema.replicas, choices.replicas ?? base.replicas),
     port: accept('port', configSchema.port, choices.port ?? base.port),
     nodes: {

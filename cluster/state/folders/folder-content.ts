@@ -94,14 +94,14 @@ export function etcdFolderOf(folder: string): string | undefined {
 const partDepth = 2;
 
 /** Returns the nearest folder above with this kind of data. */
-export function holderAbove(folder: string, kind: FolderContent): string | undefined {
+export function findAncestorWith(folder: string, kind: FolderContent): string | undefined {
   let above = dirname(folder);
   for (let i = 0; i < partDepth; i++, above = dirname(above)) if (contentOf(above) === kind) return above;
   return undefined;
 }
 
 /** Returns the folders directly below with this kind of data. */
-export const holdersBelow = (folder: string, kind: FolderContent): string[] =>
+export const findSubfoldersWith = (folder: string, kind: FolderContent): string[] =>
   namesIn(folder)
     .map((name) => join(folder, name))
     .filter((path) => isFolder(path) && contentOf(path) === kind);

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { deleteLeftFolders } from './left-files.ts';
+import { deleteLeftoverFolders } from './left-files.ts';
 
 const folderWith = (name: string, ...folders: readonly string[]): string => {
   const place = join(t.testdir(), name);
@@ -11,7 +11,7 @@ const folderWith = (name: string, ...folders: readonly string[]): string => {
 
 void t.test('the cluster folders that rm left behind are deleted', async (t) => {
   const place = folderWith('left', 'node-1/kubelet/pods/x', 'node-12/tmp/x', 'node-volumes/pvc-1/x');
-  t.ok(await deleteLeftFolders(place));
+  t.ok(await deleteLeftoverFolders(place));
   t.notOk(existsSync(join(place, 'node-1')));
 });
 
@@ -24,8 +24,8 @@ void t.test('folders with anything else are left alone', async (t) => {
   };
   for (const [name, folders] of Object.entries(others)) {
     const place = folderWith(name, ...folders);
-    t.notOk(await deleteLeftFolders(place), name);
+    t.notOk(await deleteLeftoverFolders(place), name);
     for (const folder of folders) t.ok(existsSync(join(place, folder)), `${name}: ${folder}`);
   }
-  t.notOk(await deleteLeftFolders(join(t.testdirName, 'none')), 'no folder');
+  t.notOk(await deleteLeftoverFolders(join(t.testdirName, 'none')), 'no folder');
 });

@@ -11,7 +11,7 @@ const ofVolumes = /^pvc-/;
  * Returns the cluster folders that an ordinary user's `rm -r` left behind, because container users own files in them.
  * Returns none if the folder holds anything else.
  */
-export function leftFolders(dataDir: string): string[] {
+export function leftoverFolders(dataDir: string): string[] {
   const names = namesIn(dataDir);
   const isLeft = (name: string): boolean => {
     if (!/^node-(\d+|volumes)$/.test(name)) return false;
@@ -21,9 +21,9 @@ export function leftFolders(dataDir: string): string[] {
   return names.every(isLeft) ? names.map((name) => join(dataDir, name)) : [];
 }
 
-/** Deletes what `leftFolders` finds. Returns false if it finds no such folders, or they cannot be deleted. */
-export async function deleteLeftFolders(dataDir: string): Promise<boolean> {
-  const folders = leftFolders(dataDir);
+/** Deletes what `leftoverFolders` finds. Returns false if it finds no such folders, or they cannot be deleted. */
+export async function deleteLeftoverFolders(dataDir: string): Promise<boolean> {
+  const folders = leftoverFolders(dataDir);
   if (folders.length === 0) return false;
   await removeAsRoot(folders);
   return readdirSync(dataDir).length === 0;

@@ -13,7 +13,7 @@ export function linkTarget(folder: string): string | undefined {
 }
 
 /** Returns the data folder: the one that a project's `.kuorum` links to, or else the folder itself. */
-export function dataBehind(folder: string): string {
+export function resolveDataDir(folder: string): string {
   const target = linkTarget(folder);
   return target !== undefined && statSync(target, { throwIfNoEntry: false }) !== undefined ? target : folder;
 }

@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type BootstrapOptions, memberDefaults } from '../../../store/etcd/options/member-options.ts';
 import { UserError } from '../../../base/user-error.ts';
-import { contentOf, etcdFolderOf, holderAbove, holdersBelow, isOurLog, namesIn } from './folder-content.ts';
+import { contentOf, etcdFolderOf, findAncestorWith, findSubfoldersWith, isOurLog, namesIn } from './folder-content.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 
 const namesShown = 3;
@@ -59,9 +59,9 @@ export function memberFolderFault(folder: string, options: BootstrapOptions): st
   }
   if (content === 'cluster')
     return `${dir} is the folder of a whole cluster. Start it with \`kuorum up --data-dir ${dir}\``;
-  const above = content === 'part' ? holderAbove(dir, 'member') : undefined;
+  const above = content === 'part' ? findAncestorWith(dir, 'member') : undefined;
   if (above !== undefined) return `${dir} is part of the data in ${above}. Use that folder`;
-  const below = [...holdersBelow(dir, 'member'), ...holdersBelow(dir, 'etcd')];
+  const below = [...findSubfoldersWith(dir, 'member'), ...findSubfoldersWith(dir, 'etcd')];
   if (below.length > 0) return `${dir} is not a data directory, but contains one. Use ${below.join(' or ')}`;
   return `${dir} contains other files (${namesOf(dir)}). Use an empty or new folder`;
 }
@@ -81,7 +81,7 @@ export function clusterFolderFault(folder: string): string | undefined {
   const dir = resolve(folder);
   const content = contentOf(dir);
   if (content === 'cluster') return undefined;
-  const cluster = holderAbove(dir, 'cluster');
+  const cluster = findAncestorWith(dir, 'cluster');
   if (cluster !== undefined && (content === 'member' || content === 'part')) {
     return `${dir} is part of the cluster in ${cluster}. Use that folder`;
   }
@@ -96,7 +96,7 @@ export function clusterFolderFault(folder: string): string | undefined {
   if (content === 'member' || content === 'part') {
     return `${dir} contains the data of a \`kuorum etcd\` member. Use an empty or new folder for the cluster`;
   }
-  const below = holdersBelow(dir, 'cluster');
+  const below = findSubfoldersWith(dir, 'cluster');
   if (below.length > 0) return `${dir} contains a cluster in a subfolder. Use ${below.join(' or ')}, or a new folder`;
   return undefined;
 }
@@ -126,9 +126,13 @@ export function suggestFolder(folder: string): string | undefined {
     const file = shellQuote(databaseOf(dir));
     return `it is the data of an etcd member; inspect it with \`kuorum snapshot status ${file}\``;
   }
-  const above = holderAbove(dir, 'cluster') ?? holderAbove(dir, 'member');
+  const above = findAncestorWith(dir, 'cluster') ?? findAncestorWith(dir, 'member');
   if (above !== undefined) return `it is part of the data in ${above}: use that folder`;
-  const below = [...holdersBelow(dir, 'cluster'), ...holdersBelow(dir, 'member'), ...holdersBelow(dir, 'etcd')];
+  const below = [
+    ...findSubfoldersWith(dir, 'cluster'),
+    ...findSubfoldersWith(dir, 'member'),
+    ...findSubfoldersWith(dir, 'etcd'),
+  ];
   return below.length === 0 ? undefined : `there is data in ${below.join(' and ')}: use that folder`;
 }
 

@@ -3,7 +3,7 @@ import { familyItems, IpBlock } from '../../../base/net/ip-block.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
 import { hasOwnStore } from '../config/external-store.ts';
 import { linkName, otherMachines, ownMachine } from '../config/machine-table.ts';
-import { nodeBits, nodesApartMax } from '../config/network-ranges.ts';
+import { nodeBits, nodeProcessesMax } from '../config/network-ranges.ts';
 
 export interface ReplicaPlace {
   /** `replica-1` */
@@ -75,7 +75,7 @@ function replicaPlace(config: ClusterConfig, number: number): ReplicaPlace {
     clientUrl: `https://${host}:${apiPort + 1}`,
     peerUrl: `https://${host}:${apiPort + 2}`,
     // the replicas' addresses follow those of the API and the nodes
-    addresses: addressesAt(config.network.nodeCidr, 1 + nodesApartMax + number),
+    addresses: addressesAt(config.network.nodeCidr, 1 + nodeProcessesMax + number),
   };
 }
 
@@ -141,8 +141,8 @@ export function layoutOf(config: ClusterConfig, places = config.replicas): Layou
     apiServiceAddresses: addressesAt(config.network.serviceCidr, 1),
     dnsServiceAddresses: addressesAt(config.network.serviceCidr, 10),
     replicas: (own?.replicas ?? numbers(places)).map((n) => replicaPlace(config, n)),
-    nodes: (own?.nodes ?? numbers(count > nodesApartMax ? 0 : count)).map((n) => nodePlace(config, n)),
-    fleet: numbers(count > nodesApartMax ? count : 0).map((n) => ({
+    nodes: (own?.nodes ?? numbers(count > nodeProcessesMax ? 0 : count)).map((n) => nodePlace(config, n)),
+    fleet: numbers(count > nodeProcessesMax ? count : 0).map((n) => ({
       name: `node-${n}`,
       podCidr: podCidrOf(config.network.podCidr, n),
     })),

@@ -8,7 +8,7 @@ import { parseClusterConfig } from '../config/cluster-config.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
 import { DamagedStateError, readLinkFile, refuseOnMachines, tableFileOf } from '../config/machine-table.ts';
 import type { Machines } from '../config/machine-table.ts';
-import { dataBehind } from '../folders/linked-folder.ts';
+import { resolveDataDir } from '../folders/linked-folder.ts';
 import { suggestFolder } from '../folders/refuse-folder.ts';
 import { layoutOf, placesOf, podCidrOf } from './layout.ts';
 import type { Layout } from './layout.ts';
@@ -71,7 +71,7 @@ export function autoRuntimeOf(dataDir: string): AutoRuntime {
 }
 
 /** Returns the number of replicas that formed the store. Undefined if there is no cluster yet. */
-export function foundersOf(dataDir: string): number | undefined {
+export function initialReplicaCountOf(dataDir: string): number | undefined {
   const state = readState(dataDir);
   return state?.founders ?? state?.config.replicas;
 }
@@ -85,7 +85,7 @@ function writeState(dataDir: string, state: StateFile): void {
 export function saveState(
   config: ClusterConfig,
   started = startedReplicas(config.dataDir),
-  founders = foundersOf(config.dataDir),
+  founders = initialReplicaCountOf(config.dataDir),
 ): Layout {
   const { dataDir, replicas } = config;
   const before = readState(dataDir);
@@ -135,7 +135,7 @@ function readState(dataDir: string): StateFile | undefined {
 
 /** Returns undefined if the folder contains no cluster. */
 export function findState(folder: string): Layout | undefined {
-  const dataDir = dataBehind(folder);
+  const dataDir = resolveDataDir(folder);
   const state = readState(dataDir);
   if (state === undefined) return undefined;
   // older clusters use the defaults of newer keys

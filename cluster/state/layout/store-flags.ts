@@ -3,7 +3,7 @@ import type { Identity } from '../../../store/etcd/state-machine/identity.ts';
 import { type BootstrapOptions, bootstrapOf } from '../../../store/etcd/options/member-options.ts';
 import { messageOf } from '../../../base/user-error.ts';
 import { type Layout, type ReplicaPlace, everyPlace } from './layout.ts';
-import { foundersOf } from './state.ts';
+import { initialReplicaCountOf } from './state.ts';
 
 /**
  * Returns the flags that name a member's peers.
@@ -12,7 +12,7 @@ import { foundersOf } from './state.ts';
 export function storeFlagsOf(
   layout: Layout,
   { name, peerUrl }: ReplicaPlace,
-  founders = foundersOf(layout.dataDir) ?? layout.replicas.length,
+  founders = initialReplicaCountOf(layout.dataDir) ?? layout.replicas.length,
 ): BootstrapOptions {
   const count = layout.config.machines === undefined ? Math.max(founders, layout.replicas.length) : undefined;
   const places = everyPlace(layout).slice(0, count);

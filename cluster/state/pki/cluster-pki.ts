@@ -25,7 +25,7 @@ interface Leaf {
 const loopback = ['localhost', '127.0.0.1', '::1'];
 
 /** Returns the certificates that this machine needs, by name. */
-export function leavesOf({
+export function leafCertificatesOf({
   config,
   replicas,
   nodes,
@@ -176,7 +176,7 @@ function ensureTokenKeys(dir: string, isDurable: boolean): void {
 }
 
 /** Returns the names of the certificates that are missing or need renewal. */
-export function dueLeaves(layout: Layout): string[] {
+export function dueLeafCertificates(layout: Layout): string[] {
   const dir = layout.pkiDir;
   // a worker has no CA key
   const cas =
@@ -189,7 +189,7 @@ export function dueLeaves(layout: Layout): string[] {
     if (authority === undefined || current === undefined) return false;
     return !needsRenewal(current, new X509Certificate(authority), subject, layout.config.tls.certificateDays);
   };
-  return Object.entries(leavesOf(layout)).flatMap(([name, leaf]) => (isGood(name, leaf) ? [] : [name]));
+  return Object.entries(leafCertificatesOf(layout)).flatMap(([name, leaf]) => (isGood(name, leaf) ? [] : [name]));
 }
 
 /**
@@ -199,7 +199,7 @@ export function dueLeaves(layout: Layout): string[] {
 export function dueCertificates(layout: Layout): string[] {
   if (layout.replicas.length === 0) return [];
   const dir = layout.pkiDir;
-  const leaves = dueLeaves(layout);
+  const leaves = dueLeafCertificates(layout);
   // a full disk or a power failure may have left sa.pub empty
   const hasTokenKeys =
     existsSync(join(dir, 'sa.key')) && statSync(join(dir, 'sa.pub'), { throwIfNoEntry: false })?.size;
@@ -228,7 +228,7 @@ export async function ensurePki(
     await writePair(dir, name, pair, isDurable);
   };
   await Promise.all(
-    Object.entries(leavesOf(layout))
+    Object.entries(leafCertificatesOf(layout))
       .filter(([name]) => due.includes(name))
       .map(issue),
   );

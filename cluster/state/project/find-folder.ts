@@ -4,7 +4,7 @@ import { UserError } from '../../../base/user-error.ts';
 import { loadDescription } from '../config/cluster-config.ts';
 import type { Description } from '../config/cluster-config.ts';
 import { homePath } from '../config/home-path.ts';
-import { dataBehind, hasCluster } from '../folders/linked-folder.ts';
+import { resolveDataDir, hasCluster } from '../folders/linked-folder.ts';
 import { originalOf } from './origin.ts';
 
 /** The flags that name a cluster. */
@@ -91,7 +91,7 @@ export function findFolder({ dataDir, file }: ClusterPlace, search: Search): Fou
 export function dataDirOf(place: ClusterPlace, search: Search = 'anywhere'): string {
   const { folder } = findFolder(place, search);
   const original = originalOf(folder);
-  if (original === undefined) return dataBehind(folder);
+  if (original === undefined) return resolveDataDir(folder);
   throw new UserError(
     `this project is a copy of ${dirname(original)}, and has no cluster of its own yet. \`kuorum up\` makes a copy of that cluster`,
   );

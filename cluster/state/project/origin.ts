@@ -4,7 +4,7 @@ import { isSameFile } from '../../../base/files/same-file.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import type { KeyValues } from '../config/config-keys.ts';
-import { dataBehind } from '../folders/linked-folder.ts';
+import { resolveDataDir } from '../folders/linked-folder.ts';
 
 /** <data-dir>/origin.json: where a cluster comes from. Clusters of the library and of older versions have none. */
 export interface Origin {
@@ -36,12 +36,12 @@ export function noteOrigin(dataDir: string, change: Origin): void {
 /** True if the cluster's project was deleted, or has moved and not run `kuorum up` since. */
 export function hasLostProject(dataDir: string): boolean {
   const { links } = originOf(dataDir);
-  return links !== undefined && !isSameFile(dataBehind(links), dataDir);
+  return links !== undefined && !isSameFile(resolveDataDir(links), dataDir);
 }
 
 /** Returns the original of a copied `.kuorum`. Both folders link to the same data. */
 export function originalOf(folder: string): string | undefined {
-  const dataDir = dataBehind(folder);
+  const dataDir = resolveDataDir(folder);
   if (dataDir === folder) return undefined;
   const { links } = originOf(dataDir);
   return links === undefined || hasLostProject(dataDir) || isSameFile(links, folder) ? undefined : links;

@@ -3,14 +3,14 @@ import type { CertificateSigningRequest } from '../../../api/types/certificates-
 import { certificateSigningRequests, resourcePath } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { reconciler } from '../reconciler.ts';
-import { isPending, recognitionsOf, withApproval, type Recognition } from './plan.ts';
+import { isPending, approvalPermissionsOf, withApproval, type ApprovalPermission } from './plan.ts';
 
 const reviews = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
 
 /** Approves kubelets' requests for client certificates if the requester has the permission. */
 export function csrApprovingController(context: ControllerContext): Controller {
   const { client } = context;
-  const may = async ({ spec }: CertificateSigningRequest, { subresource }: Recognition): Promise<boolean> => {
+  const may = async ({ spec }: CertificateSigningRequest, { subresource }: ApprovalPermission): Promise<boolean> => {
     const { username: user, uid, groups, extra } = spec;
     const resourceAttributes = {
       group: 'certificates.k8s.io',
@@ -36,7 +36,7 @@ export function csrApprovingController(context: ControllerContext): Controller {
       // loaded on demand, because the module is large
       const { parseCertificateRequest, requestedCertificate } = await import('../certificate-request.ts');
       const asked = requestedCertificate(parseCertificateRequest(request.spec.request));
-      for (const recognition of recognitionsOf(request, asked)) {
+      for (const recognition of approvalPermissionsOf(request, asked)) {
         if (!(await may(request, recognition))) continue;
         const path = resourcePath(certificateSigningRequests, '', name, 'approval');
         await client.request('PUT', path, withApproval(request, recognition.message));

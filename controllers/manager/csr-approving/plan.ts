@@ -6,16 +6,16 @@ import type { RequestedCertificate } from '../certificate-request.ts';
 import { isDecided, kubeletClientProblem, signers } from '../csr-signing/plan.ts';
 
 /** A permission on certificatesigningrequests that allows automatic approval. */
-export interface Recognition {
+export interface ApprovalPermission {
   readonly subresource: 'selfnodeclient' | 'nodeclient';
   readonly message: string;
 }
 
-const self: Recognition = {
+const self: ApprovalPermission = {
   subresource: 'selfnodeclient',
   message: 'Auto approving self kubelet client certificate after SubjectAccessReview.',
 };
-const node: Recognition = {
+const node: ApprovalPermission = {
   subresource: 'nodeclient',
   message: 'Auto approving kubelet client certificate after SubjectAccessReview.',
 };
@@ -24,7 +24,10 @@ export const isPending = (request: CertificateSigningRequest): boolean =>
   !isDecided(request) && !request.status?.certificate && request.spec.signerName === signers.kubeletClient;
 
 /** The reasons that allow an approval, in the order in which we try them: a renewal, then a first certificate. */
-export function recognitionsOf(request: CertificateSigningRequest, asked: RequestedCertificate): Recognition[] {
+export function approvalPermissionsOf(
+  request: CertificateSigningRequest,
+  asked: RequestedCertificate,
+): ApprovalPermission[] {
   if (!isPending(request) || kubeletClientProblem(asked, request.spec.usages ?? []) !== '') return [];
   return request.spec.username === asked.commonName ? [self, node] : [node];
 }

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import type { CertificateSigningRequest } from '../../../api/types/certificates-v1.ts';
 import { certificateSigningRequests } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteExactly } from '../delete-exactly.ts';
+import { deleteByUid } from '../delete-exactly.ts';
 import { periodicController } from '../periodic.ts';
 import { isOutdated } from './plan.ts';
 
@@ -23,6 +23,6 @@ export function csrCleanerController(context: ControllerContext): Controller {
   return periodicController(context, settings.csrCleanerPeriodMs, async () => {
     for (const request of requests.list())
       if (isOutdated(request, expiryMs(request), clock.nowMs()))
-        await deleteExactly(client.resource(certificateSigningRequests), request);
+        await deleteByUid(client.resource(certificateSigningRequests), request);
   });
 }

@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { CertificateSigningRequest } from '../../../api/types/certificates-v1.ts';
 import type { RequestedCertificate } from '../certificate-request.ts';
-import { recognitionsOf } from '../csr-approving/plan.ts';
+import { approvalPermissionsOf } from '../csr-approving/plan.ts';
 import { isOutdated } from '../csr-cleaner/plan.ts';
 import { certificateSeconds, needsSigning, signerProblem, signers } from './plan.ts';
 
@@ -96,7 +96,8 @@ void t.test('certificateSeconds is at least ten minutes, and at most the configu
 });
 
 void t.test('recognitionsOf finds renewals before first certificates', (t) => {
-  const names = (of: CertificateSigningRequest): string[] => recognitionsOf(of, asked()).map((own) => own.subresource);
+  const names = (of: CertificateSigningRequest): string[] =>
+    approvalPermissionsOf(of, asked()).map((own) => own.subresource);
   t.strictSame(names(request([], {}, { username: 'system:node:n' })), ['selfnodeclient', 'nodeclient']);
   t.strictSame(names(request([], {}, { username: 'boot' })), ['nodeclient']);
   t.strictSame(names(request([approved])), []);

@@ -3,7 +3,7 @@ import { endpoints, pods, services } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
 import { splitKey } from '../controller-context.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteExactly } from '../delete-exactly.ts';
+import { deleteByUid } from '../delete-exactly.ts';
 import { reconciler } from '../reconciler.ts';
 import { podsOf, podsOfServices } from '../service-index.ts';
 import { hasManagedEndpoints } from '../service-ports.ts';
@@ -50,7 +50,7 @@ export function endpointsController(context: ControllerContext): Controller {
       const left = known.get(name, namespace);
       // Delete only our own. Other programs use Endpoints without a service, for example as locks.
       if (left?.metadata?.labels?.['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller')
-        await deleteExactly(resource, left);
+        await deleteByUid(resource, left);
     },
   });
 }

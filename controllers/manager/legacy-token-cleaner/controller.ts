@@ -7,7 +7,7 @@ import { keyOf } from '../../../client/types.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { periodicController } from '../periodic.ts';
 import { tokenSecrets } from '../serviceaccount-token/plan.ts';
-import { fateOf, isTrackedLongEnough } from './plan.ts';
+import { planTokenCleanup, isTrackedLongEnough } from './plan.ts';
 
 const periodMs = 24 * 3_600_000;
 
@@ -52,7 +52,7 @@ export function legacyTokenCleanerController(context: ControllerContext): Contro
       for (const name of podReferences(pod).secrets) mounted.add(`${pod.metadata?.namespace}/${name}`);
     for (const secret of known.list()) {
       const isMounted = mounted.has(keyOf(secret));
-      const fate = fateOf(secret, { account: accountOf(secret), isMounted, periodMs: unusedMs, nowMs });
+      const fate = planTokenCleanup(secret, { account: accountOf(secret), isMounted, periodMs: unusedMs, nowMs });
       if (fate === 'keep') continue;
       try {
         await carryOut(secret, fate);

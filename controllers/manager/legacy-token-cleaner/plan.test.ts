@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { Secret, ServiceAccount } from '../../../api/types/core-v1.ts';
-import { fateOf, isTrackedLongEnough } from './plan.ts';
+import { planTokenCleanup, isTrackedLongEnough } from './plan.ts';
 
 const periodMs = 365 * 24 * 3_600_000;
 const nowMs = Date.parse('2026-06-15T12:00:00Z');
@@ -29,7 +29,7 @@ void t.test('fateOf invalidates, and later deletes, only generated tokens that a
     ['invalid for longer', secret(invalid('2025-06-01')), lister, false, 'delete'],
   ];
   for (const [name, of, account, isMounted, expected] of cases)
-    t.equal(fateOf(of, { account, isMounted, periodMs, nowMs }), expected, name);
+    t.equal(planTokenCleanup(of, { account, isMounted, periodMs, nowMs }), expected, name);
   t.end();
 });
 

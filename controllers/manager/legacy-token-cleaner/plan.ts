@@ -25,7 +25,7 @@ export interface TokenUse {
  * Decides what happens to a token Secret that Kubernetes before 1.24 generated. It is invalidated after a year without
  * use, and deleted after another year. Service accounts list generated Secrets, but not those that users created.
  */
-export function fateOf(secret: Secret, use: TokenUse): 'keep' | 'invalidate' | 'delete' {
+export function planTokenCleanup(secret: Secret, use: TokenUse): 'keep' | 'invalidate' | 'delete' {
   const { creationTimestamp, deletionTimestamp, labels, name } = secret.metadata ?? {};
   const oldestMs = use.nowMs - use.periodMs;
   if (secret.type !== 'kubernetes.io/service-account-token' || deletionTimestamp) return 'keep';

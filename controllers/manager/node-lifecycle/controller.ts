@@ -10,7 +10,7 @@ import { combinedController } from '../combined.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { periodicController } from '../periodic.ts';
 import { reconciler } from '../reconciler.ts';
-import { heard, isEvicting, planTaints, readyStatus, signOf, silentConditions } from './plan.ts';
+import { healthAfterHeartbeat, isEvicting, planTaints, readyStatus, heartbeatOf, silentConditions } from './plan.ts';
 import type { Health } from './plan.ts';
 import { unreadyPodsController } from './unready-pods.ts';
 import { planEvictions } from './zones.ts';
@@ -102,7 +102,7 @@ class NodeMonitor {
     const name = node.metadata?.name ?? '';
     if (!this.#health.has(name)) this.#recordEvent(node, 'RegisteredNode', 'Registered Node', 'in');
     const lease = this.#leases.get(name, 'kube-node-lease');
-    const health = heard(this.#health.get(name), signOf(node, lease?.spec?.renewTime), nowMs);
+    const health = healthAfterHeartbeat(this.#health.get(name), heartbeatOf(node, lease?.spec?.renewTime), nowMs);
     this.#health.set(name, health);
     return health;
   }

@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Node, Taint } from '../../../api/types/core-v1.ts';
 import { evictionTimeMs, tolerates } from '../taint-eviction/plan.ts';
-import { heard, planTaints, silentConditions } from './plan.ts';
+import { healthAfterHeartbeat, planTaints, silentConditions } from './plan.ts';
 import { planEvictions, zoneState } from './zones.ts';
 
 const node = (
@@ -60,10 +60,10 @@ void t.test('a node’s conditions become Unknown after a grace period without a
     undefined,
     'a new node has a minute',
   );
-  const first = heard(undefined, { readyHeartbeat: '1', leaseRenewTime: '1' }, 100);
-  test.equal(heard(first, { readyHeartbeat: '1', leaseRenewTime: '1' }, 200).heardAtMs, 100);
+  const first = healthAfterHeartbeat(undefined, { readyHeartbeat: '1', leaseRenewTime: '1' }, 100);
+  test.equal(healthAfterHeartbeat(first, { readyHeartbeat: '1', leaseRenewTime: '1' }, 200).heardAtMs, 100);
   test.equal(
-    heard(first, { readyHeartbeat: '1', leaseRenewTime: '0' }, 200).heardAtMs,
+    healthAfterHeartbeat(first, { readyHeartbeat: '1', leaseRenewTime: '0' }, 200).heardAtMs,
     200,
     'any change counts, forward or back',
   );

@@ -9,13 +9,13 @@ const startupGraceMs = 60_000;
 /**
  * Any change of these fields counts as a heartbeat. We compare their times only with each other, never with our clock.
  */
-export interface Sign {
+export interface Heartbeat {
   readonly readyHeartbeat: string;
   readonly leaseRenewTime: string;
 }
 
 export interface Health {
-  readonly sign: Sign;
+  readonly sign: Heartbeat;
   /** the time of the last change, on our monotonic clock */
   readonly heardAtMs: number;
 }
@@ -25,12 +25,12 @@ export const conditionOf = (node: Node, type: string): NodeCondition | undefined
 
 export const readyStatus = (node: Node): string => conditionOf(node, 'Ready')?.status ?? 'Unknown';
 
-export function signOf(node: Node, leaseRenewTime: string | undefined): Sign {
+export function heartbeatOf(node: Node, leaseRenewTime: string | undefined): Heartbeat {
   const ready = conditionOf(node, 'Ready');
   return { readyHeartbeat: ready?.lastHeartbeatTime ?? '', leaseRenewTime: leaseRenewTime ?? '' };
 }
 
-export const heard = (before: Health | undefined, sign: Sign, nowMs: number): Health =>
+export const healthAfterHeartbeat = (before: Health | undefined, sign: Heartbeat, nowMs: number): Health =>
   before && semanticEqual(before.sign, sign) ? before : { sign, heardAtMs: nowMs };
 
 /** The conditions of a node after its grace period without a heartbeat; undefined if they have not changed. */

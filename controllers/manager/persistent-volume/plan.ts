@@ -15,7 +15,7 @@ import type { PersistentVolume, PersistentVolumeClaim, PersistentVolumePhase } f
 import type { StorageClass } from '../../../api/types/storage-v1.ts';
 import type { EventType } from '../../../client/events.ts';
 
-export interface Told {
+export interface VolumeEvent {
   readonly type: EventType;
   readonly reason: string;
   readonly message: string;
@@ -28,7 +28,7 @@ export interface Told {
 export interface Binding {
   readonly volume?: PersistentVolume;
   readonly claim?: PersistentVolumeClaim;
-  readonly event?: Told;
+  readonly event?: VolumeEvent;
 }
 
 export interface StorageView {
@@ -40,8 +40,8 @@ export interface StorageView {
   readonly defaultClass: string | undefined;
 }
 
-const warning = (reason: string, message: string): Told => ({ type: 'Warning', reason, message });
-const normal = (reason: string, message: string): Told => ({ type: 'Normal', reason, message });
+const warning = (reason: string, message: string): VolumeEvent => ({ type: 'Warning', reason, message });
+const normal = (reason: string, message: string): VolumeEvent => ({ type: 'Normal', reason, message });
 
 /** Returns the claim in an unbound phase, in which its status has neither capacity nor access modes. */
 const inPhase = (claim: PersistentVolumeClaim, phase: 'Pending' | 'Lost'): PersistentVolumeClaim => ({

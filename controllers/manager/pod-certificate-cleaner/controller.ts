@@ -1,6 +1,6 @@
 import { podCertificateRequests } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteExactly } from '../delete-exactly.ts';
+import { deleteByUid } from '../delete-exactly.ts';
 import { periodicController } from '../periodic.ts';
 
 const periodMs = 5 * 60_000;
@@ -14,7 +14,7 @@ export function podCertificateCleanerController(context: ControllerContext): Con
   return periodicController(context, periodMs, async () => {
     for (const request of requests.list()) {
       const age = clock.nowMs() - Date.parse(request.metadata?.creationTimestamp ?? '');
-      if (age >= ageMsMax) await deleteExactly(client.resource(podCertificateRequests), request);
+      if (age >= ageMsMax) await deleteByUid(client.resource(podCertificateRequests), request);
     }
   });
 }

@@ -8,7 +8,7 @@ import {
   resourceSlices,
 } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteExactly } from '../delete-exactly.ts';
+import { deleteByUid } from '../delete-exactly.ts';
 import { reconciler } from '../reconciler.ts';
 import { watch } from '../watch.ts';
 import { endMsOf, failedStatus, poolsStatus } from './plan.ts';
@@ -43,7 +43,7 @@ export function poolStatusController(context: ControllerContext): Controller {
     watches: [watch(slices, { wakes: waiting })],
     async reconcile(request) {
       const leftMs = endMsOf(request) - clock.nowMs();
-      if (leftMs <= 0) return deleteExactly(resource, request);
+      if (leftMs <= 0) return deleteByUid(resource, request);
       if (request.status === undefined) await answer(request);
       return { requeueAfterMs: leftMs };
     },

@@ -16,7 +16,7 @@ import type { EventRecorder } from '../../../client/events.ts';
 import { pods, resourceClaims, resourceClaimTemplates } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
 import type { Informer, KubeObject, ResourceClient } from '../../../client/types.ts';
-import { deleteExactly } from '../delete-exactly.ts';
+import { deleteByUid } from '../delete-exactly.ts';
 import { splitKey } from '../controller-context.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
@@ -180,7 +180,7 @@ class PodClaims {
     }
     const owner = claim.metadata?.ownerReferences?.find(({ controller }) => controller)?.name ?? '';
     if (remaining.length === 0 && isLeftOver(claim, this.pods.lister.get(owner, namespace)))
-      await deleteExactly(this.#claimClient, claim);
+      await deleteByUid(this.#claimClient, claim);
   }
 
   async #releaseClaim({ metadata }: ResourceClaim): Promise<void> {

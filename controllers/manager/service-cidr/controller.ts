@@ -6,7 +6,7 @@ import { keyOf } from '../../../client/types.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { reconciler } from '../reconciler.ts';
 import { watch } from '../watch.ts';
-import { finalizer, isAllocated, planRange, rangeOffers, rangesOverlap } from './plan.ts';
+import { finalizer, isAllocated, planRange, rangeCanAllocate, rangesOverlap } from './plan.ts';
 import type { RangeStep } from './plan.ts';
 
 const isLeaving = ({ metadata }: ServiceCIDR): boolean => metadata?.deletionTimestamp !== undefined;
@@ -45,7 +45,8 @@ export function serviceCidrController(context: ControllerContext): Controller {
       watch(addresses, {
         on: ['added', 'deleted'],
         when: isAllocated,
-        wakes: ({ metadata }) => rangesWhere((range) => isLeaving(range) && rangeOffers(range, metadata?.name ?? '')),
+        wakes: ({ metadata }) =>
+          rangesWhere((range) => isLeaving(range) && rangeCanAllocate(range, metadata?.name ?? '')),
       }),
     ],
     async reconcile(range, _key, _signal, correct) {

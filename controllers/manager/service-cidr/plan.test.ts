@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { IPAddress, ServiceCIDR } from '../../../api/types/networking-v1.ts';
-import { finalizer, planRange, rangeOffers } from './plan.ts';
+import { finalizer, planRange, rangeCanAllocate } from './plan.ts';
 import type { RangeStep } from './plan.ts';
 
 const nowMs = Date.parse('2026-01-01T00:01:00Z');
@@ -70,7 +70,7 @@ void t.test('rangeOffers leaves out the network and the broadcast address', (t) 
   const small = range('small', '10.0.0.0/30 fd00::/126');
   const offered = ['10.0.0.0', '10.0.0.1', '10.0.0.3', 'fd00::', 'fd00::3', '10.0.1.1'];
   t.strictSame(
-    offered.filter((ip) => rangeOffers(small, ip)),
+    offered.filter((ip) => rangeCanAllocate(small, ip)),
     ['10.0.0.1', 'fd00::3'],
   );
   t.end();

@@ -18,7 +18,7 @@ function offers(block: IpBlock, address: string): boolean {
 
 const contains = (outer: IpBlock, inner: IpBlock): boolean => outer.overlaps(inner) && outer.bits <= inner.bits;
 
-export const rangeOffers = (range: ServiceCIDR, address: string): boolean =>
+export const rangeCanAllocate = (range: ServiceCIDR, address: string): boolean =>
   blocksOf(range).some((block) => offers(block, address));
 
 export const rangesOverlap = (a: ServiceCIDR, b: ServiceCIDR): boolean =>
@@ -35,7 +35,7 @@ function isNeeded(range: ServiceCIDR, ranges: readonly ServiceCIDR[], addresses:
   if (blocksOf(range).every((block) => covering.some((other) => contains(other, block)))) return false;
   return addresses.some((address) => {
     const ip = address.metadata?.name ?? '';
-    return isAllocated(address) && rangeOffers(range, ip) && !others.some((other) => rangeOffers(other, ip));
+    return isAllocated(address) && rangeCanAllocate(range, ip) && !others.some((other) => rangeCanAllocate(other, ip));
   });
 }
 

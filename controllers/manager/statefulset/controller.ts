@@ -16,7 +16,14 @@ import { reconciler } from '../reconciler.ts';
 import { RevisionHistory, nameOf, templateOf } from '../revision-history.ts';
 import { sameStatus } from '../same-status.ts';
 import { WrittenVersions } from '../written-versions.ts';
-import { claimOwners, hasOtherController, isClaimLeaving, lostIdentity, memberClaims, memberPod } from './members.ts';
+import {
+  claimOwners,
+  hasOtherController,
+  isStaleClaim,
+  identityLabelsToRestore,
+  memberClaims,
+  memberPod,
+} from './members.ts';
 import { isWanted, ordinalOf, planPods, revisionOf, statefulSetStatus } from './plan.ts';
 import type { SetView, Step } from './plan.ts';
 
@@ -116,7 +123,7 @@ class Members {
   async #makeClaims(set: StatefulSet, ordinal: number, podName: string): Promise<boolean> {
     for (const claim of memberClaims(set, ordinal)) {
       const existing = this.#claims.get(nameOf(claim), set.metadata?.namespace);
-      if (existing && isClaimLeaving(existing, podName)) return false;
+      if (existing && isStaleClaim(existing, podName)) return false;
       if (existing) continue;
       const where = `Pod ${podName} in StatefulSet ${nameOf(set)}`;
       try {
@@ -138,7 +145,7 @@ class Members {
     const ordinal = ordinalOf(set, pod) ?? 0;
     const { name = '', namespace, uid, deletionTimestamp } = pod.metadata ?? {};
     if (deletionTimestamp === undefined && isWanted(set, ordinal)) {
-      const labels = lostIdentity(pod, ordinal);
+      const labels = identityLabelsToRestore(pod, ordinal);
       if (labels !== undefined) {
         await this.#podClient.patch(name, 'merge', { metadata: { uid, labels } }, namespace);
         const message = `Update Pod ${name} in StatefulSet ${nameOf(set)} successful`;

@@ -14,7 +14,7 @@ const identityLabels = (name: string, ordinal: number): Record<string, string> =
 });
 
 /** Returns the labels to restore if the pod-name label was changed; undefined if it is correct. */
-export function lostIdentity({ metadata }: Pod, ordinal: number): Record<string, string> | undefined {
+export function identityLabelsToRestore({ metadata }: Pod, ordinal: number): Record<string, string> | undefined {
   const labels = identityLabels(metadata?.name ?? '', ordinal);
   const key = 'statefulset.kubernetes.io/pod-name';
   return metadata?.labels?.[key] === labels[key] ? undefined : labels;
@@ -91,6 +91,6 @@ export function claimOwners(
 }
 
 /** True if the claim belongs to an earlier pod of the same name. It must be gone before the next pod starts. */
-export const isClaimLeaving = (claim: PersistentVolumeClaim, podName: string): boolean =>
+export const isStaleClaim = (claim: PersistentVolumeClaim, podName: string): boolean =>
   claim.metadata?.deletionTimestamp !== undefined ||
   (claim.metadata?.ownerReferences ?? []).some((reference) => refersTo(reference, 'Pod', podName));

@@ -2,7 +2,7 @@ import { identityLabel, identityValue } from '../../../api/storageversion/server
 import { rfc3339 } from '../../../base/clock.ts';
 import { leases, storageVersions } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteExactly } from '../delete-exactly.ts';
+import { deleteByUid } from '../delete-exactly.ts';
 import { periodicController } from '../periodic.ts';
 import { cleanedStatus } from './plan.ts';
 
@@ -22,7 +22,7 @@ export function storageVersionCleanerController(context: ControllerContext): Con
     const resource = client.resource(storageVersions);
     for (const version of versions) {
       const status = cleanedStatus(version, names, rfc3339(clock.nowMs()));
-      if (status === 'delete') await deleteExactly(resource, version);
+      if (status === 'delete') await deleteByUid(resource, version);
       else if (status !== undefined) await resource.updateStatus({ ...version, status });
     }
   });

@@ -1,7 +1,7 @@
 import { secrets } from '../../../client/resources.ts';
 import { bootstrapTokenNamespace, bootstrapTokenType, remainingMs } from '../bootstrap-token.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteExactly } from '../delete-exactly.ts';
+import { deleteByUid } from '../delete-exactly.ts';
 import { reconciler } from '../reconciler.ts';
 
 /** Deletes expired bootstrap tokens. */
@@ -18,7 +18,7 @@ export const tokenCleanerController = (context: ControllerContext): Controller =
       const leftMs = remainingMs(token, context.clock.nowMs());
       if (leftMs === Number.POSITIVE_INFINITY) return undefined;
       if (leftMs > 0) return { requeueAfterMs: leftMs };
-      await deleteExactly(context.client.resource(secrets), token);
+      await deleteByUid(context.client.resource(secrets), token);
       return undefined;
     },
   });

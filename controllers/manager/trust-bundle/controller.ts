@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { ClusterTrustBundle } from '../../../api/types/certificates-v1.ts';
 import { clusterTrustBundles } from '../../../client/resources.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
-import { deleteExactly } from '../delete-exactly.ts';
+import { deleteByUid } from '../delete-exactly.ts';
 import { ensureCreated } from '../ensure-object.ts';
 import { idleController } from '../idle-controller.ts';
 import { keyReconciler } from '../key-reconciler.ts';
@@ -36,7 +36,7 @@ export function trustBundleController(context: ControllerContext): Controller {
       const current = known.find(({ metadata }) => metadata?.name === wanted.metadata?.name);
       if (current === undefined) await ensureCreated(client, wanted, '');
       else if (current.spec.trustBundle !== rootCa) await client.update({ ...current, spec: wanted.spec });
-      for (const bundle of known) if (bundle !== current) await deleteExactly(client, bundle);
+      for (const bundle of known) if (bundle !== current) await deleteByUid(client, bundle);
     },
   });
 }

@@ -5,7 +5,7 @@ import type { Lister } from '../../../client/types.ts';
 import type { ClusterCache } from '../cache/cluster-cache.ts';
 import { groupKeyOf, isGroupReady } from '../cache/pod-groups.ts';
 import { changesDecision } from '../scheduling-queue.ts';
-import type { QueueNews, SchedulingQueue } from '../scheduling-queue.ts';
+import type { RequeueOptions, SchedulingQueue } from '../scheduling-queue.ts';
 
 export interface WaitingPodsOptions {
   readonly queue: SchedulingQueue;
@@ -77,7 +77,7 @@ export class WaitingPods {
    * Queues the group if it is ready, and otherwise removes it from the queue.
    * Call it when a group or one of its pods has changed.
    */
-  follow(key: string, news?: QueueNews): void {
+  follow(key: string, news?: RequeueOptions): void {
     const { queue, cache, groups, clock } = this.#options;
     const [namespace = '', name = ''] = key.split('/');
     const group = groups.get(name, namespace);

@@ -7,13 +7,13 @@ import type {
   ResourceClaim,
 } from '../../../api/types/resource-v1.ts';
 import type { Choice } from './device-search.ts';
-import type { Wish } from './device-requests.ts';
+import type { RequestAlternative } from './device-requests.ts';
 
 /**
  * Returns the configurations of classes and of the claim.
  * A configuration that applies to all requests lists no requests.
  */
-function configOf(claim: ResourceClaim, wishes: readonly Wish[]): DeviceAllocationConfiguration[] {
+function configOf(claim: ResourceClaim, wishes: readonly RequestAlternative[]): DeviceAllocationConfiguration[] {
   const found: DeviceAllocationConfiguration[] = [];
   for (const deviceClass of new Set(wishes.map((wish) => wish.deviceClass))) {
     const requests = wishes.filter((wish) => wish.deviceClass === deviceClass).map(({ name }) => name);

@@ -4,21 +4,21 @@ import type { AllocatedDevices } from './allocated-devices.ts';
 import { allocationOf } from './allocation-result.ts';
 import { ConstraintCheck } from './device-constraints.ts';
 import { OfferedDevices } from './device-pools.ts';
-import { devicesOf, wishesOf } from './device-requests.ts';
-import type { ClassNamed } from './device-requests.ts';
+import { devicesOf, alternativesOf } from './device-requests.ts';
+import type { DeviceClassLookup } from './device-requests.ts';
 import { DeviceSearch } from './device-search.ts';
 
 /** Finds devices for claims, on one node after another. */
 export class DeviceAllocator {
   readonly #offered: OfferedDevices;
   readonly #allocated: AllocatedDevices;
-  readonly #classNamed: ClassNamed;
+  readonly #classNamed: DeviceClassLookup;
   readonly #newId: () => string;
 
   constructor(
     slices: readonly ResourceSlice[],
     allocated: AllocatedDevices,
-    classNamed: ClassNamed,
+    classNamed: DeviceClassLookup,
     newId: () => string,
   ) {
     this.#offered = new OfferedDevices(slices);
@@ -35,7 +35,10 @@ export class DeviceAllocator {
     const pools = this.#offered.poolsFor(node);
     const context = { node, pools, devices: devicesOf(pools), classNamed: this.#classNamed };
     const needs = claims.flatMap((claim, i) =>
-      (claim.spec?.devices?.requests ?? []).map((request) => ({ claim: i, wishes: wishesOf(claim, request, context) })),
+      (claim.spec?.devices?.requests ?? []).map((request) => ({
+        claim: i,
+        wishes: alternativesOf(claim, request, context),
+      })),
     );
     const constraints = claims.map(({ spec }) =>
       (spec?.devices?.constraints ?? []).map((each) => new ConstraintCheck(each)),

@@ -19,7 +19,7 @@ import type { DevicePool, OfferedDevice } from './device-pools.ts';
 export const devicesPerClaimMax = 32;
 
 /** One way to fulfil a request of a claim. */
-export interface Wish {
+export interface RequestAlternative {
   /** `gpu`, or `gpu/large` for an alternative */
   readonly name: string;
   /** identifies the request in messages */
@@ -35,7 +35,7 @@ export interface Wish {
   selects(device: OfferedDevice): boolean;
 }
 
-export type ClassNamed = (name: string) => DeviceClass | undefined;
+export type DeviceClassLookup = (name: string) => DeviceClass | undefined;
 
 const selectors = new Map<string, DeviceSelects>();
 const selectorsMax = 100;
@@ -72,19 +72,19 @@ export const devicesOf = (pools: readonly DevicePool[]): OfferedDevice[] =>
     ),
   );
 
-export interface WishContext {
+export interface AlternativeContext {
   readonly node: Node;
   readonly pools: readonly DevicePool[];
   readonly devices: readonly OfferedDevice[];
-  readonly classNamed: ClassNamed;
+  readonly classNamed: DeviceClassLookup;
 }
 
 function wishOf(
   claim: ResourceClaim,
-  spec: Wish['spec'],
+  spec: RequestAlternative['spec'],
   names: readonly string[],
-  { node, pools, devices, classNamed }: WishContext,
-): Wish {
+  { node, pools, devices, classNamed }: AlternativeContext,
+): RequestAlternative {
   const name = names.at(-1) ?? '';
   const place = `claim ${keyOf(claim)}, request ${spec.name}`;
   const deviceClass = classNamed(spec.deviceClassName);
@@ -111,7 +111,11 @@ function wishOf(
 }
 
 /** Returns the ways to fulfil a request, the preferred one first. */
-export function wishesOf(claim: ResourceClaim, request: DeviceRequest, context: WishContext): Wish[] {
+export function alternativesOf(
+  claim: ResourceClaim,
+  request: DeviceRequest,
+  context: AlternativeContext,
+): RequestAlternative[] {
   const { name, exactly, firstAvailable = [] } = request;
   if (exactly) return [wishOf(claim, { ...exactly, name }, [name], context)];
   return firstAvailable.map((each) => wishOf(claim, each, [name, `${name}/${each.name}`], context));

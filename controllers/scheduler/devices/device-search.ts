@@ -4,12 +4,12 @@ import type { ConstraintCheck } from './device-constraints.ts';
 import { PoolCounters } from './device-counters.ts';
 import type { OfferedDevice } from './device-pools.ts';
 import { devicesPerClaimMax } from './device-requests.ts';
-import type { Wish } from './device-requests.ts';
+import type { RequestAlternative } from './device-requests.ts';
 import { isTolerated } from './device-taints.ts';
 
 /** A device that a request gets. */
 export interface Choice {
-  readonly wish: Wish;
+  readonly wish: RequestAlternative;
   readonly device: OfferedDevice;
   /** the capacity that it consumes of a shared device */
   readonly takes?: Capacity;
@@ -18,7 +18,7 @@ export interface Choice {
 /** A request of one of the claims, with the ways to fulfil it. */
 export interface Need {
   readonly claim: number;
-  readonly wishes: readonly Wish[];
+  readonly wishes: readonly RequestAlternative[];
 }
 
 /** The maximum number of devices to try on one node; the search would otherwise take exponential time. */
@@ -70,7 +70,7 @@ export class DeviceSearch {
    * Picks `missing` more devices for a request.
    * It tries only candidates from index `from` on, because another order of the same devices is no new solution.
    */
-  #pick(at: number, wish: Wish, missing: number, from: number): boolean {
+  #pick(at: number, wish: RequestAlternative, missing: number, from: number): boolean {
     if (missing === 0) return this.#fulfil(at + 1);
     const { claim } = this.#needs[at]!;
     if (missing > devicesPerClaimMax - this.#choices[claim]!.length) return false;
@@ -85,7 +85,7 @@ export class DeviceSearch {
     return false;
   }
 
-  #takeAll(at: number, wish: Wish): boolean {
+  #takeAll(at: number, wish: RequestAlternative): boolean {
     const { claim } = this.#needs[at]!;
     if (wish.count === 0 || wish.count > devicesPerClaimMax - this.#choices[claim]!.length) return false;
     const undos: (() => void)[] = [];
@@ -100,13 +100,13 @@ export class DeviceSearch {
   }
 
   /** A request with admin access may get a device that other claims have, but only once per claim. */
-  #isFree(claim: number, { spec }: Wish, { id }: OfferedDevice): boolean {
+  #isFree(claim: number, { spec }: RequestAlternative, { id }: OfferedDevice): boolean {
     const owners = this.#owners.get(id) ?? [];
     return spec.adminAccess ? !owners.includes(claim) : owners.length === 0 && !this.#allocated.isTaken(id);
   }
 
   /** Returns the function that gives the device back; undefined if the request cannot have it. */
-  #take(claim: number, wish: Wish, device: OfferedDevice): (() => void) | undefined {
+  #take(claim: number, wish: RequestAlternative, device: OfferedDevice): (() => void) | undefined {
     if (++this.#tries > triesMax) throw new Error('timed out trying to allocate devices');
     const { id } = device;
     const { spec, names } = wish;

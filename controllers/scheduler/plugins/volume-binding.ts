@@ -3,7 +3,7 @@ import type { Node } from '../../../api/types/core-v1.ts';
 import { storageClassOf } from '../../../api/volumes/binding.ts';
 import { scoreMax } from '../framework.ts';
 import type { FilterPlugin, ScorePlugin } from '../framework.ts';
-import { decideClaims, podVolumesOf, reachesBoundVolumes, roomOn } from '../pod-volumes.ts';
+import { decideClaims, podVolumesOf, reachesBoundVolumes, freeCapacityOn } from '../pod-volumes.ts';
 import type { PodVolumes } from '../pod-volumes.ts';
 import { shapeScore } from './resource-scores.ts';
 import type { ShapePoint } from './resource-scores.ts';
@@ -41,7 +41,7 @@ function usesOf(state: PodVolumes, node: Node): Use[] {
   for (const { claim, volume } of decisions) {
     const wanted = state.waiting.find((one) => one.claim === claim);
     if (wanted === undefined || (isStatic && volume === undefined)) continue;
-    const room = isStatic ? undefined : roomOn(node, wanted);
+    const room = isStatic ? undefined : freeCapacityOn(node, wanted);
     if (room === 'unknown') continue;
     const use = uses.get(storageClassOf(claim)) ?? { wanted: 0, capacity: 0 };
     uses.set(storageClassOf(claim), use);

@@ -1,13 +1,13 @@
 import { useSignal } from '@preact/signals';
 import { countText } from '../../model/count-text.ts';
-import { wishesFor } from '../../model/drafts.ts';
-import type { Draft, Wish } from '../../model/drafts.ts';
+import { draftActionsFor } from '../../model/drafts.ts';
+import type { Draft, DraftAction } from '../../model/drafts.ts';
 import type { ObjectView } from '../../model/object-view.ts';
 import { ask, welcome } from '../live.ts';
 import { changeQuery, go, href, moment } from '../route.ts';
 import { Differences } from './differences.tsx';
 
-const labels: Readonly<Record<Wish['type'], string>> = {
+const labels: Readonly<Record<DraftAction['type'], string>> = {
   scale: 'Scale',
   restart: 'Restart',
   rollback: 'Roll back',
@@ -16,7 +16,7 @@ const labels: Readonly<Record<Wish['type'], string>> = {
 
 interface ReviewProps {
   readonly view: ObjectView;
-  readonly wish: Wish;
+  readonly wish: DraftAction;
   readonly close: () => void;
 }
 
@@ -90,13 +90,13 @@ function Removal({ view: { link, childCount }, close }: { view: ObjectView; clos
 
 /** The actions for an object. Each change shows its effect first. */
 export function Actions({ view }: { view: ObjectView }) {
-  const open = useSignal<Wish | 'delete' | undefined>(undefined);
+  const open = useSignal<DraftAction | 'delete' | undefined>(undefined);
   const replicas = useSignal(Number(view.brief.text.split('/')[1] ?? 1));
   if (view.link === undefined || welcome.value?.isReadOnly === true || moment.value !== '') return null;
   const close = (): void => {
     open.value = undefined;
   };
-  const choose = (type: Wish['type']): void => {
+  const choose = (type: DraftAction['type']): void => {
     if (type === 'edit') changeQuery({ tab: 'edit' });
     else open.value = type === 'scale' ? { type, replicas: replicas.value } : { type };
   };
@@ -104,7 +104,7 @@ export function Actions({ view }: { view: ObjectView }) {
   return (
     <>
       <div class="actions">
-        {wishesFor(view.link.kind).map((type) => (
+        {draftActionsFor(view.link.kind).map((type) => (
           <button key={type} type="button" class="action" onClick={() => choose(type)}>
             {labels[type]}
           </button>

@@ -9,12 +9,12 @@ import { isFollowed, selectorOf } from '../../../diagnosis/record/recorded-kinds
 import type { KindInfo } from '../../../diagnosis/model/kinds.ts';
 import type { AnyObject } from '../../../diagnosis/model/object.ts';
 import type { ApiAccess } from '../api-access.ts';
-import { Bell } from '../bell.ts';
+import { WakeSignal } from '../bell.ts';
 import { followList } from '../follow-list.ts';
 import type { ClusterRecord } from '../../../diagnosis/record/cluster-record.ts';
 import { oldestVersion } from './oldest-version.ts';
 import { changedMs, readPast } from './read-past.ts';
-import type { Knows } from '../../../diagnosis/record/record-view.ts';
+import type { HasAllObjects } from '../../../diagnosis/record/record-view.ts';
 
 /** The kinds that reveal problems. They are loaded first. */
 const urgent = new Set(['pods', 'nodes', 'deployments.apps', 'replicasets.apps', 'events']);
@@ -97,7 +97,7 @@ export interface FeedState {
   readonly namespace: string;
   /** false until all kinds are listed or have timed out */
   readonly isReady: boolean;
-  readonly knows: Knows;
+  readonly knows: HasAllObjects;
   /** false until the history from before the start has been read, or found to be unavailable */
   readonly hasPast: boolean;
   /** how many pods there are; 0 before the first answer */
@@ -124,7 +124,7 @@ export class RecordFeed implements FeedState {
   readonly #record: ClusterRecord;
   readonly #running = new Map<string, AbortController>();
   readonly #pause: () => Promise<void>;
-  readonly #definitionsChanged = new Bell();
+  readonly #definitionsChanged = new WakeSignal();
   readonly #feeds = new Map<string, KindFeed>();
   /** kinds that the user may not see at all, or that the server does not list */
   readonly #refused = new Set<string>();
@@ -149,7 +149,7 @@ export class RecordFeed implements FeedState {
     return this.#feeds.get('pods')?.total ?? 0;
   }
 
-  readonly knows: Knows = (kind, namespace) =>
+  readonly knows: HasAllObjects = (kind, namespace) =>
     this.#feeds.get(kind)?.isListed === true && (!this.inNamespace.has(kind) || namespace === this.namespace);
 
   /** Runs until `signal` aborts. */

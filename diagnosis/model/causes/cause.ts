@@ -68,14 +68,14 @@ export const guess = (advice: string): string =>
  * Downgrades a cause to a note. For causes that are inferred from settings alone, without an observed failure, because
  * healthy clusters have such settings too.
  */
-export const unobserved = (cause: Cause): Cause => ({
+export const downgradeToNote = (cause: Cause): Cause => ({
   ...cause,
   level: 'good',
   why: `${cause.why} Nothing was seen to fail.`.trim(),
   advice: guess(cause.advice),
 });
 
-export const suspicion = (...parts: Parameters<typeof note>): Cause => unobserved(note(...parts));
+export const suspicion = (...parts: Parameters<typeof note>): Cause => downgradeToNote(note(...parts));
 
 /** An event of the API, shortened. */
 export interface EventNote {

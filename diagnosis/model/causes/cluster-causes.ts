@@ -7,7 +7,7 @@ import type { APIService } from '../../../api/types/apiregistration-v1.ts';
 import type { RoleBinding } from '../../../api/types/rbac-v1.ts';
 import { conditionOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
-import { bad, note, unobserved } from './cause.ts';
+import { bad, note, downgradeToNote } from './cause.ts';
 import type { Cause } from './cause.ts';
 import { firstCause, missingCause, nameOf, namespaceOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -91,7 +91,7 @@ export function policyBindingCause(
     { kind: 'ValidatingAdmissionPolicy', namespace: '', name: spec?.policyName ?? '', field: 'spec.policyName' },
     cluster,
   );
-  return cause && unobserved(cause);
+  return cause && downgradeToNote(cause);
 }
 
 /** For RoleBindings and ClusterRoleBindings. */
@@ -113,5 +113,5 @@ export function roleBindingCause(binding: RoleBinding, cluster: ClusterView): Ca
           )
         : undefined,
     );
-  return cause && unobserved(cause);
+  return cause && downgradeToNote(cause);
 }

@@ -40,7 +40,7 @@ export const listOf = <T = AnyObject>(cluster: ClusterView, kind: string, namesp
 const namedMax = 5;
 
 /** `a, b and 3 more` */
-export function someOf(all: Iterable<string>): string {
+export function abbreviatedList(all: Iterable<string>): string {
   const names = [...new Set(all)];
   const more = names.length - namedMax;
   return names.slice(0, namedMax).join(', ') + (more > 0 ? ` and ${more} more` : '');

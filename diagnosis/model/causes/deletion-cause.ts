@@ -4,7 +4,7 @@ import { groupOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
 import { bad, guess, suspicion, warning } from './cause.ts';
 import type { Cause } from './cause.ts';
-import { msSince, nameOf, namespaceOf, someOf } from './cluster-view.ts';
+import { msSince, nameOf, namespaceOf, abbreviatedList } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { nodeDownCause } from './pod-causes.ts';
 import { usersOf } from './volume-causes.ts';
@@ -25,9 +25,10 @@ function podCause(pod: Pod, lateMs: number, cluster: ClusterView): Cause {
 function finalizerCause(object: AnyObject, finalizers: readonly string[], cluster: ClusterView): Cause {
   const more = { field: 'metadata.finalizers' };
   if (finalizers.includes('kubernetes.io/pvc-protection')) {
+    const users = abbreviatedList(usersOf(object as PersistentVolumeClaim, cluster));
     return warning(
       `${effect}: pods still use it`,
-      `It stays while pods mount it: ${someOf(usersOf(object as PersistentVolumeClaim, cluster)) || 'pods that have ended count too'}.`,
+      `It stays while pods mount it: ${users || 'pods that have ended count too'}.`,
       'Delete those pods, or their workload.',
       more,
     );
@@ -47,7 +48,7 @@ function finalizerCause(object: AnyObject, finalizers: readonly string[], cluste
       { ...more, follows: [] },
     );
   const deletedMs = msSince(object.metadata?.deletionTimestamp, cluster);
-  const what = `${effect}: the finalizer ${someOf(finalizers)} keeps it`;
+  const what = `${effect}: the finalizer ${abbreviatedList(finalizers)} keeps it`;
   const why = 'It was deleted, but the controller of the finalizer has not removed it.';
   if (deletedMs < graceMsMax) return warning(what, why, 'Wait, because a clean-up can take minutes.', more);
   const type = [object.kind?.toLowerCase(), groupOf(object)].filter(Boolean).join('.');

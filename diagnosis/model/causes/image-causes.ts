@@ -2,7 +2,7 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import { isOfSimulatedRuntime } from '../../../api/extensions/simulated-runtime.ts';
 import { bad, causeByRules, guess, lastEvent, warning } from './cause.ts';
 import type { Cause, Rule } from './cause.ts';
-import { firstCause, missingCause, namespaceOf, someOf } from './cluster-view.ts';
+import { firstCause, missingCause, namespaceOf, abbreviatedList } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 
 const loadAdvice = 'In Kuorum, `kuorum image load` adds an image from this machine.';
@@ -79,7 +79,7 @@ export function imageCause(pod: Pod, image: string, field: string, status: strin
   // the node ignores a missing pull Secret, so it matters only if the registry wants a login
   const wantsLogin = cause.advice.includes('imagePullSecrets');
   if (wantsLogin && login !== undefined) return { ...login, why: `${login.why} ${why}` };
-  const logins = someOf((pod.spec?.imagePullSecrets ?? []).map(({ name = '' }) => name));
+  const logins = abbreviatedList((pod.spec?.imagePullSecrets ?? []).map(({ name = '' }) => name));
   const advice =
     wantsLogin && logins !== ''
       ? guess(`Check the image's name, and that the pull Secret ${logins} has a valid login for this registry.`)

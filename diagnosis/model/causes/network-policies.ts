@@ -3,7 +3,7 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../../api/types/networking-v1.ts';
 import { suspicion } from './cause.ts';
 import type { Cause } from './cause.ts';
-import { firstCause, listOf, nameOf, namespaceOf, someOf } from './cluster-view.ts';
+import { firstCause, listOf, nameOf, namespaceOf, abbreviatedList } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 
 export const policyKind = 'networkpolicies.networking.k8s.io';
@@ -56,7 +56,7 @@ export function blockedCause(pod: Pod, port: PodPort, cluster: ClusterView): Cau
   const open = rules.filter(({ ports }) => allows(ports, port));
   if (open.some(({ from = [] }) => from.length === 0 || from.some((peer) => mayExist(peer, namespaceOf(pod), cluster))))
     return undefined;
-  const what = `is blocked by the NetworkPolicy ${someOf(policies.map(nameOf))}`;
+  const what = `is blocked by the NetworkPolicy ${abbreviatedList(policies.map(nameOf))}`;
   if (rules.length === 0)
     return suspicion(
       what,

@@ -3,7 +3,7 @@ import { ageText } from '../age.ts';
 import { briefOf, faultyCondition } from '../brief.ts';
 import { groupOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
-import { bad, note, unknownId, unobserved, warning } from './cause.ts';
+import { bad, note, unknownId, downgradeToNote, warning } from './cause.ts';
 import type { Cause } from './cause.ts';
 import { apiServiceCause, nodeCause, policyBindingCause, roleBindingCause, webhookCause } from './cluster-causes.ts';
 import { msSince } from './cluster-view.ts';
@@ -27,7 +27,7 @@ const restReasons = /^(Paused|Suspended|Hibernat(ed|ing)|Stopped|Scaled(ToZero|D
 
 function claimSizeCause({ spec }: PersistentVolumeClaim): Cause | undefined {
   const cause = sizeCause('storage request', spec?.resources?.requests?.['storage'], 'spec.resources.requests.storage');
-  return cause && unobserved(cause);
+  return cause && downgradeToNote(cause);
 }
 
 /** The check for each kind, by `group/Kind`. Each function takes an object of its own kind. */

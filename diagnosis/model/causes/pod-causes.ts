@@ -2,9 +2,18 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import { briefOf } from '../brief.ts';
 import { conditionOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
-import { bad, causeByRules, guess, lastEvent, note, suspicion, unobserved, warning } from './cause.ts';
+import { bad, causeByRules, guess, lastEvent, note, suspicion, downgradeToNote, warning } from './cause.ts';
 import type { Cause, Rule } from './cause.ts';
-import { firstCause, kindIds, missingCause, msSince, nameOf, namespaceOf, someOf, uidOf } from './cluster-view.ts';
+import {
+  firstCause,
+  kindIds,
+  missingCause,
+  msSince,
+  nameOf,
+  namespaceOf,
+  abbreviatedList,
+  uidOf,
+} from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { containerCause } from './container-causes.ts';
 import { simulationCause } from './image-causes.ts';
@@ -136,7 +145,7 @@ function runningCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   const running = statuses.filter(({ state }) => state?.running !== undefined).map(({ name }) => name);
   if (done !== undefined && running.length > 0) {
     return suspicion(
-      `may not finish: its container ${someOf(running)} keeps running`,
+      `may not finish: its container ${abbreviatedList(running)} keeps running`,
       `The container "${done.name}" has ended, but a pod ends only with all of its containers.`,
       'If it is a sidecar, move it to initContainers, with restartPolicy: Always.',
       { field: 'spec.containers', explainsState: true },
@@ -192,7 +201,7 @@ function currentCause(pod: Pod, cluster: ClusterView): Cause | undefined {
  */
 function withSizeCause(cause: Cause | undefined, { spec, status }: Pod): Cause | undefined {
   const size = status?.phase === 'Succeeded' ? undefined : podSizeCause(spec);
-  if (size === undefined || cause?.level !== 'bad') return cause ?? (size && unobserved(size));
+  if (size === undefined || cause?.level !== 'bad') return cause ?? (size && downgradeToNote(size));
   const isEffect =
     /memory|disk|sandbox|code 137|create its container/.test(cause.what) && !size.field?.includes('requests');
   return isEffect ? { ...size, level: 'bad', why: `${size.why} The pod ${cause.what}.`, since: cause.since } : cause;

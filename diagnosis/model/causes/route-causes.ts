@@ -1,6 +1,6 @@
 import type { Ingress, IngressBackend } from '../../../api/types/networking-v1.ts';
 import type { AnyObject, Condition } from '../object.ts';
-import { bad, suspicion, unobserved } from './cause.ts';
+import { bad, suspicion, downgradeToNote } from './cause.ts';
 import type { Cause } from './cause.ts';
 import { firstCause, kindIds, listOf, missingCause, nameOf, namespaceOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -90,9 +90,9 @@ export function ingressCause(ingress: Ingress, cluster: ClusterView): Cause | un
   return worstOf([
     ...backends,
     // controllers fall back on a default certificate
-    ...secrets.map((cause) => cause && unobserved(cause)),
+    ...secrets.map((cause) => cause && downgradeToNote(cause)),
     rivalCause(ingress, cluster),
-    noClass && mayWork ? unobserved(noClass) : noClass,
+    noClass && mayWork ? downgradeToNote(noClass) : noClass,
   ]);
 }
 

@@ -5,7 +5,7 @@ import type { PodDisruptionBudget } from '../../../api/types/policy-v1.ts';
 import { briefOf } from '../brief.ts';
 import { conditionOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
-import { bad, causeByRules, guess, note, suspicion, unobserved, warning } from './cause.ts';
+import { bad, causeByRules, guess, note, suspicion, downgradeToNote, warning } from './cause.ts';
 import type { Cause, Rule } from './cause.ts';
 import { firstCause, kindIds, listOf, missingCause, nameOf, namespaceOf, uidOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -153,5 +153,5 @@ export function budgetCause(budget: PodDisruptionBudget, cluster: ClusterView): 
   );
   if (desiredHealthy < expectedPods && unhealthy.length > 0)
     return { ...cause, advice: 'Look at its pods that are not ready.', follows: unhealthy };
-  return unobserved(cause);
+  return downgradeToNote(cause);
 }

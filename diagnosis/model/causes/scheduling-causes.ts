@@ -6,7 +6,7 @@ import { conditionOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
 import { bad, causeByRules, guess, warning } from './cause.ts';
 import type { Cause, Rule } from './cause.ts';
-import { listOf, missingCause, msSince, nameOf, someOf, uidOf } from './cluster-view.ts';
+import { listOf, missingCause, msSince, nameOf, abbreviatedList, uidOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 
 /** A running scheduler responds within this time. */
@@ -143,7 +143,9 @@ export function selectionCause(pod: Pod, nodes: readonly Node[]): Cause | undefi
   const [key, value] = Object.entries(pod.spec?.nodeSelector ?? {}).find(([k, v]) => !valuesOf(k).includes(v)) ?? [];
   if (key !== undefined) {
     const why =
-      valuesOf(key).length === 0 ? `No node has ${key} at all.` : `Nodes have ${key}=${someOf(valuesOf(key))}.`;
+      valuesOf(key).length === 0
+        ? `No node has ${key} at all.`
+        : `Nodes have ${key}=${abbreviatedList(valuesOf(key))}.`;
     // the kubelet sets these labels from the machine, so do not suggest changing them
     const isFixed = /^(beta\.)?kubernetes\.io\/(os|arch|hostname)$/.test(key);
     const cure = isFixed ? 'add such a node' : `run \`kubectl label node NAME ${key}=${value}\``;
@@ -215,7 +217,7 @@ export function schedulingCause(pod: Pod, cluster: ClusterView): Cause | undefin
     return missingCause('cannot run', { kind: 'Node', namespace: '', name: nodeName, field: 'spec.nodeName' }, cluster);
   if (schedulingGates.length > 0) {
     return warning(
-      `waits for the scheduling gate ${someOf(schedulingGates.map(({ name }) => name))}`,
+      `waits for the scheduling gate ${abbreviatedList(schedulingGates.map(({ name }) => name))}`,
       'The pod gets no node while it has a gate.',
       'Check the program that should remove the gate, or remove it yourself.',
       { field: 'spec.schedulingGates' },

@@ -7,9 +7,9 @@ import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import { closest } from '../../../base/text/suggest.ts';
 import { briefOf } from '../brief.ts';
 import type { AnyObject } from '../object.ts';
-import { bad, guess, lastEvent, note, suspicion, unobserved, warning } from './cause.ts';
+import { bad, guess, lastEvent, note, suspicion, downgradeToNote, warning } from './cause.ts';
 import type { Cause } from './cause.ts';
-import { firstCause, listOf, missingCause, nameOf, namespaceOf, someOf, uidOf } from './cluster-view.ts';
+import { firstCause, listOf, missingCause, nameOf, namespaceOf, abbreviatedList, uidOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { blockedCause } from './network-policies.ts';
 import type { PodPort } from './network-policies.ts';
@@ -77,7 +77,7 @@ function emptyCause(service: Service, selector: LabelMatcher, cluster: ClusterVi
       { id: emptyId, field: 'spec.selector' },
     );
     const isSure = workloadKinds.every((kind) => cluster.knows(kind, namespaceOf(service)));
-    return isSure && !mayBeEmpty(service, cluster) ? cause : unobserved(cause);
+    return isSure && !mayBeEmpty(service, cluster) ? cause : downgradeToNote(cause);
   }
   if (workload.kind?.endsWith('Job')) return undefined;
   const name = `the ${workload.kind} ${nameOf(workload)}`;
@@ -132,8 +132,9 @@ function portCause(ports: readonly ServicePort[], pods: readonly Pod[], cluster:
   const wrong = ports.findIndex((port) => !pods.some((pod) => mayListen(pod, port)));
   const { port, targetPort = port, protocol } = ports[wrong] ?? {};
   const declaredBy = (some: readonly Pod[]): string =>
-    someOf(some.flatMap(portsOf).map((own) => `${own.number}/${own.protocol}${own.name ? ` (${own.name})` : ''}`)) ||
-    'no port';
+    abbreviatedList(
+      some.flatMap(portsOf).map((own) => `${own.number}/${own.protocol}${own.name ? ` (${own.name})` : ''}`),
+    ) || 'no port';
   if (targetPort !== undefined) {
     const isNamed = typeof targetPort === 'string';
     const what = isNamed
@@ -146,7 +147,7 @@ function portCause(ports: readonly ServicePort[], pods: readonly Pod[], cluster:
       { field: `spec.ports.${wrong}` },
     );
     // a program may listen on a port that it does not declare, and charts often list a port for a feature that is off
-    return isNamed && podWithoutPort !== undefined ? cause : unobserved(cause);
+    return isNamed && podWithoutPort !== undefined ? cause : downgradeToNote(cause);
   }
   // pods without a named port get no traffic
   if (podWithoutPort === undefined || !ports.some((each) => targetIn(podWithoutPort, each))) return undefined;
@@ -243,7 +244,8 @@ export function backendCause(effect: string, backend: Backend, cluster: ClusterV
   if (service === undefined) return missingCause(effect, { kind: 'Service', namespace, name, field }, cluster);
   const { ports = [], externalName } = service.spec ?? {};
   if (port !== undefined && !externalName && !ports.some((own) => own.port === port || own.name === port)) {
-    const why = `The Service has ${someOf(ports.map((own) => `${own.port}${own.name ? ` (${own.name})` : ''}`))}.`;
+    const portTexts = ports.map((own) => `${own.port}${own.name ? ` (${own.name})` : ''}`);
+    const why = `The Service has ${abbreviatedList(portTexts)}.`;
     return bad(
       `${effect}: the Service ${name} has no port ${port}`,
       why,

@@ -2,7 +2,7 @@ import type { ConfigMap, PodSpec, VolumeMount } from '../../../api/types/core-v1
 import { closest } from '../../../base/text/suggest.ts';
 import { warning } from './cause.ts';
 import type { Cause } from './cause.ts';
-import { firstCause, kindIds, someOf } from './cluster-view.ts';
+import { firstCause, kindIds, abbreviatedList } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { containersIn } from './spec-references.ts';
 
@@ -22,7 +22,7 @@ export function subPathCause(
   return warning(
     `gets an empty folder at ${mountPath}`,
     `The subPath ${subPath} is not a file of ${title}, so an empty folder is mounted at ${mountPath}.`,
-    similar ? `Set subPath to ${similar}.` : `Set subPath to one of its files: ${someOf(files) || 'none'}.`,
+    similar ? `Set subPath to ${similar}.` : `Set subPath to one of its files: ${abbreviatedList(files) || 'none'}.`,
     { field: `${field}.subPath` },
   );
 }

@@ -13,7 +13,7 @@ import {
   nameOf,
   namespaceOf,
   rechecked,
-  someOf,
+  abbreviatedList,
   uidOf,
 } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -41,7 +41,7 @@ const volumeText = ({ metadata, spec, status }: PersistentVolume): string =>
 
 function unmatchedCause({ spec }: PersistentVolumeClaim, volumes: readonly PersistentVolume[]): Cause {
   const wanted = `${spec?.resources?.requests?.['storage']}, ${spec?.accessModes?.join(' ')}, class "${spec?.storageClassName ?? ''}"`;
-  const found = volumes.length === 0 ? 'No volume is free.' : `There is ${someOf(volumes.map(volumeText))}.`;
+  const found = volumes.length === 0 ? 'No volume is free.' : `There is ${abbreviatedList(volumes.map(volumeText))}.`;
   const isReusable = (volume: PersistentVolume): boolean =>
     volume.status?.phase === 'Released' && (volume.spec?.storageClassName ?? '') === (spec?.storageClassName ?? '');
   const advice = volumes.some(isReusable)

@@ -3,7 +3,7 @@ import type { Node, PodSpec, Service } from '../../../api/types/core-v1.ts';
 import { briefOf } from '../brief.ts';
 import { conditionOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
-import { bad, causeByRules, guess, lastEvent, note, unobserved, warning } from './cause.ts';
+import { bad, causeByRules, guess, lastEvent, note, downgradeToNote, warning } from './cause.ts';
 import type { Cause, Rule } from './cause.ts';
 import { firstCause, kindIds, listOf, missingCause, nameOf, namespaceOf, rechecked, uidOf } from './cluster-view.ts';
 import type { ClusterView, Reference, WithMetadata } from './cluster-view.ts';
@@ -131,13 +131,13 @@ export function templateCause(
     missingCause('cannot start its next pod', each, cluster),
   );
   const mistake = missing ?? podSizeCause(spec) ?? podSubPathCause(spec, namespace, cluster);
-  if (mistake !== undefined) return unobserved({ ...mistake, field: `${path}.${mistake.field}` });
+  if (mistake !== undefined) return downgradeToNote({ ...mistake, field: `${path}.${mistake.field}` });
   const callee = firstCause(containersIn(spec), ([container, field]) =>
     firstCause(servicesIn(settingsOf(container)), (each) =>
       missingCause('names an address that does not resolve', { ...each, field: `${path}.${field}` }, cluster),
     ),
   );
-  return callee && unobserved(callee);
+  return callee && downgradeToNote(callee);
 }
 
 function deploymentCause(deployment: Deployment): Cause | undefined {
@@ -166,7 +166,7 @@ function statefulSetCause(set: StatefulSet, cluster: ClusterView): Cause | undef
   const namespace = namespaceOf(set);
   const field = 'spec.serviceName';
   const missing = missingCause('gives its pods no DNS names', { kind: 'Service', namespace, name, field }, cluster);
-  if (missing !== undefined) return unobserved(missing);
+  if (missing !== undefined) return downgradeToNote(missing);
   const partition = updateStrategy?.rollingUpdate?.partition ?? 0;
   const isHeld = updateStrategy?.type === 'OnDelete' || partition > 0;
   if (isHeld && (set.status?.updatedReplicas ?? 0) < replicas) {
@@ -193,7 +193,7 @@ function daemonSetCause(set: DaemonSet, cluster: ClusterView): Cause | undefined
   const cause = nodes.length === 0 ? undefined : (selectionCause(pod, nodes) ?? taintCause(pod, nodes));
   return (
     cause &&
-    unobserved({
+    downgradeToNote({
       ...cause,
       what: cause.what.replace('cannot start', 'has no pods'),
       field: cause.field && `spec.template.${cause.field}`,

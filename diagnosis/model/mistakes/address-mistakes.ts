@@ -3,11 +3,11 @@ import type { Service } from '../../../api/types/core-v1.ts';
 import { closest } from '../../../base/text/suggest.ts';
 import { briefOf } from '../brief.ts';
 import { guess } from '../causes/cause.ts';
-import { kindIds, listOf, nameOf, namespaceOf, someOf } from '../causes/cluster-view.ts';
+import { kindIds, listOf, nameOf, namespaceOf, abbreviatedList } from '../causes/cluster-view.ts';
 import { blocksDns } from '../causes/network-policies.ts';
 import { containersIn } from '../causes/spec-references.ts';
 import type { AnyObject } from '../object.ts';
-import { says, variablesOf, wordsOf } from './suspect.ts';
+import { logContains, variablesOf, wordsOf } from './suspect.ts';
 import type { Mistake, Suspect } from './suspect.ts';
 
 export const unresolved =
@@ -32,7 +32,7 @@ const holderOf = (suspect: Suspect, holds: (value: string) => boolean) =>
  */
 function unresolvedHosts(suspect: Suspect): string[] {
   const named = suspect.lines.flatMap((line) => (unresolved.test(line) ? (inLog.exec(line)?.[1] ?? []) : []));
-  if (named.length > 0 || !says(suspect, unresolved)) return named.reverse();
+  if (named.length > 0 || !logContains(suspect, unresolved)) return named.reverse();
   const open = variablesOf(suspect).filter(({ from }) => from?.source.kind !== 'Secret');
   return [
     ...open.flatMap(({ name, value = '' }) => inSetting.exec(name.endsWith('HOST') ? `${value}/` : value)?.[1] ?? []),
@@ -109,8 +109,9 @@ export function hostMistakes(suspect: Suspect): Mistake[] {
       ? `There is one in the namespace ${elsewhere.namespace}: write ${name}.${elsewhere.namespace}.`
       : similar
         ? `Did you mean ${similar}?`
-        : `Create the Service, or correct the name.${here.length > 0 ? ` The namespace has ${someOf(here)}.` : ''}`;
-    return { why, advice: says(suspect, host) ? advice : guess(advice), field: holder?.field };
+        : 'Create the Service, or correct the name.' +
+          (here.length > 0 ? ` The namespace has ${abbreviatedList(here)}.` : '');
+    return { why, advice: logContains(suspect, host) ? advice : guess(advice), field: holder?.field };
   });
 }
 
@@ -160,7 +161,7 @@ export function connectionMistakes(suspect: Suspect): Mistake[] {
     const advice = 'Use a port of the Service.';
     return {
       why: `The program connects to port ${port} of the Service ${nameOf(service)}, which has only ${portsOf(service).join(', ')}.`,
-      advice: says(suspect, port) ? advice : guess(advice),
+      advice: logContains(suspect, port) ? advice : guess(advice),
       field: holderOf(suspect, (value) => value.includes(port))?.field,
     };
   });

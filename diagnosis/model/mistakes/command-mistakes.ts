@@ -1,5 +1,5 @@
 import { guess } from '../causes/cause.ts';
-import { says, variablesOf, wordsOf } from './suspect.ts';
+import { logContains, variablesOf, wordsOf } from './suspect.ts';
 import type { Mistake, Suspect } from './suspect.ts';
 
 const shell = /(^|\/)(ba|a|da|z|k)?sh$/;
@@ -24,7 +24,11 @@ export function splitMistakes(suspect: Suspect): Mistake[] {
         field,
       },
     ];
-  if (/\s/.test(program) && says(suspect, /executable file.*not found|no such file/i) && container.command?.length) {
+  if (
+    /\s/.test(program) &&
+    logContains(suspect, /executable file.*not found|no such file/i) &&
+    container.command?.length
+  ) {
     const advice = `Make each argument an item of its own, or use ${withShell}.`;
     return [
       { why: 'The first item of command holds the program and its arguments.', advice, field: `${path}.command` },
@@ -35,12 +39,12 @@ export function splitMistakes(suspect: Suspect): Mistake[] {
       const why = `The shell runs only the item after ${flag}, which is "${script}", without the later ones.`;
       return [{ why, advice: guess(`Put the whole line into one item: ${withShell}.`), field }];
     }
-    if (!/^[^-].*\s/.test(flag) || !says(suspect, /can(no|')t open|no such file/i)) return [];
+    if (!/^[^-].*\s/.test(flag) || !logContains(suspect, /can(no|')t open|no such file/i)) return [];
     return [
       { why: 'The shell takes the command line for the name of a file.', advice: `Add -c: ${withShell}.`, field },
     ];
   }
-  const joined = words.find((word) => /^--?[\w.-]+ \S/.test(word) && says(suspect, word.replace(/^-+/, '')));
+  const joined = words.find((word) => /^--?[\w.-]+ \S/.test(word) && logContains(suspect, word.replace(/^-+/, '')));
   if (joined !== undefined) {
     const why = `"${joined}" is one item, so the program gets it as one argument.`;
     return [{ why, advice: 'Make the option and its value two items, or join them with =.', field }];
@@ -68,7 +72,7 @@ export function referenceMistakes(suspect: Suspect): Mistake[] {
         const name = own ?? others.find(Boolean) ?? '';
         const index = variables.findIndex((each) => each.name === name);
         const place = holder === '' ? 'the command' : `the variable ${holder}`;
-        const isShown = says(suspect, text);
+        const isShown = logContains(suspect, text);
         // the advice is only a guess unless the log shows the reference, because the program may fail for another
         // reason
         const advised = (advice: string): string => (isShown ? advice : guess(advice));
@@ -88,7 +92,7 @@ export function referenceMistakes(suspect: Suspect): Mistake[] {
           const why = `${text} in ${place} is not replaced, because ${name} is not defined before it.`;
           return { why, advice: advised(`Move ${name} above ${holder} in env.`), field };
         }
-        if (index >= 0 || !(isShown || (name === name.toUpperCase() && says(suspect, `${name}: `)))) return [];
+        if (index >= 0 || !(isShown || (name === name.toUpperCase() && logContains(suspect, `${name}: `)))) return [];
         const why = `${text} in ${place} is not replaced, because the pod defines no variable ${name}.`;
         return {
           why,

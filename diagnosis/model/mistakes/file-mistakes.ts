@@ -2,7 +2,7 @@ import { closest } from '../../../base/text/suggest.ts';
 import { guess } from '../causes/cause.ts';
 import { containersIn } from '../causes/spec-references.ts';
 import { subPathCause } from '../causes/sub-path-causes.ts';
-import { mountedFilesOf, mountsOf, originOf, says, wordsOf } from './suspect.ts';
+import { mountedFilesOf, mountsOf, originOf, logContains, wordsOf } from './suspect.ts';
 import type { Mistake, Suspect } from './suspect.ts';
 
 const absence = /no such file|ENOENT|not found|not exist|(cannot|can't|could not|unable to) (find|open|access)/i;
@@ -14,21 +14,21 @@ export function scriptMistakes(suspect: Suspect): Mistake[] {
   const isShell = /(^|\/)(ba|a|da|z|k)?sh$/.test(words[0] ?? '');
   return mountedFilesOf(suspect).flatMap((file): Mistake | [] => {
     const { name, value = '', field } = file;
-    const isProgram = words[0] === name || says(suspect, `exec ${name}:`);
-    const isNamed = words.some((word) => word.includes(baseOf(name))) || says(suspect, name);
+    const isProgram = words[0] === name || logContains(suspect, `exec ${name}:`);
+    const isNamed = words.some((word) => word.includes(baseOf(name))) || logContains(suspect, name);
     const isForShell = /\.(ba)?sh$|\.env$/.test(name) || /^#!.*sh\b/.test(value) || (isShell && words[1] === name);
-    const showsReturn = says(suspect, /\r.|\\r|\^M/);
+    const showsReturn = logContains(suspect, /\r.|\\r|\^M/);
     const script = `The script ${name}${originOf(file)}`;
     if (value.includes('\r\n') && (isProgram || (isForShell && (isNamed || showsReturn)) || (isNamed && showsReturn))) {
       const advice = 'Save it with LF line endings (dos2unix, or eol=lf in .gitattributes), and apply it again.';
       return { why: `${script} has Windows line endings (CRLF).`, advice, field };
     }
     if (!isProgram || value === '') return [];
-    if (!value.startsWith('#!') && says(suspect, /exec format error/i)) {
+    if (!value.startsWith('#!') && logContains(suspect, /exec format error/i)) {
       const advice = 'Make #!/bin/sh its first line, with no empty line, space or byte order mark before it.';
       return { why: `${script} does not begin with #!.`, advice, field };
     }
-    if (!says(suspect, `exec ${name}: no such file`)) return [];
+    if (!logContains(suspect, `exec ${name}: no such file`)) return [];
     const advice = 'Name one that the image has. Small images often have /bin/sh, but no bash.';
     return { why: `${script} exists, but the image lacks the interpreter that its first line names.`, advice, field };
   });
@@ -39,7 +39,8 @@ export const subPathMistakes = (suspect: Suspect): Mistake[] =>
     const names = files?.map(({ name }) => name);
     const cause = names && subPathCause(mount, title, names, field);
     if (cause === undefined) return [];
-    const isShown = says(suspect, mount.mountPath) || says(suspect, /is a directory|EISDIR|not a directory/i);
+    const isShown =
+      logContains(suspect, mount.mountPath) || logContains(suspect, /is a directory|EISDIR|not a directory/i);
     return { why: cause.why, advice: isShown ? cause.advice : guess(cause.advice), field: cause.field };
   });
 
@@ -63,7 +64,7 @@ export function mountMistakes(suspect: Suspect): Mistake[] {
   return mountsOf(suspect).flatMap(({ mount: { mountPath, subPath }, files, title, field, volume }): Mistake | [] => {
     const names = files?.map(({ name }) => name);
     const isFileName = /\w\.(?!d$)\w+$/.test(mountPath) || names?.includes(baseOf(mountPath));
-    if (!subPath && names && isFileName && says(suspect, /is a directory|EISDIR|not a directory/i)) {
+    if (!subPath && names && isFileName && logContains(suspect, /is a directory|EISDIR|not a directory/i)) {
       const advice = `To mount one file, add subPath: ${closest(baseOf(mountPath), names) ?? names[0]}.`;
       return { why: `${mountPath} is a folder with the files of ${title}, not a file.`, advice, field };
     }

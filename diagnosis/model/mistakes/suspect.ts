@@ -122,5 +122,5 @@ export const mountedFilesOf = (suspect: Suspect): Setting[] =>
 
 export const wordsOf = ({ command = [], args = [] }: Container): string[] => [...command, ...args];
 
-export const says = ({ lines }: Suspect, text: string | RegExp): boolean =>
+export const logContains = ({ lines }: Suspect, text: string | RegExp): boolean =>
   lines.some((line) => (typeof text === 'string' ? line.includes(text) : text.test(line)));

@@ -2,7 +2,7 @@ import type { Service } from '../../../api/types/core-v1.ts';
 import { closest } from '../../../base/text/suggest.ts';
 import { guess } from '../causes/cause.ts';
 import { kindIds, namespaceOf } from '../causes/cluster-view.ts';
-import { mountedFilesOf, originOf, says, variablesOf } from './suspect.ts';
+import { mountedFilesOf, originOf, logContains, variablesOf } from './suspect.ts';
 import type { Mistake, Suspect } from './suspect.ts';
 
 /**
@@ -11,7 +11,7 @@ import type { Mistake, Suspect } from './suspect.ts';
  */
 export function linkMistakes(suspect: Suspect): Mistake[] {
   const { pod, cluster } = suspect;
-  if (pod.spec?.enableServiceLinks === false || !says(suspect, /(tcp|udp):\/\/|_PORT\b/)) return [];
+  if (pod.spec?.enableServiceLinks === false || !logContains(suspect, /(tcp|udp):\/\/|_PORT\b/)) return [];
   const own = new Set(variablesOf(suspect).map(({ name }) => name));
   return cluster.links(kindIds.Service, namespaceOf(pod)).flatMap(({ namespace, name }) => {
     const { clusterIP, ports: [first] = [] } = cluster.get<Service>(kindIds.Service, namespace, name)?.spec ?? {};
@@ -69,7 +69,7 @@ const variableBytesMax = 131_072;
 
 /** Returns the variables that are too large for any program. */
 export function sizeMistakes(suspect: Suspect): Mistake[] {
-  if (suspect.lines.length > 0 && !says(suspect, /argument list too long|E2BIG/i)) return [];
+  if (suspect.lines.length > 0 && !logContains(suspect, /argument list too long|E2BIG/i)) return [];
   return variablesOf(suspect).flatMap((setting): Mistake | [] => {
     const bytes = new TextEncoder().encode(`${setting.name}=${setting.value ?? ''}`).length + 1;
     if (bytes <= variableBytesMax) return [];

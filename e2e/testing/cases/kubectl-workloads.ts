@@ -1,4 +1,4 @@
-import { untilLike } from '../shell-session.ts';
+import { untilMatches } from '../shell-session.ts';
 import type { Step } from '../shell-session.ts';
 
 const manifest = (change: (text: string) => string = (text) => text): string =>
@@ -82,13 +82,13 @@ export const deploymentSteps: readonly Step[] = [
   ],
   ['kubectl describe rs -l app=app', /Controlled By: +Deployment\/app/],
   ['kubectl expose deploy app --port=80', /service\/app exposed/],
-  [untilLike("kubectl get endpoints app -o jsonpath='{.subsets[0].addresses[2].ip}'", '^10'), /^10\.244\./],
-  [untilLike('kubectl get endpointslices -l kubernetes.io/service-name=app', 'IPv4 +80 +10'), / 10\.244\./],
+  [untilMatches("kubectl get endpoints app -o jsonpath='{.subsets[0].addresses[2].ip}'", '^10'), /^10\.244\./],
+  [untilMatches('kubectl get endpointslices -l kubernetes.io/service-name=app', 'IPv4 +80 +10'), / 10\.244\./],
   ['kubectl describe svc app', /Endpoints: +10\.244\.\d+\.\d+:80/],
   [withStdin(manifest(), 'kubectl replace --force -f -'), /"app" deleted[^]*deployment.apps\/app replaced/],
   rolledOut,
   // the old pods are deleted in the background
-  [untilLike('kubectl get rs,pods -l app=app -o name | wc -l', '^ *3$'), /3/],
+  [untilMatches('kubectl get rs,pods -l app=app -o name | wc -l', '^ *3$'), /3/],
   // the three ways to delete a Deployment
   ['kubectl delete deploy app --cascade=orphan', /deleted/],
   ['kubectl get rs,pods -l app=app -o name', /^replicaset.apps\/app-\S+\npod\/app-\S+\npod\/app-\S+$/],
@@ -105,8 +105,8 @@ export const podSteps: readonly Step[] = [
   ['kubectl wait pod/solo --for=condition=Ready --timeout=150s', /pod\/solo condition met/],
   ['kubectl get pod solo -o wide', /solo +1\/1 +Running +0 +\w+ +10\.244\.\d+\.\d+ +node-\d +<none> +<none>/],
   // events are written in the background
-  [untilLike('kubectl get events --field-selector involvedObject.name=solo', ' Started '), / pod\/solo /],
-  [untilLike('kubectl get events --field-selector involvedObject.name=solo', ' Scheduled '), / pod\/solo /],
+  [untilMatches('kubectl get events --field-selector involvedObject.name=solo', ' Started '), / pod\/solo /],
+  [untilMatches('kubectl get events --field-selector involvedObject.name=solo', ' Scheduled '), / pod\/solo /],
   ['kubectl describe pod solo', /Status: +Running\n[^]*Restart Count: +0\n[^]*Scheduled +\S+ +default-scheduler/],
   ['kubectl events --for pod/solo', /Scheduled +Pod\/solo +Successfully assigned/],
   ["kubectl get pods --field-selector status.phase=Running,spec.nodeName!='' -o name", /^pod\/solo$/],
@@ -144,7 +144,10 @@ export const nodeSteps: readonly Step[] = [
   ['kubectl drain node-1 --ignore-daemonsets --delete-emptydir-data --force --timeout=150s', /node\/node-1 drained/],
   ['kubectl rollout status deploy/moves --timeout=150s', /successfully rolled out/],
   [
-    untilLike("kubectl get pods -l app=moves -o jsonpath='{.items[*].spec.nodeName}'", '^node-2 node-2 node-2 node-2$'),
+    untilMatches(
+      "kubectl get pods -l app=moves -o jsonpath='{.items[*].spec.nodeName}'",
+      '^node-2 node-2 node-2 node-2$',
+    ),
     /node-2/,
   ],
   ['kubectl uncordon node-1', /node\/node-1 uncordoned/],

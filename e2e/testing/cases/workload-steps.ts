@@ -1,4 +1,4 @@
-import { untilLike } from '../shell-session.ts';
+import { untilMatches } from '../shell-session.ts';
 import type { Step } from '../shell-session.ts';
 
 const applyYaml = (text: string): string => `kubectl apply -f - <<'END'\n${text}\nEND`;
@@ -25,7 +25,7 @@ export const jobSteps: readonly Step[] = [
   ['kubectl wait --for=condition=failed job/broken --timeout=150s', /condition met/],
   [
     // events are written in the background
-    untilLike('kubectl describe job broken', 'BackoffLimitExceeded +.* reached'),
+    untilMatches('kubectl describe job broken', 'BackoffLimitExceeded +.* reached'),
     /BackoffLimitExceeded +\S+ +job-controller +Job has reached the specified backoff limit/,
   ],
   ['kubectl delete job --all', /"once" deleted/],
@@ -116,7 +116,7 @@ export const volumeSteps: readonly Step[] = [
   ['kubectl rollout status sts/db --timeout=150s', rolledOut],
   ['kubectl get pvc', /data-db-0 +Bound +pvc-\S+ +1Gi +RWO +standard/],
   ...['WaitForFirstConsumer', 'ProvisioningSucceeded'].map((reason): Step => [
-    untilLike('kubectl describe pvc data-db-0', reason),
+    untilMatches('kubectl describe pvc data-db-0', reason),
     new RegExp(reason),
   ]),
   [`echo kept > ${folderOf('data-db-0')}/file && ${nodeOfDb0} > $HOME/node`, /^$/],
@@ -155,10 +155,10 @@ export const daemonSetSteps: readonly Step[] = [
   [applyYaml(daemonSet('app:2')), /configured/],
   ['kubectl rollout status ds/agent --timeout=150s', /successfully rolled out/],
   // old pods may still be terminating
-  [untilLike(images, '^app:2 app:2$'), /app:2/],
+  [untilMatches(images, '^app:2 app:2$'), /app:2/],
   ['kubectl rollout undo ds/agent', /rolled back/],
   ['kubectl rollout status ds/agent --timeout=150s', /successfully rolled out/],
-  [untilLike(images, '^app:1 app:1$'), /app:1/],
+  [untilMatches(images, '^app:1 app:1$'), /app:1/],
   ['kubectl rollout history ds/agent', /2 +<none>\n3 +<none>/],
 ];
 
@@ -196,7 +196,7 @@ export const preemptionSteps: readonly Step[] = [
   [applyYaml(important), /created/],
   ['kubectl wait --for=condition=Ready pod/important --timeout=150s', /condition met/],
   [
-    untilLike('kubectl get events --field-selector=reason=Preempted', 'Preempted by pod'),
+    untilMatches('kubectl get events --field-selector=reason=Preempted', 'Preempted by pod'),
     /Normal +Preempted +pod\/low-\S+ +Preempted by pod \S+ on node n\d/,
   ],
   ['until kubectl get deployment low | grep 1/2; do sleep 0.5; done', /low +1\/2/],

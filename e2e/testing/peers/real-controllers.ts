@@ -5,14 +5,14 @@ import type { Test } from 'tap';
 import { kubectlBinaries } from '../../../testing/local-cluster.ts';
 import { startOneNode } from '../one-node.ts';
 import type { OneNode } from '../one-node.ts';
-import { findPeer, lacking } from '../../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../../testing/peers.ts';
 import { startRealComponent } from './real-component.ts';
 import type { RealComponent } from './real-component.ts';
 import { serverFaults } from '../server-faults.ts';
 import { ShellSession, untilPrints } from '../shell-session.ts';
 import type { Step } from '../shell-session.ts';
 
-export const realControllersMissing = lacking('kubectl', 'kube-controller-manager', 'kube-scheduler');
+export const realControllersMissing = skipUnlessInstalled('kubectl', 'kube-controller-manager', 'kube-scheduler');
 const timeoutMs = 60_000;
 const commentLengthMax = 500;
 /** The release of the served API, which newer components must emulate. */

@@ -1,4 +1,4 @@
-import { findPeer, lacking } from '../../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../../testing/peers.ts';
 
 /** Programs of one release of etcd. */
 export interface EtcdRelease {
@@ -18,7 +18,7 @@ function releaseOf(name: string, etcd: string, etcdctl: string, offline: string)
     etcd: path(etcd),
     etcdctl: path(etcdctl),
     offline: path(offline),
-    skip: lacking(etcd, etcdctl, offline),
+    skip: skipUnlessInstalled(etcd, etcdctl, offline),
   };
 }
 

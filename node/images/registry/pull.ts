@@ -119,7 +119,7 @@ export async function endpointsFor(
 }
 
 /** Tries endpoints until one has the image. Errors of mirrors are ignored; the registry's own error is reported. */
-export async function fromFirst<T>(
+export async function tryEndpoints<T>(
   endpoints: readonly Endpoint[],
   work: (endpoint: Endpoint) => Promise<T>,
 ): Promise<T> {

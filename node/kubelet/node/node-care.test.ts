@@ -1,11 +1,11 @@
 import t from 'tap';
 import { containerdMissing, startContainerd } from '../testing/containerd.ts';
-import { testNodeCare } from '../testing/node-care.ts';
+import { testNodeHousekeeping } from '../testing/node-care.ts';
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 void t.test('the kubelet maintains a node with containerd', { skip: containerdMissing() ?? false }, async (t) => {
   const containerd = await startContainerd();
   t.teardown(() => containerd.close());
-  await testNodeCare(t, containerd.endpoint);
+  await testNodeHousekeeping(t, containerd.endpoint);
 });

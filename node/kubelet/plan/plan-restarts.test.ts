@@ -7,17 +7,17 @@ import type { Plan } from './actions.ts';
 import type { PodRecord } from './pod-record.ts';
 import { podStatus } from '../status/pod-status.ts';
 import { roundAnnotation } from './restart-round.ts';
-import { allWell, container, found, nowMs, observed, pod, record, text } from '../testing/pods.ts';
+import { passingProbes, container, found, nowMs, observed, pod, record, text } from '../testing/pods.ts';
 
 const { running, exited } = containerState;
-const next = (of: Pod, state: ObservedPod, more: Partial<PodRecord> = {}, probes = allWell): Plan =>
+const next = (of: Pod, state: ObservedPod, more: Partial<PodRecord> = {}, probes = passingProbes): Plan =>
   plan({ pod: of, observed: state, record: record(more), probes: () => probes, nowMs });
 const statusOf = (of: Pod, state: ObservedPod, more: Partial<PodRecord> = {}, ending = false) =>
   podStatus({
     pod: of,
     observed: state,
     record: record(more),
-    probes: () => allWell,
+    probes: () => passingProbes,
     runtimeName: 'test',
     hostIps: ['127.0.0.1'],
     nowMs,

@@ -4,7 +4,7 @@ import { containerState } from '../../cri/types.ts';
 import type { ObservedPod } from './observed-pod.ts';
 import { plan } from './plan.ts';
 import type { PlanInput } from './plan.ts';
-import { allWell, container, found, lost, nowMs, observed, pod, record, sandbox, text } from '../testing/pods.ts';
+import { passingProbes, container, found, lost, nowMs, observed, pod, record, sandbox, text } from '../testing/pods.ts';
 
 const { running, exited } = containerState;
 const side = container('side', { restartPolicy: 'Always' });
@@ -12,7 +12,7 @@ const inputOf = (of: Pod, state: ObservedPod, more = {}): PlanInput => ({
   pod: of,
   observed: state,
   record: record({ stoppedSandboxes: new Set(['s0']), ...more }),
-  probes: () => allWell,
+  probes: () => passingProbes,
   nowMs,
 });
 const withoutAddress = { ...sandbox('s0'), network: { ip: '' } };

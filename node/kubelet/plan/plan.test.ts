@@ -3,7 +3,7 @@ import type { PodSpec } from '../../../api/types/core-v1.ts';
 import { containerState } from '../../cri/types.ts';
 import type { ObservedPod } from './observed-pod.ts';
 import { plan } from './plan.ts';
-import { allWell, container, found, lost, nowMs, observed, pod, record, sandbox, text } from '../testing/pods.ts';
+import { passingProbes, container, found, lost, nowMs, observed, pod, record, sandbox, text } from '../testing/pods.ts';
 
 const { created, running, exited } = containerState;
 const side = container('side', { restartPolicy: 'Always' });
@@ -102,7 +102,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
 ];
 for (const [name, spec, state, actions, probes] of cases) {
   void t.test(`plan: ${name}`, (t) => {
-    const results = { ...allWell, ...probes };
+    const results = { ...passingProbes, ...probes };
     const next = plan({ pod: pod(spec), observed: state, record: record(), probes: () => results, nowMs });
     t.strictSame(next.actions.map(text), actions);
     t.end();
@@ -111,7 +111,7 @@ for (const [name, spec, state, actions, probes] of cases) {
 
 void t.test('a container that was stopped for its new definition is replaced, even with Never', (t) => {
   const containers = [container('c'), container('d', { image: 'app:2' })];
-  const input = { pod: pod({ restartPolicy: 'Never', containers }), probes: () => allWell, nowMs };
+  const input = { pod: pod({ restartPolicy: 'Never', containers }), probes: () => passingProbes, nowMs };
   const stopping = plan({ ...input, observed: observed([found('c', exited), found('d', running)]), record: record() });
   t.hasStrict(stopping.actions, [{ type: 'stop-container', id: 'd-0', replaced: true }]);
   const stopped = observed([found('c', exited), found('d', exited)]);
@@ -127,7 +127,7 @@ void t.test('plan waits for the end of a back-off', (t) => {
     pod: pod(),
     observed: observed([found('c', exited)]),
     record: record({ restarts }),
-    probes: () => allWell,
+    probes: () => passingProbes,
   };
   t.match(plan({ ...input, nowMs }), { actions: { length: 0 }, wakeAtMs: nowMs + 19_000 });
   t.hasStrict(plan({ ...input, nowMs: nowMs + 19_000 }), { actions: [{ type: 'start-container' }] });

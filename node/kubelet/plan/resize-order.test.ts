@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { othersAtTurnOf } from './resize-order.ts';
+import { othersAfterEarlierResizes } from './resize-order.ts';
 import type { Holder } from './resize-order.ts';
 import { resizePending } from './resize.ts';
 
@@ -21,7 +21,7 @@ void t.test('deferred resizes are granted in order of priority, QoS class and wa
     all.map((own) =>
       fits(
         own.pod,
-        othersAtTurnOf(
+        othersAfterEarlierResizes(
           own,
           all.filter((other) => other !== own),
           fits,

@@ -20,7 +20,7 @@ const byTurn = (a: Holder, b: Holder): number =>
  * Returns the other pods with the resources that they will hold once the deferred resizes ahead of `own` are granted.
  * Deferred resizes are ordered by priority, then Guaranteed pods first, then by waiting time.
  */
-export function othersAtTurnOf(
+export function othersAfterEarlierResizes(
   own: Holder,
   others: readonly Holder[],
   fits: (pod: Pod, beside: readonly Pod[]) => boolean,

@@ -28,7 +28,7 @@ import { newRecord, noteEdits } from '../plan/pod-record.ts';
 import type { Failure, PodRecord } from '../plan/pod-record.ts';
 import { podStatus } from '../status/pod-status.ts';
 import type { StatusInput } from '../status/pod-status.ts';
-import { heldBy, othersAtTurnOf } from '../plan/resize-order.ts';
+import { heldBy, othersAfterEarlierResizes } from '../plan/resize-order.ts';
 import type { Holder } from '../plan/resize-order.ts';
 import { asksForResize, memoryInUse } from '../plan/resize.ts';
 import type { ResizePending } from '../plan/pod-record.ts';
@@ -237,7 +237,7 @@ export class PodWorkers {
   async #checkResize(record: PodRecord, pod: Pod, observed: ObservedPod): Promise<void> {
     const { resizePending, cri, clock } = this.#options;
     const others = (): Pod[] =>
-      othersAtTurnOf({ ...record, pod }, this.#others(record), (...pods) => !resizePending(...pods));
+      othersAfterEarlierResizes({ ...record, pod }, this.#others(record), (...pods) => !resizePending(...pods));
     const grows = !isFinal(pod.status) && asksForResize({ pod, record }, observed);
     record.resizePending = grows
       ? (resizePending(pod, others()) ?? (await memoryInUse({ pod, record }, observed, cri)))

@@ -3,7 +3,7 @@ import type { PodSpec } from '../../../api/types/core-v1.ts';
 import { containerState } from '../../cri/types.ts';
 import type { ObservedContainer, ObservedPod } from '../plan/observed-pod.ts';
 import { podStatus } from './pod-status.ts';
-import { allWell, container, found, nowMs, observed, pod, record } from '../testing/pods.ts';
+import { passingProbes, container, found, nowMs, observed, pod, record } from '../testing/pods.ts';
 
 const { created, running, exited } = containerState;
 const inits = { initContainers: [container('i1'), container('i2')] };
@@ -47,7 +47,7 @@ for (const [name, spec, state, ending, phase] of phases) {
       pod: pod(spec),
       observed: state,
       record: record(),
-      probes: () => allWell,
+      probes: () => passingProbes,
       runtimeName: 'test',
       hostIps: ['127.0.0.1'],
       nowMs,
@@ -64,7 +64,7 @@ void t.test('a pod with restartPolicy Never continues while its container is rep
       pod: pod({ restartPolicy: 'Never' }),
       observed: observed(containers),
       record: record({ replaced: new Set(replaced) }),
-      probes: () => allWell,
+      probes: () => passingProbes,
       runtimeName: 'test',
       hostIps: ['127.0.0.1'],
       nowMs,
@@ -85,7 +85,7 @@ void t.test('an ephemeral container has a status, but does not affect the pod’
     observed: observed(containers),
     // left over from a failed start, which is not retried
     record: record({ waiting: new Map([['debug', { reason: 'RunContainerError', message: '', retryAtMs: 0 }]]) }),
-    probes: () => allWell,
+    probes: () => passingProbes,
     runtimeName: 'test',
     hostIps: ['127.0.0.1'],
     nowMs,
@@ -113,7 +113,7 @@ void t.test('unchanged conditions keep their time, and those set by others are k
     pod: before,
     observed: observed([found('c', running)]),
     record: record(),
-    probes: () => allWell,
+    probes: () => passingProbes,
     runtimeName: 'test',
     hostIps: ['127.0.0.1'],
     nowMs,
@@ -140,7 +140,7 @@ void t.test('a pod without pod-level resources reports the sums of its container
     pod: pod({ containers: [sized('c'), sized('d')], overhead: { cpu: '10m' } }),
     observed: observed([found('c', running)]),
     record: record(),
-    probes: () => allWell,
+    probes: () => passingProbes,
     runtimeName: 'test',
     hostIps: ['127.0.0.1'],
     nowMs,

@@ -18,7 +18,7 @@ const shell = (script: string, more = {}) => ({
 });
 
 /** Tests cgroups of pods, rotated logs and limits of disk space, which are the same on each runtime. */
-export async function testNodeCare(t: Test, endpoint: `unix://${string}`): Promise<void> {
+export async function testNodeHousekeeping(t: Test, endpoint: `unix://${string}`): Promise<void> {
   const settings = {
     ...defaultSettings,
     evictionHard: {},

@@ -56,6 +56,6 @@ export const text = (action: Action): string => {
   if (action.type === 'stop-container' && action.after?.length) return `stop ${action.id} after ${action.after.join()}`;
   return `${action.type.replace('-container', '')} ${action.id}`;
 };
-export const allWell = { started: true, ready: true, live: true };
+export const passingProbes = { started: true, ready: true, live: true };
 export const record = (more: Partial<PodRecord> = {}): PodRecord => ({ ...newRecord('u'), ...more });
 export const lost = (id: string, attempt = 0): PodSandboxStatus => sandbox(id, attempt, sandboxState.notReady);

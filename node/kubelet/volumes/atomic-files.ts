@@ -3,7 +3,7 @@ import { chmod, lstat, mkdir, readdir, readlink, rename, rm, symlink, writeFile 
 import { dirname, join, normalize } from 'node:path';
 import { OnePerKey } from '../../../base/one-per-key.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
-import { giveTo, giveToGroup, mayRead, setGroupId } from './volume-ownership.ts';
+import { changeOwner, setGroupRecursively, mayRead, setGroupId } from './volume-ownership.ts';
 
 export interface VolumeFile {
   readonly data: Buffer;
@@ -71,10 +71,10 @@ async function write(folder: string, files: VolumeFiles, access: Access): Promis
     await mkdir(dirname(target), { recursive: true });
     await writeFile(target, file.data);
     await chmod(target, file.mode ?? access.mode);
-    if (file.user !== undefined) await giveTo(target, file.user, -1);
+    if (file.user !== undefined) await changeOwner(target, file.user, -1);
   }
-  if (access.group !== undefined) await giveToGroup(data, access.group, mayRead);
-  if (access.group !== undefined) await giveTo(folder, -1, access.group);
+  if (access.group !== undefined) await setGroupRecursively(data, access.group, mayRead);
+  if (access.group !== undefined) await changeOwner(folder, -1, access.group);
   await chmod(folder, (access.folderMode ?? 0o755) | (access.group === undefined ? 0 : setGroupId));
   await rm(`${link}_tmp`, { force: true });
   await symlink(version, `${link}_tmp`);

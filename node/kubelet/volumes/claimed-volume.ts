@@ -11,7 +11,7 @@ import type { LocalVolumes } from './local-volumes.ts';
 import { fileAsDevice } from './loop-device.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
 import type { PodSources } from '../sources/pod-sources.ts';
-import { giveToPod } from './volume-ownership.ts';
+import { applyFsGroup } from './volume-ownership.ts';
 
 /** The file with a block volume's content. */
 const blockFile = 'device';
@@ -51,7 +51,7 @@ async function localPath(pod: Pod, { spec }: PersistentVolume, place: MountPlace
   const found = isDevice
     ? await mountDevice(path, place.folder, fsType || undefined, spec?.mountOptions)
     : await hostPathOf({ path, type: 'Directory' }, place);
-  if (!place.isReadOnly) await giveToPod(await realpath(found), pod, 'OnRootMismatch');
+  if (!place.isReadOnly) await applyFsGroup(await realpath(found), pod, 'OnRootMismatch');
   return found;
 }
 
@@ -70,7 +70,7 @@ async function pathOf(
     if (spec?.volumeMode === 'Block') {
       return fileAsDevice(join(path, blockFile), amountOf('storage', spec.capacity?.['storage'] ?? '0'), folder);
     }
-    if (!isReadOnly) await giveToPod(path, pod, 'OnRootMismatch');
+    if (!isReadOnly) await applyFsGroup(path, pod, 'OnRootMismatch');
     return path;
   }
   if (spec?.hostPath) return hostPathOf(spec.hostPath, place);

@@ -12,7 +12,7 @@ import { memoryVolumeBytes } from './memory-volume.ts';
 import { makeMountPoints } from './nested-mounts.ts';
 import { PodFiles } from '../pod-files.ts';
 import { placeSubPath, subPathOf } from './sub-path.ts';
-import { giveToGroup, mayWrite, onlyUserOf } from './volume-ownership.ts';
+import { setGroupRecursively, mayWrite, onlyUserOf } from './volume-ownership.ts';
 
 const needsRoot = process.getuid?.() === 0 ? false : 'only root may give files away';
 
@@ -36,7 +36,7 @@ void t.test("an fsGroup owns the pod's volumes", { skip: needsRoot }, async (t) 
   const folder = await folderOf(t);
   await writeFile(join(folder, 'file'), '', { mode: 0o600 });
   await chmod(folder, 0o755);
-  await giveToGroup(folder, 1234, mayWrite);
+  await setGroupRecursively(folder, 1234, mayWrite);
   t.equal(await accessOf(folder), '0:1234 2775');
   t.equal(await accessOf(join(folder, 'file')), '0:1234 660');
 

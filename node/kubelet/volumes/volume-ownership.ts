@@ -20,7 +20,7 @@ const ignoreHarmlessError = (error: NodeJS.ErrnoException): undefined => {
  * Changes a file's owner; -1 keeps the user or group.
  * If root is the only user of this namespace, the file stays unchanged, because all containers run as root then.
  */
-export async function giveTo(path: string, user: number, group: number): Promise<void> {
+export async function changeOwner(path: string, user: number, group: number): Promise<void> {
   await lchown(path, user, group).catch(async (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EINVAL') return ignoreHarmlessError(error);
     const count = (await ownIds())[user === -1 ? 'gids' : 'uids'].reduce((sum, range) => sum + range.count, 0);
@@ -34,14 +34,14 @@ export async function giveTo(path: string, user: number, group: number): Promise
  * Recursively sets the group of a file or folder, and grants it read or write permission.
  * New files in the folder also belong to the group.
  */
-export async function giveToGroup(path: string, group: number, rights: number): Promise<void> {
+export async function setGroupRecursively(path: string, group: number, rights: number): Promise<void> {
   const found = await lstat(path).catch(ignoreHarmlessError);
   if (found === undefined) return;
   if (found.isDirectory()) {
     for (const name of (await readdir(path).catch(ignoreHarmlessError)) ?? [])
-      await giveToGroup(join(path, name), group, rights);
+      await setGroupRecursively(join(path, name), group, rights);
   }
-  await giveTo(path, -1, group);
+  await changeOwner(path, -1, group);
   if (found.isSymbolicLink()) return; // a symlink has no mode of its own
   const more = found.isDirectory() ? setGroupId | execute : 0;
   await chmod(path, (found.mode & 0o7777) | rights | more).catch(ignoreHarmlessError);
@@ -51,7 +51,7 @@ export async function giveToGroup(path: string, group: number, rights: number): 
  * Gives a persistent volume to the pod's group, if it has one. With `fsGroupChangePolicy: OnRootMismatch`, this skips
  * the files of a volume whose root folder already has the right group.
  */
-export async function giveToPod(
+export async function applyFsGroup(
   path: string,
   { spec }: Pod,
   policy = spec?.securityContext?.fsGroupChangePolicy,
@@ -61,7 +61,7 @@ export async function giveToPod(
   const { gid, mode } = await lstat(path);
   const wanted = mayWrite | setGroupId | execute;
   if (policy === 'OnRootMismatch' && gid === group && (mode & wanted) === wanted) return;
-  await giveToGroup(path, group, mayWrite);
+  await setGroupRecursively(path, group, mayWrite);
 }
 
 /** Returns the common user of all containers, who owns the tokens. Undefined if they differ or set none. */

@@ -26,7 +26,7 @@ import type { LocalVolumes } from './local-volumes.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
 import { configMapData, secretData } from '../sources/pod-sources.ts';
 import type { PodSources } from '../sources/pod-sources.ts';
-import { giveToGroup, mayWrite, onlyUserOf } from './volume-ownership.ts';
+import { setGroupRecursively, mayWrite, onlyUserOf } from './volume-ownership.ts';
 
 export interface VolumeContext {
   readonly pod: Pod;
@@ -179,7 +179,7 @@ async function makeEmptyDir(context: VolumeContext, folder: string, source: Empt
     await mountMemory(folder, bytes);
   }
   const group = pod.spec?.securityContext?.fsGroup;
-  if (group !== undefined && (await readdir(folder)).length === 0) await giveToGroup(folder, group, mayWrite);
+  if (group !== undefined && (await readdir(folder)).length === 0) await setGroupRecursively(folder, group, mayWrite);
 }
 
 function unsupported(volume: Volume): string {

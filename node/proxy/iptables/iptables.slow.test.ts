@@ -1,5 +1,5 @@
 import t from 'tap';
-import { lacking } from '../../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../../testing/peers.ts';
 import { expected } from '../testing/expected-answers.ts';
 import { expected as reach } from '../testing/expected-reach.ts';
 import { play, namespacesMissing } from '../testing/play-in-namespaces.ts';
@@ -18,7 +18,7 @@ const differences: Readonly<Record<string, string | undefined>> = {
   'new ones fail at once': undefined,
 };
 
-const skip = namespacesMissing || lacking('iptables-restore');
+const skip = namespacesMissing || skipUnlessInstalled('iptables-restore');
 
 void t.test('connections to Services reach their endpoints with iptables', { skip }, async (t) => {
   const seen = (await play('play.ts', 'iptables')) as Record<string, Record<string, string>>;

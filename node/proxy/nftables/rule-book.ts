@@ -9,7 +9,7 @@ const same = (a: readonly string[] | undefined, b: readonly string[]): boolean =
   a !== undefined && a.length === b.length && a.every((rule, i) => rule === b[i]);
 
 /** Returns `parts`, plus an undefined entry for each part that only `before` has, which marks it for removal. */
-export const withGone = (
+export const withRemovals = (
   before: ReadonlyMap<string, RulePart>,
   parts: ReadonlyMap<string, RulePart>,
 ): Map<string, RulePart | undefined> =>

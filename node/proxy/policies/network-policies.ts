@@ -12,7 +12,7 @@ import type { Nameserver, PolicyView } from './policy-allowances.ts';
 import { policyFrame } from './policy-frame.ts';
 import { policiesFrame, policyRulesOfIptables } from './policy-iptables.ts';
 import { policyParts } from './policy-rules.ts';
-import { withGone } from '../nftables/rule-book.ts';
+import { withRemovals } from '../nftables/rule-book.ts';
 import type { RulePart } from '../nftables/rule-part.ts';
 import { RuleTable } from '../nftables/rule-table.ts';
 import { SyncLoop } from '../sync-loop.ts';
@@ -114,7 +114,7 @@ export class NetworkPolicies {
     for (const [family, table] of this.#tables) {
       const parts = policyParts(policies, { ...view, family });
       const before = this.#written.get(family) ?? new Map<string, RulePart>();
-      await table.apply(withGone(before, parts), () => parts);
+      await table.apply(withRemovals(before, parts), () => parts);
       this.#written.set(family, parts);
     }
   }

@@ -1,7 +1,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { lacking } from '../../../testing/peers.ts';
+import { skipUnlessInstalled } from '../../../testing/peers.ts';
 
 const here = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
@@ -10,7 +10,7 @@ if (process.getuid?.() !== 0) namespaces.push('--user', '--map-root-user');
 
 /** The reason to skip tests in namespaces here, or false. */
 export const namespacesMissing =
-  lacking('unshare', 'ip', 'nft') ||
+  skipUnlessInstalled('unshare', 'ip', 'nft') ||
   (spawnSync('unshare', [...namespaces, 'true']).status !== 0 && 'this machine lets this user make no namespaces');
 
 /** Runs a program of this folder on the node of `networks.sh`, and returns the JSON that it prints. */

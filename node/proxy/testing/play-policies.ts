@@ -10,7 +10,7 @@ import { runNft } from '../nftables/nft.ts';
 import { policyFrame } from '../policies/policy-frame.ts';
 import { policiesFrame, policyRulesOfIptables } from '../policies/policy-iptables.ts';
 import { policyParts } from '../policies/policy-rules.ts';
-import { withGone } from '../nftables/rule-book.ts';
+import { withRemovals } from '../nftables/rule-book.ts';
 import type { RulePart } from '../nftables/rule-part.ts';
 import { RuleTable } from '../nftables/rule-table.ts';
 import { Places, type PlaceName } from './places.ts';
@@ -51,7 +51,7 @@ async function under(...specs: readonly NetworkPolicySpec[]): Promise<string> {
     return reach('a');
   }
   const parts = policyParts(policies, view);
-  await table.apply(withGone(before, parts), () => parts);
+  await table.apply(withRemovals(before, parts), () => parts);
   before = parts;
   return reach('a');
 }

@@ -2,7 +2,7 @@ import { hasId } from '../id-ranges.ts';
 import type { IdRange } from '../id-ranges.ts';
 import type { OciUser } from './spec.ts';
 
-export interface UserHere {
+export interface AvailableUser {
   readonly user: OciUser;
   /** true if the requested user does not exist here */
   readonly isReplaced: boolean;
@@ -14,7 +14,7 @@ const countOf = (ranges: readonly IdRange[]): number => ranges.reduce((sum, { co
  * Maps a process' user to one that exists in this user namespace. If root is the only user, it replaces all others,
  * because it also owns the files of images then. Otherwise, an unknown id is an error.
  */
-export function availableUser(user: OciUser, uids: readonly IdRange[], gids: readonly IdRange[]): UserHere {
+export function availableUser(user: OciUser, uids: readonly IdRange[], gids: readonly IdRange[]): AvailableUser {
   const additionalGids = (user.additionalGids ?? []).filter((gid) => hasId(gids, gid));
   const hasUser = hasId(uids, user.uid);
   const hasGroup = hasId(gids, user.gid);

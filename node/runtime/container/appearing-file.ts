@@ -2,7 +2,7 @@ import { existsSync, watch } from 'node:fs';
 import { join } from 'node:path';
 
 /** Resolves with the first of `names` that is in `folder`; undefined once `signal` aborts. */
-export function appearingFile(
+export function waitForFile(
   folder: string,
   names: readonly string[],
   signal?: AbortSignal,

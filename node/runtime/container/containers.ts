@@ -19,7 +19,7 @@ import type { Images } from '../images.ts';
 import { newId } from '../new-id.ts';
 import type { SandboxRecord, Sandboxes } from '../pod/sandboxes.ts';
 import { loadRecords, saveRecord } from '../record-file.ts';
-import type { Shortcomings } from '../shortcomings.ts';
+import type { MissingFeatures } from '../shortcomings.ts';
 import type { Cgroups } from '../oci/cgroups.ts';
 import { ContainerLog } from './container-log.ts';
 import { killRemainingProcesses } from './container-processes.ts';
@@ -52,7 +52,7 @@ export interface ContainersOptions {
   readonly cgroups: Cgroups;
   readonly commands: OciCommands;
   readonly machine: MachineLimits;
-  readonly shortcomings: Shortcomings;
+  readonly shortcomings: MissingFeatures;
   readonly clock: Clock;
   readonly log: Log;
   /** called when a container has ended by itself or by a signal */

@@ -6,7 +6,7 @@ import { linkedAbort } from '../../../base/abort.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { processStateOf } from '../../../base/system/process-table.ts';
 import { runProgram } from '../run-program.ts';
-import { appearingFile } from './appearing-file.ts';
+import { waitForFile } from './appearing-file.ts';
 import type { ContainerLog, OutputName } from './container-log.ts';
 import { loggedError } from '../oci/oci-runtime.ts';
 import { setTerminalSize, withTerminal } from './terminal.ts';
@@ -84,7 +84,7 @@ export class SupervisedProcess {
     await runProgram(['sh', '-c', begin, 'sh', supervise, pipes.join(' '), `${owner ?? ''}`, ...command], {
       cwd: folder,
     });
-    const appeared = await appearingFile(folder, ['pid', 'exit']);
+    const appeared = await waitForFile(folder, ['pid', 'exit']);
     if (appeared === 'exit' && !existsSync(join(folder, 'pid'))) {
       markSeen(folder);
       throw new Error((await loggedError(join(folder, 'runtime.log'))) ?? 'the container did not start');
@@ -125,7 +125,7 @@ export class SupervisedProcess {
     const allRead = Promise.all(this.#pumps);
     const { signal } = this.#released;
     const known = linkedAbort([signal]).controller;
-    const exited = appearingFile(folder, ['exit'], known.signal);
+    const exited = waitForFile(folder, ['exit'], known.signal);
     if (onExit !== undefined) {
       // runc reports the exit only when all processes have closed the output
       await Promise.race([exited, allRead, this.#firstEnded()]);

@@ -14,7 +14,7 @@ import { isInitialUserNamespace } from '../id-ranges.ts';
 import { machineFiles } from '../../images/hello/machine-files.ts';
 import type { StoredImage } from '../../images/image-store.ts';
 import type { Images } from '../images.ts';
-import type { Shortcomings } from '../shortcomings.ts';
+import type { MissingFeatures } from '../shortcomings.ts';
 import type { Cgroups } from '../oci/cgroups.ts';
 import { declaredVolumes, inheritFolders } from './image-folders.ts';
 import { guardMounts } from '../hiding/guard-mounts.ts';
@@ -38,7 +38,7 @@ export interface WriteBundleInput extends Pick<
   readonly commands: OciCommands;
   /** the container's cgroup, relative to the base cgroup of `cgroups` */
   readonly cgroup: string;
-  readonly shortcomings: Shortcomings;
+  readonly shortcomings: MissingFeatures;
 }
 
 const withoutUsers =
@@ -67,7 +67,7 @@ async function localSeccomp(profile: SecurityProfile | undefined): Promise<OciSe
 }
 
 /** Returns the limits that this machine can enforce, and reports the others. */
-export function heldLimits(asked: OciResources, cgroups: Cgroups, shortcomings: Shortcomings): OciResources {
+export function heldLimits(asked: OciResources, cgroups: Cgroups, shortcomings: MissingFeatures): OciResources {
   const { held, missing } = cgroups.heldLimits(asked);
   for (const name of missing) {
     shortcomings.add(name, `limits of ${name} do not hold: this process may not use the machine's cgroups for it`);
@@ -155,7 +155,7 @@ export async function limitBundle(
   folder: string,
   asked: LinuxContainerResources,
   cgroups: Cgroups,
-  shortcomings: Shortcomings,
+  shortcomings: MissingFeatures,
 ): Promise<void> {
   const path = join(folder, 'config.json');
   const spec = JSON.parse(await readFile(path, 'utf8')) as OciSpec;

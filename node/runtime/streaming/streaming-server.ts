@@ -68,7 +68,7 @@ const offered = (request: IncomingMessage): string[] =>
     .flatMap((value) => value.split(','))
     .map((name) => name.trim());
 
-export interface StreamingEntrance {
+export interface StreamingAddress {
   /** the path of a unix socket */
   readonly path: string;
   readonly port: number;
@@ -100,7 +100,7 @@ export class StreamingServer {
   }
 
   /** Listens on its own port, or at a socket to which another process forwards a port of 127.0.0.1. */
-  static async start(clock: Clock, entrance?: StreamingEntrance): Promise<StreamingServer> {
+  static async start(clock: Clock, entrance?: StreamingAddress): Promise<StreamingServer> {
     const streaming = new StreamingServer(clock);
     if (entrance !== undefined) {
       await listenUnix(streaming.#server, entrance.path);

@@ -22,6 +22,6 @@ export class InvariantViolation extends Error {
   }
 }
 
-export function goesBack({ id }: MemberView, what: string, before: number, now: number): never {
+export function throwRegression({ id }: MemberView, what: string, before: number, now: number): never {
   throw new InvariantViolation('nothing goes back', `the ${what} of ${id} falls from ${before} to ${now}`);
 }

@@ -1,5 +1,5 @@
 import type { Entry, LogIndex, Message, NodeId, Term } from '../types.ts';
-import { InvariantViolation, goesBack } from './invariant-violation.ts';
+import { InvariantViolation, throwRegression } from './invariant-violation.ts';
 import type { MemberView } from './member-view.ts';
 import { areMembers, membersOf, type Members, textOfMembers } from './members.ts';
 import { type EntryRecord, isContentOf, MemberShadow } from './member-shadow.ts';
@@ -174,9 +174,9 @@ export class RaftInvariants {
   }
 
   #checkGoesForward(member: MemberShadow, view: MemberView): void {
-    if (view.term < member.term) goesBack(view, 'term', member.term, view.term);
-    if (view.commit < member.commit) goesBack(view, 'commit index', member.commit, view.commit);
-    if (view.applied < member.applied) goesBack(view, 'applied index', member.applied, view.applied);
+    if (view.term < member.term) throwRegression(view, 'term', member.term, view.term);
+    if (view.commit < member.commit) throwRegression(view, 'commit index', member.commit, view.commit);
+    if (view.applied < member.applied) throwRegression(view, 'applied index', member.applied, view.applied);
     if (view.applied > view.commit || view.commit > view.lastIndex) {
       const text = `${view.id} has applied ${view.applied} of ${view.commit} committed, and its log ends at ${view.lastIndex}`;
       throw new InvariantViolation('state-machine safety', text);

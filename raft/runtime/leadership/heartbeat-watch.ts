@@ -1,7 +1,7 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import type { Message, NodeId, Term } from '../../core/types.ts';
-import { restingBeatMs } from '../ticker.ts';
+import { idleHeartbeatMs } from '../ticker.ts';
 
 /** We log a warning after this many missed heartbeats in a row. */
 const lateHeartbeats = 4;
@@ -21,7 +21,7 @@ export class HeartbeatWatch {
   constructor(clock: Clock, log: Log, { heartbeatMs, electionMs }: { heartbeatMs: number; electionMs: number }) {
     this.#clock = clock;
     this.#log = log;
-    this.#lateMs = Math.max((lateHeartbeats + 1) * heartbeatMs, restingShareMax * (restingBeatMs(electionMs) ?? 0));
+    this.#lateMs = Math.max((lateHeartbeats + 1) * heartbeatMs, restingShareMax * (idleHeartbeatMs(electionMs) ?? 0));
   }
 
   /** the longest time between two heartbeats of one leader, since the start */

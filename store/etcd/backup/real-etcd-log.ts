@@ -140,7 +140,7 @@ function commandOf(request: Request): LooseCommand | undefined {
  * `file`. There are none if the file is a snapshot or was copied without the log. Throws if users or roles have
  * changed: then etcd must first write its database itself.
  */
-export function changesBehind(file: string, applied: number): readonly LooseCommand[] {
+export function unappliedChanges(file: string, applied: number): readonly LooseCommand[] {
   const folder = join(dirname(file), '..', 'wal');
   if (basename(file) !== 'db' || basename(dirname(file)) !== 'snap' || !existsSync(folder)) return [];
   return entriesAfter(folder, applied).flatMap(({ Type: type, Data: data }) => {

@@ -16,7 +16,7 @@ import { type LooseCommand, commandCodec, etcd } from '../state-machine/command.
 import { stampDataVersion } from '../state-machine/data-version.ts';
 import { idOfRestored } from '../options/member-ids.ts';
 import type { Bootstrap } from '../options/member-options.ts';
-import { changesBehind } from './real-etcd-log.ts';
+import { unappliedChanges } from './real-etcd-log.ts';
 import {
   identityKey,
   indexKey,
@@ -143,7 +143,7 @@ function hashWith(sha256: string, changes: readonly LooseCommand[]): string {
 
 async function fill(directory: string, options: RestoreOptions, backup: BackupFile): Promise<Restored> {
   const { bootstrap, bumpRevision = 0 } = options;
-  const logChanges = changesBehind(resolve(options.file), backup.consistentIndex());
+  const logChanges = unappliedChanges(resolve(options.file), backup.consistentIndex());
   let meta = metaOf(backup, bumpRevision);
   let { sha256 } = backup;
   let fromLog = 0;

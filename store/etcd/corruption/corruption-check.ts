@@ -1,7 +1,7 @@
 import { alarmKind } from '../state-machine/alarms.ts';
 import { idToBigint, idToHex } from '../options/member-ids.ts';
 import type { MemberContext } from '../driver/member-context.ts';
-import { untilSwept } from './peer-hash.ts';
+import { waitForCompactionCleanup } from './peer-hash.ts';
 import type { MemberHash } from '../driver/ask-peer.ts';
 import { judge, type Verdict } from './verdict.ts';
 import type { CorruptionCheckTimes } from '../options/member-options.ts';
@@ -68,7 +68,7 @@ export class CorruptionCheck {
   async check(): Promise<Verdict> {
     const { machine, log, clock } = this.#context;
     for (let attempt = 1; ; attempt++) {
-      await untilSwept(machine, clock);
+      await waitForCompactionCleanup(machine, clock);
       const own = { id: this.#context.node.id, ...machine.state.mvcc.hash() };
       const answers = await this.#ask(own);
       const members = machine.state.members.size;

@@ -33,7 +33,7 @@ export const hashScheme = fingerprint();
  * Waits until the clean-up after a compaction is complete. After that, the remaining data is the same
  * on all members, and hashing it does not block other work.
  */
-export async function untilSwept(machine: MemberContext['machine'], clock: Clock): Promise<void> {
+export async function waitForCompactionCleanup(machine: MemberContext['machine'], clock: Clock): Promise<void> {
   // read the store again each time, because a snapshot may replace it
   while (machine.state.mvcc.compactPending && !machine.stopped) await sleep(pollMs, clock);
 }

@@ -7,7 +7,7 @@ import type { ReadBarrier } from './read-barrier.ts';
 
 const pauseMs = 500;
 
-export interface ArrivalOptions {
+export interface JoinTrackerOptions {
   readonly id: string;
   readonly state: () => StoreState;
   readonly clock: Clock;
@@ -22,15 +22,15 @@ export interface ArrivalOptions {
  * own store contains them, it has everything that was committed before its first start. Until then its store is empty
  * or partial, and must not be used to serve clients.
  */
-export class Arrival {
+export class JoinTracker {
   /** resolves when the member has arrived and a quorum has answered since its start */
   readonly ready: Promise<void>;
-  readonly #options: ArrivalOptions;
+  readonly #options: JoinTrackerOptions;
   readonly #waiting = new Set<() => void>();
   #resolveReady = (): void => {};
   #isDone = false;
 
-  constructor(options: ArrivalOptions) {
+  constructor(options: JoinTrackerOptions) {
     this.#options = options;
     this.ready = new Promise((resolve) => (this.#resolveReady = resolve));
   }

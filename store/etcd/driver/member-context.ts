@@ -4,7 +4,7 @@ import type { Random } from '../../../base/random.ts';
 import type { ResponseHeader } from '../../../wire/proto/etcd-types.ts';
 import type { RaftNode } from '../../../raft/runtime/types.ts';
 import type { Authorizer } from '../auth/authorizer.ts';
-import type { Arrival } from './arrival.ts';
+import type { JoinTracker } from './arrival.ts';
 import type { Lessor } from './lessor.ts';
 import type { MemberCounts } from './member-counts.ts';
 import type { Membership } from './membership.ts';
@@ -37,7 +37,7 @@ export interface MemberContext {
   readonly lessor: Lessor;
   readonly hub: WatchHub;
   readonly membership: Membership;
-  readonly arrival: Arrival;
+  readonly arrival: JoinTracker;
   readonly auth: Authorizer;
   readonly serving: ServingStatuses;
   readonly counts: MemberCounts;

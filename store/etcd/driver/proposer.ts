@@ -1,7 +1,7 @@
 import { systemClock, type Clock } from '../../../base/clock.ts';
 import { DeadlineTimer } from '../../../base/time/deadline-timer.ts';
 import type { RaftNode } from '../../../raft/runtime/types.ts';
-import { type LooseCommand, commandCodec, entryCodec, type Arrived } from '../state-machine/command.ts';
+import { type LooseCommand, commandCodec, entryCodec, type EntryIdentity } from '../state-machine/command.ts';
 import { etcdError } from '../state-machine/errors.ts';
 import { sessionWindow } from '../state-machine/sessions.ts';
 import type { Outcome } from '../state-machine/store-machine.ts';
@@ -134,7 +134,7 @@ export class Proposer {
     });
   }
 
-  applied(session: bigint, { sequence, proposal }: Arrived, outcomes: readonly Outcome[]): void {
+  applied(session: bigint, { sequence, proposal }: EntryIdentity, outcomes: readonly Outcome[]): void {
     if (session !== this.#options.session) return;
     const entry = this.#pending.get(sequence);
     if (entry !== undefined) this.#remove(entry);
@@ -151,7 +151,7 @@ export class Proposer {
    * Handles a duplicate of an entry that was applied before. If its callers still wait, the first copy arrived inside a
    * snapshot. A snapshot has no outcomes, so the callers get an error.
    */
-  repeated(session: bigint, { sequence, proposal }: Arrived): void {
+  repeated(session: bigint, { sequence, proposal }: EntryIdentity): void {
     if (session !== this.#options.session) return;
     const entry = this.#pending.get(sequence);
     if (entry !== undefined) this.#giveUp(entry, etcdError('timeout-leader-failure'));

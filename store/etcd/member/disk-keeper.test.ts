@@ -1,6 +1,6 @@
 import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
-import { isWasteful, keepDiskTidy } from './disk-keeper.ts';
+import { isWasteful, startDiskReclaimer } from './disk-keeper.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import { TestClock } from '../testing/test-clock.ts';
 
@@ -27,7 +27,12 @@ void t.test('keepDiskTidy rewrites wasteful files, but not repeatedly without an
       return Promise.resolve();
     },
   };
-  const stop = keepDiskTidy({ clock, machine, log: silentLog, diskBytes: () => disk } as unknown as MemberContext);
+  const stop = startDiskReclaimer({
+    clock,
+    machine,
+    log: silentLog,
+    diskBytes: () => disk,
+  } as unknown as MemberContext);
   const pass = async (ms: number): Promise<number> => {
     for (let left = ms; left > 0; left -= 10_000) {
       clock.advance(10_000);

@@ -15,7 +15,7 @@ export const isWasteful = (diskBytes: number, inUseBytes: number): boolean =>
  * Reclaims disk space after compactions, in the background. LevelDB does that itself where new writes overlap
  * old ones; this handles the rest.
  */
-export function keepDiskTidy({ clock, machine, log, diskBytes }: MemberContext): () => void {
+export function startDiskReclaimer({ clock, machine, log, diskBytes }: MemberContext): () => void {
   let lastMs = -Infinity;
   let leftBytes = 0;
   let busy = false;

@@ -1,9 +1,9 @@
 import { AutoCompactor } from './auto-compactor.ts';
 import { CorruptionCheck } from '../corruption/corruption-check.ts';
-import { keepDiskTidy } from './disk-keeper.ts';
+import { startDiskReclaimer } from './disk-keeper.ts';
 import { type EtcdMemberOptions, memberDefaults } from '../options/member-options.ts';
 import type { MemberContext } from '../driver/member-context.ts';
-import { keepSpace } from './space-keeper.ts';
+import { startNoSpaceAlarmClearer } from './space-keeper.ts';
 
 /**
  * Starts a member's periodic tasks: compaction, comparison with peers, clearing NOSPACE.
@@ -14,7 +14,7 @@ export function startHousekeeping(
   { autoCompaction, corruptionCheck = memberDefaults.corruptionCheck }: EtcdMemberOptions,
 ): () => void {
   const { clock, log, node, machine, proposer } = context;
-  const stops = [keepSpace(context), keepDiskTidy(context)];
+  const stops = [startNoSpaceAlarmClearer(context), startDiskReclaimer(context)];
   if (context.askPeer.canAsk) stops.push(new CorruptionCheck(context).start(corruptionCheck));
   if (autoCompaction !== undefined) {
     const compactor = new AutoCompactor(autoCompaction, {

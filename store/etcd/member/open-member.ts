@@ -30,7 +30,7 @@ import { PeerAddresses } from '../peers/peer-addresses.ts';
 import { peerLinkTo, type PeerLink } from '../peers/peer-link.ts';
 import { askPeerThrough, peerMethods } from '../peers/peer-service.ts';
 import { Proposer } from '../driver/proposer.ts';
-import { Arrival } from '../driver/arrival.ts';
+import { JoinTracker } from '../driver/arrival.ts';
 import { ReadBarrier } from '../driver/read-barrier.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import { ServingStatuses } from '../driver/serving-status.ts';
@@ -73,7 +73,7 @@ class Member implements EtcdMember {
   readonly #stops: (() => void)[] = [];
   readonly #ending = new AbortController();
   readonly #membership: Membership;
-  readonly #arrival: Arrival;
+  readonly #arrival: JoinTracker;
   readonly #serving = new ServingStatuses();
   #machine!: StoreMachine;
   #hub!: WatchHub;
@@ -103,7 +103,7 @@ class Member implements EtcdMember {
       clock: this.#clock,
     });
     this.#membership = this.#makeMembership(identity);
-    this.#arrival = new Arrival({
+    this.#arrival = new JoinTracker({
       id: this.id,
       state: () => this.#machine.state,
       clock: this.#clock,

@@ -13,7 +13,7 @@ const deactivate = 2;
  * case that member is gone or has restarted, the leader also clears it, provided that the store was nearly full by the
  * leader's quota. Alarms raised by clients stay, because they do not mean that the store was full.
  */
-export function keepSpace(context: MemberContext): () => void {
+export function startNoSpaceAlarmClearer(context: MemberContext): () => void {
   const { clock, machine, node, limits, log, proposer, space } = context;
   let clearing = false;
   let wasFull = false;

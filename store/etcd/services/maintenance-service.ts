@@ -11,7 +11,7 @@ import { alarmNames, alarmsOf } from '../state-machine/alarms.ts';
 import type { Caller } from '../auth/authorizer.ts';
 import { propose } from './propose.ts';
 import { downgrade } from './downgrade.ts';
-import { untilSwept } from '../corruption/peer-hash.ts';
+import { waitForCompactionCleanup } from '../corruption/peer-hash.ts';
 import { etcdError } from '../state-machine/errors.ts';
 import { idToBigint, idToHex } from '../options/member-ids.ts';
 import { unary } from './service.ts';
@@ -53,7 +53,7 @@ async function alarm(context: MemberContext, request: AlarmRequest, call: Caller
 }
 
 async function hashKv(context: MemberContext, request: HashKVRequest): Promise<object> {
-  await untilSwept(context.machine, context.clock);
+  await waitForCompactionCleanup(context.machine, context.clock);
   const { hash, revision, compactRevision } = context.machine.state.mvcc.hash(request.revision);
   return { hash, compactRevision, hashRevision: revision };
 }
@@ -79,7 +79,7 @@ export const maintenanceMethods = (context: MemberContext): Method[] => [
     withHeader(context, await hashKv(context, { revision: 0 })),
   ),
   unary(context, '/etcdserverpb.Maintenance/Defragment', async () => {
-    await untilSwept(context.machine, context.clock);
+    await waitForCompactionCleanup(context.machine, context.clock);
     if (!context.machine.stopped) await context.machine.compactBackend();
     return {};
   }),

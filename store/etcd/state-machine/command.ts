@@ -106,4 +106,4 @@ export const entryCodec = etcd.codec<Entry>('kuorum.Entry');
 export const commandCodec = etcd.codec<SignedCommand>('kuorum.Command');
 
 /** The identity of an entry: see `Entry`. */
-export type Arrived = Pick<Entry, 'sequence' | 'proposal'>;
+export type EntryIdentity = Pick<Entry, 'sequence' | 'proposal'>;

@@ -13,7 +13,7 @@ import { applyCommand } from './apply.ts';
 import type { ApplyObserver } from './apply-context.ts';
 import type { AuthEvent } from './apply-context.ts';
 import { authRecord } from './auth-records.ts';
-import { commandCodec, entryCodec, type Arrived } from './command.ts';
+import { commandCodec, entryCodec, type EntryIdentity } from './command.ts';
 import { idToHex } from '../options/member-ids.ts';
 import { applyChange, changeFault, fromConfChange } from './member-change.ts';
 import type { ProposedChange } from './member-change.ts';
@@ -42,9 +42,9 @@ export type Outcome = { readonly result: object } | { readonly error: unknown };
 /** Is notified of applied entries, in log order. */
 export interface MachineListener {
   /** an entry of `session` was applied, with an outcome for each command */
-  applied(session: bigint, entry: Arrived, outcomes: readonly Outcome[]): void;
+  applied(session: bigint, entry: EntryIdentity, outcomes: readonly Outcome[]): void;
   /** the log has another copy of an entry of `session` */
-  repeated(session: bigint, entry: Arrived): void;
+  repeated(session: bigint, entry: EntryIdentity): void;
   /** a batch of entries is applied, so new revisions are readable */
   batchDone(): void;
   leaseStarted(lease: Lease): void;

@@ -11,7 +11,7 @@ import type { Fault } from './fault.ts';
 import { HistoryExplainer } from './explain-history.ts';
 import { compareLastValues } from './last-values.ts';
 import { writesOf } from './log-writes.ts';
-import { findSoundReading } from './sound-reading.ts';
+import { findConsistentInterpretation } from './sound-reading.ts';
 
 export interface Comparison {
   readonly text: string;
@@ -85,7 +85,7 @@ function compareSome(directory: string, stored: StoreState, applied: readonly En
   const last = applied.at(-1)?.index;
   const begins = 'the log begins later than the store: ';
   const found = faults.list(directory);
-  if (found.length > 0 && findSoundReading(stored.mvcc, writes) !== 'impossible') {
+  if (found.length > 0 && findConsistentInterpretation(stored.mvcc, writes) !== 'impossible') {
     const text = `${begins}entries ${first} to ${last} are too few, or too much alike, to tell which revisions they made`;
     return { text, faults: [], compared: false };
   }

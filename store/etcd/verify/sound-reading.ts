@@ -24,7 +24,7 @@ export type Verdict = 'possible' | 'impossible' | 'unknown';
  *
  * For each possible revision before a write, it stores the lowest number of coincidences.
  */
-export function findSoundReading(mvcc: MvccStore, writes: readonly Write[]): Verdict {
+export function findConsistentInterpretation(mvcc: MvccStore, writes: readonly Write[]): Verdict {
   const first = Math.max(1, mvcc.compactRevision);
   const anchors = new Map(findAnchors(mvcc, writes).map(({ place, revision }) => [place, revision]));
   const anchoredBefore = [0];

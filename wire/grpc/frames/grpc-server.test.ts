@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import t from 'tap';
 import { sleep } from '../../../base/clock.ts';
 import { seededRandom } from '../../../base/random.ts';
-import { findPeer, lacking } from '../../../testing/peers.ts';
+import { findPeer, skipUnlessInstalled } from '../../../testing/peers.ts';
 import { plainText } from '../plain-text.ts';
 import type { GrpcServerOptions, HttpHandler, Method } from '../server.ts';
 import { wholeBody } from '../testing/whole-body.ts';
@@ -275,7 +275,7 @@ void t.test('random bytes and broken frames never harm the server (2,000 seeded 
   t.strictSame(await answer, Buffer.from([0, 0, 0, 0, 1, 42]), 'and the next call is answered');
 });
 
-void t.test('h2spec passes', { skip: lacking('h2spec') }, async (t) => {
+void t.test('h2spec passes', { skip: skipUnlessInstalled('h2spec') }, async (t) => {
   // Wait for the request body, because an earlier response could not report a wrong content-length.
   // Some cases never end their body, so limit the wait.
   const http: HttpHandler = async (request) => {

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { awakeFrom, sleep, systemClock } from '../../../base/clock.ts';
+import { nextWakeUpMs, sleep, systemClock } from '../../../base/clock.ts';
 import { DeadlineTimer } from '../../../base/time/deadline-timer.ts';
 import { Connection } from '../../http2/connection.ts';
 import { commonNameOf } from '../common-name.ts';
@@ -154,7 +154,7 @@ class SocketServer implements GrpcServer {
       checkIntervalMsMax,
       ...[silenceMs, answerMs].filter((ms) => ms > 0).map((ms) => ms / 4),
     );
-    return intervalMs < 1000 ? nowMs + intervalMs : awakeFrom(nowMs + intervalMs - 500);
+    return intervalMs < 1000 ? nowMs + intervalMs : nextWakeUpMs(nowMs + intervalMs - 500);
   }
 
   /** Checks all connections. Returns the time of the next check. */

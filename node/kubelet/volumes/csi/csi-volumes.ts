@@ -13,7 +13,7 @@ import type { KubeClient } from '../../../../client/types.ts';
 import { attachmentName, uniqueVolumeName } from '../../../../client/volume-attachment.ts';
 import { MissingSourceError } from '../../sources/missing-source.ts';
 import type { PodSources } from '../../sources/pod-sources.ts';
-import { giveToPod } from '../volume-ownership.ts';
+import { applyFsGroup } from '../volume-ownership.ts';
 import { csiCall } from './csi-call.ts';
 import { expandVolume } from '../expansion.ts';
 import { nodeCapability } from './csi-proto.ts';
@@ -250,7 +250,7 @@ export class CsiVolumes {
       readonly,
     });
     if (readonly || isBlock || capabilities.has(nodeCapability.volumeMountGroup)) return;
-    if (takesGroup(driver, wanted)) await giveToPod(targetPath, pod);
+    if (takesGroup(driver, wanted)) await applyFsGroup(targetPath, pod);
   }
 
   async #expand(pod: Pod, mounting: Mounting, claimed: ClaimedVolume): Promise<void> {
