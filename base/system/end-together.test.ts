@@ -20,11 +20,14 @@ async function childrenAfter(end: string): Promise<number[]> {
   return String(printed).split(' ').map(Number);
 }
 
-void t.test('endTogether() ends the processes of a command after SIGKILL, but not released ones', async (t) => {
-  const released = await childrenAfter('guard.release()');
-  t.teardown(() => released.forEach((pid) => process.kill(pid, 'SIGKILL')));
-  const pids = await childrenAfter('process.kill(process.pid, "SIGKILL")');
-  t.equal(pids.length, 2);
-  while (pids.some((pid) => processStateOf(pid) !== 'gone')) await sleep(20);
-  t.strictSame(released.map(processStateOf), ['paused', 'running']);
-});
+void t.test(
+  'killDescendantsOnExit() ends the processes of a command after SIGKILL, but not released ones',
+  async (t) => {
+    const released = await childrenAfter('guard.release()');
+    t.teardown(() => released.forEach((pid) => process.kill(pid, 'SIGKILL')));
+    const pids = await childrenAfter('process.kill(process.pid, "SIGKILL")');
+    t.equal(pids.length, 2);
+    while (pids.some((pid) => processStateOf(pid) !== 'gone')) await sleep(20);
+    t.strictSame(released.map(processStateOf), ['paused', 'running']);
+  },
+);

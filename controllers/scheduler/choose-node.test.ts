@@ -275,7 +275,7 @@ void t.test('an assumed pod counts until it is forgotten', (t) => {
   t.end();
 });
 
-void t.test('feasibleEnough is a share of the nodes in large clusters', (t) => {
+void t.test('feasibleNodesToFind is a share of the nodes in large clusters', (t) => {
   t.strictSame(
     [3, 100, 1000, 5000].map((nodes) => feasibleNodesToFind(nodes)),
     [3, 100, 420, 500],

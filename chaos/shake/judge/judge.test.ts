@@ -146,7 +146,7 @@ void t.test('a plan names the field that its write changes', async (t) => {
   );
 });
 
-void t.test('uncompared names the fields that differ between clean runs, except passwords', async (t) => {
+void t.test('describeUncomparedFields names the fields that differ between clean runs, except passwords', async (t) => {
   const lines = (...runs: KubeObject[][]): string[] =>
     describeUncomparedFields(
       referenceOf(

@@ -83,7 +83,7 @@ const silences: readonly (readonly [what: string, slices: EndpointSlice[], kind:
   ['a simulated pod and a real one', [slice('10.244.1.200', 'real'), slice('10.244.1.2', 'real')], undefined],
 ];
 for (const [what, slices, kind] of silences) {
-  void t.test(`silenceOf: ${what}`, (t) => {
+  void t.test(`unavailableReasonOf: ${what}`, (t) => {
     t.equal(unavailableReasonOf(service('ClusterIP', [{ port: 80 }]), slices, nodes)?.kind, kind);
     t.end();
   });

@@ -13,7 +13,7 @@ const secret = (labels: Record<string, string> = {}, more: Partial<Secret> = {})
 const used = (date: string) => ({ 'kubernetes.io/legacy-token-last-used': date });
 const invalid = (date: string) => ({ 'kubernetes.io/legacy-token-invalid-since': date });
 
-void t.test('fateOf invalidates, and later deletes, only generated tokens that are unused', (t) => {
+void t.test('planTokenCleanup invalidates, and later deletes, only generated tokens that are unused', (t) => {
   const young = { metadata: { name: 'token', creationTimestamp: '2026-01-01T00:00:00Z' } };
   const cases: [string, Secret, ServiceAccount | undefined, isMounted: boolean, string][] = [
     ['never used', secret(), lister, false, 'invalidate'],

@@ -66,7 +66,7 @@ void t.test('planRange protects a range with a finalizer until it is deleted and
   t.end();
 });
 
-void t.test('rangeOffers leaves out the network and the broadcast address', (t) => {
+void t.test('rangeCanAllocate leaves out the network and the broadcast address', (t) => {
   const small = range('small', '10.0.0.0/30 fd00::/126');
   const offered = ['10.0.0.0', '10.0.0.1', '10.0.0.3', 'fd00::', 'fd00::3', '10.0.1.1'];
   t.strictSame(

@@ -14,7 +14,7 @@ void t.test('isWasteful is true above twice the used size', (t) => {
   t.end();
 });
 
-void t.test('keepDiskTidy rewrites wasteful files, but not repeatedly without an effect', async (t) => {
+void t.test('startDiskReclaimer rewrites wasteful files, but not repeatedly without an effect', async (t) => {
   const clock = new TestClock();
   const state = { mvcc: { sizeBytes: 10 * mib, compactPending: true } };
   let disk = 500 * mib;
