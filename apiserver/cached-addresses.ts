@@ -13,7 +13,7 @@ import { CacheFollower } from './storage/cache-follower.ts';
 import { canonicalAddress, ClusterAddresses } from './egress/cluster-addresses.ts';
 import { DialRefused, type KnownAddresses } from './egress/egress.ts';
 
-/** Watch caches are filled by this time, unless the store does not respond. */
+/** How long to wait for the watch caches to fill. They take longer only if the store does not respond. */
 const readyTimeoutMs = 10_000;
 
 export interface CachedAddressesOptions {
@@ -66,7 +66,10 @@ export class CachedAddresses implements KnownAddresses {
     return this.#refusalOfService(address, isOwn);
   }
 
-  /** Returns why a Service's address cannot be reached. On real nodes, the proxy may route it to any endpoint. */
+  /**
+   * Returns why we must not connect to a Service's cluster IP; undefined if we may. All its endpoints must be allowed,
+   * because a node's proxy may route the connection to any of them.
+   */
   #refusalOfService(address: string, isOwn: (address: string) => boolean): string | undefined {
     const service = this.#objects(serviceKind).find((each) => (each as Service).spec?.clusterIPs?.includes(address));
     if (service === undefined) return `${address} is an address for Services, and none has it`;

@@ -39,10 +39,10 @@ const newRestoreConflict = (): StatusError =>
  * Refuses writes that are based on the state before the restore of a snapshot.
  * Otherwise a controller that has seen a restored ReplicaSet, but not its pods yet, would create more pods.
  *
- *     close            changes get 409; those that run may finish
+ *     close            new writes get 409; writes in flight may finish
  *     (the store is written)
- *     open at 42       all watches get their events and a bookmark with at least version 42; then changes pass again,
- *                      except those of informers that have not seen version 42 yet
+ *     open at 42       all watches get their events and a bookmark with at least version 42; then writes pass again,
+ *                      except from clients whose informers have not seen version 42 yet
  */
 export class ChangeGate {
   readonly #storages: Storages;

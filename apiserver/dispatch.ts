@@ -33,7 +33,7 @@ export interface DispatchOptions {
 
 const collectionVerbs: ReadonlySet<string> = new Set(['list', 'watch', 'deletecollection']);
 const writeVerbs: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'delete']);
-/** All servers of this process share the event loop turns in which writes start. */
+/** Spreads bursts of writes over several event loop turns. All servers of this process share it. */
 const writeTurns = new SharedTurns();
 /** kube-apiserver's message. */
 const notInstalled = 'the request has been made before all known HTTP paths have been installed, please try again';
@@ -71,9 +71,9 @@ export function dispatcher(options: DispatchOptions): (ctx: RequestContext) => P
       await options.aggregator?.handle(ctx, remote);
       return;
     }
-    const measured = ctx.info.isResourceRequest ? options.metrics?.infoFor(ctx) : undefined;
-    if (measured !== undefined) {
-      await options.metrics?.handle(ctx, measured);
+    const metricsInfo = ctx.info.isResourceRequest ? options.metrics?.infoFor(ctx) : undefined;
+    if (metricsInfo !== undefined) {
+      await options.metrics?.handle(ctx, metricsInfo);
       return;
     }
     if (ctx.info.isResourceRequest && (await answerResource(options, ctx))) return;
@@ -108,7 +108,8 @@ async function answerRoute(routes: RouteTable, ctx: RequestContext): Promise<voi
 /**
  * True for a request for a Namespace object.
  * `/api/v1/namespaces/x` counts as inside the namespace x, so that administrators of x may use it.
- * Paths such as `…/x/namespaces/y` and lists below x do not qualify, because they would expose other namespaces.
+ * Paths such as `…/x/namespaces/y` and lists below x do not qualify, because they would expose other namespaces. A list
+ * with the field selector `metadata.name=x` also has the name x, so requests with a selector are excluded.
  */
 const isNamespaceItself = ({ group, resource, namespace, name, fieldSelector }: RequestInfo): boolean =>
   group === '' && resource === 'namespaces' && name === namespace && fieldSelector === undefined;
@@ -140,15 +141,17 @@ async function answerResource(options: DispatchOptions, ctx: RequestContext): Pr
   return true;
 }
 
-/** Waits until all definitions are known. Otherwise a 404 could make garbage collectors delete objects. */
+/**
+ * Waits until all CRDs are loaded. An earlier 404 for an existing owner could make garbage collectors delete objects.
+ */
 export async function catchUp(catalog: ResourceCatalog): Promise<void> {
   if (!(await catalog.synced())) throw unavailable(notInstalled);
   await catalog.catchUp();
 }
 
 /**
- * Finds the resource.
- * An unknown one in a custom group, whose name has a dot, may be so new that only another server knows it.
+ * Finds the resource. If it is unknown and its group contains a dot, as all custom groups do, its CRD may have just
+ * been created through another server. In that case we catch up with the store and look again.
  */
 async function findEntry(
   catalog: ResourceCatalog,

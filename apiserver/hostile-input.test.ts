@@ -29,13 +29,13 @@ const files = (path: (i: number) => string): object => ({
 });
 const ports = Array.from({ length: 50_000 }, () => ({ containerPort: 80 }));
 const dryRun = '/api/v1/namespaces/default/pods?dryRun=All';
-/** quadratic work on this length takes minutes */
+/** a quadratic algorithm would take minutes on these inputs */
 const answerMsMax = 30_000;
 
 type Case = readonly [title: string, method: string, path: string, options: RestRequest, outcome: object];
 const cases: readonly Case[] = [
   [
-    'a warning about a field that no header can hold',
+    'an unknown field whose name is invalid in a Warning header',
     'POST',
     reviews,
     { body: { spec, 'ü\u0000💥': 1 } },
@@ -142,7 +142,7 @@ t.setTimeout(300_000); // only catches a hang; busy machines are slow
 void t.test('hostile input gets a response', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
-  // pods need it
+  // admission refuses pods until the default service account exists
   await server.admin.request('POST', '/api/v1/namespaces/default/serviceaccounts', {
     body: { metadata: { name: 'default' } },
   });

@@ -31,7 +31,7 @@ const updateManagersMax = 10;
 const ancientManager = 'ancient-changes';
 const beforeFirstApply = 'before-first-apply';
 const unknownManager = 'unknown';
-/** For this manager only, an apply updates the annotation of client-side apply. */
+/** Only this manager's server-side applies update the `last-applied-configuration` annotation. */
 const kubectl = 'kubectl';
 
 const metadata = 'f:metadata';
@@ -119,7 +119,7 @@ function stripOwn(managed: Managed['fields'], own: ManagerId): void {
   else if (set !== versioned.set) managed.set(own, { ...versioned, set });
 }
 
-/** a temporary manager for the request, until we know if it changed anything */
+/** a temporary manager that owns the request's fields until we know if the request changed anything */
 const currentOperation: ManagerId = 'current-operation';
 
 interface Update {
@@ -293,7 +293,7 @@ function managedOfLive(live: Json): Managed {
 
 type Step = Parameters<typeof applyConfig>[0];
 
-/** Merges, and lets kubectl take over the fields of its client-side apply. */
+/** Applies the configuration, or throws a conflict. kubectl may take over fields that its client-side apply has set. */
 function mergedOrConflict(
   step: Step,
   managed: Managed,

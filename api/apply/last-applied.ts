@@ -1,4 +1,4 @@
-/** The annotation of client-side apply, and the ownership that follows from it. */
+/** Writes the `last-applied-configuration` annotation of client-side apply, and derives field ownership from it. */
 import { lastAppliedAnnotation } from '../meta/annotations.ts';
 import { clone, isObject, setOwn } from '../meta/clone.ts';
 import { annotationsBytesMax } from '../meta/object-meta.ts';
@@ -60,7 +60,7 @@ function lastAppliedOf(config: Json): string {
   return `${sortedJson(noted)}\n`;
 }
 
-/** Returns the object with the annotation for `config`, or without it if that would be too long. */
+/** Returns the object with the annotation for `config`, or without it if the annotations would be too large. */
 export function withLastApplied(object: Json, config: Json): Json {
   const annotations: Record<string, unknown> = { ...annotationsOf(object) };
   setOwn(annotations, lastAppliedAnnotation, lastAppliedOf(config));

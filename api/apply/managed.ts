@@ -18,7 +18,8 @@ export interface ManagerInfo {
 }
 
 /**
- * `{"manager":"kubectl","operation":"Update","apiVersion":"apps/v1"}`, exactly as in Kubernetes, which also sorts by it
+ * A manager's identity as JSON: `{"manager":"kubectl","operation":"Update","apiVersion":"apps/v1"}`. Kubernetes builds
+ * the same string, and also sorts by it.
  */
 export type ManagerId = string;
 
@@ -37,7 +38,7 @@ export interface Managed {
 
 export const emptyManaged = (): Managed => ({ fields: new Map(), times: new Map() });
 
-/** the size of the cache of identifiers, because the same few managers write again and again */
+/** the size of the cache of identifiers. Caching pays off because the same few managers write again and again */
 const knownManagersMax = 4_096;
 const knownIds = new Map<string, ManagerId>();
 const knownInfos = new Map<ManagerId, ManagerInfo>();

@@ -96,7 +96,7 @@ class ListMerge {
           r++;
           continue;
         }
-        // a common item, but not the next one in order
+        // skip an item that both lists have if the right list puts another common item before it
         const next = this.#shared[0];
         if (this.#right.items.has(own) && next !== undefined && next !== own) {
           l++;
@@ -132,7 +132,7 @@ class ListMerge {
   }
 }
 
-/** Throws ListItemError. Both must fit the schema. */
+/** Throws ListItemError. `live` and `config` must match the schema. */
 export function mergeObjects(live: object, config: object, schema: TypedSchema): Record<string, unknown> {
   return (mergeValues(live, config, schema) ?? {}) as Record<string, unknown>;
 }

@@ -6,7 +6,7 @@
  *     v:"example.com/finalizer"                  the item of a set
  *     i:0                                        the item at an index
  *
- * Steps are equal if their strings are, because keys are sorted and values have the format of Kubernetes' encoder.
+ * Steps can be compared as strings, because keys are sorted and values are always encoded as Kubernetes does.
  */
 import { isObject } from '../meta/clone.ts';
 import { goJson, goQuote } from '../meta/go-text.ts';
@@ -80,7 +80,7 @@ export function compareText(a: string, b: string): number {
     const x = a.charCodeAt(i);
     const y = b.charCodeAt(i);
     if (x === y) continue;
-    // surrogates stand for characters above all others
+    // a surrogate belongs to a code point above U+FFFF, so it sorts after every other UTF-16 unit
     const highX = x >= 0xd800 && x <= 0xdfff;
     const highY = y >= 0xd800 && y <= 0xdfff;
     if (highX !== highY) return highX ? 1 : -1;

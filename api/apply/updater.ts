@@ -71,7 +71,7 @@ interface Step {
   readonly own: ManagerId;
 }
 
-/** Removes changed fields from all other managers. Without `force`, it throws ApplyConflict instead. */
+/** Takes changed fields away from other managers. Without `force`, throws ApplyConflict if they own any. */
 function takeOver({ versions, before, after, apiVersion, own }: Step, managers: Managers, force: boolean): Comparison {
   const comparisons = new Map([[apiVersion, compareIn(versions, before, after, apiVersion)]]);
   const conflicts: Managers = new Map();
@@ -139,7 +139,7 @@ export function applyConfig(step: ApplyStep, known: Managers): Applied {
   const last = managers.get(own);
   const set = filtered(versions, fieldsOfObject(config, schema), apiVersion);
   managers.set(own, { set, apiVersion, applied: true });
-  // a shortcut for controllers, which apply the same fields again and again
+  // skip pruning if the manager dropped no field. That is usual for controllers, which repeat the same apply
   const dropsNothing = last?.apiVersion === apiVersion && isEmptySet(difference(last.set, set));
   const after = dropsNothing ? merged : prune({ versions, managers, own }, merged, last);
   takeOver({ versions, before: live, after, apiVersion, own }, managers, force);

@@ -173,7 +173,7 @@ export function autoscalerFromV1(object: V1.HorizontalPodAutoscaler): V2.Horizon
     status: {
       ...counts,
       ...(currentReplicas && { currentReplicas }),
-      // always written, as null without metrics
+      // Go always writes this field: it is null if there are no metrics
       currentMetrics: currentMetrics ?? (null as unknown as V2.MetricStatus[]),
       ...(conditions && { conditions }),
     },

@@ -6,8 +6,8 @@
  *     const outcome = evaluate(compiled, { self: valueOf(shape, json) });
  *     if ('error' in outcome) …             "no such key: max"
  *
- * We have our own implementation, because JavaScript libraries lack parts of the language that Kubernetes uses, and the
- * checks, costs and messages of cel-go.
+ * We have our own implementation, because JavaScript libraries lack parts of the language that Kubernetes uses. They
+ * also lack the checks, costs and messages of cel-go.
  */
 import { check, type Checked } from './checking/checker.ts';
 import type { Environment } from './environment.ts';
@@ -62,7 +62,7 @@ export const compile = (expression: string, environment: Environment): Compiled 
   }
 };
 
-/** Kubernetes' error text for all expressions except message expressions. */
+/** Formats a compile error as Kubernetes does for all expressions except a `messageExpression`. */
 export const refusalText = ({ error, stage }: Refusal): string =>
   `${stage === 'compilation' ? 'compilation' : 'program instantiation'} failed: ${error}`;
 

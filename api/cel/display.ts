@@ -46,7 +46,7 @@ const doubleText = (value: number, exponentMin: number): string => {
   return `${mantissa}e${exponent[0]}${exponent.slice(1).padStart(2, '0')}`;
 };
 
-/** `string(1234567.5)` is `1.2345675e+06`, because a double has at most six digits before the point. */
+/** Formats a double for `string()`. Exponent notation starts at 1e6: `string(1234567.5)` is `1.2345675e+06`. */
 export const formatDouble = (value: number): string => doubleText(value, 6);
 
 /** A value inside an error message. */

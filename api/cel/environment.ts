@@ -32,7 +32,7 @@ export interface StructDeclaration {
   readonly construct?: (fields: ReadonlyMap<string, CelValue>) => CelValue;
 }
 
-/** Finds types by name. Some lookups accept many names (`Object.spec`). */
+/** Finds a type by name. It is a function because some names cannot be listed, such as `Object.<any field path>`. */
 export type StructLookup = (name: string) => StructDeclaration | undefined;
 
 /** A set of functions, types and constants. */

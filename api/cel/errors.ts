@@ -1,9 +1,12 @@
-/** An error of an expression's evaluation: `no such key: x`. `&&` and `||` may absorb it. */
+/**
+ * An error of an expression's evaluation: `no such key: x`. `&&` and `||` ignore it if their other operand decides the
+ * result.
+ */
 export class EvaluationError extends Error {
   override readonly name = 'EvaluationError';
 }
 
-/** The cost limit is exceeded. No operator absorbs it. */
+/** The cost limit is exceeded. This always ends the evaluation, even inside `&&` and `||`. */
 export class CostExceeded extends Error {
   override readonly name = 'CostExceeded';
   constructor() {

@@ -14,7 +14,7 @@ import { strings } from './libraries/strings.ts';
 import { time } from './libraries/time.ts';
 import { urls } from './libraries/urls.ts';
 
-/** The functions of all expressions in Kubernetes. Each use adds its variables. */
+/** The functions that all expressions in Kubernetes can call. Callers add their own variables. */
 export const kubernetesEnvironment: Environment = Environment.empty.withLibraries(
   operators,
   conversions,

@@ -82,7 +82,7 @@ export interface ListShape extends Sized {
   readonly kind: 'list';
   readonly element: Shape;
   readonly listType: string;
-  /** the keys with their names in JSON */
+  /** the JSON names of the fields that identify an item (`x-kubernetes-list-map-keys`) */
   readonly keys: readonly string[];
 }
 export interface MapShape extends Sized {

@@ -108,14 +108,14 @@ export abstract class CelMap {
   abstract find(key: CelValue): CelValue | undefined;
   abstract keys(): Iterable<CelValue>;
 
-  /** implements `key in map` if `find` has a default value */
+  /** implements `key in map` for maps whose `find` returns a default value for missing keys */
   contains?(key: CelValue): boolean;
 
   /** compares the fields that are not accessible by key, such as those outside a schema */
   restEquals?(other: CelMap): boolean;
 }
 
-/** Returns the same string for equal numbers of any type, because they are the same key. */
+/** Encodes a map key as a string. Equal numbers of different types are the same key, so they get the same string. */
 export const mapKey = (key: CelValue): string | undefined => {
   switch (typeof key) {
     case 'string':

@@ -183,7 +183,7 @@ function kindOf(value: unknown, expected: GroupVersionKind): GroupVersionKind {
 /** Throws if the body has another kind. Another version of the same kind gets a different message. */
 function checkExpected(gvk: GroupVersionKind, expected: GroupVersionKind): void {
   const schema = schemaOf(expected);
-  // options are the same in all groups; beta versions may share their types with v1
+  // apimachinery's types, such as DeleteOptions, are accepted under any apiVersion that has the same type
   const isAnywhere = schema?.name.startsWith('io.k8s.apimachinery.') && schemaOf(gvk) === schema;
   if (gvk.kind === expected.kind && (isAnywhere || apiVersionOf(gvk) === apiVersionOf(expected))) return;
   if (gvk.kind === expected.kind && gvk.group === expected.group) {
@@ -253,7 +253,7 @@ export function normalizeObject(value: unknown, gvk: GroupVersionKind): JsonObje
   return withKind(decodeStruct(value, schema).object, gvk);
 }
 
-/** Parses the JSON of a stored object. Large integers keep their digits where the kind has no type for them. */
+/** Parses the JSON of a stored object. Integers above 2^53 stay exact in custom resources and embedded objects. */
 export function parseObject(json: string): JsonObject {
   const marked = withMarkedIntegers(json);
   const object = JSON.parse(marked) as JsonObject & { apiVersion?: string; kind?: string };

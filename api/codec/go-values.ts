@@ -72,7 +72,7 @@ function writtenFields(schema: StructSchema): SchemaField[] {
   const known = alwaysWritten.get(schema);
   if (known !== undefined) return known;
   const fields: SchemaField[] = [];
-  // safe although `fields` is still incomplete, because no struct can require itself
+  // caching `fields` before it is filled is safe, because no struct contains itself in a field that is always written
   alwaysWritten.set(schema, fields);
   for (const field of schema.fields.values()) {
     if (schema.hasTypeMeta && (field.name === 'apiVersion' || field.name === 'kind')) continue;

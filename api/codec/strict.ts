@@ -72,7 +72,7 @@ function wrongType(value: unknown, node: TypeNode, place: Place, what = describe
   return new DecodeError(`json: cannot unmarshal ${what} into ${into} of type ${node.go}`);
 }
 
-/** For null, returns null if the Go type can be nil, otherwise undefined, which means zero. */
+/** Returns undefined for null, so that the caller treats it like a missing value. */
 function decodeNode(value: unknown, node: TypeNode, place: Place, context: Context): unknown {
   if (value === null || value === undefined) return undefined;
   const large = largeIntegerOf(value);

@@ -1,7 +1,7 @@
 import { clone, isObject, setOwn } from '../meta/clone.ts';
 import { additionalOf, itemsOf, propertyOf, type SchemaProps } from './schema-props.ts';
 
-/** True if the default replaces the value: it is missing, or a null that the schema forbids. */
+/** True if the value is a null that the schema forbids, and the schema has a default to replace it. */
 const isForDefault = (value: unknown, schema: SchemaProps | undefined): boolean =>
   value === null && schema !== undefined && !schema.nullable && schema.default !== undefined;
 

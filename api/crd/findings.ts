@@ -2,7 +2,7 @@ import type { FieldError } from '../meta/field-error.ts';
 
 /**
  * The results of checking one value against one schema. `matches` counts the checks that passed: if none of several
- * alternatives matches, the user sees the errors of the closest one.
+ * alternatives matches, the user sees the errors of the one with the highest count.
  */
 export class Findings {
   readonly errors: FieldError[] = [];

@@ -23,8 +23,8 @@ const budgetError = (path: string, what: string, factor: number): FieldError => 
 };
 
 /**
- * Returns the maximum number of values that each schema can have in one object; undefined if only the request's size
- * limits it.
+ * Maps each nested schema to the maximum number of its values in one object (for list items, `maxItems`). The number is
+ * undefined if only the request's size limits it.
  */
 function cardinalities(root: SchemaProps): Map<SchemaProps, number | undefined> {
   const found = new Map<SchemaProps, number | undefined>();

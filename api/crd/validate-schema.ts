@@ -1,4 +1,4 @@
-/** Validates a definition's schema, except for its structure: types, extensions, rules. */
+/** Validates the types, extensions and rules of a CRD's schema. validate-structural.ts checks that it is structural. */
 import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import { findField } from './field-path.ts';
 import {

@@ -113,7 +113,10 @@ function typeErrors(schema: SchemaProps, level: Level, path: string): FieldError
   return errors;
 }
 
-/** Kind, apiVersion and metadata have fixed types. A schema may only restrict the name. */
+/**
+ * Kind, apiVersion and metadata have fixed types. In the root's metadata, a schema may restrict only `name` and
+ * `generateName`.
+ */
 function headErrors(schema: SchemaProps, level: Level, path: string): FieldError[] {
   const errors: FieldError[] = [];
   const isResource = level === 'root' || schema[embedded] === true;

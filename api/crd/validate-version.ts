@@ -1,4 +1,4 @@
-/** Validates a version of a definition except its schema: warnings, subresources, columns, selectable fields. */
+/** Validates the warnings, subresources, columns and selectable fields of a CRD's version, but not its schema. */
 import { duplicate, invalid, required, tooMany, type FieldError } from '../meta/field-error.ts';
 import type {
   CustomResourceColumnDefinition,

@@ -8,8 +8,8 @@ const dayMs = 24 * hourMs;
 const yearsMax = 5;
 
 /**
- * Returns the first time after `afterMs` at which the schedule is due; undefined if it never is. Like robfig/cron, it
- * follows real time: a local hour that a clock change skips is lost, and a repeated one matches twice.
+ * Returns the first time after `afterMs` at which the schedule is due; undefined if it never is. As in robfig/cron, a
+ * local time that a daylight saving change skips does not match, and a repeated one matches twice.
  */
 export function nextTimeMs(schedule: CronSchedule, afterMs: number, processZone: string): number | undefined {
   if (schedule.everyMs !== undefined) return afterMs - (afterMs % 1000) + schedule.everyMs;

@@ -3,6 +3,6 @@ const movedPortPrefix = 'kuorum.dev/open-at-';
 
 export const movedPortReason = (port: number): string => `${movedPortPrefix}${port}`;
 
-/** Returns the port number that is used instead; undefined if the port could not be opened. */
+/** Returns 8080 for `kuorum.dev/open-at-8080`; undefined for other errors, which mean that the port is not open. */
 export const movedPortOf = (reason: string): number | undefined =>
   reason.startsWith(movedPortPrefix) ? Number(reason.slice(movedPortPrefix.length)) : undefined;

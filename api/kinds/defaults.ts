@@ -7,7 +7,7 @@ import { formatQuantity, milliQuantityOf, millisOf, parseQuantity } from '../met
 import { schemaOf, structOf, type GroupVersionKind, type StructSchema, type TypeNode } from '../schema/schema.ts';
 import type { Defaulter, Kind } from './kind.ts';
 
-/** A field's declared default, parsed; `ref(Name)` names a constant of the API. */
+/** The API constants that declared defaults refer to as `ref(Name)`. */
 const constants: Record<string, string> = {
   AzureDataDiskCachingReadWrite: 'ReadWrite',
   AzureSharedBlobDisk: 'Shared',
@@ -35,7 +35,7 @@ function planOf(schema: StructSchema, run: Defaulter<never> | undefined): Struct
   for (const { name, node, fact } of schema.fields.values()) {
     if (fact.default !== undefined) {
       const value = declaredDefault(fact.default);
-      // a zero default is visible only if the field is a pointer
+      // a default of 0, '' or false matters only for a pointer field; other fields have that value anyway
       if (value !== undefined && (fact.pointer || Boolean(value))) declared.push({ name, value });
     }
     if (innermost(node).kind === 'struct' || innermost(node).kind === 'quantity') nested.push({ name, node });

@@ -31,7 +31,7 @@ export interface KindRules<T> {
   readonly returnsDeleted?: boolean;
   /** a DELETE without a propagation policy orphans the dependents, which is the legacy behavior */
   readonly orphansByDefault?: boolean;
-  /** clients get this warning with such a DELETE */
+  /** clients get this warning if their DELETE orphans the dependents by default */
   readonly deleteWarning?: string;
   /** clients get this warning with every request */
   readonly deprecation?: string;
@@ -53,7 +53,7 @@ export interface KindRules<T> {
   readonly validateSubresource?: Readonly<Record<string, (object: T, old: T) => FieldError[]>>;
   /** asynchronous checks of a new object; clients see their errors before those of `validate` */
   readonly checkNew?: (object: T) => Promise<FieldError[]>;
-  /** the same for an update of the `stored` object; `subresource` is '' for the object itself */
+  /** like `checkNew`, for an update of the `stored` object; `subresource` is '' for the object itself */
   readonly checkChange?: (object: T, stored: T, subresource: string, nowMs: number) => Promise<FieldError[]>;
   /** Returns warnings for a valid object. `old` is absent on create. */
   readonly warnings?: (object: T, old: T | undefined) => string[];
@@ -67,9 +67,9 @@ export interface KindRules<T> {
   readonly prepareForCreate?: (object: T, context: WriteContext) => void;
   /** restores fields of the old version that the request may omit or must not change */
   readonly prepareForUpdate?: (object: T, old: T, context: WriteContext) => void;
-  /** the same for `/status`: restores the metadata */
+  /** like `prepareForUpdate`, for `/status`; typically restores the metadata */
   readonly prepareForStatusUpdate?: (object: T, old: T, context: WriteContext) => void;
-  /** the same for other subresources */
+  /** like `prepareForUpdate`, for other subresources */
   readonly prepareForSubresource?: Readonly<Record<string, (object: T, old: T, context: WriteContext) => void>>;
   /**
    * Fields that a request cannot change, so its manager does not own them: by subresource, '' for the object itself.

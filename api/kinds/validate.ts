@@ -40,7 +40,7 @@ export const validateUpdate = (gvk: GroupVersionKind, object: KubeObject, old: K
   ...validateNewFinalizers(gvk, object, old),
 ];
 
-/** The same through `/status`: the object has the old spec. */
+/** Validates an update through `/status`. `object` already has the old spec. */
 export const validateStatusUpdate = (gvk: GroupVersionKind, object: KubeObject, old: KubeObject): FieldError[] =>
   recordOf(gvk).validateStatusUpdate?.(object, old) ?? validateObjectMetaUpdate(object.metadata, old.metadata);
 

@@ -18,7 +18,7 @@ export const ipFamily = (text: string): 'IPv4' | 'IPv6' | undefined =>
 
 const leadingZero = (text: string): boolean => /(?:^|\.)0[0-9]/.test(text);
 
-/** `unchanged` has the old object's values, which stay valid under stricter rules. */
+/** `unchanged` holds the old object's values. They are accepted even if today's stricter rules would refuse them. */
 export function validateIp(text: string, path: string, unchanged: readonly string[] = []): FieldError[] {
   if (unchanged.includes(text)) return [];
   const ip = parseIp(text);

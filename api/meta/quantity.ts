@@ -77,7 +77,7 @@ export function parseQuantity(text: string): Quantity {
   return { nano, format: small ? 'DecimalSI' : format };
 }
 
-/** True if Kubernetes keeps the string: it does so for short strings that look canonical. */
+/** True if Kubernetes prints the original string instead of reformatting it: a short string that looks canonical. */
 function keepsText(format: QuantityFormat, exponent: number, whole: string, fraction: string): boolean {
   const digits = whole === '' ? '0' : whole;
   if (format === 'BinarySI') {
@@ -96,7 +96,7 @@ function decimalText(nano: bigint, format: QuantityFormat): string {
     mantissa /= 10n;
     exponent++;
   }
-  // only exponents that have a suffix
+  // make the exponent a multiple of 3, because only those have an SI suffix
   while (exponent % 3 !== 0) {
     mantissa *= 10n;
     exponent--;

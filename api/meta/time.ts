@@ -64,7 +64,7 @@ const timeLength = '2026-01-02T03:04:05Z'.length;
 const microTimeLength = '2026-01-02T03:04:05.000006Z'.length;
 const zero = 0x30;
 
-/** Returns NaN unless there are only digits. */
+/** Parses the digits between `from` and `to`; NaN if any character is not a digit. */
 function numberAt(text: string, from: number, to: number): number {
   let number = 0;
   for (let at = from; at < to; at++) {

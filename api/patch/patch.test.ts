@@ -74,7 +74,7 @@ void t.test('a strategic merge patch merges lists by key and applies its directi
     const spec = applyStrategicPatch(live, { spec: patch }, pod)['spec'] as Json;
     for (const key of Object.keys(result)) t.strictSame(spec[key], result[key], name);
   }
-  t.strictSame(live.spec.containers, containers, 'what was patched is not changed');
+  t.strictSame(live.spec.containers, containers, 'the input object is not mutated');
   const finalizers = { metadata: { finalizers: ['a/b', 'c/d'] } };
   const deletes = { metadata: { '$deleteFromPrimitiveList/finalizers': ['a/b'] } };
   t.strictSame(applyStrategicPatch(finalizers, deletes, pod), { metadata: { finalizers: ['c/d'] } });
@@ -138,7 +138,7 @@ void t.test('applyJsonPatch applies valid patches, and refuses invalid ones with
     ['copies that grow', Array.from({ length: 60 }, () => ({ op: 'copy', from: '/a', path: '/a/-' })), 422],
   ];
   for (const [name, patch, code] of cases) t.equal(codeOf(patch), code, name);
-  t.strictSame(document, { a: [1, 2], b: { c: 'd' } }, 'what was patched is not changed');
+  t.strictSame(document, { a: [1, 2], b: { c: 'd' } }, 'the input document is not mutated');
   t.end();
 });
 

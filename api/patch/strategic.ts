@@ -239,7 +239,7 @@ function withoutDirectives(value: unknown): unknown {
   return kept;
 }
 
-/** Removes nulls, which only delete. */
+/** Removes nulls, because in a patch null means "delete this key" and is not data. */
 function withoutNulls(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutNulls);
   if (!isObject(value)) return value;

@@ -40,10 +40,10 @@ export const containerNames = (names: readonly string[]): string =>
   `${plural(names.length, 'container')} ${quoted(names)}`;
 export const annotationText = (key: string, value: string): string => `${key}=${goQuote(value)}`;
 export const isWindows = ({ spec }: CheckedPod): boolean => spec.os?.name === 'windows';
-/** True if the pod has a user namespace, where root has no rights outside. */
+/** True if the pod runs in its own user namespace, so that root in the pod has no privileges on the host. */
 export const hasUserNamespace = ({ spec }: CheckedPod): boolean => spec.hostUsers === false;
 
-/** Names the parts with the forbidden setting: `pod and containers "a", "b"`. */
+/** Lists who sets the forbidden field, for a message: `pod and containers "a", "b"`. */
 export function setters(isPodBad: boolean, containers: readonly string[]): string {
   const parts = isPodBad ? ['pod'] : [];
   if (containers.length > 0) parts.push(containerNames(containers));

@@ -48,8 +48,8 @@ function parseVersion(text: string): PolicyVersion | undefined {
 type Labels = Readonly<Record<string, string>>;
 
 /**
- * Always returns a policy. An invalid label means the strictest level for enforcement, and no
- * warnings or audit entries.
+ * Returns a policy even if labels are invalid. An invalid level counts as `restricted` for `enforce`, and as
+ * `privileged` for `warn` and `audit`.
  */
 export function policyOf(
   labels: Labels = {},

@@ -63,7 +63,7 @@ const allowedVolumes = [
   'projected',
   'secret',
 ] as const;
-/** the order in which we name the type if a volume has several */
+/** forbidden volume types. If a volume sets several, the message names the first in this list */
 const otherVolumes = [
   'hostPath',
   'gcePersistentDisk',

@@ -25,7 +25,10 @@ function combined(a: Sums, b: Sums, of: (x: Quantity, y: Quantity) => Quantity):
 
 const larger = (a: Quantity, b: Quantity): Quantity => (compareQuantities(a, b) >= 0 ? a : b);
 
-/** Returns the peak demand of the containers: an init container with the sidecars, or all main containers. */
+/**
+ * Returns the containers' peak demand: either one init container plus the sidecars before it, or all main containers
+ * plus all sidecars.
+ */
 export function aggregateResources(spec: PodSpec, kind: ResourceKind): ReadonlyMap<string, Quantity> {
   let running: Sums = new Map();
   for (const container of spec.containers ?? []) running = combined(running, listOf(container, kind), addQuantities);

@@ -52,6 +52,6 @@ export function podQuantities(
   if (!options.overhead) return total;
   const overhead = quantityList(spec?.overhead);
   if (which === 'requests') return addLists(total, overhead);
-  // the overhead does not create a limit
+  // add the overhead only to existing limits, so that an unlimited resource stays unlimited
   return addLists(total, new Map([...overhead].filter(([name]) => (total.get(name)?.nano ?? 0n) !== 0n)));
 }

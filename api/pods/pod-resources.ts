@@ -109,7 +109,7 @@ export function podLimits(pod: Pod): Record<string, number> {
   return Object.fromEntries(Object.entries(whole).map(([name, limit]) => [name, limit + (more[name] ?? 0)]));
 }
 
-/** The scheduler assumes this for a container without requests, so that such pods spread too. */
+/** The scheduler assumes these requests for a container without any, so that such pods also spread over the nodes. */
 const assumedMilliCpu = 100;
 const assumedMemoryBytes = 200 * 1024 * 1024;
 

@@ -19,7 +19,7 @@ void t.test('podRequests is the peak over the pod’s life', (t) => {
       { cpu: 1500 },
     ],
     [
-      'the largest init container counts alone',
+      'init containers do not add up: the largest request counts',
       {
         initContainers: [container('i', { cpu: '3' }), container('j', { memory: '1Ki' })],
         containers: [container('a', { cpu: '1' })],
@@ -27,7 +27,7 @@ void t.test('podRequests is the peak over the pod’s life', (t) => {
       { cpu: 3000, memory: 1024 },
     ],
     [
-      'a sidecar runs beside all that follow it',
+      'a sidecar adds to every container that starts after it',
       {
         initContainers: [{ ...container('s', { cpu: '1' }), restartPolicy: 'Always' }, container('i', { cpu: '3' })],
         containers: [container('a', { cpu: '1' })],

@@ -9,13 +9,13 @@ const rule = (operator: string, values: number[], action = 'Restart'): Container
 const cases: [name: string, podPolicy: string, container: Partial<Container>, exitCodes: Record<number, boolean>][] = [
   ['the pod decides for a container without a policy', 'OnFailure', {}, { 0: false, 1: true }],
   [
-    'a container may restart in a pod that restarts none',
+    'a container’s own policy can restart it although the pod’s policy would not',
     'Never',
     { restartPolicy: 'OnFailure' },
     { 0: false, 1: true },
   ],
   [
-    'a container may stay down in a pod that restarts all',
+    'a container’s own policy can prevent a restart although the pod’s policy would restart it',
     'Always',
     { restartPolicy: 'Never' },
     { 0: false, 1: false },
@@ -27,7 +27,7 @@ const cases: [name: string, podPolicy: string, container: Partial<Container>, ex
     { 0: false, 1: false, 42: true, 43: true },
   ],
   [
-    'NotIn is all other exit codes',
+    'NotIn matches the exit codes that it does not list',
     'Never',
     { restartPolicy: 'Never', restartPolicyRules: [rule('NotIn', [0, 2])] },
     { 0: false, 1: true, 2: false, 137: true },

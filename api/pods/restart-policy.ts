@@ -1,7 +1,10 @@
 /** Decides which containers restart after an exit: https://kep.k8s.io/5307, https://kep.k8s.io/5532 */
 import type { Container, ContainerRestartRule, PodSpec } from '../types/core-v1.ts';
 
-/** An init container that always restarts is a sidecar. Other containers can have the same policy. */
+/**
+ * An init container that always restarts is a sidecar. Pass only init containers: main containers may have this policy
+ * too.
+ */
 export const isSidecar = (initContainer: Container): boolean => initContainer.restartPolicy === 'Always';
 
 /** Returns the first rule that matches the exit code. Rules apply only if the container has its own restart policy. */

@@ -20,7 +20,7 @@ export interface Use {
 
 export const loadAnnotation = 'kuorum.dev/load';
 
-/** about what an idle server uses, because tools ignore pods that use nothing */
+/** the default usage, roughly that of an idle server. It is not zero, because tools ignore pods that use nothing */
 const idle: Use = { nanoCores: 1e6, bytes: 10 * 1024 * 1024 };
 const periodMsDefault = 10 * 60_000;
 const nano = 1e9;

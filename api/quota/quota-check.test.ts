@@ -122,7 +122,7 @@ const scoped: [title: string, spec: ResourceQuotaSpec, pod: Pod, counts: boolean
   ['Terminating', { scopes: ['Terminating'] }, { spec: { containers: [], activeDeadlineSeconds: 5 } }, true],
   ['NotTerminating', { scopes: ['NotTerminating'] }, { spec: { containers: [], activeDeadlineSeconds: 5 } }, false],
   [
-    'a class that is named',
+    'a priority class that the selector lists',
     { scopeSelector: { matchExpressions: [{ scopeName: 'PriorityClass', operator: 'In', values: ['a'] }] } },
     { spec: { containers: [], priorityClassName: 'a' } },
     true,
@@ -157,6 +157,10 @@ void t.test('usageOf counts resources of active pods, and all pods as objects', 
     memory: '10Mi',
     pods: '1',
   });
-  t.equal(quantityTexts(usageOf(own, evaluator, pods, 30_000))['pods'], '2', 'its grace period is not over');
+  t.equal(
+    quantityTexts(usageOf(own, evaluator, pods, 30_000))['pods'],
+    '2',
+    'a deleted pod still counts during its grace period',
+  );
   return t.end();
 });

@@ -10,7 +10,7 @@ export interface FieldFact {
   /** Go's `omitzero`: a zero struct or time is left out too */
   omitzero?: boolean;
   optional?: boolean;
-  /** marked as required, although JSON may omit it */
+  /** true if the field is marked as required, even if Go's encoder may omit it */
   required?: boolean;
   /** JSON text of the default declared on the type */
   default?: string;

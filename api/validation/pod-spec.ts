@@ -74,7 +74,7 @@ function validateHost(spec: PodSpec, path: string, isPod: boolean): FieldError[]
   return errors;
 }
 
-/** A pod with its own user namespace cannot share any other host namespace. */
+/** A pod with its own user namespace cannot use the host's network, PID or IPC namespace. */
 function validateHostUsers(spec: PodSpec, path: string): FieldError[] {
   if (spec.hostUsers !== false) return [];
   const why = 'when `hostUsers` is false';
@@ -145,7 +145,7 @@ function validateHostnameOverride(spec: PodSpec, path: string): FieldError[] {
   return [...errors, ...dnsSubdomain(at, name)];
 }
 
-/** `podName` is absent in templates, whose names are not known. */
+/** `podName` is absent for templates, because the names of their pods are not known yet. */
 export function validatePodSpec(spec: PodSpec, path: string, podName?: string, isPod = false): FieldError[] {
   const gracePeriod = spec.terminationGracePeriodSeconds;
   const volumes = validateVolumes(spec.volumes, podName, `${path}.volumes`);

@@ -10,7 +10,7 @@ function domainPrefixedKey(path: string, key: string): FieldError[] {
   return [invalid(path, key, 'must be a domain-prefixed key (such as "acme.io/foo")')];
 }
 
-/** The signer interprets these; the server checks only their form. */
+/** Checks only the syntax of the annotations for a certificate's signer. The signer interprets their content. */
 export function validateUserAnnotations(annotations: Record<string, string> | undefined, path: string): FieldError[] {
   const entries = Object.entries(annotations ?? {});
   const bytes = entries.reduce((sum, [key, value]) => sum + byteLength(key) + byteLength(value), 0);

@@ -91,7 +91,7 @@ function validateProjected(source: ProjectedVolumeSource, path: string): FieldEr
   return errors;
 }
 
-/** Only labels and annotations of the template reach the claim. */
+/** Of the template's metadata, only labels and annotations are copied to the claim. */
 function validateClaimTemplate(volume: Volume, path: string): FieldError[] {
   const template = volume.ephemeral?.volumeClaimTemplate;
   if (template === undefined) return [required(path)];

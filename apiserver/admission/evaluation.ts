@@ -31,7 +31,7 @@ class Pending {
   }
 }
 
-/** the maximum number of authorization checks per request; each costs a third of an expression's budget */
+/** the maximum number of authorization checks per request. One check costs about a third of an expression's limit */
 const checksMax = 64;
 
 const infoOf = (check: Check): RequestInfo => {

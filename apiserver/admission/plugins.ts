@@ -122,7 +122,7 @@ export const pluginEntries: readonly PluginEntry[] = [
   on('ValidatingAdmissionWebhook', (services) =>
     validatingAdmissionWebhook(callers(services), hooksOf(services, 'ValidatingAdmissionWebhook'), services.authorizer),
   ),
-  // must be last, so that refused writes do not count
+  // must run after the other checks, so that writes which they refuse are not charged to quotas
   on('ResourceQuota', ({ store, changeStatus, nowMs }) => resourceQuota(store, changeStatus, nowMs)),
   off('AlwaysDeny', () => alwaysDeny),
 ];

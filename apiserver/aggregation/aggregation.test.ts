@@ -161,7 +161,7 @@ void t.test('an extension API server behind the API server', async (t) => {
   const { admin } = server;
 
   await t.test('the APIs of this server have their own APIService objects', async (t) => {
-    await eventually('they are there', async () => (await admin.request('GET', `${services}/v1.apps`)).status === 200);
+    await eventually('v1.apps exists', async () => (await admin.request('GET', `${services}/v1.apps`)).status === 200);
     const { json } = await admin.request('GET', `${services}/v1.apps`);
     t.hasStrict(json, {
       metadata: { labels: { 'kube-aggregator.kubernetes.io/automanaged': 'onstart' } },
@@ -243,7 +243,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     t.equal(request?.url, `${flunders}?dryRun=All`);
     t.match(request?.headers, { 'x-remote-user': 'admin', 'x-remote-group': 'system:masters, system:authenticated' });
     t.notOk(request?.headers.authorization);
-    t.notOk(request?.headers['x-front-user'], 'it would be believed');
+    t.notOk(request?.headers['x-front-user'], 'client-sent identity headers are not forwarded');
     t.strictSame((await admin.request('GET', flunders)).json, { kind: 'FlunderList', items: [body] });
   });
 
@@ -286,7 +286,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     answer.socket.destroy();
     const [request] = extension.asked;
     t.equal(request?.headers['x-remote-user'], 'ada');
-    t.notOk(request?.headers['x-front-user'], 'it would be believed');
+    t.notOk(request?.headers['x-front-user'], 'client-sent identity headers are not forwarded');
     t.ok((request?.socket as TLSSocket | undefined)?.authorized, 'with the certificate of the front proxy');
 
     const refused = await dial('nothing');

@@ -23,11 +23,11 @@ import { endpointOf, NoEndpoint } from './service-endpoint.ts';
 
 const group = 'apiregistration.k8s.io';
 const resource = 'apiservices';
-/** the polling interval for changes; other servers' resources are read again after `recheckMs` */
+/** the interval of polling for local changes. Other servers' discovery is read again every `recheckMs` */
 const pollMs = 500;
 const recheckMs = 10_000;
 const requestTimeoutMs = 5_000;
-/** enough for thousands of resources */
+/** the size limit of a discovery response, enough for thousands of resources */
 const answerBytesMax = 4 * 1024 * 1024;
 /** the user for our own discovery requests: an administrator, so that other servers show all their resources */
 const ownUser = { name: 'system:kube-aggregator', groups: ['system:masters'] };

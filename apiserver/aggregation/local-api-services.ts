@@ -17,7 +17,7 @@ function versionPriority(group: string, version: string): number {
   return groupOrder[group]?.versions?.[version] ?? usual;
 }
 
-/** Returns for example `v1.apps`; the core group's is `v1.`. */
+/** Returns a name such as `v1.apps`, or `v1.` for the core group. */
 const apiServiceName = (group: string, version: string): string => `${version}.${group}`;
 
 export function localApiServices(served: readonly ResourceInfo[]): APIService[] {

@@ -121,7 +121,7 @@ export async function forwardResponse(
     if (name === 'content-type') contentType = [value].flat().join(', ');
     else ctx.reply.header(name, [value].flat().join(', '));
   }
-  // Node's HTTP refuses other codes
+  // Node.js refuses status codes outside this range
   const stream = ctx.reply.stream(code >= 200 && code <= 599 ? code : 502, headerText(contentType));
   for await (const chunk of body) {
     stream.write(chunk);

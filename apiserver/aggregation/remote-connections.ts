@@ -50,7 +50,7 @@ export class RemoteConnections {
   tlsFor(service: RemoteService): NonNullable<UpgradeRequest['tls']> {
     const { cert, key } = clientPemNow(this.#identity);
     return {
-      // all endpoints have a certificate for the Service
+      // an endpoint's certificate names the Service, not the endpoint's address
       servername: `${service.service}.${service.namespace}.svc`,
       ...(service.ca !== undefined && { ca: service.ca }),
       ...(service.insecure && { rejectUnauthorized: false }),

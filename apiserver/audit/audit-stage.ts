@@ -11,7 +11,7 @@ export interface AuditOptions {
   readonly nowMs: () => number;
 }
 
-/** Wraps authentication, and records the requests that fail there without a user. */
+/** Wraps authentication, and records requests that fail it. Their events have no user. */
 export const failedAuthenticationAudit =
   ({ policy, sink, nowMs }: AuditOptions): Stage =>
   async (ctx, next) => {

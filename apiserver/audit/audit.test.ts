@@ -75,7 +75,7 @@ const bad: readonly [string, object, RegExp][] = [
   ['an unknown stage', policyOf([{ level: 'None', omitStages: ['Start'] }]), /allowed stages are RequestReceived,/],
   ['a star in the middle', policyOf([{ level: 'None', nonResourceURLs: ['/a*b'] }]), /must be the final character/],
   [
-    'both kinds of paths',
+    'a rule for both resources and non-resource URLs',
     policyOf([{ level: 'None', nonResourceURLs: ['/a'], namespaces: ['x'] }]),
     /rules cannot apply to both regular resources and non-resource URLs/,
   ],
@@ -229,7 +229,7 @@ void t.test('FileSink renames full files and removes old ones', async (t) => {
   ]);
   now.ms += 60_000;
   sink.write('ffffff');
-  t.equal(readdirSync(folder).length, 2, 'those that are too old are gone');
+  t.equal(readdirSync(folder).length, 2, 'rotated files that are too old are deleted');
   await sink.close();
 });
 

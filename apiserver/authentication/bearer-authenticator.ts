@@ -22,7 +22,7 @@ export interface ReviewedToken {
   readonly audiences: readonly string[];
 }
 
-/** Restricts tokens without an audience to this server. */
+/** Wraps a kind of token that names no audience, so that its tokens are valid only for this server's audiences. */
 export const forAudiences = (own: readonly string[], kind: TokenAuthenticator): TokenAuthenticator => ({
   authenticateToken: (token) => kind.authenticateToken(token),
   reviewToken: async (token, wanted) => {

@@ -40,6 +40,6 @@ void t.test('a valid client certificate identifies its user, and an invalid one 
     if (username === undefined) t.equal(answer.status, 401, name);
     else t.match(answer.json, { status: { userInfo: { username } } }, name);
     const health = await client.request('GET', '/readyz');
-    t.equal(health.status, username === undefined ? 401 : 200, `${name}: no more than that for health`);
+    t.equal(health.status, username === undefined ? 401 : 200, `${name}: /readyz treats the certificate the same way`);
   }
 });

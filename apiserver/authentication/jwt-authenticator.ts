@@ -31,7 +31,7 @@ export interface JwtSettings extends IssuerLocation {
   readonly userRules?: readonly ValidationRule[];
 }
 
-/** As in go-oidc, a token is valid this long before its `nbf`, because clocks differ, but never after its `exp`. */
+/** As in go-oidc, a token is accepted this long before its `nbf`, to allow for clock skew. `exp` has no leeway. */
 const leewaySeconds = 60;
 
 const listOf = (value: unknown, what: string): string[] => {

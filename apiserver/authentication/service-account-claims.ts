@@ -7,8 +7,8 @@ import type { User } from '../../api/meta/user.ts';
 import { markTokenUsed } from './legacy-token-tracking.ts';
 
 /**
- * Objects that are being deleted count as gone after this time, because their programs may still need the token during
- * shutdown.
+ * A token stays valid for this long after its object's deletion timestamp, because programs may still need the token
+ * during shutdown.
  */
 export const leewayMs = 60_000;
 

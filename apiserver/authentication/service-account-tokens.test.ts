@@ -137,7 +137,7 @@ void t.test(
       store.objects.set(key, []);
       t.equal(await tokens.authenticateToken(token), undefined, `${kind} is gone`);
       store.objects.set(key, [{ ...object, metadata: { ...object?.metadata, uid: 'another' } }]);
-      t.equal(await tokens.authenticateToken(token), undefined, `${kind} was made anew`);
+      t.equal(await tokens.authenticateToken(token), undefined, `${kind} was recreated`);
     }
   },
 );
@@ -195,7 +195,7 @@ void t.test('a deleted pod keeps its token for a minute', async (t) => {
   t.equal(await tokens.authenticateToken(token), undefined);
 });
 
-void t.test('only tokens of pods are extended to a year if the setting is on', async (t) => {
+void t.test('`extends` prolongs only tokens with the 3607 s lifetime that admission requests', async (t) => {
   const { store, clock } = await setup(ec);
   const tokens = new ServiceAccountTokens({ store, nowMs: () => clock.now, signingKey: ec, extends: true });
   const boundObjectRef = { kind: 'Pod', apiVersion: 'v1', name: 'p' };

@@ -55,8 +55,8 @@ export class X509Authenticator implements Authenticator {
 
   /**
    * `authorities` is required if the port also accepts certificates from other CAs. `own` returns the PEM of the
-   * certificate that this server currently uses for kubelets. We refuse it here: a node could report our address as its
-   * own, and requests proxied to it would then run with our permissions.
+   * certificate that this server currently uses for kubelets. We refuse that certificate: a node could report our
+   * address as its own, and requests proxied to that node would then come back to us and run with our permissions.
    */
   constructor(
     nowMs: () => number,

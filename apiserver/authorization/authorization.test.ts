@@ -56,13 +56,13 @@ const cases: [string, User, RequestInfo, boolean][] = [
   ['the manager scales replica sets', manager, can('update', 'replicasets', { ...apps, name: 'x' }), true],
   ['the manager creates pods', manager, can('create', 'pods', inDefault), true],
   [
-    'the manager holds its lease',
+    'the controller manager may update its lease',
     manager,
     can('update', 'leases', { ...kubeSystem, name: 'kube-controller-manager' }),
     true,
   ],
   [
-    'the manager writes slices',
+    'the controller manager may create EndpointSlices',
     manager,
     can('create', 'endpointslices', { group: 'discovery.k8s.io', ...inDefault }),
     true,
@@ -74,19 +74,19 @@ const cases: [string, User, RequestInfo, boolean][] = [
   ['a node reads no other node', node, can('get', 'nodes', { name: 'n2' }), false],
   ['a node deletes no node', node, can('delete', 'nodes', { name: 'n1' }), false],
   [
-    'a node keeps its lease',
+    'a node may renew its lease',
     node,
     can('update', 'leases', { group: 'coordination.k8s.io', namespace: 'kube-node-lease', name: 'n1' }),
     true,
   ],
   [
-    'a node leaves other leases alone',
+    'a node may not access other leases',
     node,
     can('update', 'leases', { group: 'coordination.k8s.io', namespace: 'kube-node-lease', name: 'n2' }),
     false,
   ],
   ['a node deletes no services', node, can('delete', 'services', { ...inDefault, name: 's' }), false],
-  ['a name like a node is not enough', user('system:node:n1'), can('get', 'nodes', { name: 'n1' }), false],
+  ['a node’s name without the group system:nodes', user('system:node:n1'), can('get', 'nodes', { name: 'n1' }), false],
 ];
 
 void t.test('the default policy applies before and after it is stored', async (t) => {
@@ -160,7 +160,7 @@ void t.test('stored roles and bindings determine access', async (t) => {
     ['not in another', user('jane'), can('get', 'pods', { namespace: 'web' }), false, ''],
     ['not with another verb', user('jane'), can('list', 'pods', inDefault), false, ''],
     [
-      'not a subresource by the resource alone',
+      'a rule for a resource does not cover its subresources',
       user('jane'),
       can('get', 'pods', { ...inDefault, subresource: 'log' }),
       false,
@@ -182,7 +182,7 @@ void t.test('stored roles and bindings determine access', async (t) => {
     ],
     ['no other object', user('jane'), can('update', 'configmaps', { ...inDefault, name: 'two' }), false, ''],
     [
-      'a service account of the binding, aggregated role',
+      'a bound service account gets the rules of an aggregated role',
       account,
       can('list', 'pods', { namespace: 'web' }),
       true,
@@ -243,22 +243,26 @@ void t.test('seeding adds missing rules to older defaults, and keeps user additi
     await store.update(rbac, resource, edit(structuredClone(found)));
   };
   const own = { apiGroups: ['example.com'], resources: ['widgets'], verbs: ['get'] };
-  const kept = 'system:kube-scheduler';
-  const left = 'system:node-problem-detector';
-  const before = (await store.get(rbac, 'clusterroles', '', kept))?.['rules'] as object[];
-  await change('clusterroles', kept, (role) => ({ ...role, rules: [own, ...before.slice(2)] }));
-  await change('clusterrolebindings', kept, (binding) => ({ ...binding, subjects: [] }));
+  const reconciled = 'system:kube-scheduler';
+  const optedOut = 'system:node-problem-detector';
+  const before = (await store.get(rbac, 'clusterroles', '', reconciled))?.['rules'] as object[];
+  await change('clusterroles', reconciled, (role) => ({ ...role, rules: [own, ...before.slice(2)] }));
+  await change('clusterrolebindings', reconciled, (binding) => ({ ...binding, subjects: [] }));
   const annotations = { 'rbac.authorization.kubernetes.io/autoupdate': 'false' };
-  await change('clusterroles', left, (role) => ({ ...role, metadata: { ...role.metadata, annotations }, rules: [] }));
+  await change('clusterroles', optedOut, (role) => ({
+    ...role,
+    metadata: { ...role.metadata, annotations },
+    rules: [],
+  }));
   for (const hook of authOf(store).hooks) await hook.run(store, new AbortController().signal);
-  t.strictSame((await store.get(rbac, 'clusterroles', '', kept))?.['rules'], [
+  t.strictSame((await store.get(rbac, 'clusterroles', '', reconciled))?.['rules'], [
     own,
     ...before.slice(2),
     ...before.slice(0, 2),
   ]);
-  t.match(await store.get(rbac, 'clusterrolebindings', '', kept), { subjects: [{ name: kept }] });
+  t.match(await store.get(rbac, 'clusterrolebindings', '', reconciled), { subjects: [{ name: reconciled }] });
   t.strictSame(
-    (await store.get(rbac, 'clusterroles', '', left))?.['rules'],
+    (await store.get(rbac, 'clusterroles', '', optedOut))?.['rules'],
     [],
     'a role with autoupdate=false is not reconciled',
   );
@@ -362,7 +366,7 @@ void t.test('users cannot grant permissions that they lack', async (t) => {
   const collected = { ...strong, metadata: { name: 'x', finalizers: ['a/b'], ownerReferences: [] } };
   await check(roles, collected, 'jane', strong);
   const labelled = { ...strong, metadata: { name: 'x', labels: { [`${rbac}/aggregate-to-view`]: 'true' } } };
-  await t.rejects(check(roles, labelled, 'jane', strong), { code: 403 }, 'a label gives rules to another role');
+  await t.rejects(check(roles, labelled, 'jane', strong), { code: 403 }, 'an aggregation label would grant the rules');
   await check(bindings, bind('Role', 'dev'));
   await check(bindings, bind('ClusterRole', 'view'));
   await escalationGuard.check(user('a', 'system:masters'), roles, role('*'));
@@ -372,7 +376,7 @@ void t.test('users cannot grant permissions that they lack', async (t) => {
     message:
       'roles.rbac.authorization.k8s.io "x" is forbidden: user "jane" (groups=["system:authenticated"]) is attempting to grant RBAC permissions not currently held:\n{APIGroups:[""], Resources:["pods"], Verbs:["delete"]}',
   });
-  await t.rejects(check(roles, role('*')), { code: 403 }, 'some verbs do not cover the wildcard');
+  await t.rejects(check(roles, role('*')), { code: 403 }, 'holding single verbs does not allow granting `*`');
   await t.rejects(check(bindings, bind('ClusterRole', 'cluster-admin')), { code: 403 });
   await t.rejects(check(bindings, bind('ClusterRole', 'nope')), {
     code: 404,

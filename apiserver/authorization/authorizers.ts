@@ -14,7 +14,7 @@ export type AuthorizationMode = (typeof authorizationModes)[number];
 
 export type AuthorizerSetting = AuthorizationMode | { readonly webhook: AuthorizationWebhookSettings };
 
-/** The usual secure setting. Without the flag, kube-apiserver itself defaults to AlwaysAllow. */
+/** Our default is the usual secure setting. kube-apiserver instead defaults to AlwaysAllow. */
 export const authorizersDefault: readonly AuthorizerSetting[] = ['Node', 'RBAC'];
 
 const alwaysAllow: Authorizer = { authorize: (): Decision => ({ allowed: true, reason: '' }) };

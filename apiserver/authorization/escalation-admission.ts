@@ -1,7 +1,7 @@
 import type { AdmissionPlugin } from '../objects/admission-plugin.ts';
 import type { EscalationGuard } from './escalation-guard.ts';
 
-/** Runs the guard in admission. It ignores the server's own writes, which have no user. */
+/** Runs the EscalationGuard as an admission plugin. It ignores the server's own writes, which have no user. */
 export const escalationAdmission = (guard: EscalationGuard): AdmissionPlugin => ({
   name: 'RBACEscalation',
   async validate({ operation, entry, namespace, name, object, old, user, verb = '' }) {

@@ -126,7 +126,7 @@ void t.test('the graph forgets deleted objects', (t) => {
   own.setPod(pod('a', 'n1', volumes('s')));
   own.setPod(pod('b', 'n1', volumes('s')));
   own.removePod('default', 'a');
-  t.ok(own.has('n1', 'secret', 'default', 's'), 'another pod needs it still');
+  t.ok(own.has('n1', 'secret', 'default', 's'), 'another pod still needs the Secret');
   own.setPod(pod('b', 'n2', volumes('s')));
   t.notOk(own.has('n1', 'secret', 'default', 's'));
   t.ok(own.has('n2', 'secret', 'default', 's'));

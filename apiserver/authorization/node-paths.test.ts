@@ -16,7 +16,7 @@ void t.test('a kubelet can read its pods’ objects from their binding to their 
   t.equal(await read(kubelet), 403);
   const spec = { containers: [{ name: 'c', image: 'i', envFrom: [{ secretRef: { name: 's' } }] }] };
   t.equal((await admin.request('POST', `${root}/pods`, { body: { metadata: { name: 'p' }, spec } })).status, 201);
-  t.equal(await read(kubelet), 403, 'no node has it yet');
+  t.equal(await read(kubelet), 403, 'the pod is not bound to a node yet');
   const target = { kind: 'Node', name: 'n1' };
   await admin.request('POST', `${root}/pods/p/binding`, { body: { metadata: { name: 'p' }, target } });
   t.equal(await read(kubelet), 200);

@@ -46,7 +46,7 @@ void t.test('a label cannot aggregate a privileged role into an ordinary one', a
   t.equal(
     (await patch({ metadata: { finalizers: ['example.com/x'] } })).status,
     200,
-    'the garbage collector may write',
+    'a change of only finalizers is allowed, as the garbage collector needs',
   );
 });
 

@@ -22,7 +22,7 @@ const fieldOperators = new Map([
   ['NotIn', '!='],
 ]);
 
-/** Leaves out an invalid selector. That is safe: the authorization check then covers more objects. */
+/** Leaves out an invalid selector. That is safe: the user then needs permission for more objects, not fewer. */
 function valid<T>(read: () => readonly T[]): readonly T[] {
   try {
     return read();

@@ -25,7 +25,7 @@ export interface AuthorizationWebhookSettings {
 }
 
 const cachedDecisionsMax = 8_192;
-/** longer requests are not cached, to save memory */
+/** decisions for reviews longer than this are not cached, to save memory */
 const cachedCharactersMax = 10_000;
 const noOpinion: Decision = { allowed: false, reason: '' };
 

@@ -45,7 +45,7 @@ export function startCompactor(client: EtcdClient, prefix: string, log: Log, clo
     const target = seen.findLast(({ atMs }) => nowMs - atMs >= historyMs)?.revision ?? 0;
     seen = [...seen.filter(({ atMs }) => nowMs - atMs < historyMs), { revision, atMs: nowMs }];
     const marked = Number(new TextDecoder().decode(mark?.value));
-    // after a restore, the store may be behind both the marker key and the revisions that we saw
+    // after a restore, the store's revision may be lower than the marker's value and the revisions that we saw
     if (target === 0 || target > revision || (target <= marked && marked <= revision)) return;
     if ((await writeMark(mark?.modRevision ?? 0, target)).succeeded) await client.compact(target);
   };

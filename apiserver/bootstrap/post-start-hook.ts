@@ -1,8 +1,8 @@
 import type { ObjectStore } from '../objects/object-store.ts';
 
 /**
- * A task for the first start, such as the bootstrap of RBAC or namespaces. It runs when the store first answers, until
- * it succeeds once. Several API servers may run it at the same moment, so it must be idempotent.
+ * A startup task, such as creating the default roles or namespaces. It starts when the store first answers, and is
+ * retried until it succeeds. Several API servers may run it at the same moment, so it must be idempotent.
  */
 export interface PostStartHook {
   /** shown as `poststarthook/<name>` under /livez and /readyz */

@@ -36,5 +36,5 @@ void t.test('servers behind one address share an endpoint, until the last one le
   t.hasStrict(listed.json['items'], [{ metadata: { name: 'kubernetes' }, endpoints: [{ addresses: ['10.95.0.1'] }] }]);
   t.equal((listed.json['items'] as unknown[]).length, 1, 'the slice of the other port is gone');
   await first.stop();
-  t.equal(await subsetsOf(second), '10.95.0.1:6443', 'the other one still answers there');
+  t.equal(await subsetsOf(second), '10.95.0.1:6443', 'the remaining server keeps the shared endpoint');
 });

@@ -23,7 +23,7 @@ const periodMs = 5_000;
  * To wake them less often, all servers renew at the same multiples of this period.
  */
 const renewEveryMs = 10_000;
-/** Returns the number of the round. A timer that fires a little early counts for the next round. */
+/** Returns the number of the renewal period. A timer that fires just before a period starts counts for that period. */
 const renewalOf = (nowMs: number): number => Math.floor((nowMs + periodMs / 2) / renewEveryMs);
 
 const isLoopback = (host: string): boolean => host.startsWith('127.') || host === '::1';
@@ -101,7 +101,7 @@ export class ServerPresence {
     const ports = spec.ports.map((each) => ({ ...each, targetPort }));
     const corrected = { ...service, spec: { ...spec, ports } } as unknown as KubeObject;
     await this.#options.objects.update('', 'services', corrected).catch((error: unknown) => {
-      // another server was faster
+      // a conflict means that another server updated the Service first
       if (!(error instanceof StatusError && error.reason === 'Conflict')) throw error;
     });
   }

@@ -41,7 +41,10 @@ const othersOfGroup = (
 ): CustomResourceDefinition[] =>
   all.filter((other) => other !== definition && other.spec.group === definition.spec.group);
 
-/** Runs in every server. Writes fail if the object has changed, so the servers do not conflict. */
+/**
+ * Runs in every server. A write fails if the object has changed since it was read, so servers never overwrite each
+ * other.
+ */
 export class DefinitionController {
   readonly #options: DefinitionControllerOptions;
   readonly #abort = new AbortController();

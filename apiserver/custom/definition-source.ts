@@ -25,7 +25,7 @@ export interface DefinitionSourceOptions {
 const catchUpTimeoutMs = 500;
 /** how long requests wait for the first definitions; then clients must retry */
 const syncTimeoutMs = 500;
-/** the limit of cached specs of deleted definitions */
+/** stale cached specs are dropped once the cache holds this many more than twice the number of definitions */
 const specsSlack = 64;
 const none: CustomEntries = { entries: [], discovered: [] };
 
@@ -96,7 +96,10 @@ export class DefinitionSource implements CustomSource {
     }
   }
 
-  /** Resolves once the cache is first filled. A refill keeps the old content until it is complete. */
+  /**
+   * Resolves with true once the cache has been filled, or with false after a timeout. A later refill causes no wait,
+   * because the cache keeps its old content until the refill is complete.
+   */
   async synced(): Promise<boolean> {
     const { cache } = this.#options.storage.store;
     return cache.revision > 0 || cache.waitFor(0, syncTimeoutMs);

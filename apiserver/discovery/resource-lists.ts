@@ -81,7 +81,7 @@ export function apiResourceList(served: Served, group: string, version: string):
   const isCustom = members.every(({ custom }) => custom !== undefined);
   return {
     kind: 'APIResourceList',
-    // The core group's list has never carried a version of its own.
+    // As in Kubernetes, the core group's list has no `apiVersion` field.
     ...(group === '' ? {} : { apiVersion: 'v1' }),
     groupVersion: apiVersionOf({ group, version }),
     resources: isCustom ? resources : resources.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0)),

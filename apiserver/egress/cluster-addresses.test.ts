@@ -22,7 +22,7 @@ function cluster(): ClusterAddresses {
   return addresses;
 }
 
-void t.test('ClusterAddresses.refusalAt refuses addresses without a process', (t) => {
+void t.test('ClusterAddresses.refusalAt refuses addresses where no real pod runs', (t) => {
   const addresses = cluster();
   const own = ['10.244.9.9', '192.0.2.1'];
   addresses.setPod(pod('web', 'fake', '10.244.1.7'));
@@ -66,7 +66,7 @@ void t.test('ClusterAddresses tracks pods and nodes', (t) => {
   addresses.removePod(after);
   t.equal(refusalAt('172.30.0.2'), undefined);
   addresses.setNode(node('fake', 'real', '10.244.1.0/24'));
-  t.equal(refusalAt('10.244.1.8'), undefined, 'the node got another runtime');
+  t.equal(refusalAt('10.244.1.8'), undefined, 'the node now has a real runtime');
   addresses.removeNode('fake');
   t.match(refusalAt('10.244.1.8'), /no pod is known to have it/);
   t.end();

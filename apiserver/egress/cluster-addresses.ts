@@ -99,7 +99,7 @@ export class ClusterAddresses {
 
   /**
    * Classifies a pod by the runtime in its container ids, because a node can have both simulated and real pods.
-   * Without container ids, the node decides.
+   * A pod without container ids gets its node's kind of runtime.
    */
   #podRuntime({ spec, status }: Pod): RuntimeKind {
     const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];

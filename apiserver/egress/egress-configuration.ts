@@ -82,7 +82,7 @@ const udsErrors = (uds: unknown): FieldError[] =>
     ? [invalid(`${at}.udsName`, 'nil', 'must be present for UDS connections')]
     : [];
 
-/** Returns the value in Go's form. */
+/** Returns the TCP settings with Go's field names, as error messages show them. */
 function shownTcp({ url, tlsConfig }: Fields): object {
   const { caBundle, clientKey, clientCert } = fieldsOf(tlsConfig);
   const tls = { CABundle: textOf(caBundle), ClientKey: textOf(clientKey), ClientCert: textOf(clientCert) };

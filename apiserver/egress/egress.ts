@@ -64,8 +64,8 @@ export interface Route {
 
 /**
  * Controls the API server's outgoing connections to webhooks, extension API servers, kubelets, pods and issuers of
- * tokens. It prevents connections to fake addresses of simulated pods, and uses the proxy that is
- * configured for its destination.
+ * tokens. It prevents connections to fake addresses of simulated pods, and sends each connection through the proxy that
+ * is configured for its destination.
  */
 export class Egress {
   readonly #selector: EgressSelector;
@@ -86,14 +86,16 @@ export class Egress {
     return this.#selector[destination] !== undefined;
   }
 
-  /** Returns the proxy for a destination; undefined for a direct connection. `host` is optional. */
+  /**
+   * Returns the proxy for a destination; undefined for a direct connection. A loopback `host` bypasses a local proxy.
+   */
   proxyTo(destination: Destination | undefined, host = ''): ConnectProxy | undefined {
     const way = destination && this.#selector[destination];
     if (way === undefined || way === 'direct') return undefined;
     return 'socketPath' in way && way.isLocal === true && isLoopback(canonicalAddress(host) ?? '') ? undefined : way;
   }
 
-  /** Sets the known addresses. Before that, only this machine is reachable. */
+  /** Sets the known addresses. Until this is called, only loopback addresses are allowed. */
   guard(known: KnownAddresses): void {
     this.#known = known;
   }
@@ -159,7 +161,7 @@ export class Egress {
   async dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgraded> {
     const { hostname, protocol } = options.url;
     await this.allow(hostname);
-    // a single HTTP/2 client can request a thousand log streams
+    // refuse if file descriptors run short, because a single HTTP/2 client can request a thousand log streams
     const shortage = descriptorShortage('api');
     if (shortage !== undefined) throw new DialRefused(shortage);
     const proxy = this.proxyTo('cluster', unbracketed(hostname));

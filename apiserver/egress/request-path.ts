@@ -13,7 +13,7 @@ export function requestPath(decoded: string): string {
   return encodeURI(clean).replaceAll(escapedToo, hex);
 }
 
-/** The same for a URL. Like client-go, it drops the query. */
+/** Cleans the path of a URL with `requestPath`. Like client-go, it drops the query. */
 export function requestUrl(url: string): string {
   const { origin, pathname } = new URL(url);
   return `${origin}${requestPath(decodedPath(pathname))}`;

@@ -13,7 +13,7 @@ const brokenConnection: ReadonlySet<unknown> = new Set(['ECONNRESET', 'EPIPE']);
 /** too many requests, internal error, gateway timeout */
 const temporaryCodes: ReadonlySet<number> = new Set([429, 500, 504]);
 
-/** True if a retry may succeed. As in Kubernetes, that is false if the server refuses connections. */
+/** True if a retry may succeed. As in Kubernetes, a refused connection is not retried. */
 function isTemporary(error: unknown): boolean {
   if (error instanceof WebhookCallFailure && error.code > 0) {
     return temporaryCodes.has(error.code) || error.asksForRetry;

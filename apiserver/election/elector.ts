@@ -53,7 +53,7 @@ export function startElector({ storages, objects, clock, log }: ElectorOptions):
     log.info({ lease: key, holder: holderIdentity, preferred: preferredHolder }, 'elected a leader');
   }
 
-  /** One Lease must not hold up the others. */
+  /** Catches the error of a write, so that a failure for one Lease does not stop the elections for the others. */
   const attempt = (lease: string, write: Promise<void>): Promise<void> =>
     write.catch((error: unknown) => {
       const isLate = error instanceof StatusError && (error.code === 404 || error.code === 409);
@@ -82,7 +82,7 @@ export function startElector({ storages, objects, clock, log }: ElectorOptions):
     }
   }
 
-  /** Changes during a pass cause another one. */
+  /** Runs a pass. If one is already running, another pass follows it. */
   function run(): void {
     again = running;
     if (running) return;

@@ -5,7 +5,7 @@ import { parseGroupVersion } from '../../api/schema/schema.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { Form } from './negotiation.ts';
 
-/** YAML takes about 0.7 s for a MB, during which the server answers no other request. */
+/** Writing YAML blocks the event loop for about 0.7 s per MB, so longer objects are sent as JSON. */
 const yamlCharactersMax = 512 * 1024;
 
 /** Writes YAML. Objects that are too long or too deep for the writer become JSON, which is valid YAML. */

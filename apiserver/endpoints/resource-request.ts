@@ -56,7 +56,7 @@ export const placeOf = ({ ctx, entry, storage }: ResourceRequest): ObjectPlace =
   name: ctx.info.name,
 });
 
-/** Returns the write for a request. */
+/** Describes the request as an ObjectWrite, which the functions in objects/ take. */
 export function writeOf({ ctx, entry, storage, services }: ResourceRequest, dryRun: boolean): ObjectWrite {
   const { namespace, name, subresource } = ctx.info;
   return {

@@ -31,7 +31,10 @@ function corrected(schema: FlowSchema, levels: FlowObjects['levels'], nowMs: num
   return { ...schema, status: { conditions: [...conditions.filter(({ type }) => type !== 'Dangling'), dangling] } };
 }
 
-/** Runs until the signal aborts. It skips the default schemas, which would cost each new cluster a dozen writes. */
+/**
+ * Runs until the signal aborts. It skips the default schemas, because marking them would take a dozen writes in each
+ * new cluster.
+ */
 export async function markDanglingSchemas(
   { schemas, levels }: FlowObjects,
   store: ObjectStore,

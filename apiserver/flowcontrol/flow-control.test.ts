@@ -324,7 +324,7 @@ void t.test('a server with few seats', async (t) => {
   );
   const metrics = (await admin.request('GET', '/metrics')).text;
   const gaugesNamedTotal = metrics.split('\n').filter((line) => /^# TYPE apiserver_\S+_total gauge$/.test(line));
-  t.strictSame(gaugesNamedTotal, [], 'rate() of a gauge is wrong');
+  t.strictSame(gaugesNamedTotal, [], 'no gauge ends in _total, the suffix of counters');
   t.match(
     metrics,
     /apiserver_flowcontrol_dispatched_requests_total\{flow_schema="global-default",priority_level="global-default"\} [1-9]/,

@@ -22,7 +22,10 @@ function wantedSpec(object: KubeObject, present: KubeObject): unknown {
   return isExemptLevel && own !== undefined ? { ...(object['spec'] as object), exempt: own } : object['spec'];
 }
 
-/** True for objects that this server may update: its own, unless an administrator manages them. */
+/**
+ * True if the server may reset a default object: it is mandatory, has `autoupdate-spec=true`, or lacks that annotation
+ * and was never changed.
+ */
 function isOurs({ metadata }: KubeObject): boolean {
   if (mandatory.has(metadata?.name ?? '')) return true;
   const annotation = metadata?.annotations?.[autoUpdate];

@@ -3,7 +3,9 @@ import type { HealthCheck } from './health-check.ts';
 import type { EtcdClient } from '../storage/etcd-client.ts';
 import type { Storages } from '../objects/storages.ts';
 
-/** How long a successful read is trusted. A member that has a leader is in contact with a quorum anyway. */
+/**
+ * How long a successful read is cached. This can be long, because each check also tests that the member has a leader.
+ */
 const resultValidMs = 30_000;
 
 /**

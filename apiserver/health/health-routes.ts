@@ -28,7 +28,7 @@ export interface HealthOptions {
 
 const ping: HealthCheck = { name: 'ping', paths: ['/livez', '/readyz'], check: () => {} };
 
-/** `/healthz`, the oldest of the three, holds every check. */
+/** The legacy `/healthz` runs every check; `/livez` and `/readyz` run only those that list their path. */
 const checksOf = (options: HealthOptions, root: Root): HealthCheck[] =>
   [ping, ...options.checks()].filter((check) => root === '/healthz' || check.paths.includes(root));
 
@@ -59,7 +59,7 @@ async function failureOf(options: HealthOptions, check: HealthCheck): Promise<Er
 
 /**
  * Counts the results of checks.
- * Logs why one fails, and again only if the reason changes: probes come several times a second.
+ * Logs a failure only when its reason changes, because probes come several times a second.
  */
 class Results {
   readonly #startSeconds = systemClock.nowMs() / 1000 - process.uptime();

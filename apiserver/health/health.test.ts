@@ -109,7 +109,7 @@ void t.test('/version returns the version of the API', async (t) => {
   });
 });
 
-void t.test('metrics count requests by resource, and unknown resources without a name', async (t) => {
+void t.test('metrics count requests by resource, and omit the names of unknown resources', async (t) => {
   const metrics = new ApiServerMetrics({
     serves: ({ group, resource }) => group === '' && resource === 'pods',
     objectCounts: () => [['pods', 3]],

@@ -88,7 +88,7 @@ export class KubeletConnections {
   }
 
   /**
-   * For servers that are not kubelets.
+   * Returns the agent for servers that are not kubelets.
    * As in kube-apiserver, their certificates are not checked, because no CA is known.
    */
   #outside(): HttpAgent {

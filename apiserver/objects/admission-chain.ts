@@ -14,7 +14,7 @@ const sees = ({ seesConnections }: AdmissionPlugin, { operation }: AdmissionRequ
 
 export class AdmissionChain {
   readonly #plugins: readonly AdmissionPlugin[];
-  /** the plugins for each resource. Most plugins check few resources, and every write passes here */
+  /** caches the plugins that apply to each resource, so that a write need not visit all the others */
   readonly #phases = new WeakMap<ResourceEntry, Phases>();
 
   constructor(plugins: readonly AdmissionPlugin[]) {

@@ -86,7 +86,7 @@ async function nextVersion(
   const allocator = entry.allocator && services.allocators[entry.allocator];
   if (isGone(entry, complete)) return { object: 'delete', last: complete, ...allocator?.release(current) };
   const reserved = subresource === '' ? await allocator?.reserve(complete, current) : undefined;
-  // with an allocator, compare again: it may just have restored the current addresses and ports
+  // compare again if there is an allocator: it may have filled in the current addresses and ports, leaving no change
   const isSame = allocator === undefined ? checked?.isUnchanged : undefined;
   if (isSame ?? isUnchanged(complete, current)) return undefined;
   return { object: toStored(entry, complete, stored), ...reserved, keepsManagers: write.keepsManagers };

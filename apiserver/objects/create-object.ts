@@ -65,7 +65,9 @@ export async function createObject(
   }
 }
 
-/** Refuses a version on a new object. In Kubernetes the store does this, after validation and not on a dry run. */
+/**
+ * Refuses a resourceVersion on a new object. In Kubernetes the store does this, after validation and not on a dry run.
+ */
 function checkUnstored(resourceVersion = ''): void {
   if (!/^\d+$/.test(resourceVersion) || Number(resourceVersion) === 0) return;
   throw new StatusError(500, '', 'resourceVersion should not be set on objects to be created');

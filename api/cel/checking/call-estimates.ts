@@ -46,20 +46,20 @@ const isText = ({ kind }: CelType): boolean => kind === 'string' || kind === 'by
 const literalInt = ({ expr }: Operand): number | undefined =>
   expr.kind === 'literal' && typeof expr.value === 'bigint' ? Math.max(Number(expr.value), 0) : undefined;
 
-/** Reads the whole first argument `times` times. */
+/** Estimates a function that reads its whole first argument `times` times. */
 const readsArgument =
   (times = 1): Estimator =>
   ({ args: [first] }) =>
     first && { cost: scaled(first.size, times * traversalFactor) };
 
-/** Returns a string that is not longer than the argument. */
+/** Estimates a string method whose result is no longer than its target. */
 const transformsTarget: Estimator = ({ target }) =>
   target && { cost: scaled(target.size, traversalFactor), size: target.size };
 
 const transformsArgument: Estimator = ({ args: [first] }) =>
   first && { cost: scaled(first.size, traversalFactor), size: first.size };
 
-/** Compares each element, and reads it if it is a string. */
+/** Estimates a list method that compares each element. String elements also cost by their length. */
 const comparesElements: Estimator = ({ overload, target }) => {
   if (target === undefined) return undefined;
   const [element] = target.type.parameters;
@@ -107,7 +107,7 @@ const join: Estimator = ({ target, args: [separator] }) => {
   return { cost: scaled(all, traversalFactor), size: all };
 };
 
-/** Assumes one state per four characters of the pattern. An empty string also has a cost. */
+/** Assumes one regex state per four characters of the pattern. Adds 1 to the text's size, so that '' is not free. */
 const patternCost = (text: Operand, pattern: Operand): Range =>
   productOf(scaled(sumOf(text.size, one), traversalFactor), scaled(pattern.size, regexFactor));
 
@@ -119,7 +119,7 @@ const matches: Estimator = ({ target, args }) => {
   return text && pattern && { cost: patternCost(text, pattern) };
 };
 
-/** An address has 4 or 16 bytes. A string must be parsed first. */
+/** The size of an IP address in bytes. */
 const address: Range = { min: 4, max: 16 };
 const containsAddress =
   (masks: boolean): Estimator =>
@@ -130,13 +130,13 @@ const containsAddress =
     return { cost: sumOf(compares, masking, reading) };
   };
 
-/** Creates a list, with a cost for each element. */
+/** Estimates a call that creates a list, at a cost of `factor` per element. */
 const makesList = (factor: number, size: Range): CallEstimate => ({
   cost: sumOf(scaled(size, factor), exactly(1 + listCost)),
   size,
 });
 
-/** Compares all elements with all others. */
+/** Estimates a call that compares each element of a list with every other. */
 const comparesAll = (list: Operand, element: CelType | undefined): CallEstimate =>
   makesList(element !== undefined && isText(element) ? 2 + traversalFactor : 2, productOf(list.size, list.size));
 
@@ -158,7 +158,7 @@ const equality: Estimator = ({ overload, args: [a, b] }) => {
   return comparison(a!, b!);
 };
 
-/** Compares up to the length of the shorter operand. */
+/** Estimates a comparison, which stops at the end of the shorter operand. */
 const comparison = (a: Operand, b: Operand): CallEstimate => {
   const max = Math.min(a.size.max, b.size.max);
   return { cost: scaled({ min: max > 0 ? 1 : 0, max }, traversalFactor) };
@@ -191,7 +191,7 @@ const sum: Estimator = ({ overload, args: [a, b] }) => {
   return isText(type!) ? { cost: scaled(size, traversalFactor), size } : undefined;
 };
 
-/** Converts between strings and bytes. A character has up to four bytes. */
+/** Estimates a conversion between strings and bytes. A character has up to four bytes. */
 const toBytes: Estimator = ({ overload, args: [text] }) =>
   overload.args[0]!.kind === 'string'
     ? { cost: scaled(text!.size, traversalFactor), size: { min: text!.size.min, max: text!.size.max * 4 } }

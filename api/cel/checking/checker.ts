@@ -237,7 +237,7 @@ class Checker {
     return this.#report(expr, `found no matching overload for '${name}' applied to '${signature}'`);
   }
 
-  /** Returns the common type of two elements. Validators refuse most mixed lists. */
+  /** Returns the common type of two elements, or `dyn`. Later, validators.ts refuses most lists of mixed types. */
   #join(previous: CelType | undefined, current: CelType): CelType {
     if (previous === undefined) return current;
     return this.#fits(previous, current) ? mostGeneral(previous, current) : dynType;

@@ -118,9 +118,9 @@ class Estimator {
   }
 
   /**
-   * Returns the schema location one step below `place`. cel-go assumes that a path starts with a variable name, and
-   * drops that step. A value that the expression creates has no such name, so its first real step is dropped and leads
-   * to the root.
+   * Returns the schema location one step below `place`. `place` is undefined for a value that the expression creates.
+   * The result is then the schema's root, to match a quirk of cel-go: it skips the first step of every path as the
+   * variable's name, even if the path does not start at a variable.
    */
   #childLocation(place: SchemaLocation, stepDown: (shape: Shape | undefined) => Shape | undefined): SchemaLocation {
     return { shape: place === undefined ? this.#root : stepDown(place.shape) };

@@ -93,7 +93,7 @@ class Validator {
     return optional && isOptional(type) ? type.parameters[0]! : type;
   }
 
-  /** True if `type` differs from `expected`. */
+  /** Reports an error and returns true if `type` differs from `expected`. */
   #differs(expr: Expr, expected: CelType, type: CelType): boolean {
     if (expected.equals(type)) return false;
     this.#report(expr, `expected type '${expected.toString()}' but found '${type.toString()}'`);
@@ -118,7 +118,7 @@ class Validator {
     }
   }
 
-  /** Checks a literal pattern with literal arguments. */
+  /** Checks a call of `format` whose format string and argument list are literals. */
   #format(expr: CallNode): void {
     const [list] = expr.args;
     const pattern = expr.target;

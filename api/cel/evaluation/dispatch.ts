@@ -32,7 +32,7 @@ const noOverload = (name: string, args: readonly CelValue[]): EvaluationError =>
   return new EvaluationError(`no such overload: ${name}(${types})`);
 };
 
-/** Evaluates the arguments. The call also costs something if one of them fails. */
+/** Evaluates the arguments. If one of them fails, the call is still charged one unit. */
 const argumentsOf = (operands: readonly Step[], frame: Frame): CelValue[] => {
   try {
     return operands.map((operand) => operand(frame));

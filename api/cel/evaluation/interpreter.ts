@@ -271,7 +271,9 @@ const attempt = (step: Step, frame: Frame): CelValue | EvaluationError => {
   }
 };
 
-/** `&&` and `||`: a deciding operand on either side overrides an error on the other. */
+/**
+ * `&&` and `||`. If either operand decides the result (false for `&&`, true for `||`), errors of the other are ignored.
+ */
 const logical =
   (left: Step, right: Step, deciding: boolean): Step =>
   (frame) => {

@@ -43,7 +43,7 @@ export interface CheckResult {
  */
 export type Authorize = (check: Check) => CheckResult;
 
-/** Represents all five types of the library, with the parts of the check so far. */
+/** A value of any of this library's five types. It holds the parts of the check that earlier calls have set. */
 class AuthorizationValue extends CelOpaque {
   readonly type: CelType;
   readonly authorize: Authorize;

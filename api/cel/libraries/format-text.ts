@@ -168,7 +168,7 @@ const clauses: Readonly<Record<string, (value: CelValue, precision?: number) => 
 
 const clausePattern = /%(?:%|(?:\.(\d*))?(.?))/gsu;
 
-/** Replaces the clauses of a pattern, at most `size`, by the results of `show`. */
+/** Replaces each clause of a format string (`%s`) by the result of `show`. Throws if there are more than `size`. */
 export const replaceClauses = (
   pattern: string,
   size: number,

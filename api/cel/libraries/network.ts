@@ -107,7 +107,7 @@ const isGlobalUnicast = (bytes: IpAddress): boolean =>
   !isLinkLocalUnicast(bytes) &&
   !(bytes.length === 4 && bytes.every((byte) => byte === 255));
 
-/** The cost depends on the length of the prefix. A string must be parsed first. */
+/** The cost grows with the CIDR's prefix length. A string argument costs extra, because it must be parsed. */
 const containsCost =
   (masks: boolean): CallCost =>
   ([network, other]) => {

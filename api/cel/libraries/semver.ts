@@ -27,7 +27,7 @@ const parse = (text: string): SemverValue => {
 
 export const semverValue = (text: string): CelValue => parse(text);
 
-/** `v1.02` is `1.2.0` */
+/** Normalizes `v1.02` to `1.2.0`. */
 const normalize = (text: string): string => {
   const parts = text.replace(/^v/, '').split(/\.(.*)/s);
   const [major = '', rest] = parts;
@@ -58,7 +58,7 @@ const isValidSemver = (text: CelValue, tolerant: CelValue = false): boolean => {
 const valueOf = (value: CelValue): SemverValue => value as SemverValue;
 const name = semverType.name;
 
-/** `semver("1.2.3").isGreaterThan(semver("1.2.0"))`. The second argument of `semver` accepts incomplete versions. */
+/** `semver("1.2.3").isGreaterThan(semver("1.2.0"))`. `semver(text, true)` also accepts forms such as `v1.02`. */
 export const semver: Library = {
   types: [semverType],
   functions: [

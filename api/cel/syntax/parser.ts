@@ -157,7 +157,7 @@ class Parser {
     if (first.text === '-') {
       const number = this.#tokens.peek();
       if (number.kind === 'int' || number.kind === 'double') {
-        // The last minus belongs to the literal, because the smallest int needs it.
+        // A single minus is part of the literal, because the smallest int64 would overflow without its sign.
         if (count === 1) return this.#postfix(this.#literal(this.#tokens.take(), first));
       }
     }

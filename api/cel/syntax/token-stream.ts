@@ -89,7 +89,9 @@ export class TokenStream {
     throw new RecoverableSyntaxError();
   }
 
-  /** Reports that the text from `first` on is invalid. Like ANTLR, it omits invalid characters. */
+  /**
+   * Reports that the text from `first` on is invalid. As in ANTLR, the message omits characters that the lexer skipped.
+   */
   failFrom(first: Token): never {
     let text = '';
     let end = first.offset;

@@ -8,7 +8,7 @@ import { validatePodFailurePolicy, validatePodReplacementPolicy, validateSuccess
 
 const indexedParallelismMax = 100_000;
 const failedIndexesMax = 100_000;
-/** with more completions than this, some limits are lower */
+/** a Job with more completions than this is subject to `limitForMany` */
 const manyCompletions = 100_000;
 const limitForMany = 10_000;
 const managedByLengthMax = 63;

@@ -58,7 +58,7 @@ function validateGeneratedSelector(job: Job): FieldError[] {
   return [...errors, invalid('spec.selector', spec.selector, '`selector` not auto-generated')];
 }
 
-/** Pods of an indexed Job get its name and their index as host name. */
+/** The pods of an indexed Job have the host name `<job name>-<index>`, which must be valid. */
 function validateNameForIndexes(job: Job): FieldError[] {
   const { completionMode, completions = 0 } = specOf(job);
   const name = job.metadata?.name ?? '';

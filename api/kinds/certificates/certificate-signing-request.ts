@@ -37,7 +37,10 @@ function fillTimes(object: CertificateSigningRequest, old: CertificateSigningReq
   }
 }
 
-/** `/status` does not change approvals. Validation refuses those that the request adds or removes. */
+/**
+ * Undoes edits of Approved and Denied conditions through `/status`. If the request adds or removes such a condition,
+ * validation refuses it later.
+ */
 function keepApprovals(object: CertificateSigningRequest, old: CertificateSigningRequest): void {
   const conditions = conditionsOf(object);
   for (const type of ['Approved', 'Denied']) {

@@ -11,7 +11,9 @@ const bytesMax = 10 * 1024;
 const rsaBits = [3072, 4096];
 
 const curves = ['prime256v1', 'secp384r1', 'secp521r1'];
-/** Go can parse keys on this curve and of these types, so they get specific error messages. */
+/**
+ * An unsupported curve and key types that Go can still parse, so they get their own errors instead of a parse error.
+ */
 const weakCurve = 'secp224r1';
 const otherTypes = ['dsa', 'x25519'];
 

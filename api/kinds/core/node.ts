@@ -23,7 +23,7 @@ function validateNode(node: Node): FieldError[] {
   const at = 'spec.podCIDRs';
   const errors = [
     ...validateObjectMeta(node.metadata, false, nameIsDnsSubdomain),
-    // a real server also reports taint errors under `metadata`
+    // like a real server, report taint errors under `metadata`, although taints are in `spec`
     ...validateTaints(node.spec?.taints, 'metadata.taints'),
     ...validateStatusResources(node),
     ...each(cidrs, at, (cidr, cidrAt) => validateCidr(cidr, cidrAt)),

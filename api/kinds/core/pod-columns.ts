@@ -36,7 +36,10 @@ function initBlock(status: ContainerStatus, index: number, count: number): strin
   return `Init:${index}/${count}`;
 }
 
-/** Init containers: `blocked` is true while one of them still has to finish. Sidecars count as containers. */
+/**
+ * Tallies the init containers. `blocked` is true while the pod waits for one of them. Ready sidecars count as ready
+ * containers.
+ */
 function tallyInit(pod: Pod, reason: string): { all: Tally; sidecars: Tally; blocked: boolean } {
   const init = pod.spec?.initContainers ?? [];
   const sidecarNames = new Set(init.filter((c) => c.restartPolicy === 'Always').map((c) => c.name));

@@ -44,8 +44,8 @@ void t.test('matchLabelKeys and mismatchLabelKeys of affinity terms become part 
   t.strictSame(podAntiAffinity?.preferredDuringSchedulingIgnoredDuringExecution?.[0]?.podAffinityTerm, merged);
   const relabeled = { ...made.json, metadata: { ...made.json.metadata, labels: { hash: '2' } } };
   const changed = await admin.request('PUT', `${path}/p`, { body: relabeled });
-  t.equal(changed.status, 200, 'what was merged is valid');
-  t.strictSame((changed.json as Pod).spec, (made.json as Pod).spec, 'and is merged once');
+  t.equal(changed.status, 200, 'the pod with merged selectors passes validation on update');
+  t.strictSame((changed.json as Pod).spec, (made.json as Pod).spec, 'the update does not merge the keys again');
 
   const labelSelector = { matchLabels: { hash: '1' } };
   const refused = await admin.request('POST', path, { body: pod('twice', { ...keys, labelSelector }) });

@@ -29,7 +29,7 @@ const graceSecondsDefault = 30;
 function graceSecondsOf(pod: Pod, requested: number | undefined): number {
   if (!pod.spec?.nodeName || finished.has(pod.status?.phase ?? '')) return 0;
   const seconds = requested ?? pod.spec.terminationGracePeriodSeconds ?? graceSecondsDefault;
-  // A negative value means immediately, but the kubelet still has to confirm.
+  // A negative value becomes 1, not 0, so that the pod stays until the kubelet confirms the deletion.
   return seconds < 0 ? 1 : seconds;
 }
 
@@ -120,7 +120,7 @@ export const pod = kind<Pod>({
   },
   prepareForUpdate(object, old, { features }) {
     object.status = old.status;
-    // clients that predate pod-level resources omit them
+    // keep the old pod-level resources if the request has none, because older clients omit the field
     const kept = features.has('PodLevelResourcesFixDefaulting') ? old.spec?.resources : undefined;
     if (kept !== undefined && object.spec !== undefined) object.spec.resources ??= kept;
   },

@@ -127,7 +127,7 @@ const validateResourceQuotaStatusUpdate = (quota: ResourceQuota, old: ResourceQu
   ...validateQuantities(quota.status?.used, 'status.used'),
 ];
 
-/** Warns about a quota whose requests may exceed its limits. */
+/** Warns if a quota sets a higher value for a resource's requests than for its limits. */
 function quotaWarnings(object: ResourceQuota): string[] {
   const hard = object.spec?.hard ?? {};
   return ['cpu', 'memory', 'storage', 'ephemeral-storage'].flatMap((name) => {

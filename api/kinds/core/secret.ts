@@ -31,7 +31,7 @@ function validateJsonKey(secret: Secret, key: string): FieldError[] {
 const needsKeys = (secret: Secret, ...keys: string[]): FieldError[] =>
   keys.filter((key) => !has(secret.data, key)).map((key) => required(`data[${key}]`));
 
-/** Type → the keys that it requires. */
+/** For each type of Secret, a check of the keys or annotations that it requires. */
 const secretTypes: Record<string, (secret: Secret) => FieldError[]> = {
   'kubernetes.io/service-account-token': (secret) => {
     const key = 'kubernetes.io/service-account.name';

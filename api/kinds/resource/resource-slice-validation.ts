@@ -18,7 +18,7 @@ import { listOf, poolName } from './device-claim-validation.ts';
 import { validateIdentifier, validatePartitionAttribute } from './partition-attribute.ts';
 
 const devicesMax = 128;
-/** the lower limit that applies if any device has taints or consumes counters */
+/** replaces `devicesMax` if any device has taints or consumes counters */
 const richDevicesMax = 64;
 const counterSetsMax = 8;
 const consumedSetsMax = 2;

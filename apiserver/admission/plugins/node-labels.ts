@@ -18,7 +18,10 @@ const kubeletLabels: ReadonlySet<string> = new Set([
 const isWithin = (namespace: string, ...domains: readonly string[]): boolean =>
   domains.some((domain) => namespace === domain || namespace.endsWith(`.${domain}`));
 
-/** True for labels that only administrators may set, because schedulers use them. Kubelets may set the usual ones. */
+/**
+ * True for labels that a kubelet must not set, because they could attract pods to its node. These are the labels under
+ * kubernetes.io and k8s.io, except those that are meant for kubelets.
+ */
 function isForbidden(key: string): boolean {
   const slash = key.indexOf('/');
   const namespace = slash === -1 ? '' : key.slice(0, slash);

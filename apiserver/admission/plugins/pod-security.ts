@@ -36,7 +36,7 @@ export const podSecurityDefault: PodSecurityConfiguration = {
 };
 
 const auditPrefix = 'pod-security.kubernetes.io/';
-/** the maximum number of pods to check after a change of a namespace's labels; the warning mentions the rest */
+/** the maximum number of pods to check after a change of a namespace's labels; a warning says if there are more */
 const podsCheckedMax = 3_000;
 const ignoredSubresources: ReadonlySet<string> = new Set([
   'exec',
@@ -66,7 +66,7 @@ const templates: Readonly<Record<string, (object: KubeObject) => PodTemplateSpec
       ?.template,
 };
 
-/** True if an update changes images or adds containers. Other allowed changes do not matter. */
+/** True if an update changes images or adds containers. Other updates are not checked against the level. */
 function isSignificant(pod: Pod, old: Pod): boolean {
   const lists = ['containers', 'initContainers'] as const;
   for (const list of lists) {

@@ -17,7 +17,7 @@ const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
  */
 const tokenSeconds = 3607;
 const enforceAnnotation = 'kubernetes.io/enforce-mountable-secrets';
-/** how many times we look up the default account of a new namespace, which a controller creates */
+/** how many times we look up a namespace's default account, which a controller may not have created yet */
 const defaultTriesMax = 10;
 const retryMs = 150;
 
@@ -37,7 +37,7 @@ const accessVolume = (name: string): Volume => ({
   },
 });
 
-/** Mounts the account's credentials in each container, unless it already mounts something there. */
+/** Mounts the account's credentials in each container, unless it already has a mount at `mountPath`. */
 function mountToken({ spec }: Pod): void {
   if (spec === undefined) return;
   const existing = spec.volumes?.find((volume) => volume.name.startsWith(volumePrefix));
@@ -51,7 +51,7 @@ function mountToken({ spec }: Pod): void {
   if (existing === undefined && isNeeded) spec.volumes = [...(spec.volumes ?? []), accessVolume(name)];
 }
 
-/** Mirror pods must not use objects of the API, because a kubelet could otherwise read them. */
+/** Mirror pods must not reference Secrets or service accounts. Otherwise a kubelet could create one to read them. */
 function checkMirror(request: AdmissionRequest, pod: Pod): void {
   const { spec } = pod;
   if (spec?.serviceAccountName) throw refusal(request, 'a mirror pod may not reference service accounts');

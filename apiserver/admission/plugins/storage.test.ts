@@ -37,7 +37,10 @@ void t.test('PersistentVolumeClaimResize lets claims grow if their class allows 
   const resize = (object: object, old: object): Promise<void> =>
     admit(persistentVolumeClaimResize(store), admissionRequest('persistentvolumeclaims', object, { old }));
   await t.resolves(resize(claim('2Gi', 'Bound'), claim('1Gi', 'Bound')));
-  await t.resolves(resize(claim('1Gi', 'Pending', 'fixed'), claim('2Gi', 'Pending', 'fixed')), 'it does not grow');
+  await t.resolves(
+    resize(claim('1Gi', 'Pending', 'fixed'), claim('2Gi', 'Pending', 'fixed')),
+    'only growth is checked',
+  );
   await t.rejects(resize(claim('2Gi', 'Pending'), claim('1Gi', 'Pending')), {
     message: 'persistentvolumeclaims "p" is forbidden: Only bound persistent volume claims can be expanded',
   });

@@ -51,7 +51,7 @@ void t.test('webhooks see connections, and may change their options', async (t) 
   hooks.at('/deny', () => ({ allowed: false, status: { message: 'no shells', code: 403 } }));
   await install(setup, 'validating', 'deny', { rules });
   const denied = /^403 .*denied the request: no shells/;
-  await eventually('no shells', async () => denied.test(await connect('exec?command=sh&stdin=true&container=c')));
+  await eventually('sh is denied', async () => denied.test(await connect('exec?command=sh&stdin=true&container=c')));
   t.match(hooks.seen.at(-1)?.review.request, {
     operation: 'CONNECT',
     kind: { group: '', version: 'v1', kind: /^PodExecOptions$/ },

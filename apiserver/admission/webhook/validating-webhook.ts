@@ -8,7 +8,7 @@ import { invokeWebhook, type WebhookServices } from './webhook-invocation.ts';
 
 const prefix = 'failed-open.validating.webhook.admission.k8s.io/round_0_index_';
 
-/** Calls all matching validating webhooks at the same time. One denial is enough. */
+/** Calls all matching validating webhooks at the same time. The request is refused if any of them denies it. */
 export const validatingAdmissionWebhook = (
   services: WebhookServices,
   hooksOf: HookSource,

@@ -25,7 +25,7 @@ export class WebhookMetrics {
   }
 
   rejected({ name, type, operation }: Omit<WebhookCall, 'code' | 'rejected'>, errorType: string, code: number): void {
-    // limit the codes, because each would create a new series
+    // cap the code at 600, because each distinct code creates a new series
     const shown = code > 600 ? 600 : code;
     this.#rejections.add({ name, type, operation, error_type: errorType, rejection_code: String(shown) });
   }

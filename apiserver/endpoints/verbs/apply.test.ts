@@ -70,7 +70,7 @@ void t.test('server-side apply', async (t) => {
     t.equal(again.json.metadata?.resourceVersion, made.json.metadata?.resourceVersion, 'the same again is not a write');
   });
 
-  await t.test('notices that another object replaced an empty one', async (t) => {
+  await t.test('treats swapping one empty selector for another as a change', async (t) => {
     const path = '/apis/networking.k8s.io/v1/namespaces/default/networkpolicies/peers';
     const policy = (peer: object): object => ({
       apiVersion: 'networking.k8s.io/v1',
@@ -100,7 +100,7 @@ void t.test('server-side apply', async (t) => {
     await apply(admin, path, config({ b: '1', c: '1' }), 'fieldManager=two');
     const less = await apply(admin, path, config({}), 'fieldManager=one');
     t.strictSame(less.json['data'], { b: '1', c: '1' });
-    t.strictSame(managers(less), ['one Apply', 'two Apply'], 'an empty data is still owned');
+    t.strictSame(managers(less), ['one Apply', 'two Apply'], '`one` still owns its empty `data` field');
   });
 
   await t.test('reports conflicts with other managers, and can force them', async (t) => {

@@ -23,7 +23,7 @@ export async function create(request: ResourceRequest): Promise<void> {
   await sendObject(ctx, services.printer, entry, 201, stored, form, services.clock.nowMs());
 }
 
-/** Adds to the error that the existing object is being deleted, so the client may try again soon. */
+/** If the existing object is being deleted, says so in the AlreadyExists error, so that the client can retry soon. */
 async function explained({ entry, storage, namespace }: ObjectWrite, error: unknown): Promise<unknown> {
   if (!(error instanceof StatusError) || error.reason !== 'AlreadyExists') return error;
   const key = keyOf(entry, storage.prefix, namespace, error.details?.name ?? '');

@@ -9,7 +9,7 @@ const flush = Buffer.from([0, 0, 0, 0xff, 0xff]);
  */
 const end = Buffer.from([1, 0, 0, 0xff, 0xff]);
 const trailerBytes = 8;
-/** shorter chunks are not worth compressing */
+/** chunks below this size are not worth compressing */
 const compressedMin = 4 * 1024;
 
 /** Node.js 20.15 and 22.2 added `crc32`. */

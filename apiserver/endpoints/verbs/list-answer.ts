@@ -17,8 +17,8 @@ import type { Form } from '../negotiation.ts';
 import { inRequestedVersion } from '../../objects/stored-version.ts';
 
 /**
- * Longer lists are sent while they are encoded.
- * All their parts together would make V8 collect its whole heap several times.
+ * Lists above this size are streamed while they are encoded. Buffering all their parts would trigger several full
+ * garbage collections.
  */
 const wholeBytesMax = 32 * 1024 * 1024;
 /** the limit of bytes buffered for a client */
