@@ -5,7 +5,7 @@ import type { KubeClient, ResourceRef } from './types.ts';
 
 export interface DiscoveredResource extends ResourceRef {
   readonly verbs: readonly string[];
-  /** its names besides `resource`: the singular and short names */
+  /** the resource's other names: the singular and the short names */
   readonly aliases: readonly string[];
 }
 

@@ -12,12 +12,12 @@ import type { KubeClient, KubeObject, ResourceRef } from './types.ts';
 const queuedEventsMax = 500;
 const rememberedEventsMax = 2_000;
 /**
- * The burst of events per object and type.
- * After that, one more is allowed every 5 minutes, as in client-go's spam filter.
+ * The number of events per object and type that may be sent in a burst. After the burst, one more is allowed every 5
+ * minutes, as in client-go's spam filter.
  */
 const burstPerObject = 25;
 const refillMs = 300_000;
-/** the time to send queued events after `stop`; then they are dropped */
+/** how long `stop` waits for queued events to be sent; it drops the rest */
 const drainMs = 1_000;
 
 export type EventType = 'Normal' | 'Warning';
@@ -172,7 +172,7 @@ class Recorder implements EventRecorder {
         before.count++;
         return;
       } catch (error) {
-        // Events expire after an hour. Then a repetition creates a new one.
+        // Events expire after an hour. If the event is gone, a repetition creates a new one.
         if (!isNotFound(error)) throw error;
       }
     }

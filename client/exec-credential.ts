@@ -29,7 +29,7 @@ interface Credential {
 export interface CredentialSource {
   /** returns the token, if the user has one; runs the program if the cached credentials have expired */
   token(): Promise<string | undefined>;
-  /** after a 401: the next call runs the program again */
+  /** drops the cached credentials after a 401, so that the next call runs the program again */
   forget(): void;
 }
 
@@ -39,7 +39,7 @@ interface ProgramCredentials extends CredentialSource {
 }
 
 const outputBytesMax = 1024 * 1024;
-/** A program may open a browser and wait for the user. */
+/** The timeout is long, because a login program may open a browser and wait for the user. */
 const programTimeoutMs = 5 * 60_000;
 
 /** As with kubectl, the program writes its prompts and errors to our stderr, and reads the terminal itself. */

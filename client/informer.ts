@@ -44,8 +44,8 @@ export interface InformerOptions<T extends KubeObject> extends InformerFilter, R
 
 export interface InformerEnvironment extends ListWatchEnvironment {
   /**
-   * Checks whether the server serves the resource.
-   * A 403 is ambiguous, because an unknown resource also gets one if no role lists it.
+   * Checks whether the server serves the resource. A 403 does not tell, because the server also answers 403 for an
+   * unknown resource that no RBAC role lists.
    */
   readonly isServed?: () => Promise<boolean>;
   readonly log?: Log;
@@ -83,7 +83,7 @@ export class InformerFactory {
     this.#environment = environment;
   }
 
-  /** True if an informer already caches all objects of the resource completely. */
+  /** True if an informer of the resource exists that has no filter and caches whole objects, not only metadata. */
   has(ref: ResourceRef): boolean {
     return this.#informers.has(idOf(ref, {}));
   }
@@ -147,7 +147,7 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
     return this.#cache;
   }
 
-  /** Handlers that are added later first get all existing objects. */
+  /** A handler that is added to a running informer is first called for all cached objects. */
   addHandlers(handlers: InformerHandlers<T>): void {
     this.#handlers.push(handlers);
     for (const object of this.#cache.list()) this.#callHandler(() => handlers.added?.(object));
@@ -260,7 +260,7 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
     for (const handlers of this.#handlers) this.#callHandler(() => handlers.deleted?.(finalState ?? last));
   }
 
-  /** Catches errors of handlers, so that one does not end the informer for all. */
+  /** Catches errors of handlers, so that one failing handler does not stop the informer for the others. */
   #callHandler(call: () => void): void {
     try {
       call();

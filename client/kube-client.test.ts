@@ -37,7 +37,7 @@ void t.test('client creates, reads, changes and deletes', async (test) => {
   await test.rejects(resource.get('a', 'n'), { name: 'ApiError', code: 404, reason: 'NotFound' });
 });
 
-void t.test('client fails over to another server if one is unreachable, and stays there', async (test) => {
+void t.test('client fails over to another server if one is unreachable, and keeps using the new one', async (test) => {
   const { server, client } = await fake(test, (url) => ({ servers: [deadServer, url] }));
   await client.resource(configMaps).create({ metadata: { name: 'a', namespace: 'n' } });
   await client.resource(configMaps).get('a', 'n');

@@ -55,7 +55,7 @@ function clientOf(transport: Transport, scope: AbortSignal | undefined, close: (
     stream: (path, signal) =>
       transport.stream({ method: 'GET', path, accept: 'text/plain, */*', signals: [scope, signal] }),
     scoped(signal) {
-      // Every running request listens to it.
+      // Every running request listens to this signal, so remove the limit on listeners.
       setMaxListeners(0, signal);
       return clientOf(transport, signal, async () => {});
     },

@@ -21,7 +21,7 @@ interface Cluster {
 interface AuthProvider {
   name?: string;
   config?: OidcSettings | null;
-  /** the kubeconfig that it comes from, if there are several */
+  /** the kubeconfig file that defines this provider, if several files were merged */
   file?: string;
 }
 

@@ -106,7 +106,7 @@ void t.test('a waiting candidate sends no requests, and learns by a watch that t
   await eventually('b leads', () => leader === 'b');
 });
 
-void t.test('a witness frees the Lease of a holder that is gone, and stops one that is cut off', async (test) => {
+void t.test('with a witness, a dead holder’s Lease is free at once, and a cut-off leader stops', async (test) => {
   const server = new FakeApiServer([leases]);
   const client = createKubeClient({ servers: [await server.listen()] });
   let gone = '';

@@ -249,7 +249,7 @@ class Campaign {
     } catch (error) {
       if (!(await this.#recover(error))) return false;
     }
-    // Count from the start of the request, because other candidates may have seen the new record from then on.
+    // Count from the start of the request, because other candidates may have seen the renewal at any time since.
     this.#renewedAtMs = startedMs;
     return true;
   }

@@ -2,7 +2,7 @@ import type { Clock } from '../base/clock.ts';
 import { linkedAbort, untilAborted } from '../base/abort.ts';
 
 /**
- * Detects that a Lease's holder is gone before the Lease expires, so that renewals can be rare:
+ * Detects that a Lease's holder is gone before the Lease expires, so that Leases can be long and renewals rare:
  *
  *     holder     is cut off ──▶ stops its work
  *     others                     ──▶ consider it gone ──▶ take the Lease before it expires

@@ -12,7 +12,7 @@ const pageItemsDefault = 500;
 const backoffBounds = { baseMs: 100, maxMs: 10_000 };
 /** As in client-go, the server ends a watch after 5 to 10 minutes. */
 const watchSecondsMin = 300;
-/** kube-apiserver sends a bookmark about every minute, so a watch is dead after twice that without data. */
+/** kube-apiserver sends a bookmark about every minute, so a watch counts as dead after two minutes without data. */
 const watchIdleMsMax = 130_000;
 
 /**
@@ -44,7 +44,8 @@ export interface ListWatchEnvironment {
 }
 
 /**
- * Lists in pages and then watches. It resumes a watch after its last event, and lists again if that is too old (410).
+ * Lists in pages and then watches. It resumes a watch after its last event, and lists again if that event's resource
+ * version is too old (410).
  */
 export class ListWatch<T extends KubeObject> {
   readonly #resource: ResourceClient<T>;

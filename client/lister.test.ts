@@ -8,7 +8,7 @@ const pod = (name: string, labels: Record<string, string>, resourceVersion = '1'
 const namesIn = (cache: ObjectCache<KubeObject>, value: string): (string | undefined)[] =>
   cache.byIndex('label', value).map(({ metadata }) => metadata?.name);
 
-void t.test('an index has exactly the objects with a value', (t) => {
+void t.test('byIndex returns exactly the objects that have the index value', (t) => {
   const cache = new ObjectCache<KubeObject>();
   cache.addIndex('label', ({ metadata }) => Object.values(metadata?.labels ?? {}));
   t.strictSame(namesIn(cache, 'red'), []);

@@ -111,6 +111,6 @@ function put<T extends KubeObject>(index: Index<T>, value: string, key: string, 
 function remove<T extends KubeObject>(index: Index<T>, value: string, key: string): void {
   const found = index.get(value);
   if (found instanceof Map) found.delete(key);
-  // an object can have the same value twice; then it is already removed
+  // the entry may be gone already, because an object can have the same index value twice
   if (found !== undefined && (found instanceof Map ? found.size === 0 : keyOf(found) === key)) index.delete(value);
 }

@@ -68,7 +68,7 @@ export async function refreshTokens(settings: OidcSettings): Promise<Tokens> {
     const body = new URLSearchParams({ grant_type: 'refresh_token', refresh_token: refreshToken, ...more });
     return askIssuer<{ id_token: string; refresh_token: string }>(endpoint, ca, { method: 'POST', headers, body });
   };
-  // issuers want the client secret either in a header or in the form, and do not say where
+  // issuers want the client secret either in a header or in the form, and do not say which, so try both
   const basic = Buffer.from(`${encodeURIComponent(id)}:${encodeURIComponent(secret)}`).toString('base64');
   const answer = await post({}, { authorization: `Basic ${basic}` }).catch(() =>
     post({ client_id: id, ...(secret !== '' && { client_secret: secret }) }),
@@ -77,7 +77,10 @@ export async function refreshTokens(settings: OidcSettings): Promise<Tokens> {
   return { 'id-token': answer.id_token, 'refresh-token': answer.refresh_token || refreshToken };
 }
 
-/** Keeps comments and the other entries. All scalars stay strings, so that they are written as they were. */
+/**
+ * Returns the kubeconfig's text with the user's new tokens. Comments and other entries stay. All scalars are parsed as
+ * strings, so that they are written back unchanged.
+ */
 function withTokens(text: string, user: string, tokens: Tokens): string {
   const document = parseDocument(text, { schema: 'failsafe', uniqueKeys: false });
   const users = document.get('users');
@@ -91,7 +94,9 @@ function withTokens(text: string, user: string, tokens: Tokens): string {
   return document.toString(isJson ? { ...style, defaultStringType: 'QUOTE_DOUBLE' } : style);
 }
 
-/** kubectl and other programs hold this lock for a moment while they write. */
+/**
+ * Takes the kubeconfig's lock. It retries, because kubectl and other programs hold the lock briefly while they write.
+ */
 async function takeLock(lock: string): Promise<void> {
   for (let tries = 1; ; tries++) {
     try {

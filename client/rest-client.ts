@@ -77,7 +77,7 @@ export class RestClient {
       path,
       headers: {
         'accept-encoding': 'gzip',
-        // the API server takes the field manager from it, if the request names none
+        // the API server derives the field manager from the user agent, if the request names none
         'user-agent': 'undici',
         ...(body !== undefined && { 'content-type': contentType }),
         ...request.headers,

@@ -68,7 +68,7 @@ export class Transport {
   readonly #metrics: ClientMetrics | undefined;
   readonly #onWarning: ClientConfig['onWarning'];
   readonly #requestTimeoutMs: number;
-  /** the versions that this client's informers have seen */
+  /** for each informer of this client, a function that returns the resource version that it has seen */
   readonly #seen = new Set<() => number>();
   #current = 0;
   #closed = false;
@@ -210,8 +210,8 @@ export class Transport {
         finish();
         this.#metrics?.answered(new URL(server.url).host, request.method, 0);
         lastError = controller.signal.aborted ? (controller.signal.reason as Error) : error;
-        // An abort by the caller says nothing about the server.
-        // Any other failure, including our timeout, marks it down.
+        // An abort by the caller says nothing about the server. Any other failure, including our timeout, marks the
+        // server as down.
         if (this.#closed || isAborted(request)) throw lastError;
         server.markDown(serverDownMs);
         if (!surelyNotSent(error) || signal.aborted) throw lastError;

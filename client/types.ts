@@ -93,7 +93,7 @@ export interface ResourceClient<T extends KubeObject> {
   create(object: T, namespace?: string): Promise<T>;
   update(object: T): Promise<T>;
   updateStatus(object: T): Promise<T>;
-  /** POST, PUT or GET of any other subresource, e.g. `binding` */
+  /** POSTs to a subresource, such as `binding` */
   createSubresource<R>(name: string, subresource: string, body: unknown, namespace?: string): Promise<R>;
   patch(name: string, type: PatchType, body: unknown, namespace?: string, subresource?: string): Promise<T>;
   delete(name: string, namespace?: string, options?: DeleteOptions): Promise<T | Status>;
@@ -142,14 +142,14 @@ export interface ClientConfig extends ClientPem {
   readonly token?: string;
   /** a file with the current token, which replaces `token` */
   readonly tokenFile?: string;
-  /** a user who logs in with a program; its token replaces `token` */
+  /** the credentials of a user who logs in with a program; their token replaces `token` */
   readonly credentials?: CredentialSource;
   readonly basic?: { readonly username: string; readonly password: string };
   readonly impersonate?: Impersonation;
   /** the proxy for all connections: http, https or socks5 */
   readonly proxyUrl?: string;
   readonly userAgent?: string;
-  /** receives the server's warnings about changes, such as an unknown field */
+  /** receives the server's warnings about write requests, such as an unknown field */
   readonly onWarning?: (text: string) => void;
   /** counts the requests */
   readonly metrics?: ClientMetrics;

@@ -53,7 +53,7 @@ void t.test('work queue limits the number of workers', async (test) => {
   await queue.stop();
 });
 
-void t.test('work queue retries a failed key with growing delays and forgets after success', async (test) => {
+void t.test('work queue retries a failed key with growing delays and resets them after a success', async (test) => {
   const retried: string[] = [];
   const queue = new WorkQueue({ name: 'q', baseDelayMs: 1, metrics: { retried: (name) => retried.push(name) } });
   let runs = 0;

@@ -99,7 +99,7 @@ export class Cluster {
           throw new UserError(`Nothing was changed: ${messageOf(error)}. To restart anyway, add --allow-outage`);
         });
       }
-      // read it again: the change that held the lease may have removed a machine
+      // reopen the cluster, because the change that held the lease may have removed a machine
       const now = Cluster.open(layout.dataDir);
       const { steps } = await now.planUpgrade(allowsOutage);
       await performSteps(steps, { ...run, layout: now.layout });
@@ -107,7 +107,7 @@ export class Cluster {
     });
   }
 
-  /** Performs a plan for this cluster. Resolves with the faults of components that the cluster can do without. */
+  /** Performs a plan for this cluster. Resolves with a message for each non-essential component that failed. */
   run(planned: Plan, options: RunOptions = {}): Promise<readonly string[]> {
     return runPlan(this.layout, planned, options);
   }
@@ -207,8 +207,8 @@ export class Cluster {
   }
 
   /**
-   * Halts a node of a fleet. These nodes share a process, which simulates signals.
-   * Returns false if the component has its own process.
+   * Halts a node of a fleet, or resumes it if `halt` is undefined. These nodes share one process, which simulates the
+   * effect of a signal. Returns false if the component has its own process.
    */
   #halt(name: string, halt: Halt | undefined): boolean {
     if (!isInFleet(this.layout, name)) return false;

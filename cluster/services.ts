@@ -1,4 +1,4 @@
-/** Where Services open on this machine, for `kuorum url`. */
+/** The entry point for `kuorum url`, which finds the URLs of Services on this machine. */
 export { namesPortOf } from './balancer/names/names-port.ts';
 export { serviceUrls } from './balancer/services/service-urls.ts';
 export { unavailableReasonOf } from './balancer/services/silence.ts';

@@ -30,7 +30,7 @@ interface Metrics extends KubeObject {
 const graphWidth = 30;
 const quantity = (text: string | undefined): number => Number(parseQuantity(text ?? '0').nano) / 1e9;
 
-/** Queries metrics.k8s.io, which has only the current usage but is not specific to Kuorum. */
+/** Queries metrics.k8s.io, which works with any cluster but has only the current usage, no history. */
 async function currentUsage(client: KubeClient, of: 'nodes' | 'pods', namespace?: string): Promise<CurrentUsage[]> {
   const place = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
   const path = `/apis/metrics.k8s.io/v1beta1${of === 'pods' ? place : ''}/${of}`;

@@ -18,7 +18,7 @@ export interface HttpAnswer {
 /** The request was not sent, so it can be retried on any server. */
 export class NotSentError extends Error {
   override name = 'NotSentError';
-  /** true after a timeout, false after a refusal */
+  /** true if connecting timed out; false for other failures, such as a refused connection */
   readonly isLate: boolean;
 
   constructor(cause: unknown, isLate = false) {

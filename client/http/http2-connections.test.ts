@@ -166,7 +166,7 @@ void t.test('a closed port means that nothing was sent', async (test) => {
   await test.rejects(connections.send(asking('/')), { name: 'NotSentError', message: /closed/ });
 });
 
-void t.test('each handshake timeout gives the next one more time, up to a limit', async (t) => {
+void t.test('after each handshake timeout, the next handshake gets more time, up to a limit', async (t) => {
   const silent = createServer((socket) => socket.resume().on('error', () => {}));
   await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
   t.teardown(() => silent.close());

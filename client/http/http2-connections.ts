@@ -9,14 +9,14 @@ import type { ClientConfig } from '../types.ts';
 
 export const connectTimeoutMs = 3_000;
 /**
- * Each handshake timeout adds `connectTimeoutMs` to the next attempt, up to this limit, so that a slow server is still
- * reachable.
+ * Each handshake timeout adds `connectTimeoutMs` to the timeout of the next attempt, up to this limit, so that a slow
+ * server is still reachable.
  */
 const connectTimeoutMsMax = 9_000;
 /** the maximum number of times that a closing or overloaded server may refuse one request */
 const refusalsMax = 3;
 
-/** TLS connections to one server. It opens a second one only if the first is full. */
+/** TLS connections to one server. Another one opens only if no open connection can take a request. */
 export class Http2Connections {
   readonly #url: URL;
   readonly #config: ClientConfig;

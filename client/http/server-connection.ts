@@ -21,7 +21,7 @@ interface Exchange {
 /**
  * The connections to one API server. A server that is paused or cut off without a reset would keep watches open
  * forever. So if it is silent for a while during a request, we send a ping (with HTTP/1.1 a request for `/livez`). If
- * that fails too, all its requests end with an error.
+ * the ping gets no answer either, all its requests end with an error.
  */
 export class ServerConnection {
   readonly url: string;

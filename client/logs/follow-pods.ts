@@ -47,7 +47,7 @@ class Follower {
     this.order = new LiveOrder(options.clock ?? systemClock);
   }
 
-  /** `position` is where reading continues in a log that existed before following began. */
+  /** Starts to follow a log. If the log was already read in part, `position` says where to continue. */
   begin(source: LogSource, previous: boolean, position?: Position): void {
     this.#known.set(keyOf(source), source.isRunning);
     if (position !== undefined && !source.isRunning) return; // the log has no further lines

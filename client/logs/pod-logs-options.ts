@@ -22,6 +22,9 @@ export interface PodLogsOptions {
   /** called when a log is found at the start, is found for a deleted pod, appears while following, or ends */
   readonly onSource?: (source: LogSource, change: 'found' | 'deleted' | 'joins' | 'ends') => void;
   readonly onProblem?: (message: string, source?: LogSource) => void;
-  /** also reads the logs of pods that were deleted within the last hour; default: only if there are no others */
+  /**
+   * also reads the logs of pods that were deleted within the last hour; default: only without `follow`, and if no
+   * existing pod has a log
+   */
   readonly deleted?: boolean;
 }

@@ -79,7 +79,7 @@ void t.test('podLogs merges the logs of matching pods, then follows them and new
   t.ok(requests.some((path) => path.includes('/a/log') && path.includes('sinceTime=2026-01-02T03%3A04%3A05Z')));
 });
 
-void t.test('podLogs reports a log that cannot be read, and refuses too many', async (t) => {
+void t.test('podLogs reports a log that cannot be read, and refuses to read too many logs at once', async (t) => {
   const server = new FakeApiServer([pods]);
   const client = createKubeClient({ servers: [await server.listen()] });
   t.teardown(async () => {

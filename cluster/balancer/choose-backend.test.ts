@@ -7,7 +7,7 @@ const order = (failures: number[], turn: number): number[] => {
 };
 
 void t.test('chooseBackend prefers healthy backends and spreads connections', (t) => {
-  t.strictSame(order([0, 3, 0], 1), [2, 0, 1], 'the example of its comment');
+  t.strictSame(order([0, 3, 0], 1), [2, 0, 1], 'the example in the comment on chooseBackend');
   t.strictSame(order([0, 0, 0], 0), [0, 1, 2]);
   t.strictSame(order([0, 0, 0], 4), [1, 2, 0]);
   t.strictSame(order([5, 2, 9], 7), [1, 0, 2], 'all failing: fewest failures first');

@@ -4,8 +4,8 @@ import { systemClock } from '../../base/clock.ts';
 
 const connectTimeoutMs = 500;
 /**
- * The maximum size of a ClientHello.
- * A TLS client sends only this message, usually a few hundred bytes, before it needs the server.
+ * The maximum size of a ClientHello. A TLS client sends only this message, usually a few hundred bytes, before it waits
+ * for the server's response.
  */
 const helloBytesMax = 64 * 1024;
 /** The lengths of TLS 1.3 records with one or two HTTP/2 WINDOW_UPDATE frames, for which a client expects no answer. */

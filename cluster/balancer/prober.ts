@@ -16,8 +16,8 @@ const pingTimeoutMs = 350;
 /** A probe that has timed out keeps its connection this long. */
 const lateMsMax = 10_000;
 /**
- * The probe timeout for another machine, where a new connection takes four round trips. If that machine goes silent,
- * the link detects it sooner.
+ * The probe timeout for an API server on another machine, where a new connection takes four round trips. If that
+ * machine goes silent, the link detects it sooner.
  */
 const remoteTimeoutMs = 3000;
 
@@ -51,7 +51,7 @@ export class Prober {
     this.hurry();
   }
 
-  /** Pings more often, because a client waits. */
+  /** Switches to frequent pings. Called when a client waits for a response. */
   hurry(): void {
     this.#cancelRounds ??= systemClock.every(periodMs, () => this.#probeAll());
   }

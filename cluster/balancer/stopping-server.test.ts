@@ -28,7 +28,7 @@ async function startServer(): Promise<HttpServer> {
   return server;
 }
 
-void t.test('clients that never retry a write lose none, and do not delay the shutdown', async (t) => {
+void t.test('clients that never retry lose no write, and do not delay the shutdown', async (t) => {
   const random = seededRandom(1);
   const staying = await startServer();
   t.teardown(() => staying.close(0));

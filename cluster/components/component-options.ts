@@ -41,7 +41,8 @@ export type FlagReader = (
 export const componentOptionsVariable = 'KUORUM_COMPONENT_OPTIONS';
 
 /**
- * Returns the flags of cluster.yaml. If the library passes flags for a component, they replace that component's flags.
+ * Returns the library's options from the environment, merged with the flags of cluster.yaml. If the library passes
+ * flags for a component, they replace that component's flags.
  */
 export function componentOptionsOf(config: ClusterConfig, environment: NodeJS.ProcessEnv = {}): ComponentOptions {
   const options = JSON.parse(environment[componentOptionsVariable] || '{}') as ComponentOptions;

@@ -48,7 +48,10 @@ const kubeletPort = 10_250;
 /** How long pods get to terminate when the node stops. Less than the grace period of the node's process. */
 const podsEndWithinMs = 5000;
 
-/** Returns the options of a node with real containers. It has its own namespaces, which end when the node stops. */
+/**
+ * Returns the options of a node with real containers. Such a node has its own namespaces, which end when the node
+ * stops.
+ */
 const realNode = ({ config, pkiDir, runDir, dnsServiceAddresses }: Layout, { addresses, dir }: NodePlace) =>
   ({
     nodeIp: addresses.join(','),
@@ -102,7 +105,8 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
     nodeName: node.name,
     podCidr: node.podCidr,
     sharedVolumesFolder: join(layout.dataDir, 'node-volumes'),
-    // include the key, so that a later machine with the same name is not assumed to have this machine's volumes
+    // include the machine's key, so that a later machine with the same name is not assumed to have this machine's
+    // volumes
     sharedVolumesGroup:
       own?.isFirst === false ? `${own.name}-${Buffer.from(own.key, 'base64url').toString('hex', 0, 4)}` : undefined,
     labels: own && { [machineLabel]: own.name },

@@ -150,9 +150,9 @@ async function kubeletClientOf(layout: Layout, log: Log): Promise<Pick<ApiServer
       ...(await renewedPair(layout, 'apiserver-kubelet-client', log, 'ca')),
       preferredAddressTypes: ['InternalIP', 'ExternalIP', 'Hostname'],
       hosts: hasNodeNetwork(layout)
-        ? // a simulated node of another machine reports loopback
+        ? // a simulated node of another machine reports a loopback address, so use its address in the layout
           { get: (node) => nodesElsewhere(latest()).find(({ name }) => name === node)?.addresses[0] }
-        : // nodes in this machine's network have its address, but all ports of the cluster are open on loopback only
+        : // nodes in this machine's network report the machine's address, but their kubelets listen on loopback only
           new Map(layout.nodes.map(({ name, podCidr }) => [name, loopbacksFor(podCidr)[0] ?? ''])),
     },
   };
@@ -173,7 +173,7 @@ function networkOf(
   if (!hasNodeNetwork(layout)) return {};
   const proxy = { socketPath: socketIn(layout.runDir, 'cluster'), isLocal: true };
   return {
-    // a webhook's URL may also name a pod
+    // `controlplane` needs the proxy too, because a webhook's URL may point to a pod
     egress: new Egress({ cluster: proxy, controlplane: proxy }),
     advertiseAddress: layout.apiAddresses[0],
     advertisePort: layout.config.port,
@@ -236,7 +236,7 @@ export async function startReplica(
     podCidr: layout.config.network.podCidr,
     ...networkOf(layout),
     serviceAccounts: { signingKey: readFileSync(join(layout.pkiDir, 'sa.key'), 'utf8'), extends: true },
-    // without controllers, namespaces have no service accounts, and the plugin would refuse all pods
+    // without controllers, namespaces have no service accounts, and this admission plugin would refuse all pods
     ...(options.controllers === false && { admission: { disable: ['ServiceAccount'] } }),
     featureGates: gatesFrom(layout.config.apiServer.featureGates),
     runtimeConfig: readRuntimeConfig(layout.config.apiServer.runtimeConfig),

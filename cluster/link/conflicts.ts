@@ -13,9 +13,9 @@ export interface RecoveryFacts {
 }
 
 /**
- * Decides how to react to another machine's recovery. A recovery assumes that the majority is gone. If the majority,
- * including this machine, has served since, the assumption was wrong and the recovered side must stop. Otherwise this
- * machine is outdated, and stops.
+ * Decides how to react to another machine's `kuorum recover`, which assumes that the majority is gone. If this machine
+ * is serving, the assumption was wrong and the recovered side must stop (`overrule`). If it has served since the
+ * recovery, or only a worker reports the recovery, it waits. Otherwise this machine is outdated, and stops.
  */
 export function answerToRecovery(news: RecoveryFacts): 'overrule' | 'wait' | 'stop' {
   if (news.isServing) return 'overrule';
@@ -23,8 +23,8 @@ export function answerToRecovery(news: RecoveryFacts): 'overrule' | 'wait' | 'st
 }
 
 /**
- * True if a majority still works without `sender`, the machine that tells this one to stop. Then its claim is wrong,
- * because after a real removal the other machines would disconnect too.
+ * True if a majority still works without `sender`, the machine that tells this one to stop. In that case the sender is
+ * wrong, because after a real removal the other machines would disconnect too.
  */
 export const isOutvoted = (table: MachineTable, sender: Machine, works: (machine: Machine) => boolean): boolean =>
   isMajority(table, (machine) => machine.key !== sender.key && works(machine));

@@ -79,7 +79,7 @@ void t.test('machines find each other through a third machine, and open streams 
   ]);
   const bytes = Buffer.alloc(3_000_000, 'stream');
   const stream = await a.open(machines[1]!, { service: 'echo' });
-  t.ok((await buffer(stream.end(bytes))).equals(bytes), 'a stream carries bytes after its first message, and its end');
+  t.ok((await buffer(stream.end(bytes))).equals(bytes), 'a stream carries the data after its first message, then EOF');
 });
 
 async function listening(t: Test, serve: (socket: Socket) => unknown): Promise<number> {

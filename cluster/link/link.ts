@@ -79,7 +79,7 @@ export class Link {
   #table: Machines;
   #file: AddressFile;
   #port: Port | undefined;
-  /** open while another machine does not answer */
+  /** the UDP socket that answers `kuorum machine find`; open only while another machine does not answer */
   #searchPort: UdpSocket | undefined;
   #cancels: (() => void)[] = [];
 
@@ -309,7 +309,7 @@ export class Link {
       if (service === 'channel') sendMessage(socket, { isRemoved: true });
     } else if (service === 'overrule') this.#options.onOverruled?.(checked(isMachineName, opening['name']));
     else if (service === 'channel') {
-      // do not send `isRemoved`, because older versions would obey it even while they serve
+      // do not send `isRemoved`, because older versions would then stop even if they are still serving
       sendMessage(socket, { recoveredAgoMs: Math.max(0, Math.round(systemClock.nowMs() - recovery.atMs)) });
     }
     socket.destroySoon();

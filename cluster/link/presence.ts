@@ -4,8 +4,8 @@
  */
 export const silentTicks = 5;
 /**
- * The limit doubles after each short silence, up to this maximum. Each silence causes new TLS handshakes, whose load
- * would otherwise keep a busy machine silent.
+ * `silentTicks` doubles after each short silence, up to this maximum. Each silence causes new TLS handshakes, whose
+ * load would otherwise keep a busy machine silent.
  */
 const silentTicksMax = 4 * silentTicks;
 const pauseTicksMax = 10;
@@ -34,7 +34,7 @@ export class Presence {
     }
   }
 
-  /** Returns true if the machine has started or stopped answering. */
+  /** Changes the state. Returns true if the machine has thereby started or stopped answering. */
   enter(state: PresenceState): boolean {
     if ((state === 'up') === (this.state === 'up')) return false;
     const endsShortSilence = this.state === 'silent' && this.ticks < 2 * this.silentTicks;

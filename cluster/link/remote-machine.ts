@@ -52,8 +52,8 @@ const pathOf = ({ localAddress, remoteAddress }: Socket): string =>
   `${localAddress} ${remoteAddress}`.replaceAll('::ffff:', '');
 
 /**
- * Another machine. Each stream to it has its own connection, so that bulk data never delays a heartbeat.
- * If only the other machine can dial, it does so on request:
+ * Another machine. Each stream to it has its own connection, so that bulk data never delays a heartbeat. If only the
+ * other machine can open connections, this one asks it over the channel to call back:
  *
  *     channel  ── {callBack: id} ──▶
  *     stream   ◀── {service: 'call-back', id} ──   then  ── {service: …} ──▶
@@ -101,7 +101,7 @@ export class RemoteMachine {
     if ((this.#hasNewAddress || this.#presence.isDialDue) && !this.#isDialing) void this.#dial();
   }
 
-  /** Ends the pause before the next dial. */
+  /** Notes that the machine has a new address, so that the next dial skips the backoff. */
   noteNewAddress(): void {
     this.#hasNewAddress = true;
   }
@@ -235,7 +235,7 @@ export class RemoteMachine {
     const host = remoteHostOf(socket);
     const ageMs = Math.round(systemClock.monotonicMs() - twin.startedMs);
     sendMessage(socket, { twin: { host: remoteHostOf(twin.socket), ageMs } });
-    // wait for a confirmation. Without one, this was only a stale connection of an earlier process
+    // wait for a confirmation. Without one, the refused connection was only a stale connection of an earlier process
     await readMessage(socket, handshakeTimeoutMs);
     this.#options.onCopy(host);
   }

@@ -3,7 +3,7 @@
  * handshake for each try would keep both machines busy. A stream has its connection to itself, so that none waits for
  * another. Each side sends:
  *
- *     {name}, only the client  ──▶  length and bytes, …  ──▶  0 if its socket has no more  ──▶  -1 when its socket has closed
+ *     {name} (client only)  ──▶  length and bytes, …  ──▶  0 at its socket's EOF  ──▶  -1 when its socket has closed
  */
 import type { Socket } from 'node:net';
 import { messageBytesMax, readBytes, readMessage, sendMessage } from './messages.ts';

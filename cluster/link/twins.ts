@@ -23,7 +23,7 @@ const fileOf = (dataDir: string): string => linkFileOf(dataDir, 'copies.json');
 export const refusedCopies = (dataDir: string): RefusedCopy[] =>
   (readLinkFile<RefusedCopy[]>(fileOf(dataDir)) ?? []).filter(({ atMs }) => systemClock.nowMs() - atMs < shownMs);
 
-/** Keeps the last copy of each machine. */
+/** Records that a copy of the machine `of` was refused. Only the latest record for each machine is kept. */
 export function noteCopy(dataDir: string, of: string, host: string): void {
   const others = refusedCopies(dataDir).filter((copy) => copy.of !== of);
   writeWholeSync(fileOf(dataDir), JSON.stringify([...others, { of, host, atMs: systemClock.nowMs() }]));

@@ -96,8 +96,8 @@ async function probeFromAll(host: Host, probed: Probed): Promise<ObservedByInvit
 }
 
 /**
- * If the newcomer sends its port, this runs all checks of `admit`: a majority must answer, and must be able to reach a
- * new replica.
+ * Returns the cluster's settings and table for a newcomer. If the newcomer sends its port, this also runs all checks of
+ * `admit`: a majority must answer, and must be able to reach a new replica.
  */
 export async function offer(host: Host, key: string, opening: OpeningMessage): Promise<Offer> {
   const layout = host.layout();
@@ -119,7 +119,7 @@ export async function admit(host: Host, key: string, opening: OpeningMessage): P
   const layout = host.layout();
   await offer(host, key, opening);
   const { hosts, port } = checked(object<Place>(place), opening);
-  // nothing runs between this check and saving the invitation, so that two machines cannot use one token at once
+  // no `await` lies between this check and saving the invitation, so two machines cannot use one token at once
   const observed = observeInviter(host, opening);
   const { used } = planAdmission(key, opening, observed);
   saveInvitation(layout.dataDir, used);

@@ -50,7 +50,7 @@ export interface JoinOptions extends MachineChoices {
   readonly token: Token;
   /** this machine's cluster.yaml and flags */
   readonly own: Wanted;
-  /** refuses further settings that do not fit this machine */
+  /** runs the caller's own checks, and throws for settings that do not fit this machine */
   check(layout: Layout): Promise<void>;
 }
 

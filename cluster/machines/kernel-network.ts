@@ -1,18 +1,18 @@
 /**
  * With `network.vxlan`, the kernel carries the packets of pods between two machines that both ask for it and have no
  * NAT between them. Each pair has a VXLAN device at either end. The device is created in the machine's own network,
- * where its UDP socket stays, and then belongs to the router's network:
+ * where its UDP socket stays, and is then moved into the router's network:
  *
  *     node-1 ── router's network: kuorum-vx3 ┄┄ eth0 ══ UDP ══ eth0 ┄┄ kuorum-vx1 ── node-3
  *
- * Its routes take precedence over those through the link, and vanish with it.
+ * The device's routes take precedence over those through the link, and vanish with the device.
  */
 import { networkInterfaces } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import { nodeProcessesMax } from '../state/config/network-ranges.ts';
 import { ip } from './pod-device.ts';
 
-/** One end of a pair. */
+/** One end of a VXLAN tunnel between two machines. */
 export interface TunnelEndpoint {
   readonly address: string;
   /** the number of the machine's first node, which identifies the machine */
@@ -25,7 +25,9 @@ export interface KernelTunnel {
   readonly ranges: readonly string[];
 }
 
-/** Marks the devices, so that one command removes those that an earlier link left behind. */
+/**
+ * The interface group of the devices, so that one `ip` command removes those that an earlier link process left behind.
+ */
 const group = 0x6b;
 /**
  * The next hops of the tunnels' routes. No interface has these addresses; they only select the other end's MAC address.

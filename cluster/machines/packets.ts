@@ -1,11 +1,14 @@
-/** A packet here is the payload of a VXLAN datagram (RFC 7348): 8 bytes, an Ethernet header of 14, and an IP packet. */
+/**
+ * A packet here is the payload of a VXLAN datagram (RFC 7348): an 8-byte VXLAN header, a 14-byte Ethernet header, and
+ * an IP packet.
+ */
 import { familyItems } from '../../base/net/ip-block.ts';
 import { parseIp } from '../../base/net/ip-address.ts';
 import type { NodePlace } from '../state/layout/layout.ts';
 
 const etherTypeAt = 20;
 const ipAt = 22;
-/** The position and length of the destination, by EtherType. */
+/** The offset and length of the destination IP address, by EtherType. */
 const destinations: ReadonlyMap<number, readonly [at: number, bytes: number]> = new Map([
   [0x0800, [ipAt + 16, 4]],
   [0x86dd, [ipAt + 24, 16]],
@@ -19,7 +22,7 @@ export const rangesOf = ({ podCidr, addresses }: Pick<NodePlace, 'podCidr' | 'ad
 
 /** Finds the owner of a packet's destination. All prefix lengths are multiples of 8. */
 export class PacketRoutes<T> {
-  /** by the length of the address and the bytes of the prefix */
+  /** keyed by the address length (4 or 16), followed by the bytes of the prefix */
   readonly #owners = new Map<string, T>();
   readonly #prefixBytes = new Set<number>();
 

@@ -30,7 +30,10 @@ process.on('message', () => {});`;
 
 const env = (): NodeJS.ProcessEnv => ({ PATH: searchPath() });
 
-/** An ordinary user is root only in the nodes' user namespace. */
+/**
+ * Returns the nsenter flags that enter the user namespace of `pid`, where an ordinary user is root. None if this
+ * process is in that namespace already.
+ */
 const asRootOf = (pid: number): string[] =>
   readlinkSync(`/proc/${pid}/ns/user`) === readlinkSync('/proc/self/ns/user')
     ? []

@@ -29,12 +29,12 @@ function removalOptions(host: Host, key: string): RunOptions {
   return optionsOfLink(host, `the removal of ${name}`);
 }
 
-/** Runs in the link of another machine with a replica. */
+/** Removes the machine with this key. It runs in the link of a remaining machine that has a replica. */
 export async function removeMachine(host: Host, key: string): Promise<void> {
   await changeMembers(host.layout(), { do: 'remove-machine', key }, removalOptions(host, key));
 }
 
-/** Returns the steps of `removeMachine`, or its refusal. */
+/** Describes the steps that `removeMachine` would take. Rejects if it would refuse. */
 export const describeRemoval = async (host: Host, key: string): Promise<string[]> =>
   (await planMemberRequest(host.layout(), { do: 'remove-machine', key }, removalOptions(host, key))).map(stepText);
 

@@ -7,11 +7,14 @@ import { askDirectly } from '../members/status/machine-report.ts';
 import { removedText } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 
-/** After this time, `kuorum status` stops waiting for machines that are really gone. */
+/** For this long after a recovery, `kuorum status` checks whether the lost machines are still running. */
 const askedForMs = dayMs;
 const dialMs = 1000;
 
-/** Neither side stops, because each has writes that the other lacks. So the user must choose. */
+/**
+ * Returns a warning for each lost machine that still runs. Neither side stops by itself, because each has writes that
+ * the other lacks, so the user must choose.
+ */
 export async function splitBrainWarnings(layout: Layout): Promise<string[]> {
   const recovery = layout.config.machines?.recovery;
   if (recovery === undefined || systemClock.nowMs() - recovery.atMs > askedForMs) return [];

@@ -72,7 +72,7 @@ function noteLoaded(layout: Layout, { names, atMs }: Archive): void {
   writeWholeSync(loadedFileOf(layout), JSON.stringify([...loaded]));
 }
 
-/** Offers an archive that this machine has loaded. Resolves with a line for each other machine with nodes. */
+/** Offers an archive that this machine has loaded. Resolves with a status line for each other machine with nodes. */
 export async function shareArchive(
   layout: Layout,
   file: string,

@@ -31,9 +31,9 @@ void t.test('lostReplicas finds replicas whose log is gone, not those that never
   lose(layout, 2);
   t.strictSame(lostOf(layout), ['replica-2']);
   saveState({ ...layout.config, nodes: { ...layout.config.nodes, count: 7 } });
-  t.strictSame(lostOf(layout), ['replica-2'], 'another configuration changes nothing about it');
+  t.strictSame(lostOf(layout), ['replica-2'], 'still lost after a change of the configuration');
   setReplicaRole(layout, 'replica-2', 'joins');
-  t.strictSame(lostOf(layout), [], 'it is to join as a new member');
+  t.strictSame(lostOf(layout), [], 'a replica that joins as a new member is not lost');
   t.end();
 });
 

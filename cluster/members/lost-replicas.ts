@@ -64,7 +64,7 @@ const recoveryAdvice =
 /** Throws if the remaining replicas are not a majority. */
 export function checkMajorityLeft(layout: Layout, lost: readonly string[], voters: readonly string[]): void {
   if (!costsMajority(lost, voters)) return;
-  // others may still serve if an interrupted removal has taken the member out of the store, but not out of the table
+  // other machines may still serve if an interrupted removal took the member out of the store, but not the table
   const ifServing =
     '. If another machine still serves, remove this one there with `kuorum machine remove`, and join again';
   throw new UserError(

@@ -10,7 +10,7 @@ import { votersOf } from './replica-roles.ts';
 export const quorumOf = (config: ClusterConfig, voters: readonly string[]): number =>
   hasOwnStore(config) ? Math.floor(voters.length / 2) + 1 : 1;
 
-/** Names the replicas to start so that the store can work. Undefined if a majority runs. */
+/** Returns a message that names the replicas to start so that the store can work. Undefined if a majority runs. */
 export function missingMajority(layout: Layout): string | undefined {
   const members = votersOf(layout);
   const idle = members.filter((name) => !mayAnswer(layout, name));

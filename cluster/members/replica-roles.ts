@@ -43,7 +43,7 @@ export function votersOf(layout: Layout): string[] {
   return [...own.filter((name) => roles[name] === undefined), ...votersElsewhere(layout)];
 }
 
-/** Undefined makes the replica an ordinary member. */
+/** Records a replica's role. `undefined` makes the replica an ordinary member. */
 export function setReplicaRole(layout: Layout, replica: string, role: ReplicaRole | undefined): void {
   const { [replica]: _, ...others } = replicaRoles(layout);
   const roles = role === undefined ? others : { ...others, [replica]: role };

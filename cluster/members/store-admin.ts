@@ -185,7 +185,7 @@ export class StoreAdmin {
         }
       }
     };
-    // do not report waits of calls with a shorter limit, because they run in the background
+    // do not report long waits for calls with a limit below the default, because such calls run in the background
     return limitMs < defaultTimeoutMs ? repeat() : longWaits.during(() => `the store${lastError}`, repeat());
   }
 }

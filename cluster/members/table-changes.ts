@@ -18,8 +18,8 @@ const freeNumbers = (taken: readonly number[], max: number): number[] =>
   Array.from({ length: max }, (_, i) => i + 1).filter((number) => !taken.includes(number));
 
 /**
- * Gives the newcomer the lowest free numbers.
- * A key that is already in the table keeps its entry, so that a join can be retried.
+ * Adds a machine to the table, with the lowest free replica and node numbers. A key that is already in the table keeps
+ * its entry, so that a join can be retried.
  */
 export function withMachine(
   table: MachineTable,

@@ -31,7 +31,8 @@ export async function checkKeys(layout: Layout, existing = layout): Promise<KeyH
 }
 
 /**
- * Runs in a replica before its API server reads the keys, because the file may have changed since a command checked it.
+ * Checks and records the encryption keys in a replica, before its API server reads them. It checks again because the
+ * file may have changed since a command checked it.
  */
 export async function adoptKeys(layout: Layout): Promise<void> {
   const keys = await checkKeys(layout);

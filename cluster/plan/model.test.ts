@@ -35,7 +35,8 @@ void t.test('no command breaks a rule, on any machine at any moment', (t) => {
   t.equal(firstViolation(first, last, [], completed), undefined);
   t.equal(firstViolation(7860, 7860, []), undefined, 'a machine loses its disk during its interrupted removal');
   const all = 'add choose-voters heal join promote recover remove remove-machine replace tidy up upgrade';
-  if (last - first >= 1000) t.equal([...completed].sort().join(' '), all, 'each command has succeeded');
+  if (last - first >= 1000)
+    t.equal([...completed].sort().join(' '), all, 'each kind of command succeeded at least once');
   t.end();
 });
 

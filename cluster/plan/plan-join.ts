@@ -49,7 +49,7 @@ export function planAdmission(
   }
   const { name, nodeCount } = checked(isJoinRequest, wish);
   const entered = withMachine(table, { name, nodeCount, key, isReplica }, network);
-  // a replica that only some machines reach would be cut off when those machines are gone
+  // a replica that only some machines reach would be cut off if those machines failed
   if (unreachedBy !== undefined) {
     throw new UserError(
       `${unreachedBy.name} cannot reach this machine (${unreachedBy.why}). Open TCP port ${unreachedBy.port} in its firewall, ` +

@@ -49,7 +49,7 @@ const memberIn = ({ members }: ObservedMembers, name: string) => members.find((m
 const votersIn = ({ members }: ObservedMembers): string[] =>
   members.filter(({ isLearner }) => !isLearner).map(({ name }) => name);
 
-/** A member that was not asked does not count as down, which leaves the decision to the store. */
+/** A member that was not asked counts as up. If that is wrong, the store itself refuses an unsafe change. */
 function isDown({ views }: ObservedMembers, name: string): boolean {
   const view = answerOf(views[name]);
   if (view === undefined) return views[name]?.state === 'no answer';
@@ -261,8 +261,8 @@ export function planMembers(request: MemberRequest, observed: ObservedMembers): 
 }
 
 /**
- * Returns the machine that removes `gone`: this one if it can.
- * Throws if the cluster cannot do without `gone`, or if none answers.
+ * Returns the machine that removes `gone`: this one if it can. Throws if the cluster cannot do without `gone`, or if no
+ * other voting machine answers.
  */
 export function removerOf(table: Machines, gone: Machine, answering: readonly string[]): Machine {
   const able = withoutMachine(table, gone.key).machines.filter(isVoting);

@@ -86,8 +86,8 @@ function surplusOf(layout: Layout, observed: Observed): string[] {
 }
 
 /**
- * Returns the restarts that the first node needs. The replicas and the balancer connect to the nodes' network only if
- * nodes exist when they start.
+ * Returns the restarts that are needed when a cluster without nodes gets its first node. The replicas and the balancer
+ * connect to the nodes' network only if nodes exist when they start.
  */
 function restartsForFirstNode(observed: Observed): Step[] {
   if (!observed.mayNeedRouter || observed.stored?.nodes.count !== 0) return [];

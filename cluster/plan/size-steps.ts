@@ -11,7 +11,7 @@ import type { Step } from './steps/steps.ts';
 export interface Resize {
   /** the replicas that get a new, empty member */
   readonly added: readonly string[];
-  /** the last one first */
+  /** the replicas to remove, the highest number first */
   readonly leaving: readonly string[];
 }
 

@@ -47,8 +47,8 @@ interface WantedByUser extends Wanted {
 type Described = Pick<FoundFolder, 'file' | 'description'>;
 
 /**
- * Returns the file of `-f`. Without `-f`, an existing cluster keeps using the file of its last start.
- * It reads no file twice.
+ * Returns the configuration file to use: the one that `-f` names, or else the one of the cluster's last start. If
+ * `place` has already parsed that file, the result includes its content.
  */
 function fileOf(options: UpOptions, place: FoundFolder, last: string | undefined, isNew: boolean): Described {
   const lastPath = last === undefined ? undefined : resolve(place.folder, last);

@@ -40,7 +40,7 @@ export const pauseComponent = (layout: Layout, component: string): Promise<numbe
 export const resumeComponent = (layout: Layout, component: string): Promise<number> =>
   signalAll(layout, component, 'SIGCONT');
 
-/** nginx uses the same signal for a similar purpose. A process without a handler ignores it. */
+/** nginx also uses this signal to stop its workers gracefully. A process without a handler ignores it. */
 const endClientsSignal = 'SIGWINCH';
 const endClientsTimeoutMs = 30_000;
 const pollMs = 50;

@@ -25,7 +25,7 @@ export function haltsOf(layout: Pick<Layout, 'runDir'>): Halts {
   }
 }
 
-/** `undefined` lets the node work again. */
+/** Halts a node, or resumes it if `halt` is undefined. */
 export function setHalt(layout: Pick<Layout, 'runDir'>, node: string, halt: Halt | undefined): void {
   const { [node]: _, ...others } = haltsOf(layout);
   mkdirSync(dirname(haltsFile(layout)), { recursive: true, mode: 0o700 });

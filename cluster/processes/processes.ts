@@ -101,7 +101,7 @@ export interface ComponentProgram {
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-/** Flags that keep the heap of a process with thousands of small objects small, by frequent collections. */
+/** V8 flags that keep the heap small by collecting garbage often, for a process with thousands of small objects. */
 const smallHeap = ['--max-semi-space-size=1', '--optimize-for-size'];
 /**
  * V8's memory reducer collects the whole heap once more 100 s after the start.
@@ -163,7 +163,8 @@ export function startProcess(layout: Layout, component: string): void {
 }
 
 /**
- * `pid` is undefined if the process has already ended. `restarts` means that it is a shell that restarts the component.
+ * Records a component's start. `pid` is undefined if the process has already ended. `restarts` means that it is a shell
+ * that restarts the component.
  */
 export function noteStart(
   layout: Layout,

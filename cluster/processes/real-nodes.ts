@@ -36,7 +36,7 @@ export function namespacesOf(layout: Layout): ClusterNamespaces {
   });
 }
 
-/** Returns the node's runtime on this machine now. If that is unknown, the node's process reports the reason. */
+/** Chooses the node's runtime. Returns undefined if that fails; the node's process then reports the error. */
 async function chosenRuntime(layout: Layout, node: NodePlace): Promise<RuntimeChoice | undefined> {
   const { runtimeForNode } = await import('./runtime/choose-runtime.ts');
   return runtimeForNode(layout, node).catch(() => undefined);
@@ -98,14 +98,16 @@ function ensureRouter(layout: Layout): Promise<void> {
   return begins;
 }
 
-/** The folder of the node's static pods, which may be below one that the node replaces, such as /tmp. */
+/**
+ * The folder of the node's static pods, which may lie in a folder that the node hides with its own mount, such as /tmp.
+ */
 function staticPodFolder(node: NodePlace): string[] {
   const { staticPodPath: path } = kubeletConfigurationOf(node);
   if (path === '') return [];
   return [statSync(path).isDirectory() ? path : dirname(path)];
 }
 
-/** Refuses paths for real containers that this machine does not have. */
+/** Throws if a host path that is configured for real containers does not exist. */
 export function checkMachinePaths({ nodes }: Layout['config']): void {
   if (nodes.runtime !== 'auto' && nodes.runtime !== 'oci') return;
   for (const key of ['writablePaths', 'readablePaths'] as const) {

@@ -57,7 +57,7 @@ async function startCluster(t: Test, provider: ProviderFactory, more: Partial<Cl
 
 const condition = (status: string) => ({ conditions: [{ type: 'Ready', status }] });
 
-void t.test('nodes get their machines’ data, and are deleted with them', async (t) => {
+void t.test('nodes get their machines’ metadata, and are deleted when the machine is gone', async (t) => {
   const machines = new Map([['node-1', 'runs']]);
   const routes: Route[] = [
     { node: 'gone', cidr: '10.244.9.0/24' },

@@ -22,8 +22,8 @@ type CloudControllerFactory = (
 ) => Controller | undefined;
 
 /**
- * The names match cloud-controller-manager's `--controllers`.
- * A factory returns undefined if the provider lacks that part.
+ * The names match cloud-controller-manager's `--controllers`. A factory returns undefined if the provider lacks the
+ * interface that its controller needs.
  */
 const makers: Readonly<Record<string, CloudControllerFactory>> = {
   'cloud-node-controller': (context, { instances }, settings) =>

@@ -42,8 +42,8 @@ export interface ControllerSettings {
   readonly clusterSigningSeconds: number;
   readonly csrCleanerPeriodMs: number;
   /**
-   * auto-generated service account tokens that are unused for this long become invalid, and are deleted after the same
-   * time again
+   * auto-generated service account tokens that are unused for this long become invalid, and are deleted after a second
+   * period of this length
    */
   readonly legacyTokenCleanUpMs: number;
   /** the pod ranges for new nodes; without them, nodes get none */

@@ -45,7 +45,7 @@ const shortNames: Readonly<Record<string, string>> = {
   'ttl-after-finished': 'ttl-after-finished-controller',
 };
 
-/** `*` does not include them, as in Kubernetes. */
+/** Controllers that run only if they are named. As in Kubernetes, `*` does not include them. */
 const onlyByName: ReadonlySet<string> = new Set(['selinux-warning-controller']);
 
 /**

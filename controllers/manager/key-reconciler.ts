@@ -19,7 +19,7 @@ export interface Reconciler extends Controller {
   readonly enqueue: Enqueue;
 }
 
-/** Creates a controller whose keys are not the names of one kind of objects. For others, see `reconciler`. */
+/** Creates a controller with arbitrary keys. If the keys name objects of one kind, use `reconciler` instead. */
 export function keyReconciler(
   { clock, log, queueMetrics: metrics, informers }: ControllerContext,
   { watches = [], listKeys = () => [], resyncMs, reconcile, ...options }: KeyReconcilerOptions,

@@ -56,7 +56,7 @@ export class ManagedSlices implements Source {
     return this.#informer.lister.byIndex(this.#managedBy, key).filter((slice) => !slice.metadata?.deletionTimestamp);
   }
 
-  /** True if the informer has shown all our writes. Otherwise the missing ones enqueue the key when they arrive. */
+  /** True if the informer has shown all our writes. If not, the events of the remaining writes will enqueue the key. */
   isCurrent(key: string): boolean {
     return this.#expectations.satisfied(key);
   }

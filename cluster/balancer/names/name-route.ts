@@ -33,7 +33,10 @@ export interface ServiceRoute {
 
 export type NameRoute =
   | ServiceRoute
-  /** not a local name. A web page can send it only by pointing its own name at this machine (DNS rebinding) */
+  /**
+   * the Host header is not a local name. A web page can send such a request only by pointing its own name at this
+   * machine (DNS rebinding)
+   */
   | { readonly kind: 'refused' }
   | { readonly kind: 'unknown' }
   | { readonly kind: 'nowhere'; readonly why: string };
@@ -110,8 +113,8 @@ const firstHostOf = ({ spec }: Ingress): string =>
   (spec?.rules?.find(({ host }) => host)?.host ?? '').toLowerCase().replace(/^\*/, 'any');
 
 /**
- * Follows the rules without a host, and default backends.
- * An ingress controller may serve further paths, so it gets the requests that match no rule.
+ * Routes a request by the Ingress rules that have no host, and by default backends. An ingress controller may serve
+ * further paths, so it gets the requests that match no rule.
  */
 function hostlessRoute(name: string, path: string, objects: NamedObjects): NameRoute {
   const hostless = objects.ingresses.filter(

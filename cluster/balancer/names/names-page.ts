@@ -17,7 +17,7 @@ const linksMax = 200;
 const urlOf = (key: string, port: number): string =>
   `http://${key.split('/').toReversed().join('.')}.localhost:${port}/`;
 
-/** Returns the URLs of all names, first those of Services. */
+/** Returns the URLs of all Services and Ingresses, those of Services first. */
 export function knownUrls({ services, ingresses }: NamedObjects, port: number): string[] {
   const taken = new Set(services.map(keyOf));
   const keys = [

@@ -31,7 +31,7 @@ function readPorts(layout: Pick<Layout, 'runDir'>): PortFile | undefined {
   }
 }
 
-/** Returns the port for Services' names. Undefined before the balancer's first start. */
+/** Returns the port that serves Services by host name. Undefined before the balancer's first start. */
 export const namesPortOf = (layout: Pick<Layout, 'runDir'>): number | undefined => readPorts(layout)?.current;
 
 /** Returns the pattern of URLs for users: `http://NAME.NAMESPACE.localhost:6444`. */
@@ -49,7 +49,10 @@ const listenAt = (server: Server, port: number): Promise<number> =>
     });
   });
 
-/** Listens on the first free port after the API's, and keeps this port at later starts. */
+/**
+ * Listens on the API port + 1, or on any free port if that one is in use. Later starts first try the port that the
+ * first start got.
+ */
 async function listen(layout: Layout, server: Server, log: Log): Promise<number> {
   const before = readPorts(layout);
   const wanted = before?.kept ?? layout.config.port + 1;

@@ -17,7 +17,10 @@ const hopByHopHeaders = new Set([
   'upgrade',
 ]);
 
-/** Returns the client's headers as pairs of name and value. */
+/**
+ * Returns the headers to forward, as pairs of name and value. It drops hop-by-hop headers, including those that the
+ * `Connection` header names.
+ */
 function passedHeaders({ rawHeaders, headers }: IncomingMessage): [string, string][] {
   const named = (headers.connection ?? '').toLowerCase().split(',');
   const dropped = new Set([...hopByHopHeaders, ...named.map((name) => name.trim())]);

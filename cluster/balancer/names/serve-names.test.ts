@@ -194,5 +194,5 @@ void t.test('Services are reachable by their names under .localhost, but not fro
   await balancer.stop();
   await new Promise((resolve) => other.close(resolve));
   balancer = await start();
-  t.equal(namesPortOf(layout), port, 'the cluster has its port again');
+  t.equal(namesPortOf(layout), port, 'the original port is used again once it is free');
 });

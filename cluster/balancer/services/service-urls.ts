@@ -38,8 +38,8 @@ function addressOf({ spec, status }: Service, { port, nodePort }: ServicePort): 
 }
 
 /**
- * Returns a Service's addresses on this machine, with a line for each TCP port. `namesPort` is undefined if names do
- * not work.
+ * Returns a Service's addresses on this machine, with a line for each TCP port. `namesPort` is the port that serves
+ * Services by host name; undefined if that is unavailable.
  */
 export function serviceUrls(service: Service, namesPort: number | undefined): string[] {
   const ports = (service.spec?.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === 'TCP');

@@ -25,7 +25,7 @@ const selectorText = (selector: Readonly<Record<string, string>>): string =>
     .map(([key, value]) => `${key}=${value}`)
     .join(',');
 
-/** Returns why a Service cannot answer, regardless of its pods. */
+/** For an ExternalName Service, returns a message that says why it cannot be reached. Undefined for other Services. */
 export function aliasText({ metadata, spec }: Service): string | undefined {
   if (spec?.type !== 'ExternalName') return undefined;
   return `Service ${keyOf({ metadata })} is an alias for ${spec.externalName}, which is outside of the cluster`;

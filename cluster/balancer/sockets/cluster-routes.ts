@@ -2,7 +2,8 @@ import { BlockList, isIPv6 } from 'node:net';
 import { familyItems } from '../../../base/net/ip-block.ts';
 
 /**
- * A `real` node has its own network. An `external` one uses a runtime of this machine, which reaches its pods directly.
+ * A `real` node has its own network. An `external` one uses a container runtime of this machine, such as containerd, so
+ * this machine reaches its pods directly.
  */
 export type NodeKind = 'real' | 'simulated' | 'external';
 
@@ -15,7 +16,7 @@ export interface ClusterNode {
   readonly kind: NodeKind;
 }
 
-/** Each is one range, or one for each family with a comma between them. */
+/** Each field is one CIDR, or one for each IP family, separated by a comma. */
 export interface ClusterRanges {
   readonly podCidr: string;
   readonly serviceCidr: string;

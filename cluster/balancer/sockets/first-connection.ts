@@ -8,7 +8,10 @@ export interface NodeRoute {
   readonly dial: () => Promise<Socket>;
 }
 
-/** A node that is cut off never refuses a connection. After this time, the next route is tried in parallel. */
+/**
+ * After this time, the next route is tried in parallel, because a connection through a node that is cut off hangs
+ * instead of failing.
+ */
 const timeoutMs = 1000;
 
 /**

@@ -30,7 +30,7 @@ const requestBytesMax = 4 * 1024 * 1024;
 
 interface OpenPort {
   readonly owner: string;
-  /** by address. Undefined where the port could not be opened */
+  /** the listeners, keyed by address. Undefined for an address at which the port could not be opened */
   readonly servers: Map<string, { close(): void } | undefined>;
   wanted: HostPort;
 }

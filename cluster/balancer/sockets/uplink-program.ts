@@ -5,11 +5,11 @@ import type { ClusterRanges } from './cluster-routes.ts';
 import { forbiddenRangesV4, blockedRangesV6 } from './outward-socket.ts';
 
 const link = 'outward';
-/** The link's own addresses, which never leave a machine. */
+/** The addresses of the network interface `outward`. They are never visible outside this machine. */
 const linkRange = '169.254.77.0/24';
 const linkAddress = '169.254.77.2';
 const linkGateway = '169.254.77.1';
-/** Both programs answer at link-local addresses. */
+/** The IPv6 address of the interface. The gateways of slirp4netns and pasta have link-local addresses. */
 const linkAddressV6 = 'fd00:a9fe:4d::2';
 const gatewayOfSlirp = 'fe80::2';
 const gatewayOfPasta = 'fe80::1';
@@ -30,7 +30,8 @@ export interface UplinkSituation {
 
 /**
  * Returns the programs, with arguments, that can connect a network to the outside, the best one first. They never give
- * access to this machine's loopback. pasta needs a machine with a network, and slirp4netns cannot ping IPv6 addresses.
+ * access to this machine's loopback. pasta works only while this machine is connected to a network, and slirp4netns
+ * cannot ping IPv6 addresses.
  */
 export function planUplink({ pid, isRoot, hasIpv6 }: UplinkSituation, has = isInstalled): UplinkPlan[] {
   const slirp = ['--configure', '--mtu=65520', '--disable-host-loopback', '--disable-dns', `--cidr=${linkRange}`];
@@ -58,8 +59,8 @@ export const uplinkMissing = (): string =>
 const isV6 = (range: string): boolean => range.includes(':');
 
 /**
- * A script that configures IPv6 on the link. slirp4netns configures only IPv4; for IPv6 it sends router advertisements,
- * which nodes ignore.
+ * A script that configures IPv6 on the interface `outward`. slirp4netns configures only IPv4; for IPv6 it sends router
+ * advertisements, which nodes ignore.
  */
 const configureV6 = `for i in 1 2 3 4 5 6 7 8 9 10; do
   ip link show dev ${link} up 2>/dev/null | grep -q . && break
@@ -81,8 +82,8 @@ table ${family} kuorum-uplink {
 }`;
 
 /**
- * Returns a shell script for the network namespace around all nodes.
- * Forbidden ranges are unreachable, and all other packets leave with the link's address.
+ * Returns a shell script for the network namespace around all nodes. Forbidden ranges are unreachable, and all other
+ * packets leave with the source address of the interface `outward`.
  */
 export function routesOutward({ podCidr, serviceCidr, nodeCidr }: ClusterRanges): string {
   const ofCluster = [podCidr, serviceCidr, nodeCidr].flatMap(familyItems);

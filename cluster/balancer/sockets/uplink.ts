@@ -11,7 +11,7 @@ import { planUplink, routesOutward, uplinkMissing } from './uplink-program.ts';
 const checkMs = 2000;
 const failuresMax = 3;
 
-/** A wrapper that kills the program when stdin closes, which happens however the balancer exits. */
+/** A wrapper that kills the program when stdin closes, which happens no matter how the balancer exits. */
 const untilInputEnds = `exec 3<&0
 "$@" 3<&- </dev/null & program=$!
 { read -r end <&3; kill $program; } 2>/dev/null & reader=$!

@@ -27,7 +27,7 @@ import type { ControlLoopTask } from './task.ts';
  */
 const writtenLeaseMs = 60_000;
 /**
- * The client probes its API server after this much silence. That can be rare, because the server is in the same
+ * The client probes its API server after this much silence. Probes can be rare, because the server is in the same
  * process, and `ReplicaWitness` detects a failure sooner.
  */
 const probeAfterSilenceMs = 30_000;
@@ -83,7 +83,7 @@ export interface LoopSettings extends Pick<ControlLoopTask, 'controllers' | 'sch
 
 interface Candidate {
   readonly loop: ControlLoopTask['loop'];
-  /** the user in its certificate */
+  /** the user name in the loop's client certificate */
   readonly user: 'controller-manager' | 'scheduler';
   readonly lease: string;
 }

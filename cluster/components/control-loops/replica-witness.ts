@@ -8,7 +8,8 @@ import { stateOf } from '../../processes/processes.ts';
 /** The fraction of a Lease's duration after which a disconnected holder is assumed to have stopped working. */
 const silentShare = 0.7;
 /**
- * A change of the store's leader takes up to three election timeouts, until the new leader has heard from the others.
+ * The minimum silence, in election timeouts, before a holder counts as gone. After a change of the store's leader, it
+ * can take this long until the new leader has heard from the other members.
  */
 const silentElections = 3;
 
@@ -46,7 +47,7 @@ export class ReplicaWitness implements LeaseWitness {
     return silentMs >= silentMsMax || (!isUp && hasEnded(name));
   }
 
-  /** Returns true if there was no leader at two consecutive checks, which is longer than an election takes. */
+  /** True if the store had no leader at two consecutive checks. An election takes less time than that. */
   isCutOff(): boolean {
     const hasLeader = this.#options.member.leader() !== '';
     const isCutOff = !hasLeader && !this.#hadLeader;

@@ -18,7 +18,7 @@ export interface ControlLoopTask {
   readonly controllers?: readonly string[] | undefined;
   readonly schedulerName?: string | undefined;
   readonly schedulerFile?: SchedulerFile | undefined;
-  /** absent if other programs connect the cluster with its cloud */
+  /** absent if an external cloud controller manager runs the cloud controllers */
   readonly cloud?: CloudTask;
 }
 
@@ -26,7 +26,7 @@ export interface ControlLoopTask {
 export interface CloudTask {
   readonly clusterName: string;
   readonly clusterCidr: string;
-  /** a provider's file; absent if this machine is the cloud */
+  /** a provider's file; absent for the built-in local provider */
   readonly provider?: string;
   readonly apiPort: number;
   /** the socket of the process that listens on this machine; absent if all pods are simulated */

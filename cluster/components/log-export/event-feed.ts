@@ -75,7 +75,7 @@ export class EventFeed {
     this.#clock = clock;
   }
 
-  /** Returns the oldest events, and the revision up to which they are complete. */
+  /** Returns the buffered events without removing them, and the revision up to which no event is missing. */
   peek(): { readonly groups: readonly LogGroup[]; readonly revision: number } {
     return { groups: this.#waiting.map(({ group }) => group), revision: this.#revision };
   }

@@ -41,7 +41,10 @@ function decoded(text: string): string {
   }
 }
 
-/** Returns a setting for logs, or else for all signals. Empty variables count as not set. */
+/**
+ * Reads an OTEL_EXPORTER_OTLP_* setting: the variable for logs, or else the general one. Empty variables count as not
+ * set.
+ */
 const settingIn =
   (environment: Environment) =>
   (name: string): string | undefined =>

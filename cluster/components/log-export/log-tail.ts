@@ -25,7 +25,7 @@ export interface Chunk {
   /** true if this is the end of a complete file, whose last line needs no line break */
   readonly isEnd: boolean;
   readonly from: Position;
-  /** true if lines between the last position and this one are gone */
+  /** true if lines between the last position and this chunk were deleted unread */
   readonly hasGap: boolean;
 }
 

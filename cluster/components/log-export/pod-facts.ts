@@ -33,7 +33,10 @@ function workloadsOf({ labels = {}, ownerReferences = [] }: PodMeta): Record<str
 
 const servicePrefix = 'resource.opentelemetry.io/';
 
-/** The order of https://opentelemetry.io/docs/specs/semconv/non-normative/k8s-attributes/ */
+/**
+ * The precedence of workload kinds for `service.name`, from
+ * https://opentelemetry.io/docs/specs/semconv/non-normative/k8s-attributes/
+ */
 const nameOrder = ['deployment', 'replicaset', 'statefulset', 'daemonset', 'cronjob', 'job'];
 
 /** Returns the attributes of a container's logs, by OpenTelemetry's semantic conventions. */

@@ -20,7 +20,7 @@ export async function relayMetrics(layout: Layout, log: Log): Promise<Part> {
       }
     }
   } catch (error) {
-    // namespaces that an older version made have no such addresses until the next start of all nodes
+    // namespaces that an older version created lack the replicas' addresses until all nodes have been restarted
     log.warn({ error: messageOf(error) }, 'pods cannot read the metrics of replicas');
   }
   return {

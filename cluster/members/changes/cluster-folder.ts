@@ -36,8 +36,8 @@ export function dataDirFor({ folder, isDefault }: ClusterFolder): string {
 }
 
 /**
- * Gives the copy of a project its own copy of the cluster.
- * Nodes start from scratch, and users' kubeconfigs stay with the original.
+ * Gives the copy of a project its own copy of the cluster. Nodes start from scratch, and users' kubeconfigs keep
+ * pointing to the original.
  */
 async function copyCluster(folder: string, original: string, say: ReportProgress): Promise<void> {
   const from = resolveDataDir(folder);
@@ -93,7 +93,7 @@ export async function withClusterFolder<T>(
       if (isLinked) {
         linkTo(dataDir, folder);
         noteOrigin(dataDir, { links: realpathSync(folder) });
-        // the user starts the cluster although its project is gone, so detach it
+        // the user starts the cluster although its project is gone, so detach the cluster from the project
       } else if (hasLostProject(dataDir)) noteOrigin(dataDir, { links: undefined });
       return await work(dataDir);
     } finally {

@@ -40,7 +40,7 @@ export interface ClusterStatus {
   readonly dataDir: string;
   readonly kubeconfig: string;
   readonly server: string;
-  /** the URL at which Services open by their names; null before the balancer's first start */
+  /** the URL pattern at which Services are reachable by name; null before the balancer's first start */
   readonly serviceUrl: string | null;
   /** the URLs of `store.endpoints`; absent if the cluster has its own store */
   readonly externalStore?: readonly string[];
@@ -128,7 +128,7 @@ export interface ReplicaStatus extends ProcessStatus {
   readonly dbSizeBytes: number | null;
   readonly hash: number | null;
   readonly lastLeaderChange: LeaderChange | null;
-  /** the last few changes that it has seen, the oldest first; null if the member does not answer */
+  /** the last few leader changes that the member has seen, the oldest first; null if the member does not answer */
   readonly recentLeaderChanges: readonly LeaderChange[] | null;
 }
 
@@ -288,7 +288,9 @@ export async function apiView(layout: Layout): Promise<ApiView | undefined> {
   }
 }
 
-/** Returns the change with the highest term, if possible from the leader itself, which knows why it campaigned. */
+/**
+ * Returns the leader change with the highest term, if possible from the leader itself, which knows why it campaigned.
+ */
 export function lastChangeOf(replicas: readonly ReplicaStatus[]): LeaderChange | null {
   const changes = replicas.flatMap((replica) => {
     const change = replica.lastLeaderChange;

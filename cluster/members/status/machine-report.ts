@@ -26,7 +26,7 @@ export interface MachineReport {
   readonly nodes: readonly NodeStatus[];
   /** absent if the machine runs an older version */
   readonly facts?: MachineFacts;
-  /** a lower bound on its clock's offset from the asking machine's clock; negative if it is behind */
+  /** how far its clock is at least ahead of the asking machine's clock; negative if it is behind */
   readonly clockAheadMs?: number;
 }
 

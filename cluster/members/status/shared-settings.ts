@@ -35,8 +35,8 @@ export function sharedSettingsOf({ config, replicas }: Layout): Record<string, s
 }
 
 /**
- * The hashes of the keys that decrypt each resource, by names such as `secrets.` and `*.apps`. The first key also
- * encrypts.
+ * The hashes of the keys that decrypt each resource, keyed by resource names such as `secrets.` and `*.apps`. The first
+ * key of each list also encrypts.
  */
 export type KeyHashes = Readonly<Record<string, readonly string[]>>;
 

@@ -30,7 +30,7 @@ export async function untilAnswered(step: () => Promise<void>, clock = systemClo
   }
 }
 
-/** Creates the objects that every cluster begins with, unless they are there. */
+/** Creates the objects that every cluster begins with, unless they exist already. */
 export async function ensureFirstObjects(client: KubeClient, layout: Layout, isNew: boolean): Promise<void> {
   const steps = [
     ...(layout.nodes.length > 0 ? [() => ensureDefaultStorageClass(client)] : []),

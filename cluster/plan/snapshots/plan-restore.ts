@@ -26,7 +26,7 @@ const alwaysCurrent: readonly RegExp[] = [
 /** True for the heartbeats of the cluster's own components. */
 export const isHeartbeatKey = (key: string): boolean => alwaysCurrent.some((pattern) => pattern.test(key));
 
-/** Undefined for encrypted values. */
+/** Decodes a stored object. Undefined if the value is encrypted. */
 function objectOf({ value }: StoredValue): StoredObject | undefined {
   try {
     if (hasProtobufPrefix(value)) return decodeObject(value);
@@ -56,8 +56,8 @@ function hasOtherContainers({ spec: nowSpec, status: now = {} }: Pod, { spec, st
 }
 
 /**
- * True if the object must be deleted and created again, because watchers could not undo what they did for the current
- * object after a plain update.
+ * True if the object must be deleted and created again: it has another uid, is being deleted, or is a pod with other
+ * containers. After a plain update, controllers and kubelets would not undo their work for the current object.
  */
 function mustRecreate(key: string, now: StoredValue, before: StoredValue): boolean {
   const current = objectOf(now);

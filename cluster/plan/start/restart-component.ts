@@ -24,8 +24,8 @@ const pauseMs = 200;
 const graceMs = 10_000;
 
 /**
- * True if the replica's API server is ready, and its member votes and follows a leader.
- * A ready API server may use another member.
+ * True if the replica's API server is ready, and its member votes and follows a leader. Readiness alone is not enough,
+ * because the API server may be using another replica's member.
  */
 async function isHealthy(layout: Layout, replica: ReplicaPlace): Promise<boolean> {
   if ((await apiReadiness(layout, replica.apiPort, askTimeoutMs)) !== undefined) return false;
@@ -35,7 +35,7 @@ async function isHealthy(layout: Layout, replica: ReplicaPlace): Promise<boolean
   return member.leader !== '' && member.errors.length === 0;
 }
 
-/** Returns the names of those that are healthy. */
+/** Returns the names of the healthy ones among `replicas`. */
 export async function healthyOf(layout: Layout, replicas: readonly ReplicaPlace[]): Promise<string[]> {
   const asked = replicas.filter(({ name }) => mayAnswer(layout, name));
   const answers = await Promise.all(asked.map((replica) => isHealthy(layout, replica)));
@@ -83,8 +83,8 @@ export function checkNodesSeeProgram(layout: Layout): void {
 }
 
 /**
- * Ends a running component and starts it with this program. A node's containers keep running.
- * Without `lease`, it accepts an outage.
+ * Ends a running component and starts it with this program. A node's containers keep running. Without `lease`, it
+ * restarts the component even if that causes an outage.
  */
 export async function restartComponent(layout: Layout, name: string, lease: ChangeLease | undefined): Promise<void> {
   const isReplica = layout.replicas.some((replica) => replica.name === name);

@@ -42,8 +42,8 @@ async function untilRestartsMayBeOn(
 }
 
 /**
- * Restarts components that exited on their own.
- * Several processes may do that, because each takes the cluster's lock.
+ * Restarts components that exited on their own. Several processes may run this at once, because each takes the
+ * cluster's lock.
  */
 export function componentRestarter(first: Layout, { covers, isService = false, say }: RestarterOptions): Part {
   const latest = latestLayout(first);

@@ -146,7 +146,7 @@ interface Removal {
   data: 'delete' | 'set-aside' | 'elsewhere';
   /** its role afterwards. A replica that is `gone` keeps the role `leaves` until it is dropped from the layout */
   next: 'gone' | 'removed' | 'joins';
-  /** the cause of a healing */
+  /** the damage, if the member is removed to heal the replica */
   damage?: string;
 }
 
@@ -225,7 +225,7 @@ export const forget: StepKind<{ replicas: readonly string[] }> = {
   perform: ({ replicas }, { layout }) => forgetReplicas(layout, replicas),
 };
 
-/** Works without a majority, and so without the lease. */
+/** Makes one replica the only member. It runs without the change lease, because taking the lease needs a majority. */
 export const continueAlone: StepKind<{ replica: string; highestTerm: number; lost: readonly string[] }> = {
   text: ({ replica, lost }) =>
     `keep a copy of the data of ${replica}, and make it the only member${lost.length > 0 ? `, without the machines ${list(lost)}` : ''}`,

@@ -81,7 +81,7 @@ export const kubeconfig: StepKind = {
   perform: (_, { layout }) => renewKubeconfigs(layout),
 };
 
-/** Does not wait, so that all components start at the same time. */
+/** Starts a component without waiting until it is ready, so that all components start at the same time. */
 export const start: StepKind<{ component: string; mayStartRouter?: boolean }> = {
   text: ({ component, mayStartRouter }) =>
     `start ${component}${mayStartRouter ? `, and the router (${routerName}) if the node runs real containers` : ''}`,

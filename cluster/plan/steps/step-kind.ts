@@ -22,7 +22,7 @@ export interface RunOptions {
   readonly what?: string;
   /** how long to wait for a change on another machine */
   readonly turnTimeoutMs?: number | undefined;
-  /** for a caller that does not hold the cluster's lock */
+  /** takes the cluster's lock; set by a caller that does not already hold it */
   readonly withLock?: WithLock;
   /** applies a change to the table in the store. Only a link can do that */
   readonly changeTable?: (change?: (table: MachineTable) => MachineTable) => Promise<Machines>;

@@ -163,8 +163,8 @@ export class ModelRun {
   }
 
   /**
-   * Takes a snapshot of a machine's disk, or rolls the disk back to the last snapshot. The leader detects such a
-   * rollback, unless it was elected only afterwards.
+   * Takes a snapshot of a machine's disk, or rolls the disk back to the last snapshot. A real leader detects a rollback
+   * only if it was elected before the rollback, so the model decides at random whether it is detected.
    */
   #rollBack(any: Host): void {
     const snapshot = this.#snapshot;

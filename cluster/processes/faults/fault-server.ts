@@ -57,9 +57,9 @@ export async function serveFaultPoints(points: FaultPoints, address: string): Pr
 export const addressFile = 'fault-points.addr';
 
 /**
- * Returns a member's platform. With `GOFAIL_HTTP=host:port` it serves the fault points, and writes the real address to
- * `<dataDir>/fault-points.addr` (several processes with one environment use port 0).
- * While `isCutOff` returns true, the member gets no messages from the others and sends none.
+ * Returns the platform for a store member, with fault injection. With `GOFAIL_HTTP=host:port` it serves the fault
+ * points, and writes the real address to `<dataDir>/fault-points.addr` (processes that share one environment must use
+ * port 0). While `isCutOff` returns true, the member gets no messages from the others and sends none.
  */
 export async function memberPlatformWithFaults(
   dataDir: () => string,

@@ -4,7 +4,7 @@ import type { FaultPoint } from './fault-points.ts';
 /** Only the clean-up after a compaction deletes the records of revisions, whose keys begin with `r`. */
 const dropsRevision = ({ key, value }: WriteOp): boolean => value === undefined && key[0] === 'r'.charCodeAt(0);
 
-/** Returns a backend whose batches and defragmentations pass fault points. */
+/** Returns a backend whose batches and defragmentations trigger fault points. */
 export function faultyBackend(backend: Backend, reach: (point: FaultPoint) => Promise<void> | undefined): Backend {
   return {
     write: async (ops) => {

@@ -4,7 +4,7 @@ import type { AddressInfo, Server, Socket } from 'node:net';
 /**
  * How a link behaves.
  * - pass: forwards all data
- * - drop: takes no data and closes nothing, like a pulled cable. Data in flight arrives when the link passes again
+ * - drop: takes no data and closes nothing, like a pulled cable. Data in flight arrives once the mode is `pass` again
  * - delay: each byte arrives `delayMs` later, in both directions
  * - reset: resets all connections, also new ones
  */
@@ -98,7 +98,7 @@ export class LinkProxy {
   readonly #server: Server;
   readonly #targetPort: number;
   readonly #connections = new Set<Connection>();
-  /** connections that were accepted while the link drops; they continue when it passes again */
+  /** connections that were accepted in mode `drop`; they continue when the link forwards data again */
   readonly #waiting = new Set<Socket>();
   #mode: LinkMode = 'pass';
   #delayMs = 0;

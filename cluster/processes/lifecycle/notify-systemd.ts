@@ -3,7 +3,8 @@ import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/user-error.ts';
 
 /**
- * Returns the socket, and removes it from the environment, so that child processes do not send messages for this one.
+ * Returns NOTIFY_SOCKET and removes it from the environment, so that child processes cannot notify systemd on behalf of
+ * this process.
  */
 export function takeNotifySocket(): string | undefined {
   const path = process.env['NOTIFY_SOCKET'];

@@ -87,7 +87,10 @@ export function namespacesAdvice(machine: MachineFacts): string {
   );
 }
 
-/** Never advises installing runc if one is already installed, because that one may be Docker's. */
+/**
+ * Returns the fix if no container runs. It never advises installing runc if one is already installed, because that one
+ * may be Docker's.
+ */
 export function containerAdvice(machine: MachineFacts): string {
   const other = ['crun', 'runc'].find((name) => !machine.has(name));
   return other === undefined ? 'Update crun or runc' : install([other], machine);

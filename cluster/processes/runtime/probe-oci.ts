@@ -42,8 +42,8 @@ function sharedTrial(families: readonly IpFamily[]): Promise<TrialReport> {
 }
 
 /**
- * Starts a node for a trial, which mounts six layers, loads the rules for Services of these families, and runs a
- * container.
+ * Starts a temporary node that mounts six image layers, loads the firewall rules for Services of these IP families, and
+ * runs a container.
  */
 export async function probeOci(
   families: readonly IpFamily[] = ['IPv4'],

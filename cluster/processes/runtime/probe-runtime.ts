@@ -65,7 +65,7 @@ export async function runtimeProblem(endpoint: string): Promise<RuntimeProblem |
   if (code === 'ETIMEDOUT') return silent;
   if (code !== undefined)
     return socketProblems[code] ?? problem(`connecting to the socket fails with ${code}`, startIt);
-  // load the client only when needed, because most commands ask no runtime
+  // load the client only when needed, because most commands never call a runtime
   const { createCriClient } = await import('../../../node/cri/client.ts');
   const cri = createCriClient(endpoint, { timeoutMs, ownClient: true });
   try {

@@ -117,7 +117,7 @@ export function words(fallback: readonly string[], allowed: readonly string[]): 
 
 const socketPath = /^(?:unix:\/\/)?(\/.+)$/i;
 
-/** The words for runtimes. `embedded` is the stored word for `simulated`, from older versions. */
+/** The words for runtimes. `simulated` is stored as `embedded`, which is its name in older versions. */
 const runtimeWords: ReadonlyMap<string, string> = new Map([
   ['auto', 'auto'],
   ['oci', 'oci'],
@@ -202,7 +202,7 @@ const urlList: Rule<readonly string[]> = {
   },
 };
 
-/** One address, because clients must be able to dial it. '' means none. */
+/** One IP address, but no wildcard such as 0.0.0.0, because clients must be able to dial it. '' means none. */
 const ownAddress: Rule<string> = {
   fallback: '',
   read: (value) =>

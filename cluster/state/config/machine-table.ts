@@ -32,7 +32,7 @@ export interface MachineTable {
 
 export interface Recovery {
   readonly atMs: number;
-  /** the keys of the machines that it has removed without their consent */
+  /** the keys of the machines that the recovery assumed lost, and removed */
   readonly lost: readonly string[];
 }
 
@@ -67,7 +67,7 @@ export function readLinkFile<T>(path: string): T | undefined {
   }
 }
 
-/** Undefined if this machine was removed. */
+/** Returns this machine's entry in the table. Undefined if this machine was removed. */
 export const ownMachine = ({ machines, own }: Machines): Machine | undefined => machines.find(({ key }) => key === own);
 
 export const otherMachines = (table: Machines | undefined): Machine[] =>
@@ -90,7 +90,10 @@ export function refuseOnMachines(
   if (machines !== undefined) throw new UserError(`${what} does not work on a cluster of several machines. ${advice}`);
 }
 
-/** The MTU of pods and nodes. Large packets cost the link little, and the MTU between the machines does not matter. */
+/**
+ * The MTU of pods and nodes. Large packets are cheaper for the link. It carries them over TCP, so the MTU of the
+ * network between the machines does not limit them.
+ */
 export const linkedMtu = 60_000;
 /** The MTU with `network.vxlan`: Ethernet's MTU minus the VXLAN headers. */
 export const vxlanMtu = 1450;

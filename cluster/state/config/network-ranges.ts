@@ -70,7 +70,7 @@ export function completeNetwork<N extends NetworkRanges>(network: N): N {
 
 /**
  * Returns the network with these ranges for pods or Services. Its other ranges stay if they have the same IP families.
- * The nodes' range moves if the user did not choose it.
+ * The nodes' range is chosen again, unless the user has set it.
  */
 export function withRanges<N extends NetworkRanges>(
   network: N,

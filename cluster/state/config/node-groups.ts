@@ -23,7 +23,7 @@ const examples: Readonly<Record<string, string>> = {
   taints: '[gpu=true:NoSchedule]',
 };
 const effects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
-/** The nodes set these themselves. */
+/** The labels that nodes set themselves. */
 const ownLabel = /^((beta\.)?kubernetes\.io\/(hostname|os|arch)|kuorum\.dev\/.*)$/;
 
 /** Returns the items of a list, or of a string with commas. A map's items are `key=value`. */

@@ -14,11 +14,11 @@ export interface Choices {
   readonly port?: number | undefined;
   /** the pods' range: IPv4, IPv6, or both with a comma between them */
   readonly clusterCidr?: string | undefined;
-  /** the Services' range, likewise */
+  /** the Services' range, in the same format */
   readonly serviceClusterIpRange?: string | undefined;
   /** where the cluster sends its logs */
   readonly otlpEndpoint?: string | undefined;
-  /** which logs: words with commas between them */
+  /** the kinds of logs to export, separated by commas */
   readonly otlpLogs?: string | undefined;
 }
 

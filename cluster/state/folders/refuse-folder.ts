@@ -67,8 +67,8 @@ export function memberFolderFault(folder: string, options: BootstrapOptions): st
 }
 
 /**
- * Returns a warning if there is unused data of an etcd.
- * Kuorum 0.1.0 created its own store beside such data, and continues to use that.
+ * Returns a warning if there is unused data of an etcd. Kuorum 0.1.0 created its own store beside such data, and such a
+ * member keeps using its own store.
  */
 export function unusedData(folder: string, options: BootstrapOptions): string | undefined {
   const dir = resolve(folder);
@@ -76,7 +76,10 @@ export function unusedData(folder: string, options: BootstrapOptions): string | 
   return `${dir} also contains the data of an etcd member, which Kuorum does not use. To use it, create a copy with \`${importCommand(dir, options)}\``;
 }
 
-/** Returns why a cluster must not be created here. Undefined if there is one, or if no other data is here. */
+/**
+ * Returns why a cluster must not be created here. Undefined if the folder already holds a cluster, or holds no other
+ * data.
+ */
 export function clusterFolderFault(folder: string): string | undefined {
   const dir = resolve(folder);
   const content = contentOf(dir);

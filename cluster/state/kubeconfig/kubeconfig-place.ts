@@ -23,7 +23,7 @@ export const placeToWrite = (paths: readonly string[]): string =>
 /** Returns '' if there is no file. */
 export const readKubeconfig = (path: string): string => (existsSync(path) ? yamlText(readFileSync(path)) : '');
 
-/** Another program holds the lock, which kubectl, Helm and kind also use, but only for a moment. */
+/** Another program holds the kubeconfig's lock. kubectl, Helm and kind use the same lock, but hold it only briefly. */
 export class KubeconfigLockedError extends UserError {
   constructor(lock: string) {
     super(

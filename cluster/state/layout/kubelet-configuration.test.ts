@@ -17,7 +17,7 @@ const head = 'apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfigurat
 void t.test('readKubeletConfiguration returns only the settings in the file', (t) => {
   const path = join(t.testdir({ 'k.yaml': `${head}shutdownGracePeriod: 30s\n` }), 'k.yaml');
   t.match(settingsOf(path, 'auto'), { shutdownGracePeriod: 30_000, imageGCHighThresholdPercent: 100 });
-  t.strictSame(settingsOf(path, 'auto').evictionHard, {}, 'eviction stays off on your own machine');
+  t.strictSame(settingsOf(path, 'auto').evictionHard, {}, 'eviction stays off unless the file enables it');
   t.end();
 });
 

@@ -122,7 +122,7 @@ const replicasMax = 7;
 export const placesOf = (config: ClusterConfig, before = 0): number =>
   hasOwnStore(config) ? Math.max(config.replicas, before) : config.replicas;
 
-/** `places` is above `config.replicas` while replicas leave. */
+/** `places` is the number of replicas in the layout. It exceeds `config.replicas` while replicas are leaving. */
 export function layoutOf(config: ClusterConfig, places = config.replicas): Layout {
   const { dataDir } = config;
   const { count } = config.nodes;

@@ -16,7 +16,7 @@ export function defaultInterface(routes: string): string | undefined {
   return found.sort((a, b) => a.metric - b.metric)[0]?.name;
 }
 
-/** Returns the interface's first address of each family that other interfaces can reach. */
+/** Returns the interface's first address of each IP family, skipping IPv6 link-local addresses. */
 export function addressesOf(name: string, families: readonly string[], interfaces: Interfaces): string[] {
   const own = (interfaces[name] ?? []).map(({ address }) => address).filter((address) => !/^fe[89ab]/i.test(address));
   return families.flatMap((family) => own.find((address) => isIPv6(address) === (family === 'IPv6')) ?? []);

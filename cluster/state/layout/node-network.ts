@@ -2,7 +2,7 @@ import { hasProc } from '../../../base/system/process-table.ts';
 import type { Layout } from './layout.ts';
 import { autoRuntimeOf } from './state.ts';
 
-/** True if `nodes.runtime` means real containers on all nodes if the machine supports them. */
+/** True if `nodes.runtime` asks for real containers on all nodes, provided that the machine supports them. */
 export const prefersOci = ({ config, dataDir }: Pick<Layout, 'config' | 'dataDir'>): boolean =>
   config.nodes.runtime === 'oci' || (config.nodes.runtime === 'auto' && autoRuntimeOf(dataDir) === 'oci');
 

@@ -18,7 +18,8 @@ export interface OwnProgram {
 
 /**
  * Returns the `kuorum` command, which starts a cluster's processes. If this process is `kuorum` itself, even run from
- * source, that is its own file. If the cluster belongs to another program, such as a test, it is the installed command.
+ * source, the result is its own file. If another program, such as a test, starts the cluster, the result is the
+ * installed command.
  */
 export function ownProgram(): OwnProgram {
   const started = process.argv[1] ?? '';

@@ -22,7 +22,7 @@ void t.test('a new cluster prefers real containers; in an older one, auto keeps 
   t.hasStrict(
     old.config.network,
     { ...network, nodeCidr: '172.31.95.0/24' },
-    'its nodes get a range that overlaps none of its others',
+    'the old cluster gets a node range that overlaps none of its other ranges',
   );
   t.equal(old.config.network.proxy, 'builtin');
   t.equal(old.config.nodes.offline, 'simulate');

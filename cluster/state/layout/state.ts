@@ -51,7 +51,7 @@ interface StateFile {
   readonly places?: number | undefined;
 }
 
-/** `oci` means real containers with runc or crun, and `containerd` its socket if there is one. */
+/** `oci` means real containers with runc or crun. `containerd` means containerd, if its socket exists. */
 export type AutoRuntime = 'oci' | 'containerd';
 const autoOfNewClusters: AutoRuntime = 'oci';
 

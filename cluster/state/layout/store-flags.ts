@@ -6,8 +6,8 @@ import { type Layout, type ReplicaPlace, everyPlace } from './layout.ts';
 import { initialReplicaCountOf } from './state.ts';
 
 /**
- * Returns the flags that name a member's peers.
- * The founders never change, even if members are replaced, added or removed.
+ * Returns the flags that name a member's peers. The founders (the replicas that formed the store) never change, even if
+ * members are replaced, added or removed.
  */
 export function storeFlagsOf(
   layout: Layout,

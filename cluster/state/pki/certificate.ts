@@ -122,7 +122,7 @@ export async function issueCertificate(
   return { cert: await signCertificate(ca, subject, days, keys.publicKey, replaced), key: keyPem };
 }
 
-/** Returns the PEM of a certificate. A key in bytes is an SPKI. */
+/** Signs a certificate for a public key, and returns its PEM. A key that is given as bytes must be in SPKI format. */
 export async function signCertificate(
   ca: KeyPair,
   subject: Subject,

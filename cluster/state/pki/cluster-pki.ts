@@ -69,7 +69,7 @@ export function leafCertificatesOf({
         { ca: 'etcd-ca', subject: { commonName: name, names: loopback, usages: ['client', 'server'] } },
       ]),
     ),
-    // the group that kubeadm used to use. With it, kubelets need not ask an API server to authorize each request
+    // older kubeadm versions use this group too. With it, kubelets need not ask an API server to authorize each request
     'apiserver-kubelet-client': client('kube-apiserver-kubelet-client', 'system:masters'),
   };
   return {
@@ -132,8 +132,8 @@ export function clockWarning({ pkiDir }: Layout): string | undefined {
 }
 
 /**
- * True if less than a third of the certificate's life remains, or if its start is in the future, its names have
- * changed, or another CA signed it.
+ * True if less than a third of the certificate's lifetime remains, or if it is not valid yet, its names have changed,
+ * or another CA signed it.
  */
 function needsRenewal(certificate: X509Certificate, ca: X509Certificate, subject: Subject, days: number): boolean {
   const { fromMs: from, toMs: to } = validityOf(certificate);

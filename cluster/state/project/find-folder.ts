@@ -13,7 +13,7 @@ export interface ClusterPlace {
   readonly file?: string;
 }
 
-/** The folder by which the user knows a cluster. */
+/** A cluster's folder as the user sees it. It is either the data folder, or a folder with links into it. */
 export interface ClusterFolder {
   readonly folder: string;
   /** true for a project's `.kuorum`, false for a folder that the user has named */
@@ -54,7 +54,7 @@ function folderAbove(): FoundFolder | undefined {
       const found = folderOfFile(fileIn(project), project);
       if (found.file !== undefined || hasCluster(found.folder)) return found;
     } catch (error) {
-      // other tools also use files named cluster.yaml
+      // ignore an invalid file unless the folder has a cluster, because other tools also use files named cluster.yaml
       if (hasCluster(join(project, '.kuorum'))) throw error;
     }
   }

@@ -11,7 +11,10 @@ import type { Layout } from '../layout/layout.ts';
 import { findState } from '../layout/state.ts';
 import { isLink } from './links.ts';
 
-/** The user's clusters: a data folder for each project, and a link to each cluster whose data is elsewhere. */
+/**
+ * Returns the folder with the user's clusters: a data folder for each project, and a link to each cluster whose data is
+ * elsewhere.
+ */
 export function clustersFolder(): string {
   const state = process.env['XDG_STATE_HOME'] ?? '';
   return join(isAbsolute(state) ? state : homePath('~/.local/state'), 'kuorum', 'clusters');

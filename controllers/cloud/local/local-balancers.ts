@@ -11,7 +11,7 @@ import { balancerAddress, isForeign } from './addresses.ts';
 import { balancerStatus, nextPorts } from './open-ports.ts';
 import type { OpenPort } from './open-ports.ts';
 
-/** Asks the balancer, which listens on this machine for the nodes. */
+/** A client of the balancer process, which opens ports on this machine and forwards them to the nodes. */
 export interface PortOpener {
   /** Opens these ports for `owner` and closes its others; resolves with those that could not be opened. */
   ask(ports: readonly HostPort[], owner: string): Promise<RefusedPorts>;
@@ -33,8 +33,8 @@ const whyText = (code: string | undefined): string => {
 };
 
 /**
- * Gives each Service an address of its own on this machine.
- * Behind it, a node's Service proxy chooses among the pods that are ready.
+ * Gives each Service an address of its own on this machine. Connections to that address go to a node, whose Service
+ * proxy chooses a ready pod.
  */
 export class LocalBalancers implements LoadBalancers {
   readonly #options: LocalBalancersOptions;

@@ -15,7 +15,7 @@ const isUninitialized = ({ spec }: Node): boolean =>
 /** True until the provider has initialized the node. */
 export const needsMetadata = (node: Node): boolean => isUninitialized(node) || !node.spec?.providerID;
 
-/** Programs from before 2019 read the beta names. */
+/** Returns the node's labels. They include the deprecated beta labels, which programs from before 2019 read. */
 function labelsOf({ instanceType, zone, region, labels }: InstanceMetadata): Record<string, string> {
   return {
     ...labels,
@@ -52,7 +52,8 @@ export function planNode(node: Node, metadata: InstanceMetadata): NodeChange {
   };
   const addresses = addressesOf(node, metadata);
   const isSame = isDeepStrictEqual(asText(addresses), asText(node.status?.addresses ?? []));
-  // the patch replaces the whole list: with the version it fails if another client has added a taint since
+  // the patch replaces all taints, so include the resource version: the patch then fails if another client has added a
+  // taint
   const { resourceVersion } = node.metadata ?? {};
   const object = {
     metadata: { ...(spec.taints && { resourceVersion }), ...(Object.keys(labels).length > 0 && { labels }) },

@@ -130,7 +130,7 @@ class ServiceBalancers {
     if (isDeepStrictEqual(status?.loadBalancer?.ingress ?? [], wanted.ingress ?? [])) return false;
     const { name = '', namespace, uid } = metadata ?? {};
     const loadBalancer = { ingress: wanted.ingress ?? null };
-    // with the uid the patch fails if a new Service has the same name
+    // include the uid, so that the patch fails if a new Service has the same name
     const change = { metadata: { uid }, status: { loadBalancer } };
     await ifFound(this.#client.patch(name, 'merge', change, namespace, 'status'));
     return true;

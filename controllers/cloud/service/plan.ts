@@ -12,7 +12,7 @@ export const wantsBalancer = ({ spec, metadata }: Service): boolean =>
 export const hasFinalizer = ({ metadata }: Service): boolean =>
   metadata?.finalizers?.includes(balancerFinalizer) === true;
 
-/** Changes exactly when the load balancer must change. */
+/** Returns a string that changes exactly when the load balancer must change. */
 export const balancerInput = ({ spec, metadata }: Service): string =>
   JSON.stringify([spec, metadata?.annotations, metadata?.deletionTimestamp, metadata?.uid]);
 
@@ -30,7 +30,7 @@ export const nodesFor = ({ spec }: Service, nodes: readonly Node[]): Node[] =>
       (spec?.externalTrafficPolicy === 'Local' || isReady(node)),
   );
 
-/** A string such as `a,b` that changes when load balancers need an update. */
+/** Returns the nodes' names and provider IDs as one string. If it changes, load balancers need an update. */
 export const nodeSetText = (nodes: readonly Node[]): string =>
   nodes
     .map(({ metadata, spec }) => `${metadata?.name} ${spec?.providerID ?? ''}`)

@@ -36,7 +36,8 @@ const attachmentFor = (source: CSIPersistentVolumeSource, volume: string, nodeNa
 
 /**
  * The wanted attachments by name, one for each volume of a pod on a node. A pod disappears only after its node has
- * unmounted its volumes. It may finish earlier; in that case the node's `volumesInUse` decides.
+ * unmounted its volumes. A finished pod that still exists keeps an attachment only while the node's `volumesInUse`
+ * lists the volume.
  */
 function wantedAttachments(input: AttachmentInput): Map<string, VolumeAttachment> {
   const wanted = new Map<string, VolumeAttachment>();

@@ -86,7 +86,7 @@ void t.test('observedStatus follows the Jobs', (test) => {
   test.end();
 });
 
-void t.test('surplusHistory returns the oldest Jobs for each result', (test) => {
+void t.test('surplusHistory returns the oldest successful and failed Jobs beyond the limits', (test) => {
   const jobs = [
     job('s3', 'Complete', 3),
     job('s1', 'Complete', 1),

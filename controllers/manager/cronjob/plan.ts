@@ -77,7 +77,8 @@ function lastDue(
   if (first > nowMs) return { count: 0 };
   const second = next(first);
   if (second > nowMs) return { dueMs: first, count: 1 };
-  // After years of suspension there may be many due times, so jump close to now by the interval of the first two.
+  // After years of suspension there may be many due times, so skip ahead to near the present, in multiples of the
+  // interval between the first two.
   const intervalMs = second - first;
   const count = Math.floor((nowMs - first) / intervalMs) + 1;
   let dueMs: number | undefined;
@@ -89,7 +90,7 @@ export interface StartPlan {
   readonly notes: readonly Note[];
   /** the due time for which to start a Job now */
   readonly dueMs?: number;
-  /** when to check again; without it, the next change triggers that */
+  /** the delay until the next check; if absent, only a change triggers another check */
   readonly waitMs?: number;
 }
 

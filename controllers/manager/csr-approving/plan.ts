@@ -23,7 +23,10 @@ const node: ApprovalPermission = {
 export const isPending = (request: CertificateSigningRequest): boolean =>
   !isDecided(request) && !request.status?.certificate && request.spec.signerName === signers.kubeletClient;
 
-/** The reasons that allow an approval, in the order in which we try them: a renewal, then a first certificate. */
+/**
+ * Returns the permissions that would allow an approval, in the order in which we check them: for a renewal, then for a
+ * first certificate.
+ */
 export function approvalPermissionsOf(
   request: CertificateSigningRequest,
   asked: RequestedCertificate,

@@ -1,9 +1,9 @@
 import type { CertificateSigningRequest } from '../../../api/types/certificates-v1.ts';
 
 const hourMs = 3_600_000;
-/** by then, the requester has seen the decision */
+/** how long a decided request is kept; long enough for the requester to see the decision */
 const decidedMs = hourMs;
-/** for requests that were neither approved nor signed */
+/** how long a request is kept while it waits for approval or for its certificate */
 const waitingMs = 24 * hourMs;
 
 const isOlder = (time: string | undefined, ageMs: number, nowMs: number): boolean =>

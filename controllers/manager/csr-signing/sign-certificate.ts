@@ -20,8 +20,8 @@ export interface SigningOrder {
 /** certificates start this much earlier, because clocks differ */
 const backdateMs = 5 * 60_000;
 /**
- * a certificate with a shorter lifetime gets all of it from now on; a longer one expires five minutes early, to make up
- * for the backdating
+ * A certificate with a lifetime below this is valid for its whole lifetime from now. A longer-lived one expires five
+ * minutes early, to make up for the backdating.
  */
 const shortMs = 8 * 3_600_000;
 const san = '2.5.29.17';

@@ -106,7 +106,7 @@ class Daemons {
       if (waitMs > 0) waits.push(waitMs);
       return waitMs === 0;
     });
-    // One sync either deletes or creates, because we track only one kind of expected change in the cache.
+    // One sync either deletes or creates pods, because the expectations track only one of the two at a time.
     const wanted = doomed.length > 0 ? [] : plan.create.map((node) => daemonPod(set, node, hash));
     const { error } =
       doomed.length > 0

@@ -13,7 +13,10 @@ const node = (name: string, taints: Taint[] = [], labels: Record<string, string>
 });
 const three = [node('a'), node('b'), node('c')];
 
-/** `a` on node a, up and new; `ao` old, `ax` not ready, `ad` terminating, `af` failed, `ap` not scheduled yet */
+/**
+ * `a` is a ready, up-to-date pod on node a; `ao` is old, `ax` not ready, `ad` terminating, `af` failed, `ap` not
+ * scheduled yet
+ */
 const podOf = (text: string, i: number): Pod => ({
   metadata: {
     name: text,
@@ -59,7 +62,7 @@ void t.test('planDaemons creates and deletes pods so that each selected node has
     ],
     ['NoExecute evicts the pod', view('a', [node('a', [taint('x', 'NoExecute')])]), '-a'],
     [
-      'cordoned and unreachable nodes keep theirs',
+      'cordoned and unreachable nodes keep their pods',
       view('', [
         node('a', [
           taint('node.kubernetes.io/unschedulable', 'NoSchedule'),
@@ -77,11 +80,11 @@ void t.test('planDaemons creates and deletes pods so that each selected node has
     ['maxUnavailable allows several at once', view('ao bo co', three, rolling({ maxUnavailable: '50%' })), '-ao -bo'],
     ['OnDelete replaces no pods', view('ao bo co', three, { updateStrategy: { type: 'OnDelete' } }), ''],
     ['surge: the new one comes first', view('ao bo co', three, surge), '+a'],
-    ['surge: it is waited for', view('ao ax bo co', three, surge), ''],
-    ['surge: a node that keeps it out', view('ao b c', [taintedA, node('b'), node('c')], surge), '-ao'],
-    ['surge: it goes once the others serve', view('ao b cx', [taintedA, node('b'), node('c')], surge), ''],
+    ['surge: waits until the new pod is ready', view('ao ax bo co', three, surge), ''],
+    ['surge: a tainted node loses its old pod', view('ao b c', [taintedA, node('b'), node('c')], surge), '-ao'],
+    ['surge: that pod stays while others are down', view('ao b cx', [taintedA, node('b'), node('c')], surge), ''],
     [
-      'surge: there it is not needed when it is down',
+      'surge: an unready old pod on a tainted node is deleted at once',
       view('aox b cx', [taintedA, node('b'), node('c')], surge),
       '-aox',
     ],

@@ -206,7 +206,7 @@ void t.test('planCleanup keeps the history limit and never deletes a set with po
   test.end();
 });
 
-void t.test('newSetAnnotations number a set and remember its earlier revisions', (test) => {
+void t.test('newSetAnnotations sets a ReplicaSet’s revision, and records its earlier ones', (test) => {
   const d: Deployment = {
     ...deployment(3),
     metadata: {
@@ -272,7 +272,7 @@ void t.test('rolloutStatus reports the progress of a rollout', (test) => {
     ['a step forward', d([before]), set('z', 3, { available: 1 }), 'True', 'ReplicaSetUpdated'],
     ['past its deadline', d([before], counts), set('z', 3, { available: 1 }), 'False', 'ProgressDeadlineExceeded'],
     [
-      'complete before and scaled',
+      'scaled after it was complete',
       d([{ ...before, reason: 'NewReplicaSetAvailable' }], counts),
       set('z', 3, { available: 1 }),
       'True',

@@ -16,7 +16,9 @@ const newestFirst = (a: ReplicaSet, b: ReplicaSet): number =>
   createdMs(b) - createdMs(a) || (nameOf(a) < nameOf(b) ? -1 : 1);
 const isActive = (set: ReplicaSet): boolean => replicasOf(set) > 0;
 
-/** True if the status is older than the set's newest size. Then its counts may include pods that are being deleted. */
+/**
+ * True if the status predates the set's last resize. In that case its counts may include pods that are being deleted.
+ */
 const isBehind = ({ metadata, status }: ReplicaSet): boolean =>
   (status?.observedGeneration ?? 0) < (metadata?.generation ?? 0);
 /** The number of pods that are surely available, and stay so at the set's current size. */
@@ -103,7 +105,8 @@ export function isScalingEvent(deployment: Deployment, all: readonly ReplicaSet[
 }
 
 /**
- * Resizes the ReplicaSets after a change of `spec.replicas`. Several active ones share it in proportion to their size.
+ * Resizes the ReplicaSets after a change of `spec.replicas`. Several active ones share the change in proportion to
+ * their size.
  */
 export function planScale(
   deployment: Deployment,

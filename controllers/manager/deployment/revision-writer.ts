@@ -164,7 +164,7 @@ export class RevisionWriter {
   async #writeRevision(deployment: Deployment, revision: bigint): Promise<Deployment> {
     if (revision === 0n || revisionOf(deployment) === revision) return deployment;
     const annotations = { ...deployment.metadata?.annotations, [revisionAnnotation]: String(revision) };
-    // write the annotations with the status, like kube-controller-manager, so that the generation stays
+    // write the annotations with the status, like kube-controller-manager, so that the generation does not change
     return this.#deployments.updateStatus({ ...deployment, metadata: { ...deployment.metadata, annotations } });
   }
 

@@ -53,8 +53,8 @@ const without = (conditions: readonly DeploymentCondition[], type: string): Depl
   conditions.filter((condition) => condition.type !== type);
 
 /**
- * Adds up the sets' terminating pods.
- * Undefined while a set whose status predates `terminatingReplicas` has not counted them.
+ * Adds up the sets' terminating pods. Undefined if a set has a status from before the field `terminatingReplicas`
+ * existed.
  */
 function terminatingReplicas(sets: readonly ReplicaSet[]): number | undefined {
   const isUncounted = ({ status }: ReplicaSet): boolean =>

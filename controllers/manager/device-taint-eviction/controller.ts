@@ -162,7 +162,7 @@ class DeviceTaintEvictor {
     const nowMs = this.#clock.nowMs();
     const written = rule.status?.conditions?.find(({ observedGeneration: of }) => of === rule.metadata?.generation);
     const waitMs = Date.parse(written?.lastTransitionTime ?? '') + statusMs - nowMs;
-    // a longer wait means that the clock was set back
+    // ignore a wait above `statusMs`, which means that the clock was set back
     if (waitMs > 0 && waitMs <= statusMs) return { requeueAfterMs: waitMs };
     const view = {
       ...this.#view,

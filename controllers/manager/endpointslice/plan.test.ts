@@ -152,7 +152,7 @@ void t.test('planSlices fills slices to 100, groups by ports, and changes as lit
   test.strictSame(
     [shrunk.update.length, shrunk.remove.map((s) => s.metadata?.name)],
     [0, ['s-2']],
-    'an empty slice goes',
+    'an empty slice is deleted',
   );
   const mixed = plan(service(), [pod(1), pod(2, { port: 9090 })]);
   test.strictSame(

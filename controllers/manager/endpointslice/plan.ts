@@ -13,8 +13,8 @@ const endpointsPerSliceMax = 100;
 const distributions = new Set(['PreferClose', 'PreferSameZone', 'PreferSameNode']);
 
 /**
- * Returns which clients should prefer the endpoint, if the Service wants its traffic to stay close.
- * Proxies use hints only if all ready endpoints have some.
+ * Returns which clients should prefer the endpoint, if the Service wants its traffic to stay close. Proxies use hints
+ * only if all ready endpoints have hints.
  */
 function hintsOf({ spec }: Service, { zone, nodeName, conditions }: Endpoint): Endpoint['hints'] {
   const { trafficDistribution = '' } = spec ?? {};

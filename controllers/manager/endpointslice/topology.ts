@@ -45,7 +45,7 @@ export function zoneSharesOf(nodes: readonly Node[]): ZoneShares {
   return new Map([...nanos].map(([zone, nano]) => [zone, Number(nano) / Number(all)] as const));
 }
 
-/** The zone that each endpoint serves, in the order of the endpoints, or the reason why there are none. */
+/** The zone that each endpoint serves, in the order of the endpoints, or the reason why no zones can be assigned. */
 export type SpreadZones = { readonly zones: readonly string[] } | { readonly problem: string };
 
 export function spreadOver(shares: ZoneShares, endpoints: readonly Pick<Endpoint, 'zone'>[]): SpreadZones {

@@ -47,7 +47,7 @@ void t.test('an owner that a cluster-scoped object names wrongly is still found 
   test.ok(store.find(clusterRoles, '', 'role'));
 });
 
-void t.test('a kind that cannot be listed delays foreground deletion, and other work for only 30 s', async (test) => {
+void t.test('a kind that cannot be listed blocks foreground deletion, but other work for only 30 s', async (test) => {
   let aheadMs = 0;
   const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + aheadMs };
   const { server, store, create } = await startCluster(test, { ...options, clock });

@@ -28,8 +28,8 @@ const retryUnsynced = { requeueAfterMs: 200 };
  */
 const retryUnseen = { requeueAfterMs: 5_000 };
 /**
- * An unknown kind of owner starts a discovery, unless the last one was this recent. kube-controller-manager waits for
- * the next regular one.
+ * An unknown kind of owner starts a discovery, unless the last one ran within this time. kube-controller-manager
+ * instead waits for its next periodic discovery.
  */
 const discoveryPauseMs = 1_000;
 
@@ -128,7 +128,7 @@ class GarbageCollector {
     const node = this.#graph.get(uid);
     if (!node) return;
     if (node.isBeingDeleted && !node.isDeletingDependents) return;
-    // Foreground deletion needs all lists first, because each may have a dependent.
+    // Foreground deletion needs all lists first, because an object of any kind may be a dependent.
     const { isSynced } = this.#monitors;
     if (node.isDeletingDependents && !isSynced) return retryUnsynced;
     const isVirtual = node.ref === undefined;
@@ -167,7 +167,9 @@ class GarbageCollector {
     for (const dependent of blocking) if (!dependent.isDeletingDependents) this.#examine.enqueue(dependent.uid);
   }
 
-  /** Stops a reference from blocking, because two objects that wait for each other would never be deleted. */
+  /**
+   * Clears `blockOwnerDeletion` to break a cycle, because two objects that wait for each other would never be deleted.
+   */
   async #breakCycle(node: GraphNode, ref: ResourceRef, live: ObjectMeta): Promise<void> {
     if (!this.#graph.dependentsOf(node).some((dependent) => dependent.isDeletingDependents)) return;
     const ownerReferences = (live.ownerReferences ?? []).map((owner) => ({ ...owner, blockOwnerDeletion: false }));
@@ -257,7 +259,7 @@ class GarbageCollector {
       'deleting an object whose owners are gone',
     );
     try {
-      // Include the version, so that an object that just got a new owner stays.
+      // Include the resource version, so that an object that just got a new owner is not deleted.
       const preconditions = propagationPolicy === 'Foreground' ? { uid } : { uid, resourceVersion };
       await this.#clientOf(ref).delete(name, namespace, { propagationPolicy, preconditions });
     } catch (error) {

@@ -1,7 +1,10 @@
 import type { ObjectMeta, OwnerReference } from '../../../api/types/meta-v1.ts';
 import { foregroundFinalizer, orphanFinalizer } from './graph.ts';
 
-/** An owner's state, read from the API. `waiting`: its foreground deletion waits for its dependents. */
+/**
+ * An owner's state, read from the API. `solid`: it exists. `dangling`: it is gone. `waiting`: its foreground deletion
+ * waits for its dependents.
+ */
 export type OwnerState = 'solid' | 'dangling' | 'waiting';
 
 export interface ClassifiedOwner {
@@ -28,7 +31,7 @@ export function planItem(metadata: ObjectMeta, owners: readonly ClassifiedOwner[
   return { action: 'delete', policy: ownPolicy(metadata.finalizers ?? []) };
 }
 
-/** The policy of an earlier deletion is in the finalizers. */
+/** Returns the propagation policy that the object's finalizers record. */
 function ownPolicy(finalizers: readonly string[]): 'Foreground' | 'Background' | 'Orphan' {
   if (finalizers.includes(orphanFinalizer)) return 'Orphan';
   return finalizers.includes(foregroundFinalizer) ? 'Foreground' : 'Background';

@@ -1,6 +1,6 @@
 /**
- * An autoscaler's recent recommendations and changes.
- * A new leader starts without them, and so keeps the current replicas for the first window.
+ * An autoscaler's recent recommendations and changes. A new leader starts without them, and so keeps the current
+ * replicas for the first stabilization window.
  */
 export interface History {
   /** the replicas that the metrics asked for, before limits, the oldest first */

@@ -66,7 +66,7 @@ const tooFastDown: Reason = {
  * Scales up no further than the lowest recommendation in the scale-up window, and down no further than the highest in
  * the scale-down window:
  *
- *     recommended   5  9  7  2  (now 2, current 7)      window for down covers all of them → 9 → stays at 7
+ *     recommended   5  9  7  2  (now 2, current 7)      highest in the scale-down window is 9 → stays at 7
  */
 function stabilized(
   { current, desired }: Move,

@@ -156,13 +156,16 @@ export function planAutoscaler(view: AutoscalerView): Plan {
 }
 
 interface Combined {
-  /** undefined if the metrics that work do not suffice */
+  /** undefined if no metric works, or if one has failed and the others would scale down */
   readonly best: MetricProposal | undefined;
   readonly statuses: MetricStatus[];
   readonly failures: readonly MetricFailure[];
 }
 
-/** The largest proposal wins. If a metric fails, the others may only scale up, because it could have asked for more. */
+/**
+ * The largest proposal wins. If a metric fails, the others may only scale up, because the failed one might have asked
+ * for more replicas.
+ */
 function combine(view: AutoscalerView): Combined {
   const { autoscaler, scale, pods, metrics, settings, nowMs } = view;
   const podsView: PodsView = {

@@ -17,7 +17,7 @@ export type Samples = ReadonlyMap<string, Sample>;
 export interface ReadinessSettings {
   /** for this long after a pod starts, its CPU usage may be caused by startup */
   readonly cpuInitializationMs: number;
-  /** a pod that became unready during this time after its start has never been ready */
+  /** a pod that became unready within this time after its start counts as never having been ready */
   readonly initialReadinessMs: number;
   readonly correct?: CorrectTime;
 }

@@ -86,7 +86,7 @@ export interface ResourceTarget {
   readonly container?: string;
 }
 
-/** For a target in percent of the pods' requests. */
+/** Proposes replicas for a target in percent of the pods' requests. */
 export function proposeForUtilization(
   view: PodsView,
   samples: Samples,
@@ -110,7 +110,7 @@ export function proposeForUtilization(
   });
 }
 
-/** For a target per pod in the metric's own unit. */
+/** Proposes replicas for a target per pod in the metric's own unit. */
 export const proposeForAverage = (view: PodsView, samples: Samples, target: bigint, isCpu: boolean): Proposal =>
   proposeFor(view, samples, {
     isCpu,
@@ -134,7 +134,7 @@ export function proposeForValue({ pods, wanted, tolerances }: PodsView, usage: b
   return { usage, replicas: rounded(ratio * ready.length) };
 }
 
-/** For one value that all pods share, such as the length of a queue. */
+/** Proposes replicas for one value that all pods share, such as the length of a queue. */
 export function proposeForShare({ present, tolerances }: PodsView, usage: bigint, target: bigint): Proposal {
   const ratio = Number(usage) / (Number(target) * present);
   const replicas = isWithin(tolerances, ratio) ? present : rounded(Number(usage) / Number(target));

@@ -5,9 +5,9 @@ import { groupPath } from '../../../client/resources.ts';
 import type { KubeClient, ResourceRef } from '../../../client/types.ts';
 
 const keptMs = 60_000;
-/** An unknown kind may be new, so the answer is kept for a shorter time. */
+/** An unknown kind may be new, so a discovery result without it is cached for less than `keptMs`. */
 const missingKeptMs = 5_000;
-/** Users' autoscalers can name any group. */
+/** The cache needs a limit, because users' autoscalers can name any API group. */
 const groupsMax = 1_000;
 
 interface Group {

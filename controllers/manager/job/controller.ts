@@ -100,7 +100,7 @@ class JobRuns {
       return undefined;
     }
     if ((job.spec?.managedBy ?? ownName) !== ownName) return undefined;
-    // An outdated status lacks counted pods, and we would create them again.
+    // Wait for our last status write, because the stale status lacks some counted pods, which we would run again.
     if (this.#written.isStale(job)) return undefined;
     const isCurrent = this.owned.isCurrent(key);
     const claimed = await this.owned.claim(job);

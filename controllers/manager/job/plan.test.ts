@@ -115,12 +115,12 @@ void t.test('planPods creates and deletes a Job’s pods according to parallelis
     ],
     ['Indexed: the first indexes', view(job(indexed)), 'create 0 1 2'],
     [
-      'Indexed: those that are left',
+      'Indexed: creates pods for the remaining indexes',
       view(job(indexed, { completedIndexes: '0-1' }), [pod('c', { index: 2 })]),
       'create 3 4',
     ],
     [
-      'Indexed: no two of an index, none without',
+      'Indexed: deletes pods with a duplicate index or without one',
       view(job(indexed), [
         pod('a', { index: 0 }),
         pod('b', { index: 0, phase: 'Pending' }),

@@ -68,7 +68,7 @@ function failedIndexesVerdict({ job, failedIndexes, succeededIndexes }: JobView)
   return isDone ? failure('FailedIndexes', 'Job has failed indexes') : undefined;
 }
 
-/** With restartPolicy OnFailure, containers fail within a running pod, so the limit counts restarts. */
+/** With restartPolicy OnFailure, containers fail within a running pod, so `backoffLimit` counts container restarts. */
 function restartsExceed(job: Job, pods: readonly Pod[], backoffLimit: number): boolean {
   if (job.spec?.template.spec?.restartPolicy !== 'OnFailure') return false;
   const restarts = pods

@@ -39,8 +39,8 @@ export interface JobView extends JobFacts {
   /** only with a backoffLimitPerIndex */
   readonly failedIndexes: IndexSet | undefined;
   /**
-   * failed pods that need a replacement, by index.
-   * They are kept until it exists, because their annotations hold the failure count
+   * failed pods that need a replacement, by index. They are kept until the replacement exists, because their
+   * annotations hold the failure count
    */
   readonly replaced: ReadonlyMap<number, Pod>;
 }

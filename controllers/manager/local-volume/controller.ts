@@ -14,7 +14,7 @@ import { watch } from '../watch.ts';
 import { growLocalVolume, wantedGrowth } from './expansion.ts';
 import { isOurs, planProvision, planRemoval, removerOf } from './plan.ts';
 
-/** Retries a refused claim, which may succeed later, for example when a node has joined. */
+/** The delay before a refused claim is retried. It may succeed later, for example when a node has joined. */
 const refusedRetryMs = 60_000;
 
 /** Asks the node to delete a folder, or removes that request. */
@@ -79,7 +79,7 @@ export function localVolumeController(context: ControllerContext): Controller {
     }
     const remover = removerOf(volume, machines.list());
     if (planRemoval(volume, remover) === 'none') return;
-    // Read it from the server before we delete data, because its reclaim policy may have changed.
+    // Read the volume from the server before we delete data, because its reclaim policy may have changed.
     const next = planRemoval(await client.resource(persistentVolumes).get(name), remover);
     if (next === 'ask-node') await markAt(client, remover?.metadata?.name ?? '', name, 'remove');
     else if (next === 'delete') await ifFound(client.resource(persistentVolumes).delete(name));

@@ -19,7 +19,7 @@ import {
 
 export type Provision =
   | { readonly do: 'create'; readonly volume: PersistentVolume }
-  /** the chosen node cannot provide it, so the scheduler must choose again */
+  /** the chosen node cannot provide the volume, so the scheduler must choose again */
   | { readonly do: 'reschedule'; readonly message: string }
   | { readonly do: 'refuse'; readonly message: string }
   | { readonly do: 'wait' };
