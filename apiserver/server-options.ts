@@ -33,7 +33,7 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   readonly bindAddress?: string;
   /** 0 for any free port */
   readonly securePort: number;
-  /** the name in discovery; by default the server's address */
+  /** the host name that discovery documents show; by default the server's address */
   readonly externalHostname?: string;
   /** the header Strict-Transport-Security of every response; default none */
   readonly strictTransportSecurity?: string;
@@ -41,10 +41,10 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   readonly streamsPerConnection?: number;
   /** the address for clients and for the endpoints of the Service `kubernetes`; by default the server's address */
   readonly advertiseAddress?: string;
-  /** the port of a balancer for several servers */
+  /** the port to advertise instead of the server's own, if several servers are behind one load balancer */
   readonly advertisePort?: number;
   readonly tls: ServingTls;
-  /** the client certificate for extension API servers, which then trust the user in a request */
+  /** the client certificate that makes extension API servers trust the user identity in a proxied request */
   readonly proxyClient?: ClientPem;
   /** one range, or one for each family with a comma between them; default 10.96.0.0/16 */
   readonly serviceClusterIpRange?: string;
@@ -67,7 +67,7 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   readonly requestTimeoutMs?: number;
   /** watches end after a random time between this and twice as long; default 1800 s */
   readonly watchSecondsMin?: number;
-  /** the share of HTTP/2 requests after which the client must reconnect; default none */
+  /** the fraction of HTTP/2 requests after which a GOAWAY makes the client reconnect; default 0 */
   readonly goawayChance?: number;
   /** how long to serve after the signal to stop, while /readyz fails; default 0 */
   readonly shutdownDelayMs?: number;

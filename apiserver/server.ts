@@ -261,7 +261,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   };
 }
 
-/** Starts the work that every server does for the whole cluster. Returns functions that stop it. */
+/** Starts the cluster-wide background tasks that every server runs. Returns a function to stop each task. */
 function startTasks(
   { client, storages, objects, log }: Pick<ServiceDependencies, 'client' | 'storages' | 'objects' | 'log'>,
   features: Features,

@@ -72,8 +72,8 @@ export function wallOrigin({ monotonicMs, nowMs }: Pick<Clock, 'monotonicMs' | '
 
 const clocks = { nowMs: () => Date.now(), monotonicMs: () => performance.now() };
 /**
- * Counts from 1970, so that all processes of a machine do their periodic work at the same instants and wake each other
- * less often.
+ * The origin of `beatTimeMs`, which counts from 1970, so that all processes of a machine do their periodic work at the
+ * same instants and wake each other less often.
  */
 const originMs = wallOrigin(clocks);
 export const beatTimeMs = (): number => originMs + performance.now();
@@ -97,7 +97,7 @@ export function advanceWallClock(byMs: number): void {
 const jumpCheckMs = 5000;
 let stopJumpChecks: (() => void) | undefined;
 
-/** The operating system does not report when its clock is set, so poll for it. */
+/** Polls for jumps of the wall clock, because the operating system does not report when its clock is set. */
 function checkForJumps(): () => void {
   let lastMs = wallOffsetMs(systemClock);
   return inBackground(jumpCheckMs, () => {

@@ -1,7 +1,7 @@
 import { write, writeSync } from 'node:fs';
 import { systemClock } from './clock.ts';
 
-/** the limit of waiting lines; further ones are dropped */
+/** the maximum number of buffered characters; further lines are dropped */
 export const waitingCharsMax = 4 * 1024 * 1024;
 const busyMs = 10;
 /** the maximum number of consecutive write attempts at process exit while the pipe is full */
@@ -12,7 +12,8 @@ const isBusy = (error: unknown): boolean => (error as NodeJS.ErrnoException).cod
 /**
  * Writes lines to a file or a pipe in the background. If the disk is full, lines wait for the next attempt, and are
  * dropped if there are too many.
- * So the process continues, and can exit. (pino's own destination retries forever at exit.)
+ * A full disk therefore neither blocks the process nor keeps it from exiting. (pino's own destination retries forever
+ * at exit.)
  */
 export class LineWriter {
   readonly #fd: number;
@@ -55,7 +56,7 @@ export class LineWriter {
     }
   }
 
-  /** Returns false if everything is written. */
+  /** Refills an empty `#chunk` from the buffered lines. Returns false if nothing is left to write. */
   #fill(): boolean {
     if (this.#chunk.length === 0 && this.#lines.length > 0) {
       this.#chunk = Buffer.from(this.#lines.join(''));

@@ -34,7 +34,7 @@ interface Target {
   write(line: string): void;
 }
 
-/** Text for a person at a terminal; programs that read a pipe or a file parse JSON. */
+/** Returns the writer for an output. Without `format`, a terminal gets text, and a pipe or a file gets JSON. */
 function targetTo(name: string, format: LogFormat | undefined): Target {
   const writer = writerTo(name);
   const isTerminal = isatty(streams[name] ?? -1);

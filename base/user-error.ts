@@ -1,5 +1,6 @@
 /**
- * A user's mistake, or another outcome without a stack trace. The command prints the message and exits with `exitCode`.
+ * A user's mistake, or another expected failure that needs no stack trace. The command prints the message and exits
+ * with `exitCode`.
  */
 export class UserError extends Error {
   override name = 'UserError';

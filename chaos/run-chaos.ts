@@ -143,7 +143,7 @@ class ChaosRun {
       const problems = runner.records.flatMap(({ fault, problem }) => (problem ? [`${fault}: ${problem}`] : []));
       if (scenario.faults.length > 0) this.checks.push(checkFaultsHappened(scenario, runner, ending));
       const recovery = checkOf('the cluster recovers', [...problems, ...unhealed]);
-      // after an interruption the cluster has had too little time to heal, so that does not count as a failure
+      // after an interruption the cluster has had too little time to heal, so being unhealthy is not a failure
       this.checks.push(signal.aborted && problems.length === 0 ? { ...recovery, outcome: 'not tried' } : recovery);
     }
   }

@@ -68,7 +68,7 @@ export class Run {
     this.#onEntry(entry);
   };
 
-  /** Sets the clock, once the set-up is over. */
+  /** Sets the run's clock to `nowMs`. Call it when the set-up is over. */
   begin(nowMs: number): void {
     this.zeroMs = systemClock.monotonicMs() - nowMs;
     this.sampler.forgetPast();

@@ -23,7 +23,7 @@ export type Time = number;
  */
 export type Key = string;
 
-/** A lease id in decimal: a number of 64 bits does not survive JSON. */
+/** A lease id in decimal: JSON would lose digits of a 64-bit number. */
 export type LeaseName = string;
 export const noLease: LeaseName = '0';
 
@@ -285,7 +285,7 @@ export interface LockTaken {
   readonly name: string;
   readonly key: Key;
   /**
-   * the revision of the response, or a later one. At a later one the key may be gone, so `created` identifies the key
+   * the revision of the response, or a later one. The key may be gone by a later revision, so `created` identifies it
    */
   readonly revision: number;
   /** the key's create revision */

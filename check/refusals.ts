@@ -65,7 +65,7 @@ export class Refusals {
     switch (error) {
       case 'compacted': {
         if (this.#compactedByOthers) return undefined;
-        // the store refuses a second compaction to the same revision, but not a read at it
+        // at the compacted revision itself, the store refuses another compaction but allows a read
         const highest = Math.max(
           this.#compactedBefore,
           ...this.#compacts.filter((c) => c.call <= end && c !== operation).map(compactTo),

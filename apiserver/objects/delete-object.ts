@@ -51,7 +51,7 @@ export async function deleteObject(
   return { object: would === 'delete' ? result.object : result.object.withObject(would), deleted: would === 'delete' };
 }
 
-/** Marks an object as deleted at once, with a grace period of 0 if its kind has one. */
+/** Sets an object's deletion timestamp to now, and its grace period to 0. */
 const markedNow = (object: KubeObject, nowMs: number): KubeObject => ({
   ...object,
   metadata: { ...object.metadata, deletionTimestamp: rfc3339(nowMs), deletionGracePeriodSeconds: 0 },

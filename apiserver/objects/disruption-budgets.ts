@@ -23,7 +23,7 @@ export const newBudgetPendingError = (name: string): StatusError =>
   );
 
 const isOver = new Set(['Succeeded', 'Failed', 'Pending']);
-/** True for a pod that does not run, because its eviction disrupts nothing. */
+/** True for a pod that is not running or is already being deleted. Evicting it disrupts nothing. */
 export const needsNoBudget = ({ status, metadata }: Pod): boolean =>
   isOver.has(status?.phase ?? '') || metadata?.deletionTimestamp !== undefined;
 
@@ -36,13 +36,13 @@ function matcherOf({ spec }: PodDisruptionBudget): LabelMatcher {
   }
 }
 
-/** Returns the pod's budgets among those of its namespace. */
+/** Returns the budgets that select the pod. `budgets` must be those of the pod's namespace. */
 export const budgetsOf = (pod: Pod, budgets: readonly PodDisruptionBudget[]): PodDisruptionBudget[] =>
   budgets.filter((budget) => matcherOf(budget).matches(pod.metadata?.labels));
 
 /**
- * True if pods that are not ready may be evicted.
- * They bypass the budget, unless the application has too few healthy pods.
+ * True if pods that are not ready may be evicted without using up the budget: always with the policy `AlwaysAllow`, and
+ * otherwise only while the application has enough healthy pods.
  */
 export function allowsUnreadyEviction({ spec, status }: PodDisruptionBudget): boolean {
   const { currentHealthy = 0, desiredHealthy = 0 } = status ?? {};

@@ -64,7 +64,7 @@ async function removeGuarded(write: ObjectWrite, pod: Pod, wanted: DeleteOptions
   }
 }
 
-/** Limits the deletion to the version of the pod that was compared with its budget. */
+/** Adds a resourceVersion precondition, so that the deletion fails if the pod has changed since it was checked. */
 function unchanged(wanted: DeleteOptions, { metadata }: Pod): DeleteOptions {
   const { resourceVersion } = metadata ?? {};
   if (wanted.preconditions?.resourceVersion !== undefined || resourceVersion === undefined) return wanted;

@@ -19,7 +19,7 @@ export function manageFields(
   object.metadata = (managed as KubeObject).metadata;
 }
 
-/** Restores the entries if admission has made them unreadable. */
+/** Restores the previous managedFields if admission has made them invalid. */
 export function guardManagedFields(
   write: Pick<ObjectWrite, 'warn'>,
   object: KubeObject,
@@ -57,7 +57,7 @@ function withoutManagedFields(object: KubeObject): KubeObject {
   return { ...object, metadata };
 }
 
-/** True if only the managers' times differ. Then there is nothing to write. */
+/** True if the objects differ at most in the timestamps of managedFields, so that there is nothing to write. */
 export const isUnchanged = (object: KubeObject, old: KubeObject): boolean =>
   sameButTimes(object.metadata?.managedFields, old.metadata?.managedFields) &&
   deepEqual(withoutManagedFields(object), withoutManagedFields(old));

@@ -115,7 +115,7 @@ export function fieldScopeOf(entry: ResourceEntry, subresource: string): FieldSc
   return scope;
 }
 
-/** For a kind without its own resource, such as Scale. */
+/** Returns the field scope of a kind that has no resource of its own, such as Scale. */
 export function fieldScopeOfKind(gvk: GroupVersionKind, subresource: string): FieldScope {
   const apiVersion = apiVersionOf(gvk);
   const schema = tableSchemaOf(gvk);

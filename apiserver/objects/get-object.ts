@@ -9,7 +9,7 @@ export const keyOfPlace = ({ entry, storage, namespace, name }: ObjectPlace): st
   keyOf(entry, storage.prefix, namespace, name);
 
 /**
- * Returns the latest stored version of an object, or with `resourceVersion` any version that is not older.
+ * Returns the latest stored version of an object. If `resourceVersion` is set, any version at least that new may do.
  * Throws NotFound.
  */
 export async function getObject(place: ObjectPlace, resourceVersion?: number): Promise<CachedObject> {

@@ -65,7 +65,7 @@ export class InternalObjectStore implements ObjectStore {
     );
   }
 
-  /** Lists from a quorum, not from the cache. */
+  /** Lists with a consistent read, so the result includes all acknowledged writes. */
   async listNow(group: string, resource: string): Promise<readonly KubeObject[]> {
     const { prefix, reader } = this.#services().storageOf(this.#entry(group, resource));
     const query = { prefix, limit: 0, continue: '', resourceVersion: undefined, match: undefined };

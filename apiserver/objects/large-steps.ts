@@ -1,4 +1,4 @@
-/** Large objects are completed and checked on a thread of their own. */
+/** Large objects are defaulted and validated on a worker thread. */
 import type { Features } from '../../api/schema/features.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
@@ -19,7 +19,7 @@ export interface StepResource {
 }
 
 /**
- * `complete` adds defaults and managers to an object that replaces `live`.
+ * `complete` adds defaults and managedFields to an object that replaces `live`.
  * `check` validates an object and returns its final form.
  */
 export interface ObjectStep extends StepResource {
@@ -45,11 +45,11 @@ export interface CheckedObject {
   readonly isUnchanged: boolean;
 }
 
-/** `storedBytes` is the size of the current version. */
+/** True if the request body or the object's current version (`storedBytes`) is large enough for the thread. */
 export const isLarge = ({ bodyBytes }: Pick<ObjectWrite, 'bodyBytes'>, storedBytes = 0): boolean =>
   Math.max(bodyBytes, storedBytes) >= largeBytes;
 
-/** The state of an object that the thread has made from a body. */
+/** An object that the thread has decoded from a request body already has its defaults and managedFields. */
 export const preparedLarge: Prepared = { hasManagers: true, isComplete: true };
 
 export const stepResource = ({ info, custom }: ResourceEntry): StepResource => ({

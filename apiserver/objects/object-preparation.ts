@@ -19,7 +19,7 @@ import { groupResourceOf, gvkOf } from '../registry/resource-names.ts';
 const generatedNameLengthMax = 63;
 const suffixLength = 5;
 
-/** Returns a name that begins with `generateName`, shortened so that the result is a valid label. */
+/** Returns a name that begins with `generateName`, shortened so that the result is a valid DNS label. */
 export const generatedName = (base: string): string =>
   base.slice(0, generatedNameLengthMax - suffixLength) + nameSuffix(suffixLength);
 
@@ -27,15 +27,15 @@ export const generatedName = (base: string): string =>
 export interface Prepared {
   /** managedFields is already set */
   readonly hasManagers?: boolean;
-  /** it has its defaults, and may share fields with the current version */
+  /** the object has its defaults, and may share fields with the current version */
   readonly isComplete?: boolean;
 }
 
-/** Checks that the namespaces of the body and the path agree, and adds it to the body. */
+/** Checks that the namespaces of the body and the path agree, and sets the namespace in the body. */
 export function settleNamespace(entry: ResourceEntry, object: KubeObject, namespace: string): void {
   const metadata: ObjectMeta = { ...object.metadata };
   if (!entry.info.namespaced) {
-    delete metadata.namespace; // charts often give every object one
+    delete metadata.namespace; // Helm charts often set a namespace on cluster-scoped objects too
     object.metadata = metadata;
     return;
   }
@@ -133,8 +133,8 @@ function withoutMetadata(object: KubeObject): KubeObject {
 }
 
 /**
- * Increases the generation if the desired state changes. `object` must be in its normal form, in which `{}` is never
- * the same as an absent field.
+ * Increases the generation if the desired state changes. `object` must already be normalized, because the comparison
+ * treats `{}` and an absent field as different.
  */
 export function bumpGeneration(
   entry: ResourceEntry,

@@ -9,7 +9,7 @@ export interface ObjectStore {
   /** lists from the watch cache when it is filled. Never change the objects, because they are shared */
   list(group: string, resource: string, namespace?: string): Promise<readonly KubeObject[]>;
   get(group: string, resource: string, namespace: string, name: string): Promise<KubeObject | undefined>;
-  /** like `get`, but only from the watch cache, which may lack a very new object. Throws if it is not filled yet */
+  /** like `get`, but only from the watch cache, which may lack a very new object. Throws until the cache is filled */
   getCached(group: string, resource: string, namespace: string, name: string): KubeObject | undefined;
   /** returns the resource of a built-in or custom kind */
   infoOfKind?(group: string, version: string, kind: string): ResourceInfo | undefined;

@@ -43,7 +43,7 @@ export interface ObjectWrite extends ObjectPlace {
   /** the manager of the fields that this write sets */
   readonly fieldManager: string;
   readonly dryRun: boolean;
-  /** true for server-side apply, which needs the managers of an object even if they make it too large */
+  /** true for server-side apply, which must keep managedFields even if they make the object too large */
   readonly keepsManagers?: boolean;
   /** the request's options for webhooks and policies. Their kind depends on the operation */
   readonly options?: KubeObject;
@@ -68,13 +68,13 @@ export type OptionsKind = 'CreateOptions' | 'UpdateOptions' | 'DeleteOptions';
 type Operation = Pick<AdmissionRequest, 'operation' | 'object' | 'old'> &
   Partial<Pick<AdmissionRequest, 'name' | 'subresource'>>;
 
-/** Returns the options of a write with this kind. */
+/** Returns the write's options as an object of the given kind, such as CreateOptions. */
 function optionsOf({ options }: ObjectWrite, kind: OptionsKind): KubeObject {
   const type = { kind, apiVersion: 'meta.k8s.io/v1' };
   return { ...type, ...options, ...type };
 }
 
-/** Returns the admission request for a write. `options` is undefined for a connection. */
+/** Returns the admission request for a write. `options` is undefined for a CONNECT operation, such as exec. */
 export const admissionRequest = (
   write: ObjectWrite,
   options: OptionsKind | undefined,
@@ -101,7 +101,7 @@ export async function admitSubresource(write: ObjectWrite, object: KubeObject): 
   await admission.validate(admitted);
 }
 
-/** Writes with the lease for objects of this kind. Each write restarts their lifetime. */
+/** Calls `write` with a store lease if objects of this kind expire. Each write restarts the object's time to live. */
 export const withLease = <T>(
   { entry, services }: Pick<ObjectWrite, 'entry' | 'services'>,
   write: (lease: string | undefined) => Promise<T>,

@@ -71,7 +71,7 @@ const reasonOf = (work: Promise<unknown>): Promise<string> =>
   );
 const allowed = (): Promise<void> => Promise.resolve();
 
-void t.test('an object is created, changed and deleted without any request', async (t) => {
+void t.test('an object is created, changed and deleted without an HTTP request', async (t) => {
   const { write, validated } = setUp(t);
   const created = (await createObject(write, map('1'))).object;
   t.hasStrict(created, {

@@ -6,7 +6,10 @@ type Fields = Record<string, unknown>;
 const valueAt = (object: KubeObject, path: readonly string[]): unknown =>
   path.reduce<unknown>((at, field) => (at as Fields | undefined)?.[field], object);
 
-/** True if both paths of the kind's `sharedParts` hold the same object. A copy through JSON would separate them. */
+/**
+ * True if both paths of the kind's `sharedParts` hold the same object. A copy through JSON would turn it into two
+ * objects.
+ */
 export function sharesParts({ sharedParts }: ResourceEntry, object: KubeObject): boolean {
   if (sharedParts === undefined) return false;
   const [taker, owner] = sharedParts.map((path) => valueAt(object, path));

@@ -12,7 +12,7 @@ import { cronTabs, entriesOf } from '../testing/custom-definitions.ts';
 const group = 'stable.example.com';
 const key = `/registry/${group}/crontabs/default/one`;
 
-/** The example in two versions, with this default of `spec.cronSpec`. */
+/** Returns the CronTab definition in two versions, with `cronSpec` as the default of `spec.cronSpec`. */
 function definitionOf(cronSpec: string): KubeObject {
   const text = JSON.stringify(cronTabs()).replace('5 0 * * *', cronSpec);
   const definition = JSON.parse(text) as { spec: { versions: object[] } };

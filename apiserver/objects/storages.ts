@@ -62,7 +62,8 @@ export class Storages {
   }
 
   /**
-   * Returns the storage of a custom resource. If the definition changes, the objects change too, so old watches end.
+   * Returns the storage of a custom resource. A changed definition can change how the objects are decoded, so it gets a
+   * new storage, and the old watches end.
    */
   #customOf(entry: ResourceEntry, identity: string, codec: ObjectCodec): Storage {
     const key = `${entry.storage}@${entry.info.version}`;
@@ -105,7 +106,10 @@ export class Storages {
     for (const { store } of all) if (store.cache.ready) yield store.cache;
   }
 
-  /** True if the built-in resources are ready. Custom ones may wait for webhooks in pods. */
+  /**
+   * True if the caches of the built-in resources are ready. Custom resources do not count, because they may wait for
+   * conversion webhooks that run in pods.
+   */
   get ready(): boolean {
     return [...this.#byPath.values()].every(({ store }) => store.cache.ready);
   }

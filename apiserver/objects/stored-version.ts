@@ -7,7 +7,7 @@ import { CachedObject } from '../storage/cached-object.ts';
 
 const converted = new WeakMap<ResourceEntry, WeakMap<CachedObject, CachedObject>>();
 
-/** Returns the stored object in the requested version. Each is converted only once. */
+/** Returns the stored object in the requested version. The conversion is cached. */
 export function inRequestedVersion(entry: ResourceEntry, stored: CachedObject): CachedObject {
   const { apiVersion = writtenVersionOf(entry) } = stored;
   const isWritten = entry.custom !== undefined || apiVersion === writtenVersionOf(entry);
@@ -26,7 +26,7 @@ export function inRequestedVersion(entry: ResourceEntry, stored: CachedObject): 
 
 /**
  * Converts an object from a version that we do not write.
- * Other API servers, and older releases of them, leave those in a store.
+ * Other API servers, and older releases of them, may have stored objects in such a version.
  */
 function asWritten(entry: ResourceEntry, object: KubeObject): KubeObject {
   const { kind = entry.info.kind, apiVersion = '' } = object;
@@ -34,6 +34,6 @@ function asWritten(entry: ResourceEntry, object: KubeObject): KubeObject {
   return { ...(written?.conversion?.toStored(object) ?? object), apiVersion: writtenVersionOf(entry) };
 }
 
-/** `replaced` is the stored object before a change. */
+/** Converts an object to its stored version. For an update, `replaced` is the object that was stored before. */
 export const toStored = (entry: ResourceEntry, object: KubeObject, replaced?: KubeObject): KubeObject =>
   entry.conversion === undefined ? object : entry.conversion.toStored(object, replaced);

@@ -11,7 +11,7 @@ const kindSchema = (schema: SchemaProps | undefined, dialect: Dialect): Schema =
 const fieldOf = (field: SchemaProps, dialect: Dialect): unknown =>
   kindSchema({ type: 'object', properties: { field } }, dialect).properties?.['field'];
 
-void t.test('a kind with unknown fields has no fields in the schema for kubectl', (t) => {
+void t.test('a kind that preserves unknown fields declares no properties in its v2 schema', (t) => {
   const groupVersionKind = { 'x-kubernetes-group-version-kind': [{ group: 'a.b', kind: 'Foo', version: 'v1' }] };
   const open = { type: 'object', ...groupVersionKind };
   t.strictSame(kindSchema({ type: 'object', ...preserve }, 'v2'), open);
@@ -24,7 +24,7 @@ void t.test('a kind with unknown fields has no fields in the schema for kubectl'
   t.end();
 });
 
-void t.test('features that OpenAPI v2 lacks become open schemas', (t) => {
+void t.test('constraints that OpenAPI v2 cannot express are dropped', (t) => {
   const string: SchemaProps = { type: 'string' };
   const cases: [name: string, field: SchemaProps, v2: object][] = [
     ['nullable', { ...string, nullable: true }, {}],

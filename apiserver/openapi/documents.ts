@@ -31,7 +31,9 @@ const documentPath = (group: string, version: string): string =>
 export const byGroupVersion = (served: Served): Map<string, ResourceInfo[]> =>
   grouped(served, ({ group, version }) => documentPath(group, version));
 
-/** Returns the data for the hash. It uses the cached hash of the schema, which can be long. */
+/**
+ * Returns a resource's input to the document hash. A custom schema can be long, so its cached hash stands in for it.
+ */
 const factsOf = ({ custom, ...info }: ResourceInfo): unknown =>
   custom === undefined ? info : [info, custom.listKind, custom.schema && contentHash(custom.schema)];
 

@@ -5,11 +5,12 @@ import type { DescribedResource, DocumentForm, DocumentInput, DocumentOutput } f
 import { serverThread } from '../thread/server-thread.ts';
 import { documentV3, type Served } from './documents.ts';
 
-/** documents with shorter custom schemas are created without the thread */
+/** a document whose custom schemas are shorter than this is created on the main thread */
 const longCharacters = 64 * 1024;
 
 /**
- * shared by all servers of the process, but separate from the thread for objects, whose clients need faster responses
+ * All servers of the process share this thread. It is separate from the thread for large objects, so that a long
+ * document does not delay requests for objects.
  */
 const thread = serverThread<DocumentInput, DocumentOutput>();
 

@@ -12,13 +12,13 @@ export interface OpenApiOptions {
   /** the paths of other servers' group versions */
   readonly elsewhere?: () => Record<string, { serverRelativeURL: string }>;
   readonly served: () => Served;
-  /** resolves when the served resources are as new as the store */
+  /** resolves when the served resources include all definitions in the store */
   readonly catchUp?: () => Promise<void>;
 }
 
 /** The limit of cached documents, one per group version. */
 const cachedDocumentsMax = 64;
-/** the limit for all cached documents except the newest */
+/** the maximum total size of the cached documents, not counting the newest */
 const cachedBytesMax = 64 * 1024 * 1024;
 const yearSeconds = 365 * 24 * 3600;
 
@@ -27,7 +27,7 @@ type Body = string | Uint8Array;
 class DocumentCache {
   /** the newest document for each v3 path and each v2 format */
   readonly #bodies = new Map<string, { readonly hash: string; readonly body: Body }>();
-  /** documents that are being created, which clients share */
+  /** documents that are being created, so that concurrent requests wait for the same one */
   readonly #making = new Map<string, Promise<Body>>();
 
   /** Returns the document with this hash, and creates it if necessary. */
@@ -91,7 +91,7 @@ async function sendIndex(options: OpenApiOptions, ctx: RequestContext): Promise<
 }
 
 /**
- * Sends a group version.
+ * Sends the OpenAPI v3 document of a group version.
  * Clients may cache it forever if the URL has the current hash; with an old hash, they get a redirect.
  */
 async function sendDocument(options: OpenApiOptions, cache: DocumentCache, ctx: RequestContext): Promise<void> {
@@ -129,7 +129,7 @@ async function sendV2(options: OpenApiOptions, cache: DocumentCache, ctx: Reques
   if (type === json) {
     await sendTagged(ctx, hash, type, () => cache.get('v2', hash, served));
   } else {
-    // Both formats have the same URL, so their tags must differ.
+    // Both formats have the same URL, so their ETags must differ.
     await sendTagged(ctx, `${hash}-pb`, openapiV2AnsweredType, () => cache.get('v2-protobuf', hash, served));
   }
 }

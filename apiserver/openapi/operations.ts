@@ -1,4 +1,4 @@
-/** Creates the paths and operations of the served resources, only for their existing verbs. */
+/** Creates the paths and operations of the served resources, for the verbs that each resource supports. */
 import { typeOf } from '../../api/schema/schema.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
 import type { Method, Operation, Parameter, PathItem, Schema } from './openapi-types.ts';

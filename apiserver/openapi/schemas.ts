@@ -141,7 +141,7 @@ export class SchemaBuilder {
     if (description !== '') schema.description = description;
     const struct = structOf(type);
     const fields = [...struct.fields.values()].filter((field) => field.name !== '');
-    // Such types have their own JSON format, so any value is valid.
+    // Types with an unnamed field, and the free-form types of CRDs, have their own JSON format. Allow any value.
     if (struct.fields.size > fields.length || /\.(JSON|JSONSchemaPropsOr\w+)$/.test(type)) return schema;
     schema.type = 'object';
     if (fields.length > 0) {

@@ -16,7 +16,8 @@ const sharedColumns: Readonly<Record<string, string>> = {
 };
 
 /**
- * Matches the sentence to remove from a description. Kubernetes' columns of role bindings use an older text without it.
+ * Matches the sentence to remove from a description. In Kubernetes, the column descriptions of role bindings lack this
+ * sentence.
  */
 const sentenceToRemove = (type: string): RegExp =>
   type.startsWith('io.k8s.api.rbac.') ? / This field is immutable\.$/ : /$/;
@@ -27,7 +28,7 @@ const shownText = (type: string, field: string): string =>
     .replace(/\n\nPossible enum values:[^]*$/, '')
     .replace(sentenceToRemove(type), '');
 
-/** Returns the description of a table column, or '' if it has none. `texts` holds those of its kind. */
+/** Returns the description of a table column, or '' if it has none. `texts` holds the kind's own descriptions. */
 export function columnDescription(column: string, texts: Readonly<Record<string, ColumnText>> = {}): string {
   const metadataField = metadataColumns[column];
   if (metadataField !== undefined) return shownText(objectMeta, metadataField);

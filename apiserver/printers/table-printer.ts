@@ -15,7 +15,7 @@ const genericColumns: ResourceInfo['columns'] = [
   { name: 'Created At', type: 'date', format: '', priority: 0 },
 ];
 
-/** The columns for a kind without its own: the name and the time of creation. */
+/** The default columns for a kind that defines none: the name and the creation time. */
 const genericRows: Columns<KubeObject> = {
   cells: ({ metadata }) => {
     const created = Date.parse(metadata?.creationTimestamp ?? '');

@@ -45,7 +45,7 @@ export function logQueryOf(query: URLSearchParams, podName: string): LogQuery {
   } else if (sinceSeconds !== undefined && sinceSeconds < 1) {
     errors.push(invalid('sinceSeconds', sinceSeconds, 'must be greater than 0'));
   }
-  // the feature is off by default
+  // Kubernetes allows `stream` only with a feature gate that is off by default
   if (query.get('stream') !== null) errors.push(forbidden('stream', 'may not be specified'));
   if (errors.length > 0) throw newInvalid({ group: '', kind: 'PodLogOptions' }, podName, errors);
   const params = new URLSearchParams();

@@ -6,7 +6,7 @@ const namesOf = ({ spec }: Pod): string[] =>
     (list ?? []).map(({ name }) => name),
   );
 
-/** Returns the requested container, or the only one. Throws 400 if there is none. */
+/** Returns the requested container, or the only one. Throws 400 if it does not exist, or if the choice is ambiguous. */
 export function chosenContainer(pod: Pod, asked: string): string {
   const podName = pod.metadata?.name ?? '';
   if (asked !== '') {

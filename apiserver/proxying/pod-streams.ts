@@ -103,7 +103,7 @@ async function dialSpdy(egress: Egress, target: Target, protocol: string): Promi
   throw new Error(`unable to upgrade connection: ${text.trim()}`);
 }
 
-/** Old WebSocket clients name the ports in the query; all others name them in each stream. */
+/** Handles pods/portforward. Old WebSocket clients list the ports in the query; others send a port with each stream. */
 export const podPortForward: VerbHandler = async (request) => {
   const { ctx } = request;
   await mayCreate(request);

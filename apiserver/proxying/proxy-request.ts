@@ -17,7 +17,7 @@ const methods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PAT
 interface ProxyPath {
   /** the path up to and including `/proxy` */
   readonly prefix: string;
-  /** the path after that; '' without a slash */
+  /** the path after `/proxy`; '' if not even a slash follows */
   readonly rest: string;
 }
 
@@ -51,7 +51,8 @@ function linkedBody(
 }
 
 /**
- * Serves the usage history of a simulated node, which needs no measurements. Returns false if the node has to answer.
+ * Answers a request for the usage history of a simulated node, which this server computes itself. Returns false for all
+ * other requests, which must be proxied to the node.
  */
 async function answerHistory({ ctx, services }: ResourceRequest, rest: string, query: string): Promise<boolean> {
   const selection = usageSelection(new URLSearchParams(query));

@@ -154,7 +154,7 @@ export async function nodeTarget(request: ResourceRequest): Promise<ProxyTarget>
   if (port === '' || port === String(location.port)) {
     return { scheme: 'https', authority: hostPort(location.host, location.port), isKubelet: true };
   }
-  // other ports need an address that a pod could have, or clients could reach any loopback port of this machine
+  // allow other ports only at addresses that a pod could have, or clients could reach this machine's loopback ports
   const addresses = await lookup(location.host, { all: true }).catch(() => []);
   if (!addresses.every(({ address }) => isPodAddress(address))) throw newBadRequest('address not allowed');
   return { scheme, authority: hostPort(location.host, port), isKubelet: false };

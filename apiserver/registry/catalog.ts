@@ -70,7 +70,7 @@ export class ResourceCatalog {
     return entryFor(group, version, resource) ?? this.#current().get(keyOf(group, version, resource));
   }
 
-  /** Returns a version of the resource in which objects are stored. */
+  /** Returns the entry of a built-in or custom resource, if possible that of its storage version. */
   entryOfGroup(group: string, resource: string): ResourceEntry | undefined {
     const builtIn = entryOfGroup(group, resource);
     if (builtIn !== undefined) return builtIn;

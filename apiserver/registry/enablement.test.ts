@@ -5,7 +5,7 @@ import { startTestServer } from '../testing/test-server.ts';
 const beta = '/apis/resource.k8s.io/v1beta2/deviceclasses';
 const stable = '/apis/resource.k8s.io/v1/deviceclasses';
 
-void t.test('beta versions are served if enabled, with the objects of v1', async (t) => {
+void t.test('enabled beta versions serve the same objects as v1', async (t) => {
   const server = await startTestServer({ runtimeConfig: new Map([['api/beta', true]]) });
   t.teardown(() => server.stop());
   const { admin } = server;
@@ -30,7 +30,7 @@ void t.test('beta versions are served if enabled, with the objects of v1', async
   t.equal(service.status, 200);
 });
 
-void t.test('a beta version with another form is converted for watches, and for admission', async (t) => {
+void t.test('a beta version whose schema differs from v1 is converted for watches, and for admission', async (t) => {
   const server = await startTestServer({ runtimeConfig: new Map([['resource.k8s.io/v1beta1', true]]) });
   t.teardown(() => server.stop());
   const { admin } = server;

@@ -24,7 +24,7 @@ const byGroup = new Map(
 export const entryOfGroup = (group: string, resource: string): ResourceEntry | undefined =>
   byGroup.get(`${group}/${resource}`);
 
-/** Returns all versions of this resource, including its own. */
+/** Returns the entries of all versions of this resource, including `entry` itself. */
 export const siblingsOf = (entry: ResourceEntry): readonly ResourceEntry[] =>
   entry.siblings?.() ??
   entries.filter(({ storage, info }) => storage === entry.storage && info.kind === entry.info.kind);

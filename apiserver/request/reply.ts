@@ -1,6 +1,6 @@
 /** A streamed body, for watches and logs. */
 export interface ReplyStream {
-  /** the amount of unread data; writers must respect their own limit */
+  /** the bytes that the client has not read yet. The stream does not limit them, so each writer must */
   readonly pendingBytes: number;
   /** true if the client gets each write as a separate message, so writes must not be joined */
   readonly isMessages?: boolean;

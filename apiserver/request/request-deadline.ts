@@ -23,8 +23,8 @@ function askedMs(query: URLSearchParams): number | undefined {
 }
 
 /**
- * Limits the time of requests except streams. After a timeout, the outcome of a write is unknown. If the client has not
- * read the response by then, it is cut off, as in kube-apiserver.
+ * Limits the time of requests except streams. After a timeout, the outcome of a write is unknown. A response that the
+ * client has not finished reading by the deadline is aborted, as in kube-apiserver.
  */
 export const requestDeadline =
   (timeoutMs: number): Stage =>

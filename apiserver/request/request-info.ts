@@ -99,7 +99,7 @@ export function parseRequestInfo(method: string, path: string, query: URLSearchP
   const version = parts.shift();
   if (group === undefined || version === undefined || parts.length === 0) return nonResource(method, decoded);
 
-  // Old paths begin with their verb.
+  // Legacy paths such as /api/v1/watch/pods have the verb before the resource.
   const pathVerb = parts.length > 1 && (parts[0] === 'watch' || parts[0] === 'proxy') ? parts.shift() : undefined;
   const verb = pathVerb ?? requestVerbs[method] ?? '';
   let namespace = '';

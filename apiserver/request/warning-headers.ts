@@ -1,4 +1,4 @@
-/** longer messages are cut if all together are too long */
+/** each warning is truncated to this length if all warnings together exceed `totalLengthMax` */
 const textLengthMax = 256;
 const totalLengthMax = 4 * 1024;
 

@@ -32,7 +32,7 @@ export class StorageReporter {
     this.#options = options;
   }
 
-  /** Resolves after the first reports, and repeats them because somebody may delete them. */
+  /** Resolves after the first reports are written. Rewrites them periodically, because a client may delete them. */
   async start(): Promise<void> {
     const { clock, log } = this.#options;
     await this.#round();
@@ -41,7 +41,7 @@ export class StorageReporter {
     });
   }
 
-  /** Removes the Lease, so that the reports are removed too. */
+  /** Deletes the identity Lease, so that kube-controller-manager removes this server's reports. */
   async stop(): Promise<void> {
     this.#cancel?.();
     const { id, objects, clock } = this.#options;

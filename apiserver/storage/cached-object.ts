@@ -24,7 +24,8 @@ export class CachedObject {
   /** undefined until it is needed */
   #object: KubeObject | undefined;
   /**
-   * the packed object, as long as it is still referenced, because callers recognize an unchanged object by its identity
+   * After `pack`, a weak reference to the decoded object. Callers recognize an unchanged object by its identity, so
+   * they must get the same one for as long as they hold it.
    */
   #packed: WeakRef<KubeObject> | undefined;
   #type: StoredJson['type'];
@@ -43,7 +44,7 @@ export class CachedObject {
 
   /**
    * Decodes a stored value. The resourceVersion is not in the JSON, because it is the mod revision.
-   * A real kube-apiserver on the same store writes protobuf. Throws UnreadableError if that fails.
+   * The value may also be protobuf, as kube-apiserver writes it. Throws UnreadableError if it cannot be decoded.
    */
   static decode(kv: KeyValue): CachedObject {
     const { key, value } = kv;
@@ -72,7 +73,7 @@ export class CachedObject {
     return made;
   }
 
-  /** Returns what a write has stored. `value` is the object's stored form. */
+  /** Wraps an object that was just written. `value` holds the bytes that were stored. */
   static written(
     kv: Pick<KeyValue, 'key' | 'modRevision' | 'lease'>,
     object: KubeObject,
@@ -84,7 +85,7 @@ export class CachedObject {
     return written;
   }
 
-  /** Combines a stored value with the object for clients. */
+  /** Wraps an already decoded object, and takes its key, revision and lease from `kv`. */
   static of(kv: KeyValue, object: KubeObject): CachedObject {
     object.metadata = { ...object.metadata, resourceVersion: String(kv.modRevision) };
     return new CachedObject(kv.key, object, kv.modRevision, kv.lease, kv.value.length, kv.form);

@@ -85,7 +85,7 @@ void t.test('an update happens once, whatever others do to the object while its 
       for (let i = 0; i < times; i++, othersCount++) await other.update(key, increment);
     };
     const store = await storeLosing(t, etcd, async (write) => {
-      // an equal change by another client comes first, or ours does
+      // apply our write either before or after the other client's identical changes
       if (isDeleted || random.below(2) === 0) await write();
       await interfere(random.below(2) === 0 ? 1 : random.below(40));
       if (isDeleted) last = (await other.update(key, () => ({ object: 'delete' }))).object;

@@ -1,8 +1,8 @@
 import { newBadRequest } from '../../api/meta/status.ts';
 
 /**
- * The start and version of a list's next page. `revision` -1 means the latest one, even if that is inconsistent with
- * earlier pages.
+ * The first key and the revision of a list's next page. `revision` -1 means the latest one, even if that is
+ * inconsistent with earlier pages.
  */
 export interface ContinueToken {
   readonly revision: number;

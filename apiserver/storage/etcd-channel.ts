@@ -13,7 +13,8 @@ const pingTimeoutMs = 1_000;
 /** the upper limit of the ping timeout, which is extended while this process gets little CPU time */
 const pingTimeoutMsMax = 30_000;
 /**
- * The version that we assume if a member denies the status call: the oldest etcd release that allows it only for root.
+ * The version that we assume if a member denies the status call. It is the oldest etcd release that restricts this call
+ * to the root user.
  */
 const versionWithoutStatus = '3.5.28';
 /**
@@ -124,7 +125,7 @@ export class EtcdChannel {
     if (this.#unaryCalls === 0) this.reset();
   }
 
-  /** Ends all running calls and reconnects. */
+  /** Closes the connection, which ends all running calls. The next call reconnects. */
   reset(): void {
     const old = this.#transport;
     this.#transport = undefined;

@@ -59,11 +59,12 @@ export type Operation =
   | { readonly delete: { readonly key: string } };
 
 /**
- * If all guards hold, all operations happen at one revision. Otherwise nothing happens, and `current` shows the reason.
+ * If all guards hold, all operations happen at one revision. Otherwise nothing is written, and the result's `current`
+ * holds the guarded keys as they are now.
  */
 export interface GuardedWrite {
   readonly guards: readonly Guard[];
-  /** has no entry in `current` */
+  /** unlike `guards`, this guard gets no entry in the result's `current` */
   readonly rangeGuard?: RangeGuard;
   /** unlike guards, these are not limited in number */
   readonly operations: readonly Operation[];

@@ -22,7 +22,7 @@ void t.test(
     for (let i = 0; i < 50; i++) endpoints.avoid(endpoints.pick());
     t.strictSame(said, ['using another store member']);
     leader = 7n;
-    await eventually('they have a leader again', () => {
+    await eventually('the members have a leader again', () => {
       endpoints.avoid(endpoints.pick());
       return said.length === 2;
     });
@@ -46,8 +46,8 @@ void t.test('EtcdEndpoints returns to its own member some time after that works 
   const other = endpoints.pick();
   t.equal(other.url, 'http://other');
   await other.ping();
-  await eventually('it is in use again', () => endpoints.pick().url === 'http://own');
-  t.strictSame([...open].sort(), ['http://other', 'http://own'], 'watches may still be there');
+  await eventually('the own member is in use again', () => endpoints.pick().url === 'http://own');
+  t.strictSame([...open].sort(), ['http://other', 'http://own'], 'both stay open, since watches may use the other');
   await eventually('the other connection is closed', () => !open.has('http://other'));
   t.ok(open.has('http://own'));
 });

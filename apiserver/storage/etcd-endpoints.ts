@@ -70,7 +70,7 @@ export class EtcdEndpoints {
     return next;
   }
 
-  /** Call it after a failure: the member has no leader, or the connection broke. */
+  /** Avoids a member for `avoidMs`. Call it if the member has no leader, or its connection broke. */
   avoid(channel: EtcdChannel): void {
     this.#avoidUntilMs.set(channel, systemClock.monotonicMs() + avoidMs);
   }

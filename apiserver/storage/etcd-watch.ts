@@ -27,8 +27,8 @@ const createTimeoutMs = 2_500;
 
 /**
  * Watches one prefix on a separate stream, and continues after the last delivered revision whenever the stream
- * breaks. The stream must be separate, because a progress response is for the whole stream. On a shared one, it
- * could name a revision whose events a new watch has not received yet.
+ * breaks. The stream must be separate, because a progress response is for the whole stream. On a shared stream, that
+ * response could name a revision whose events a new watch has not received yet.
  */
 export class EtcdWatch implements StoreWatch {
   readonly #endpoints: EtcdEndpoints;

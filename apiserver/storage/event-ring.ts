@@ -12,7 +12,7 @@ export interface CacheEvent {
 /** The limit for the stored forms of all objects in a ring, because a few large objects could fill gigabytes. */
 const ringBytesMax = 32 * 1024 * 1024;
 
-/** `EventRing.age` expects a call in each such period. */
+/** The interval at which `EventRing.age` must be called. */
 export const agePeriodMs = 15_000;
 /** Events expire after 75 s, as in kube-apiserver. That is longer than the time between two bookmarks. */
 const freshPeriods = 5;

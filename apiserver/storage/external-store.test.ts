@@ -137,7 +137,7 @@ void t.test('a client notices lost writes, even if others have raised the revisi
   await put(client, '/a/1');
   link.moveTo(url);
   const { revision } = await put(clientOf(t, { servers: [url] }), '/a/2');
-  await eventually('a broken connection alone does no harm', () => seen === revision);
+  await eventually('the watch continues after a mere reconnect', () => seen === revision);
   await sleep(500);
   t.equal((await client.range({ key: '/a/2' })).count, 1);
   link.moveTo(restored);

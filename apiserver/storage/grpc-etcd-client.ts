@@ -109,7 +109,7 @@ export class GrpcEtcdClient implements EtcdClient {
     if (options.checksHistory === true) this.#history = new HistoryCheck((request) => this.#range(request), onLoss);
   }
 
-  /** Asks once, and does not wait for a store that is down. */
+  /** True if the store is kine. It probes without retries, so a store that is down does not delay the caller. */
   isKine(): Promise<boolean> {
     return isKine(this.#endpoints.pick(), attemptTimeoutMs);
   }
@@ -121,7 +121,7 @@ export class GrpcEtcdClient implements EtcdClient {
     return answer;
   }
 
-  /** Throws if a response is older than what we knew before the call. */
+  /** Throws if a response has a lower revision than the newest one that we had seen before the call. */
   #checkRevision(key: string, revision: number, known: number, kind: EtcdErrorKind): void {
     this.#history?.saw(revision);
     if (revision >= known) return;
@@ -189,7 +189,7 @@ export class GrpcEtcdClient implements EtcdClient {
     };
   }
 
-  /** Retries a lost grant. A surplus lease expires by itself. */
+  /** Retries if the response is lost. That may grant a second lease, which is harmless because it expires. */
   async leaseGrant(ttlSeconds: number): Promise<string> {
     const bytes = grantRequest.encode({ TTL: ttlSeconds });
     return String(grantResponse.decode(await this.#call(methods.grant, bytes, true)).ID);

@@ -63,7 +63,7 @@ export class ListReader {
   readonly #fresh: FreshRevision;
 
   readonly #codec: ObjectCodec | undefined;
-  /** The last results, while memory allows. Returning the same items lets us reuse their encoding. */
+  /** Recent results, until they are garbage collected. Returning the same items lets us reuse their encoding. */
   readonly #found = new Map<string, WeakRef<Found>>();
   #foundAt = -1;
 
@@ -92,14 +92,17 @@ export class ListReader {
     return this.#fromStore(query, query.prefix, 0);
   }
 
-  /** Resolves with true once the cache is at least as new as this call. */
+  /** Resolves with true once the cache has all writes that were acknowledged before this call. */
   async catchUp(): Promise<boolean> {
     if (!this.#cache.ready || !(await this.#client.progressIsOrdered())) return false;
     const revision = await this.#fresh.get();
     return this.#cache.waitFor(revision, freshnessTimeoutMs);
   }
 
-  /** Waits until the cache is current. For old versions of etcd, it compares with the store. */
+  /**
+   * Waits until the cache is current. If progress requests are unreliable (old etcd), it compares the cache with the
+   * store instead.
+   */
   async catchUpOrFail(): Promise<void> {
     if (await this.catchUp()) return;
     const { revision } = await this.#client.range({
@@ -135,7 +138,7 @@ export class ListReader {
     return this.#page(query, items, this.#cache.revision, rest > 0, rest);
   }
 
-  /** Selects among the current objects in time slices. Later changes do not matter. */
+  /** Filters the cached objects in time slices. It works on a copy, so changes in between do not affect the result. */
   async #selectInSlices(query: ListQuery, selects: (object: KubeObject) => boolean): Promise<ListResult> {
     const { revision } = this.#cache;
     const all = [...this.#cache.range(query.prefix)];
@@ -248,7 +251,7 @@ export class ListReader {
       items,
       revision,
       continue: encodeContinue({ revision, start: `${last.key.slice(query.prefix.length)}\0` }),
-      // With a selector, the number is unknown.
+      // With a selector, the number of remaining matches is unknown.
       remainingItemCount: query.selects === undefined ? rest : undefined,
     };
   }

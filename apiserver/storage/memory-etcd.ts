@@ -32,7 +32,7 @@ export class MemoryEtcd {
   #compacted = 0;
   #nextLease = 1;
   readonly #history = new Map<string, Version[]>();
-  /** all keys of the history in order; undefined after a new one */
+  /** a sorted cache of all keys in the history; reset to undefined when a key is added */
   #keys: readonly string[] | undefined;
   readonly #watchers = new Set<Watcher>();
   readonly #leases = new Map<string, Set<string>>();

@@ -3,7 +3,7 @@ import { prefixEnd } from './etcd-client.ts';
 /** A map that can also return its values in the order of their keys, for lists by prefix. */
 export class OrderedMap<V> {
   readonly #values = new Map<string, V>();
-  /** sorted keys, followed by those that were added since the last sorted read */
+  /** the sorted keys. New keys wait in `#added` until the next ordered read merges them in */
   #keys: string[] = [];
   #added: string[] = [];
 

@@ -1,13 +1,14 @@
 import type { EtcdClient, RangeRequest, RangeResponse } from './etcd-client.ts';
 
-/** The number of keys in the first page, which fits into memory even with the largest objects. */
+/** The number of keys in the first page. It is so low that the page fits into memory even with the largest objects. */
 const firstPageKeys = 64;
 const keysMax = 2_000;
 const wantedBytes = 8 * 1024 * 1024;
 const growth = 8;
 
 /**
- * Reads pages of about 8 MB. etcd limits a page only by its number of keys, so each page sets the number for the next.
+ * Reads pages of about 8 MB. etcd limits a page only by its number of keys, so the size of each page determines how
+ * many keys the next request asks for.
  */
 export class PageReader {
   readonly #client: EtcdClient;

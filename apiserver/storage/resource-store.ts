@@ -133,7 +133,7 @@ export class ResourceStore {
     throw tooLarge;
   }
 
-  /** After a lost response, the cache's events show at which revisions to look for the write. */
+  /** Commits a change. If the response is lost, the cache's events show at which revisions to look for the write. */
   #commit(change: Commit): Promise<CommitResult> {
     const { cache } = this;
     const before = Math.max(cache.revision, change.expected);
@@ -235,8 +235,8 @@ export class ResourceStore {
   ): Promise<CachedObject> {
     const place = { key, modRevision, lease };
     if (this.#codec === undefined) return CachedObject.written(place, object, value);
-    // Readers see defaults, and only the fields that the stored version has.
-    // If a conversion fails now, the write has still succeeded.
+    // Decode the stored value, to return what readers will see: with defaults, and only the stored version's fields.
+    // If that fails, the write has still succeeded, so return the object as it was written.
     return this.#decode({ ...place, value } as KeyValue).catch(() => CachedObject.written(place, object));
   }
 

@@ -26,9 +26,9 @@ function* encodings(object: KubeObject): Generator<Uint8Array> {
 }
 
 /**
- * Yields the forms of an object to try, while the store rejects them as too large. JSON comes first, because we serve
- * it without decoding. But it takes up to six bytes for one byte of a ConfigMap, so Kubernetes' protobuf follows. As a
- * last resort, the object loses its managedFields, as in Kubernetes.
+ * Yields the encodings of an object in the order in which to try them, until the store accepts the size of one. JSON
+ * comes first, because we serve it without decoding. But JSON escapes can take six bytes for one byte of a ConfigMap,
+ * so Kubernetes' protobuf follows. As a last resort, the object loses its managedFields, as in Kubernetes.
  */
 export function* storedForms(object: KubeObject, keepsManagers: boolean): Generator<StoredForm> {
   for (const value of encodings(object)) yield { value, isStripped: false };

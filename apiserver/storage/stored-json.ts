@@ -53,7 +53,7 @@ export function bareJsonOf(object: KubeObject): string {
   return exactJson({ metadata: metadata && { resourceVersion, managedFields, name, ...more }, ...others });
 }
 
-/** Leaves out managedFields, which are 40 % of a pod. */
+/** Removes managedFields, which make up 40 % of a pod's JSON. */
 export function withoutManagedFields(bareJson: string): string {
   const from = managedStart.exec(bareJson)?.[0].length ?? 0;
   const to = from === 0 ? -1 : bareJson.indexOf(managedEnd, from);

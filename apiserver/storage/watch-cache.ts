@@ -82,7 +82,9 @@ export class WatchCache {
   readonly #subscribersOf = new Map<string, Set<CacheSubscriber>>();
   readonly #waiters = new Set<Waiter>();
   readonly #readyWaiters = new Set<() => void>();
-  /** values that could not be decrypted or decoded, with the reason, because a list without them would be wrong */
+  /**
+   * the keys that could not be decrypted or decoded, with the reason. Lists must report them, not silently omit them
+   */
   readonly #unreadable = new Map<string, string>();
   #cancelTimer: (() => void) | undefined;
   #cancelProgress: (() => void) | undefined;
@@ -145,7 +147,7 @@ export class WatchCache {
     return this.#entries.get(key);
   }
 
-  /** Yields objects in the order of keys. It is valid only until the next turn of the event loop. */
+  /** Yields objects in the order of their keys. Consume the generator before the next turn of the event loop. */
   range(prefix: string, from?: string): Generator<CachedObject> {
     return this.#entries.range(prefix, from);
   }

@@ -25,7 +25,9 @@ function readBits(value: Uint8Array, at: number): number | undefined {
   return number >>> 0;
 }
 
-/** Absent in Node.js before 20.15: then the mark is never trusted, and everything is decoded. */
+/**
+ * Returns undefined before Node.js 20.15, which has no crc32. Marks are then not trusted, and all values are decoded.
+ */
 const checksumOf = (json: Uint8Array): number | undefined => (zlib as Partial<typeof zlib>).crc32?.(json);
 
 /**
@@ -52,7 +54,7 @@ export function markedJsonBytes(value: Uint8Array): number | undefined {
   return readBits(value, end + 1 + bits) === checksumOf(value.subarray(0, end)) ? end : undefined;
 }
 
-/** The tag of a fixed64 with the number 15, which the envelope of Kubernetes does not have. */
+/** The protobuf tag of a fixed64 field with number 15. Kubernetes' envelope message does not use that number. */
 const markTag = (15 << 3) | 1;
 
 /** Adds 64 random bits to an object in protobuf, as a field that all readers skip. */

@@ -6,7 +6,7 @@ import type { WebSocket } from 'ws';
 
 /** the limit of buffered bytes, above which the sender is paused */
 const waitingBytesMax = 1024 * 1024;
-/** a status is short; the rest of a longer one is cut */
+/** the size limit of the Status on the error channel. Real ones are far shorter; excess bytes are dropped */
 const errorBytesMax = 64 * 1024;
 
 interface Output {
@@ -48,7 +48,7 @@ export class ExecTranslator {
     this.#spdy.open({ streamtype: 'error' }, { data: (chunk) => this.#keepError(chunk), end: () => this.#ended() });
     if (stdin) this.#openInput('stdin', channel.stdin);
     if (stdout) this.#openOutput({ name: 'stdout', number: channel.stdout });
-    // a terminal has only one output
+    // a terminal merges stderr into stdout
     if (stderr && !tty) this.#openOutput({ name: 'stderr', number: channel.stderr });
     if (tty) this.#openInput('resize', channel.resize);
   }
@@ -72,7 +72,7 @@ export class ExecTranslator {
     if (number === channel.close) {
       const closed = data[0] ?? channel.close;
       this.#inputs.get(closed)?.end();
-      this.#inputs.delete(closed); // no data may follow an end
+      this.#inputs.delete(closed); // drop any later data for the closed channel
       return;
     }
     // As in Kubernetes, data on a channel that the client did not ask for is dropped

@@ -9,7 +9,7 @@ const frameLengthBytes = 4;
 
 /**
  * Sends each event of a watch as one WebSocket message, as text if it is JSON. fabric8's client and browsers
- * watch this way. As in kube-apiserver, a client may offer one protocol of its own and gets it back.
+ * watch this way. As in kube-apiserver, a client may offer one subprotocol of any name, and the server accepts it.
  */
 export async function watchOverWebSocket(
   ctx: RequestContext,

@@ -8,7 +8,7 @@ import type { RestClient } from '../../client/rest-client.ts';
 
 export const definitionsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 
-/** Returns the documentation's example with all fields of a version. */
+/** Returns the CronTab CustomResourceDefinition from the Kubernetes documentation. */
 export const cronTabs = (): KubeObject => ({
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',

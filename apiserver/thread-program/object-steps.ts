@@ -27,7 +27,7 @@ type Warn = (text: string) => void;
 export function encoded({ form, json, list }: EncodingInput): EncodingOutput {
   const object = parseObject(json) as KubeObject;
   const written = list === undefined ? encodeAny(object, form) : encodeListItem(object, list);
-  // a separate buffer can leave the thread without a copy
+  // bytes in a buffer of their own can be transferred to the main thread without a copy
   return { body: typeof written === 'string' ? new TextEncoder().encode(written) : new Uint8Array(written) };
 }
 
@@ -100,7 +100,7 @@ async function checked(
 }
 
 /**
- * Runs a step. A refusal becomes a response, with the warnings before it.
+ * Runs a step. If the object is refused, the output has the refusal and the warnings collected so far.
  * Any other exception is a bug, and is rethrown.
  */
 export async function runStep(entry: ResourceEntry, input: BodyStep | ObjectStep): Promise<StepOutput> {

@@ -40,5 +40,5 @@ void t.test('an idle thread ends', async (t) => {
   const thread = threadOf(1);
   await thread.run({});
   await eventually('the thread has ended', () => !thread.isRunning);
-  t.match(await thread.run({}), /^done/, 'and comes back when it is needed');
+  t.match(await thread.run({}), /^done/, 'the next call starts a new thread');
 });

@@ -32,7 +32,8 @@ export class ThreadEnded extends Error {
 }
 
 /**
- * Starts with the first call, and handles calls one by one, in order. The limit on requests in flight bounds the queue.
+ * A worker thread that starts with the first call, and handles calls one by one, in order. Its queue needs no limit,
+ * because the server limits the requests in flight.
  */
 export class ComputeThread<Input, Output> {
   readonly #options: ComputeThreadOptions;

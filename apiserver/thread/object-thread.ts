@@ -6,7 +6,7 @@ import { StatusError } from '../../api/meta/status.ts';
 import type { Status } from '../../api/types/meta-v1.ts';
 import { serverThread } from './server-thread.ts';
 
-/** The output of one step, on strings instead of objects. */
+/** The output of one step. It carries the object as a JSON string. */
 export interface StepOutput {
   /** for the client */
   readonly warnings: readonly string[];

@@ -15,13 +15,13 @@ export interface HttpReplyOptions {
   readonly end: Pick<RequestEnd, 'signal' | 'over'>;
   readonly onStream: (stream: ReplyStream) => void;
   readonly takesGzip: boolean;
-  /** tracks the response from its start */
+  /** aborts the response if the client stops reading it */
   readonly slowReaders: Pick<SlowReaders, 'add'>;
   /** how long the client may stall without reading */
   readonly timeoutMs: number;
 }
 
-/** Answers over HTTP. */
+/** The Reply of an HTTP/1.1 or HTTP/2 request. */
 export class HttpReply implements Reply, OpenAnswer {
   readonly #options: HttpReplyOptions;
   readonly #outlet: Outlet;

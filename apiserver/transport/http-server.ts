@@ -11,7 +11,7 @@ import { requestTimeoutMsDefault } from '../request/request-deadline.ts';
 import { secureContext, type ServingTls } from './serving-tls.ts';
 
 const streamsPerConnectionDefault = 1_000;
-/** The time to receive a body, because incomplete ones occupy memory. */
+/** The time limit for receiving a request body. It is needed because incomplete bodies occupy memory. */
 const bodyTimeoutMsDefault = 60_000;
 /** as in kube-apiserver */
 const headersTimeoutMsDefault = 32_000;
@@ -29,14 +29,14 @@ export interface HttpServerOptions extends IntakeOptions {
   readonly authorities: readonly string[];
   readonly log: Log;
   readonly bodyTimeoutMs?: number;
-  /** the limit for a handshake, and for the headers of an HTTP/1.1 request */
+  /** the timeout for a TLS handshake, and for receiving the headers of an HTTP/1.1 request */
   readonly headersTimeoutMs?: number;
-  /** the limit for a connection without requests */
+  /** how long a connection without requests stays open */
   readonly idleTimeoutMs?: number;
   /** how long a client may stall without reading a pending response; 0 for no limit */
   readonly takingTimeoutMs?: number;
   readonly streamsPerConnection?: number;
-  /** the share of HTTP/2 requests after which the client must reconnect */
+  /** the fraction of HTTP/2 requests after which a GOAWAY makes the client reconnect */
   readonly goawayChance?: number;
 }
 

@@ -45,9 +45,9 @@ export interface Http1Options {
 }
 
 /**
- * The port with its HTTP/1.1 requests. fastify listens, reads bodies up to the limit and closes idle connections. It
- * has only one route, because HTTP/2 requests bypass it, and both must pass the same stages, even those for /healthz
- * and /metrics.
+ * Listens on the port and serves HTTP/1.1. fastify reads bodies up to the size limit and closes idle connections. It
+ * has only one route, even for /healthz and /metrics, because HTTP/2 requests bypass fastify, and requests of both
+ * protocols must pass the same stages.
  */
 export class Http1Requests {
   readonly #app: FastifyInstance;
@@ -129,7 +129,7 @@ export class Http1Requests {
     return arrival;
   }
 
-  /** Decides about a request before its body is read. */
+  /** Decides whether to read the request's body, or to answer without it. */
   async #admit(request: FastifyRequest, reply: FastifyReply, readBody: () => void): Promise<void> {
     const arrival = this.#arrivalOf(request, reply);
     if (this.#intake.hasNoCredentials(arrival)) this.#answer(request, reply);
@@ -164,7 +164,7 @@ export class Http1Requests {
     response.shouldKeepAlive = false;
     response.assignSocket(socket);
     socket.on('error', () => socket.destroy());
-    // close it even if the client does not
+    // close the connection after the response, even if the client keeps it open
     response.once('finish', () => socket.destroySoon());
     this.#intake.answer(arrivalOf(request, response), undefined, () => {
       response.detachSocket(socket);

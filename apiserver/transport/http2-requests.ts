@@ -13,15 +13,15 @@ import { RequestStream } from './http2-stream.ts';
 import { ResponseWriter } from './http2-writer.ts';
 import { maxRequestBytes, unknownBodyBytesMax, type Intake } from './intake.ts';
 
-/** new requests are refused while more unread responses are queued */
+/** a connection refuses new requests while its queued response data exceeds this size */
 const queuedBytesMax = 256 * 1024 * 1024;
-/** new bodies are refused while incomplete ones take more memory */
+/** a connection refuses new requests with a body while its partly received bodies exceed this size */
 const unfinishedBytesMax = 64 * 1024 * 1024;
 
 export interface Http2Options {
   readonly streamsPerConnection: number;
   readonly bodyTimeoutMs: number;
-  /** the share of requests after which the client must reconnect */
+  /** the fraction of requests after which a GOAWAY makes the client reconnect */
   readonly goawayChance: number;
 }
 
@@ -116,7 +116,10 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
     if (this.size === 0) this.#socket.end();
   }
 
-  /** Closes connections and streams that take too long. Incomplete headers do not count as activity. */
+  /**
+   * Cancels streams whose body is overdue, and closes the connection if it has been idle for too long. Incomplete
+   * headers do not count as activity.
+   */
   look(nowMs: number, idleTimeoutMs: number): void {
     for (const stream of this.#streams.values()) if (stream.dueMs < nowMs) this.#writer.cut(stream, errorCode.cancel);
     if (nowMs - this.#idleSinceMs < idleTimeoutMs) return;
@@ -155,9 +158,9 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
       outlet: stream,
       bodyBytes,
     };
-    const isRead =
+    const shouldReadBody =
       !endStream && method !== 'GET' && method !== 'HEAD' && !this.#intake.hasNoCredentials(stream.arrival);
-    if (isRead) this.#beginBody(stream);
+    if (shouldReadBody) this.#beginBody(stream);
     else this.#answer(stream);
   }
   #beginBody(stream: RequestStream): void {

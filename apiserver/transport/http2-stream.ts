@@ -14,7 +14,7 @@ export interface StreamOutlet {
 
 export type RequestState = 'reading' | 'answering' | 'over';
 
-/** An HTTP/2 request, from its headers to the end of its response. The connection uses the fields. */
+/** An HTTP/2 request, from its headers to the end of its response. Its connection updates the public fields. */
 export class RequestStream extends SendingStream implements ServedStream, Outlet {
   readonly method: string;
   /** the size of the body according to the headers */

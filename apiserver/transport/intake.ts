@@ -17,7 +17,7 @@ import { SlowReaders } from './slow-readers.ts';
 export const maxRequestBytes = 3 * 1024 * 1024;
 /** The server reads bodies up to this length before it checks the credentials. */
 export const unknownBodyBytesMax = 64 * 1024;
-/** How long a followed log may stay unread, because people pause it, for example in `less`. */
+/** How long a client may leave a followed log unread. It is long because people pause logs, for example in `less`. */
 const interactiveTimeoutMs = 3_600_000;
 
 const noBody = new Uint8Array();

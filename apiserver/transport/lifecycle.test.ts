@@ -80,7 +80,7 @@ void t.test('answers and connections', async (t) => {
       t.equal(plain.encoding, undefined, encoding);
       t.equal(plain.body.toString(), large);
     }
-    t.equal((await get('/small', 'gzip')).encoding, undefined, 'small ones are not worth it');
+    t.equal((await get('/small', 'gzip')).encoding, undefined, 'small responses are not compressed');
   });
 
   await t.test('a client that must reconnect gets its response and GOAWAY', async (t) => {

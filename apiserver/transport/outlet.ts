@@ -14,7 +14,7 @@ export interface Outlet {
   /** Writes a part of the body. Do not change the bytes afterwards. */
   write(piece: Uint8Array | string): void;
   end(last?: Uint8Array): void;
-  /** the amount of unread data */
+  /** the bytes that the client has not read yet */
   readonly pendingBytes: number;
   /** when the client last made progress on pending data; undefined if it has read everything */
   readonly waitsSinceMs: number | undefined;

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { SecureContextOptions } from 'node:tls';
 
-/** A certificate for some names. With '' or without names, it is for all. */
+/** A certificate that is served to clients that request one of its host names (SNI). */
 export interface NamedCertificate {
   readonly cert: string;
   readonly key: string;

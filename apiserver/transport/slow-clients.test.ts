@@ -14,7 +14,7 @@ const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0';
 const http2Headers = '\0\0\x03\x01\0\0\0\0\x01\x82\x87\x84';
 const http2Header = '\0\0\x05\x09\0\0\0\0\x01\0\x01a\x01b';
 
-/** the handler's input */
+/** the body sizes and user names that the handler has received */
 class Seen {
   readonly bodies: number[] = [];
   readonly names: (string | undefined)[] = [];

@@ -154,6 +154,6 @@ void t.test('an unread list counts as a request in flight until its timeout', as
   await once(silent, 'readable');
   t.match(String(silent.read(12)), 'HTTP/1.1 200', 'the client reads only the start of the response');
   t.equal(await get(), 429, 'the only slot is taken');
-  await eventually('it is free again', async () => (await get()) === 200);
+  await eventually('the slot is free again', async () => (await get()) === 200);
   silent.destroy();
 });

@@ -31,14 +31,14 @@ function setUp(answers: (node: string) => boolean = () => true) {
 
 void t.test('NodeReadings calls kubelets only on request', async (t) => {
   const { asked, milliCores, pass } = setUp();
-  t.equal(await milliCores('a'), 500, 'the first answer has a window, too');
+  t.equal(await milliCores('a'), 500, 'even the first answer is an average of two readings');
   t.equal(asked.length, 2);
   pass(5);
   t.equal(await milliCores('a'), 500);
   t.equal(asked.length, 2, 'the last reading is new enough');
   pass(10);
   t.equal(await milliCores('a'), 500);
-  t.equal(asked.length, 3, 'one more is enough');
+  t.equal(asked.length, 3, 'one new reading is compared with the last one');
   pass(600);
   await milliCores('a');
   t.equal(asked.length, 5, 'an average of ten minutes would hide the present use');

@@ -13,7 +13,7 @@ import type { Share } from './workload-loads.ts';
 type Values = readonly (number | null)[];
 
 interface Series {
-  /** '' for the node itself, as are `pod` and `container` */
+  /** `namespace`, `pod` and `container` are all '' in the series of the node itself */
   readonly namespace: string;
   readonly pod: string;
   readonly container: string;

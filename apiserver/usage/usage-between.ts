@@ -23,7 +23,7 @@ export const windowMsMin = 500;
  * Returns the average usage between two readings of a container.
  * If the container started between the readings, the window begins at its start:
  *
- *     reading  |-------------------|      before: none, or more time than now
+ *     reading  |-------------------|      before: missing, or of an earlier container
  *     container        |-----------|      window: from its start
  */
 function usageOf(before: Use | undefined, now: Use): Usage | undefined {

@@ -19,7 +19,7 @@ export interface ContainerUsage extends Usage {
   readonly name: string;
 }
 
-/** The usage of simulated containers is known at any moment, so the window only has to be short. */
+/** The usage of simulated containers is known at any moment, so a short averaging window is enough. */
 const simulatedWindowMs = 1_000;
 
 /** The containers that run now: the regular ones, and sidecars. */

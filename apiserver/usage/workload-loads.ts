@@ -42,7 +42,7 @@ const part = ({ nanoCores, bytes }: Partial<Use>, pods: number): Partial<Use> =>
 
 /**
  * Shares the load that users give to a workload between its ready pods, as a load balancer does.
- * Use it for one request:
+ * It caches its results, so create one for each request:
  *
  *     Deployment web (kuorum.dev/load: cpu=2)  →  ReplicaSet  →  4 ready pods, each with half a CPU
  */

@@ -7,7 +7,7 @@ const tokenCharactersMax = 16 * 1024;
 
 const ofCurve: Readonly<Record<string, string>> = { prime256v1: 'ES256', secp384r1: 'ES384', secp521r1: 'ES512' };
 
-/** Returns the only algorithm of a key, so that a token cannot choose a weaker one. */
+/** Returns the one algorithm that is accepted for a key, so that a token cannot choose a weaker one. */
 function algorithmOf({ asymmetricKeyType: type, asymmetricKeyDetails: details }: KeyObject): string {
   const algorithm = type === 'rsa' ? 'RS256' : ofCurve[details?.namedCurve ?? ''];
   if (algorithm !== undefined) return algorithm;

@@ -8,7 +8,7 @@ import type { SecureContext, SecureContextOptions, Server } from 'node:tls';
 export const allowPartialTrustChain = true;
 
 /**
- * Creates a context for a client, or for a server name.
+ * Creates a TLS context for a client, or for one SNI name of a server.
  * Without `ca` it trusts the system's CAs, which are all roots.
  */
 export const trustingContext = (options: SecureContextOptions): SecureContext =>

@@ -107,7 +107,7 @@ export async function joinStreams(a: Duplex, b: Duplex): Promise<void> {
 }
 
 /**
- * Headers that are only for one connection. `connection` and `upgrade` are not here, because the upgrade needs them.
+ * Hop-by-hop headers, which are not forwarded. `connection` and `upgrade` are not here, because the upgrade needs them.
  */
 const notForwarded: ReadonlySet<string> = new Set([
   'host',

@@ -53,12 +53,12 @@ export const histograms = (
   head(name, 'histogram', help) + series.map(([labels, values]) => histogramLines(name, labels, values)).join('');
 
 /**
- * Labels can name objects that come and go, such as webhooks.
- * Above this number, the least recently updated series is dropped.
+ * The maximum number of series of one metric; above it, the least recently updated series is dropped. The limit is
+ * needed because labels can name objects that come and go, such as webhooks.
  */
 const seriesMax = 500;
 
-/** The series of one metric, by their labels. The caller always gives them in the same order. */
+/** The series of one metric, by their labels. The caller must always pass the labels in the same order. */
 export class Series<T> {
   readonly #byLabels = new Map<string, [Labels, T]>();
 

@@ -74,5 +74,7 @@ export class IpBlock {
   }
 }
 
-/** Splits a string such as `10.244.0.0/16,fd00:10:244::/56`, where Kubernetes has one item per family. */
+/**
+ * Splits a string such as `10.244.0.0/16,fd00:10:244::/56`, the form in which Kubernetes lists one item per IP family.
+ */
 export const familyItems = (text: string): string[] => (text === '' ? [] : text.split(','));

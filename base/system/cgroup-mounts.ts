@@ -53,7 +53,7 @@ async function delegatedIn(folder: string): Promise<string[]> {
   const names = async (file: string): Promise<string[]> =>
     (await readFile(join(folder, file), 'utf8').catch(() => '')).trim().split(/\s+/).filter(Boolean);
   for (const name of await names('cgroup.controllers')) {
-    await writeFile(join(folder, 'cgroup.subtree_control'), `+${name}`).catch(() => {}); // some are in use elsewhere
+    await writeFile(join(folder, 'cgroup.subtree_control'), `+${name}`).catch(() => {}); // some cannot be enabled
   }
   return names('cgroup.subtree_control');
 }
@@ -71,7 +71,7 @@ const isOccupied = (folder: string): Promise<boolean> =>
 export interface CgroupPlace {
   /** Cgroups of containers are below this one; undefined if this process may not create any. */
   readonly base: string | undefined;
-  /** controllers that limit them */
+  /** the controllers that are available for the containers' cgroups */
   readonly controllers: ReadonlySet<string>;
 }
 

@@ -1,7 +1,7 @@
 /**
  * Keeps clients from using up a process's file descriptors, which its store and its own connections need, too. The
- * system always gives out the lowest free number. So if a process refuses clients above some number, the numbers above
- * it stay for other uses.
+ * system always gives out the lowest free number. So if a process refuses clients once the lowest free descriptor
+ * reaches a threshold, all higher descriptors stay free for other uses.
  */
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import type { Server, Socket } from 'node:net';
@@ -40,7 +40,7 @@ function lowestFreeDescriptor(): number {
   }
 }
 
-/** Returns the reason if another connection for such a client would use the reserve. */
+/** Returns an error message if one more connection of this kind would take a reserved descriptor. */
 export function descriptorShortage(kind: ClientKind): string | undefined {
   limit ??= openFilesLimit();
   const reserve = reserves[kind] * Math.min(1, limit / limitOfFullReserve);

@@ -1,8 +1,8 @@
 export const endSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /**
- * Returns a signal that Ctrl-C, `kill` or a closed terminal aborts.
- * They no longer end the process, so the caller can clean up.
+ * Returns an AbortSignal that aborts on Ctrl-C, `kill` or a closed terminal. These events then no longer end the
+ * process, so the caller can clean up.
  */
 export function abortOnEndSignals(reasonOf = (name: string): Error => new Error(name)): AbortSignal {
   const abort = new AbortController();

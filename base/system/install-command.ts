@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 
 interface Installer {
-  /** a file by which to recognize the system */
+  /** a file whose existence identifies the operating system */
   readonly sign: string;
   readonly command: string;
   /** the packages whose names differ from Debian's */

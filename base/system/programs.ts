@@ -1,7 +1,7 @@
 import { accessSync, constants, realpathSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 
-/** Adds the sbin folders, which only root has in its PATH on Debian and others. */
+/** Returns PATH plus the sbin folders, which distributions such as Debian put only into root's PATH. */
 export const searchPath = (): string =>
   `${process.env['PATH'] ?? '/usr/bin'}:/usr/local/bin:/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin`;
 
@@ -28,8 +28,8 @@ export const isInstalled = (name: string): boolean => programPaths(name).length 
 export const ociRuntimePaths = (): string[] => ['crun', 'runc'].flatMap(programPaths);
 
 /**
- * Since util-linux 2.39, mount(8) uses fsconfig(2), which takes only 256 bytes for all layers of an overlay. mount(2)
- * takes a page.
+ * Since util-linux 2.39, mount(8) uses fsconfig(2), which takes only 256 bytes for all layers of an overlay. This
+ * variable makes it use mount(2), which accepts a whole memory page.
  */
 export const mountEnvironment = { LIBMOUNT_FORCE_MOUNT2: 'always' } as const;
 

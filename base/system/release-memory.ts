@@ -3,11 +3,11 @@ import { runInNewContext } from 'node:vm';
 import { inBackground } from '../clock.ts';
 
 const periodMs = 60_000;
-/** An idle process uses less CPU time than this in a period. */
+/** The process counts as idle if it uses less CPU time than this in one `periodMs`. */
 const idleCpuMsMax = 6_000;
-/** A smaller growth since the start is not worth a collection. */
+/** Garbage is collected only if the memory has grown by more than this since the start or the last collection. */
 const grownBytesMin = 32 * 1024 * 1024;
-/** The collection of a larger heap would delay heartbeats. */
+/** A heap above this size is not collected, because the pause would delay heartbeats. */
 const heapBytesMax = 192 * 1024 * 1024;
 /**
  * The number of periodic collections after the process has grown. Caches and the store's history expire in that time.

@@ -1,4 +1,4 @@
-/** Measures the CPU time of `work`, which is about the same on a busy machine. */
+/** Measures the CPU time of `work`. Unlike the elapsed time, it hardly depends on how busy the machine is. */
 export function cpuMs(work: () => void): number {
   const before = process.cpuUsage();
   work();

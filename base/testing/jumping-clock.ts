@@ -6,7 +6,7 @@ const hourMs = 3_600_000;
 const jumpsMs = [90_000, 3 * hourMs, 400 * 24 * hourMs].flatMap((ms) => [ms, -ms]);
 
 /**
- * For tests: real timers, with a wall clock that can be set, or advanced on request as in the library.
+ * A clock for tests. Its timers are real. Its wall clock can be set, or advanced as `advanceWallClock` does.
  */
 export function jumpingClock() {
   let setByMs = 0;

@@ -14,7 +14,7 @@ const earlyMs = 15;
  *     the timer fires   5   10   15   20   25   30      in beats
  *
  * Work with a period of whole seconds starts at a whole second, so its first run may be up to a second late.
- * With a period of 5 s or 10 s, it may be that much late.
+ * With a period of 5 s or 10 s, the first run may be up to one period late.
  */
 export class Beat {
   readonly #nowMs: () => number;

@@ -1,7 +1,7 @@
 /**
  * The load generator, with two ways to time calls:
  *
- *     in flight    ├──1──┤├────3────┤├─5─┤     an answer starts the next call: the rate that the server can sustain
+ *     in flight    ├──1──┤├────3────┤├─5─┤     each answer starts the next call, which measures the highest rate
  *                  ├───2───┤├─4─┤├──6──┤
  *     fixed rate   ├─1─┤  ├──────2──────┤      call n is due at n / rate, whatever the server does, and its time
  *                  ▲      ▲      ▲├──3───┤     counts from then: a stall delays every call that was due during it

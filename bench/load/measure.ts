@@ -36,7 +36,7 @@ export interface Usage {
 /** A store or an API. */
 export interface Measurable {
   usage(): Promise<Usage>;
-  /** Rejects if the next phase must not begin. */
+  /** Rejects if the subject has too little free space for the next phase. */
   checkRoom?(): Promise<void>;
 }
 

@@ -49,7 +49,7 @@ export const sideName = ({ target, replicas }: Side): string =>
 export const workloadName = ({ workload, inFlight }: Pick<Measurement, 'workload' | 'inFlight'>): string =>
   `${workload}, ${inFlight.toLocaleString('en')} in flight`;
 
-/** Writes a figure with three significant digits, or more before the point. */
+/** Formats a figure with three significant digits. Figures from 100 on are rounded to whole numbers. */
 export const numberText = (value: number | undefined): string =>
   value === undefined
     ? '-'

@@ -54,7 +54,7 @@ function ratioText(ours: Measurement | undefined, theirs: Measurement | undefine
   return isTie(ours, theirs, figure) ? 'tie' : (ours[figure] / theirs[figure]).toFixed(2);
 }
 
-/** Compares one figure across all sides, with a ratio after each etcd. */
+/** Compares one figure across all sides, and adds a column with the ratio to Kuorum after each etcd column. */
 function comparisonTable(title: string, measurements: readonly Measurement[], figure: Figure): Table[] {
   const sides = [...grouped(measurements, sideName).values()].map(([side]) => side!);
   if (sides.length < 2) return [];
@@ -73,7 +73,7 @@ function comparisonTable(title: string, measurements: readonly Measurement[], fi
 
 /**
  * Keeps the measurements at a fixed rate. Latencies at full speed cannot be compared, because each
- * side has another rate.
+ * side runs at a different rate.
  */
 export const atFixedRate = (all: readonly Measurement[]): Measurement[] =>
   all.filter(({ latencyAtPerSecond }) => latencyAtPerSecond !== undefined);

@@ -105,7 +105,7 @@ export async function prepareForeignStore(
   }
   const writes = Math.min(...members.map((member) => member.writes));
   const limited = workloads.map((one) => ({ ...one, callsMax: one.callsMax && Math.min(one.callsMax, writes) }));
-  // other clients write too
+  // check the free space again before each phase, because other clients write too
   const checkRoom = async (): Promise<void> => {
     for (const { url, usedBytesMax } of members) {
       const { usedBytes, quotaBytes } = await spaceOf(target, url);

@@ -13,7 +13,7 @@ export interface OwnStores {
   /** the number of replicas of each store */
   readonly sizes: readonly number[];
   readonly hasTls: boolean;
-  /** the etcd binary, to measure it too */
+  /** the path of an etcd binary; if set, etcd is measured too */
   readonly etcd?: string | undefined;
   readonly killsLeader?: boolean | undefined;
 }
@@ -27,7 +27,7 @@ async function killLeaders(run: BenchRun, sides: readonly Side[], groups: readon
     const puts = run.measurements.find((one) => sideName(one) === sideName(side) && !one.isCold);
     return puts?.perSecond ?? Infinity;
   });
-  // these puts go through the followers, which costs more
+  // halve the highest rate, because these puts go through the followers, which is slower
   const perSecond = rateFor(kill.perSecond, Math.min(...highest) / 2);
   const { signal, progress } = run.settings;
   for (const side of chosen) {

@@ -23,7 +23,7 @@ export interface BenchOptions extends RunSettings {
   /** the sizes of temporary stores, and of temporary clusters */
   readonly storeSizes: readonly number[];
   readonly clusterSizes: readonly number[];
-  /** the etcd binary, which then takes turns with each temporary store */
+  /** the path of an etcd binary; if set, etcd is measured too, alternating with Kuorum's store */
   readonly etcd?: string | undefined;
   readonly killsLeader: boolean;
   /** a store and a cluster that somebody else runs */
@@ -59,7 +59,7 @@ function warningsOf({ storeSizes, clusterSizes, durationMs, rounds }: BenchOptio
   ].filter((warning) => warning !== false);
 }
 
-// only servers that have just started are cold
+// skip the cold workloads for existing targets, because they need servers that have just started
 const warmStore = storeWorkloads.filter(({ isCold }) => !isCold);
 const warmApi = apiWorkloads.filter(({ isCold }) => !isCold);
 

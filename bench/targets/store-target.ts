@@ -62,7 +62,7 @@ export async function metricsOf(
   return (name) => Number(new RegExp(`^${name} (\\S+)`, 'm').exec(metrics)?.[1]);
 }
 
-/** A store that somebody else runs. Its CPU time is that of the named members. */
+/** A store that somebody else runs. Its CPU time is the sum over the members in `urls`. */
 export const foreignTarget = (urls: readonly string[], access: StoreAccess, prefix: string): StoreTarget => ({
   urls,
   access,

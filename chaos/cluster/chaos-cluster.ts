@@ -72,7 +72,7 @@ export class ChaosCluster {
   readonly #downByFault = new Set<string>();
   readonly #starts = new Map<string, number>();
   readonly #disks = new Map<string, LoopDisk>();
-  /** the layout's programs */
+  /** the program file of each replica that runs the other version; shared with the cluster's layout */
   readonly #programs: Record<string, string | undefined> = {};
   #otherProgram: string | undefined;
   #closed = false;
@@ -147,7 +147,7 @@ export class ChaosCluster {
     return this.layout.nodes.map((node) => node.name);
   }
 
-  /** Kills a node with all its containers, or with `kubeletOnly` without them. */
+  /** Kills a node and all its containers. With `kubeletOnly`, the containers keep running. */
   async killNode(name: string, kubeletOnly: boolean): Promise<void> {
     await this.#cluster.kill(name, kubeletOnly);
   }

@@ -30,7 +30,7 @@ export class NodeShell {
 
   /**
    * Drops all packets between the node and the others.
-   * The API and the kubelet reach each other through the node's loopback, so that is cut, too.
+   * The API server and the kubelet reach each other through the node's loopback, so their ports there are blocked too.
    */
   async cut(): Promise<void> {
     const ports = `{ ${this.#apiPort}, ${kubeletPort} }`;
@@ -44,11 +44,14 @@ export class NodeShell {
   }
 
   async join(table = cutTable): Promise<void> {
-    // a node that has restarted has lost the table
+    // add the table first, so that the deletion also succeeds on a node that has restarted and lost it
     await this.#run(`nft 'add table inet ${table}; delete table inet ${table}'`);
   }
 
-  /** Sends a signal to each process whose root is that of one of these containers, and returns their number. */
+  /**
+   * Sends a signal to each process that runs in the root file system of one of these containers. Returns how many it
+   * reached.
+   */
   async signalContainers(ids: readonly string[], signal: 'STOP' | 'CONT' | '0'): Promise<number> {
     if (ids.length === 0) return 0;
     const root = `^([^ ]+ ){3}([^ ]+ / .*(${ids.join('|')})|[^ ]*(${ids.join('|')})[^ ]* / )`;

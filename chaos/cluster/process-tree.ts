@@ -43,7 +43,7 @@ export function listensOnFixedPort(pids: readonly number[]): boolean {
     );
 }
 
-/** A negative number is a process group. It ignores processes that have exited. */
+/** Signals each pid, and ignores processes that have exited. A negative pid means a process group. */
 export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
   for (const pid of pids) {
     try {

@@ -57,7 +57,7 @@ export function chooseVictims(planned: PlannedFault, facts: Facts): readonly str
     return `${found} the labels ${target} in the namespace ${namespace}`;
   }
   if (hits !== 'node') return chooseReplicas(planned, facts, free);
-  // another node must be able to take the pods
+  // allow one node fault at a time, so that another node can take the pods
   const hasOther = facts.lasting.some((each) => faultKindOf(each.planned.fault).hits === 'node');
   if (hasOther && atMs === undefined) return 'another node has a fault';
   const node = target ?? rotated(free, planned.pick)[0];

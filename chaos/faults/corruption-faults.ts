@@ -117,7 +117,7 @@ async function damageStopped(
 }
 
 interface Damage {
-  /** `a bit of it is flipped` */
+  /** describes the damage, such as `a bit of it is flipped` */
   readonly what: string;
   readonly undo: () => void;
   /** true if the member needs the file for its start */

@@ -11,7 +11,7 @@ const killDelayMsMax = 30;
 const writeBehindMs = 3000;
 
 interface Maintenance {
-  /** the fault point inside it */
+  /** the fault point at which a member can crash during this operation */
   readonly point: string;
   /** resolves with the details for the report */
   run(client: StoreClient, strike: InjectionContext): Promise<string>;

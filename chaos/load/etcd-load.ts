@@ -17,7 +17,7 @@ export interface LoadContext {
   readonly recorder: Recorder;
   readonly activity: Activity;
   readonly random: Random;
-  /** ends the pauses between calls */
+  /** aborts when the load stops, which ends a client's pause between two calls early */
   readonly stopping?: AbortSignal;
 }
 

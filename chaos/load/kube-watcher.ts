@@ -12,7 +12,9 @@ interface WireEvent {
 const reopenAfterMs = 100;
 const watchStartMs = 5000;
 const goneStatus = 410;
-/** Watches reconnect after this time, as those of real clients do. A paused server would never close the connection. */
+/**
+ * Watches reconnect after this time, as those of real clients do. Otherwise they would wait forever at a paused server.
+ */
 const connectionSeconds = 4;
 
 /** Watches all ConfigMaps. If its connection ends, it continues at the same version. */

@@ -11,7 +11,7 @@ export interface KubeLoadContext {
   readonly random: Random;
   /** the mean pause between two calls of a client */
   readonly periodMs: number;
-  /** ends these pauses */
+  /** aborts when the load stops, which ends such a pause early */
   readonly stopping: AbortSignal;
   /** all names that writers have used so far */
   readonly names: Set<string>;

@@ -20,7 +20,7 @@ import { WatchLoadClient } from './watch-load.ts';
 export interface LoadOptions {
   readonly cluster: LoadedCluster;
   readonly random: Random;
-  /** clients of the etcd API; the Kubernetes API has five clients and two watchers */
+  /** the number of etcd API clients. The Kubernetes API always gets five clients and two watchers */
   readonly clients: number;
   /** the mean pause between two calls of one client */
   readonly periodMs: number;

@@ -6,7 +6,7 @@ import { secondsText } from '../waits.ts';
 
 /** A period in which something did not work. */
 export interface BadSpan extends Outage {
-  /** `no write succeeded` */
+  /** describes the failure, such as `no write succeeded` */
   readonly what: string;
   /** true if it was still ongoing at the end of the run */
   readonly isOpen?: boolean;

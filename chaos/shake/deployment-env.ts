@@ -5,7 +5,7 @@ import type { KubeObject } from '../../client/types.ts';
 import { environmentOf } from '../../node/kubelet/sources/environment.ts';
 import type { PodSources } from '../../node/kubelet/sources/pod-sources.ts';
 
-/** The operator's process runs on this machine. */
+/** The node that the operator's environment variables describe. It is this machine, where the process runs. */
 const node = { name: 'localhost', ips: ['127.0.0.1'], allocatable: {} };
 
 /** Merges `stringData` into `data`, as the API server does. */
@@ -30,7 +30,9 @@ function sourcesIn(setup: readonly KubeObject[]): PodSources {
   return sources as PodSources;
 }
 
-/** Sidecars such as kube-rbac-proxy may come first. */
+/**
+ * Finds the operator's container. It need not be the first, because sidecars such as kube-rbac-proxy may precede it.
+ */
 const mainOf = (containers: readonly Container[]): Container | undefined =>
   containers.find(({ name }) => /manager|operator|controller/.test(name)) ??
   containers.find(({ name }) => !name.includes('proxy')) ??

@@ -56,7 +56,7 @@ export interface Watched {
 
 export interface StepOutcome {
   readonly objects: readonly KubeObject[];
-  /** paths by the id of their object: fields that never stop changing */
+  /** the fields that never stop changing, each as the id of its object and its path */
   readonly restless: readonly (readonly [id: string, path: string])[];
   /** for each kind that has changed, the number of its significant changes (`Change.isTurn`) */
   readonly turns: Readonly<Record<string, number>>;
@@ -85,7 +85,7 @@ export interface Run {
   /** all objects that were created */
   readonly created: readonly Named[];
   readonly watched: readonly Watched[];
-  /** such as `list /apis/policy/v1beta1/poddisruptionbudgets: 404 …`. Omits the errors that every client gets */
+  /** such as `list /apis/policy/v1beta1/poddisruptionbudgets: 404 …`. Omits routine errors, such as conflicts */
   readonly failedRequests: readonly string[];
   /** the lines of the operator's output that report errors; only in runs for the reference */
   readonly errorLines: readonly string[];

@@ -36,7 +36,7 @@ export type RunExperiment = (experiment: ExperimentOptions, isUrgent?: boolean) 
 
 type Mismatch = NonNullable<Run['mismatch']>;
 
-/** The operator acts after a longer pause than a step waits, so the reference is incomplete. */
+/** Thrown if the operator changes something after a step was considered settled, so the reference is incomplete. */
 export class LateChange extends Error {
   readonly pauseMs: number;
   constructor(pauseMs: number) {

@@ -73,7 +73,7 @@ export async function shakeOn(starting: Promise<Testbeds>, settings: TimedSettin
     // two clean runs reveal the fields that differ even without faults
     const running = [clean(), others.length > 0 ? Promise.race(others).then(clean) : clean()];
     const first = await Promise.race(running);
-    // if the time ends before the second run, the first one names the plans that did not run
+    // derive plans from the first run, so that the report can list them if time runs out before the second ends
     search ??= new Search(settings, run, [first, first]);
     if (cancelTimer === undefined) {
       warnings = warningsOf([first], scenario.steps);

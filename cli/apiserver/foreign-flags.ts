@@ -96,7 +96,7 @@ const refused: readonly ForeignFlag[] = [
 ];
 
 const notYet = 'this is not implemented yet';
-/** Features that Kuorum lacks. Their flags are accepted if they turn the feature off. */
+/** Features that Kuorum lacks. Their flags are accepted only with a value that turns the feature off. */
 const missing: readonly ForeignFlag[] = [
   ...named('list', 'cors-allowed-origins', notYet, empty),
   ...named('boolean', 'shutdown-send-retry-after', notYet, off),

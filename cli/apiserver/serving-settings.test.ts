@@ -19,7 +19,7 @@ void t.test('--cert-dir contains the served certificate', async (t) => {
   const file = join(folder, 'new', 'apiserver.crt');
   t.equal(readFileSync(file, 'utf8'), made, 'a generated certificate is saved as apiserver.crt');
   t.match(new X509Certificate(made).subjectAltName, /DNS:kubernetes\.default\.svc/);
-  t.equal(await served('new'), made, 'and served again');
+  t.equal(await served('new'), made, 'the next start serves the same certificate');
 
   const given = await selfSigned(join(folder, 'given'), ['example.com'], 1, { cert: 'a.crt', key: 'a.key' });
   writeFileSync(file, readFileSync(given.cert));

@@ -83,7 +83,10 @@ function refusalFault({ name, directory, refusal }: Target, report: VerifyReport
   return [{ file: directory, what }];
 }
 
-/** Prints the result for each part. Throws a UserError if there is a fault. */
+/**
+ * Verifies the data of one member, or of each replica of a cluster, and prints the results. Throws a UserError if it
+ * finds damage.
+ */
 export async function verify(directory: string): Promise<void> {
   const targets = targetsIn(directory);
   const loaded: Loaded[] = [];

@@ -18,7 +18,7 @@ interface Entry {
   readonly nodes?: number;
   readonly server?: string;
   readonly kubeconfig?: string;
-  /** null if the cluster's data is in a folder that the user has named */
+  /** the cluster's project folder; null if the user has chosen the data folder explicitly */
   readonly project?: string | null;
   readonly isProjectGone?: boolean;
 }

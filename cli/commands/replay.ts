@@ -15,7 +15,7 @@ import { runCommand } from './run-command.ts';
 
 export interface ReplayOptions {
   readonly at?: string;
-  /** true if the flag names no object */
+  /** the object whose history to print; true if `--history` has no value */
   readonly history?: string | true;
   readonly port?: number;
 }

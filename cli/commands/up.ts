@@ -157,7 +157,7 @@ export async function up(options: UpOptions): Promise<void> {
   print(greeting(layout, systemClock.monotonicMs() - began));
   const hint = await switchHint(layout);
   if (hint !== undefined) print(`${hint}\n`);
-  // a systemd unit takes over a running cluster
+  // as a systemd service, stay in the foreground even if the cluster was already running
   const leavesRunning = ranBefore && !isService;
   const endsHere = options.detach === true || leavesRunning;
   const faultList = faults.map((fault) => `\n  ${fault}`).join('');

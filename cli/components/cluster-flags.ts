@@ -20,7 +20,7 @@ import type { Flag, FlagValues } from '../flags/flags.ts';
  * It reuses the parsers of `kuorum apiserver` and the other standalone commands.
  */
 
-/** The cluster chooses its own ports, addresses, folders and CAs. */
+/** Flags that users may not set, because the cluster chooses its own ports, addresses, folders and CAs. */
 const reservedFlags: ReadonlySet<string> = new Set(
   (
     'etcd-servers etcd-cafile etcd-certfile etcd-keyfile etcd-prefix bind-address secure-port advertise-address ' +
@@ -100,7 +100,7 @@ function valuesOf(component: keyof typeof settable, known: readonly Flag[], flag
     known.map((flag) => ({ ...flag, required: false })),
   );
   try {
-    // these components read a list from one flag
+    // these components take a list as one comma-separated value, not as a repeated flag
     const args = Object.entries(flags).map(([name, value]) => `--${name}=${[value].flat().join(',')}`);
     command.parse(args, { from: 'user' });
   } catch (error) {

@@ -48,7 +48,7 @@ export function checkOpenFiles(files = openFilesLimit()): Finding {
 
 const processBytes = 150 * 1024 * 1024;
 
-/** `processes` is the number of processes that must still start. */
+/** Checks that there is enough free memory for the `processes` that must still start. */
 export function checkMemory(processes: number, freeBytes = freemem()): Finding {
   const mebibytes = (bytes: number): string => `${Math.round(bytes / 1024 / 1024)} MiB`;
   const needed = processes * processBytes;

@@ -79,7 +79,7 @@ function requiredListenUrls(values: FlagValues, flag: string): string[] {
 
 type Compaction = EtcdMemberOptions['autoCompaction'];
 
-/** Reads the retention. As in etcd, a number without a unit means hours, or revisions. */
+/** Reads the retention. As in etcd, a number without a unit means hours, or revisions in the mode `revision`. */
 export function autoCompactionOf(mode: string, retention: string): Compaction {
   const invalid = (): UserError =>
     new UserError(`--auto-compaction-retention: "${retention}" is neither a number nor a duration such as 30m`);

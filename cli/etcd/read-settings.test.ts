@@ -200,8 +200,8 @@ void t.test('no flag has two definitions', (t) => {
     names.filter((name, i) => names.indexOf(name) !== i),
     [],
   );
-  for (const now of Object.values(olderNames)) t.ok(names.includes(now), `${now} is there`);
-  for (const gate of Object.values(olderGates)) t.ok(Object.hasOwn(featureGates, gate), `${gate} is there`);
+  for (const now of Object.values(olderNames)) t.ok(names.includes(now), `${now} is a known flag`);
+  for (const gate of Object.values(olderGates)) t.ok(Object.hasOwn(featureGates, gate), `${gate} is a known gate`);
   for (const { name, type, fallback } of etcdFlags) {
     if (fallback !== undefined && type !== 'boolean') t.doesNotThrow(() => readSettings([`--${name}=${fallback}`], {}));
   }

@@ -51,7 +51,7 @@ const byEnvironment: ReadonlyMap<string, string> = new Map(allNames.map((name) =
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Reads the environment. As in etcd, it must not set a flag that the command line also sets. */
+/** Reads the environment. As in etcd, a variable must not set a flag that the command line also sets. */
 function fromEnvironment(environment: Environment, line: readonly GivenFlag[], notices: Notice[]): GivenFlag[] {
   const onLine = new Set(line.map(({ name }) => name));
   const given: GivenFlag[] = [];

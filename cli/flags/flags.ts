@@ -133,7 +133,7 @@ export function addFlags(
     if (type === 'boolean') option.preset('true');
     command.addOption(option);
   }
-  // the descriptions already name the defaults
+  // keep commander from appending the defaults, because the descriptions already name them
   command.configureHelp({ optionDescription: ({ description }) => description });
   for (const flag of flags) {
     const placeholder = flag.type === 'boolean' ? '[true|false]' : `<${flag.type}>`;

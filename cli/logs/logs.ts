@@ -41,7 +41,7 @@ export async function logs(what: string | undefined, flags: PodLogsFlags): Promi
   if (what === undefined || isAboutPods || what.includes('/')) return printPodLogs(what, flags);
   const components = componentsHere(flags);
   if (components.includes(what) || componentName.test(what)) return componentLog(dataDirOf(flags), what, flags);
-  // `balancer` and `router` may be pod names, so treat them as such
+  // treat `balancer` and `router` as pod names, and mention the component's name if no pod matches
   if (releasedName(what) !== what) {
     return printPodLogs(what, flags, `. For the cluster's own ${what}, use \`kuorum logs ${releasedName(what)}\``);
   }

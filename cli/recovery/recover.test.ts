@@ -47,7 +47,7 @@ void t.test(
     const best = await readSurvivor(dirs[1]!, silentLog);
     t.strictSame(best.confState.voters, [best.memberId], 'the member that ran longest is the only voter');
     t.equal(best.lastRevision, 3);
-    t.equal((await readSurvivor(dirs[0]!, silentLog)).confState.voters.length, 5, 'the other is as it was');
+    t.equal((await readSurvivor(dirs[0]!, silentLog)).confState.voters.length, 5, 'the other member is unchanged');
     const copies = readdirSync(dirname(dirs[1]!)).filter((name) =>
       name.startsWith(`${basename(dirs[1]!)}.before-recover-`),
     );

@@ -72,7 +72,7 @@ async function recoverCluster(layout: Layout, yes: boolean, isDryRun: boolean): 
   const step = printReport(plan.report, plan.step);
   if (isDryRun) return printDryRun([stepText(step)]);
   await confirm(yes);
-  // other machines may have come back while the user read the report
+  // plan again, because other machines may have come back while the user read the report
   if (!yes) planRecovery({ ...observed, reports: await askMachines(layout) });
   noteStarted(layout);
   await withRun(layout, { say: print }, (run) => performSteps([step], run));

@@ -3,7 +3,7 @@ import t from 'tap';
 import type { ReplicaStatus } from '../../cluster/cluster.ts';
 import { damageLines } from './status-text.ts';
 
-/** Each argument is a replica: undefined if it is undamaged, else the command that repairs it, or null if it heals. */
+/** Each argument describes a replica: undefined if it is undamaged, null if it heals itself, or its repair command. */
 const linesFor = (...repairs: (string | null | undefined)[]): string[] =>
   damageLines(
     repairs.map((repair, i) => {

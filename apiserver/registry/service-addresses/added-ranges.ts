@@ -5,7 +5,7 @@ import { ServiceRange } from './service-ranges.ts';
 
 const isUsable = (range: ServiceCIDR): boolean => range.metadata?.deletionTimestamp === undefined && isReady(range);
 
-/** A prefix that is too long or too short for Services has no range. */
+/** Returns the range of a CIDR, or an empty list if its prefix is too long or too short for Services. */
 function rangeOf(cidr: string): ServiceRange[] {
   try {
     return [new ServiceRange(cidr)];

@@ -30,7 +30,7 @@ export const addressOf = (ip: string, { metadata }: Service): KubeObject => ({
   spec: { parentRef: { resource: 'services', namespace: metadata?.namespace, name: metadata?.name } },
 });
 
-/** True if an API server created it, so it must belong to a Service. */
+/** True if an API server created the IPAddress. Such an address must belong to a Service. */
 export const isManaged = ({ metadata }: IPAddress): boolean => metadata?.labels?.[managerLabel] === manager;
 
 /** True if the address is reserved for exactly this Service. */

@@ -32,7 +32,7 @@ void t.test('planRepairs reserves the unreserved addresses of Services, and rele
   t.strictSame(
     repairs([web], right[0]!, reserved('fd00::7', 'web', { labels: {} })),
     ['fd00::7 web'],
-    'it lost its labels',
+    'the IPAddress lost its labels',
   );
   t.strictSame(
     repairs([web, serviceOf('twin', '10.96.0.7')], ...right),
@@ -42,7 +42,7 @@ void t.test('planRepairs reserves the unreserved addresses of Services, and rele
   t.strictSame(repairs([], right[0]!), ['10.96.0.7 -'], 'no Service uses it');
   const young = { creationTimestamp: '2026-01-01T00:01:00Z' };
   t.strictSame(repairs([], reserved('10.96.0.7', 'web', young)), [], 'its Service may still be created');
-  t.strictSame(repairs([], reserved('10.96.0.7', 'web', { labels: {} })), [], 'somebody else made it');
+  t.strictSame(repairs([], reserved('10.96.0.7', 'web', { labels: {} })), [], 'no API server created the IPAddress');
   t.end();
 });
 

@@ -14,7 +14,8 @@ export interface AddressRepair {
 
 /**
  * Finds Services whose address is not reserved, so that another one could get it, and reservations without a Service.
- * Both happen if users change IPAddresses, or if another API server stops between its two writes.
+ * Both happen if users change IPAddresses, or if another API server stops between writing the IPAddress and the
+ * Service.
  */
 export function planRepairs(
   services: readonly Service[],

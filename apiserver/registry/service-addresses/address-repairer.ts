@@ -16,7 +16,10 @@ import type { AddressRepair } from './address-repair.ts';
 
 /** as in kube-apiserver */
 const periodMs = 3 * 60_000;
-/** Deleted Services release their addresses, which needs no repair, so many deletions are checked together. */
+/**
+ * The delay between the deletion of an IPAddress and the next check. Most deletions come from deleted Services and need
+ * no repair, so one check covers many of them.
+ */
 const deletionDelayMs = 1_000;
 
 export interface AddressRepairerOptions {

@@ -89,7 +89,7 @@ export function settleIpFamilies(service: Service, old: Service | undefined, ser
   if (!isFree) refuseAny(notServed(spec, served));
   if (!spec.ipFamilies?.length) spec.ipFamilies = served.slice(0, 1);
   const [family] = spec.ipFamilies;
-  // without a selector and an address, a Service may have a family that the cluster lacks
+  // a headless Service without a selector may have an IP family that the cluster lacks
   if ((isFree || served.length === 2) && spec.ipFamilies.length === 1 && spec.ipFamilyPolicy !== 'SingleStack') {
     spec.ipFamilies = [family as string, family === 'IPv4' ? 'IPv6' : 'IPv4'];
   }

@@ -110,7 +110,7 @@ export class ServiceAddresses implements Allocator {
     return { key, rangeEnd: prefixEnd(key) };
   }
 
-  /** Reads nothing if the Service needs no new port. */
+  /** Returns the node ports in use. Skips the read from the store if the Service needs no new port. */
   async #takenPorts(service: Service, before: Service | undefined): Promise<TakenPorts> {
     const own = new Set(nodePortsOf(before));
     const needsMore =
@@ -189,7 +189,7 @@ export class ServiceAddresses implements Allocator {
     const ports = service.spec?.ports ?? [];
     const own = new Set(nodePortsOf(before));
     if (!usesNodePorts(service)) {
-      // A change of the type releases the ports of the old one, unless the client names them.
+      // Drop all node ports, except those that a LoadBalancer Service sets explicitly.
       const isLoadBalancer = service.spec?.type === 'LoadBalancer';
       if (!isLoadBalancer) for (const port of ports) delete port.nodePort;
       if (!isLoadBalancer) return new Set();

@@ -55,5 +55,5 @@ void t.test('Services get an address of each requested family, and release it', 
   t.notOk((await addresses()).includes(v6));
   const chosen = await send('POST', 'chosen', { ports, clusterIP: 'FD00:10:96:0::7' });
   t.strictSame(chosen.ipFamilies, ['IPv6']);
-  t.ok((await addresses()).includes('fd00:10:96::7'), 'whatever its spelling');
+  t.ok((await addresses()).includes('fd00:10:96::7'), 'an IPv6 address is reserved in its canonical form');
 });

@@ -45,8 +45,8 @@ export class ServiceRange {
 }
 
 /**
- * One range, or one for each family, and those that ServiceCIDRs add.
- * Services that request no family use the first.
+ * The address ranges for Services: the configured ones (at most one per IP family), and those that ServiceCIDRs add.
+ * Services that request no family use the first configured range.
  */
 export class ServiceRanges {
   readonly primary: ServiceRange;

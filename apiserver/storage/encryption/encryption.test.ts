@@ -84,7 +84,7 @@ const bad: readonly [what: string, document: object, message: RegExp][] = [
   ],
   ['no base64', configuration([['secrets'], gcm(['a', 'hello'])]), /secrets must be base64 encoded/],
   [
-    'two providers in one',
+    'two providers in one entry',
     configuration([['secrets'], { ...identity, ...gcm(['a', key(16, 1)]) }]),
     /more than one provider specified in a single element/,
   ],

@@ -87,7 +87,7 @@ export function secretbox(key: Uint8Array): ValueCipher {
 
 const encryptedPrefix = Buffer.from('k8s:enc:');
 
-/** Plain values. It refuses encrypted ones. */
+/** The cipher for unencrypted values. It refuses to open a value that is encrypted. */
 export const identity: ValueCipher = {
   seal: (plain) => plain,
   open(sealed) {

@@ -6,7 +6,7 @@ export interface NamedKey {
   readonly cipher: ValueCipher;
 }
 
-/** A provider of a configuration with its keys. The first one encrypts new values. */
+/** A provider of an EncryptionConfiguration, with its keys. The first provider's first key encrypts new values. */
 export interface Provider {
   /** for example `k8s:enc:aesgcm:v1:`; '' for plain values */
   readonly prefix: string;

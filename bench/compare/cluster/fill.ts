@@ -4,7 +4,7 @@ import type { KubeClient } from '../../../client/types.ts';
 
 const writers = 32;
 
-/** Creates small ConfigMaps in the namespace default. */
+/** Creates small ConfigMaps in the namespace `default`. */
 export async function fillWithConfigMaps(client: KubeClient, count: number): Promise<void> {
   const names = Array.from({ length: count }, (_, i) => `small-${i}`);
   await pLimit(writers).map(names, (name) => {

@@ -34,7 +34,7 @@ export async function latenessOf(
   return all;
 }
 
-/** Returns the bound of the highest bucket that has grown, in milliseconds. */
+/** Returns the longest delay between two readings in milliseconds, rounded up to the bound of its bucket. */
 export function worstMs(before: Buckets, after: Buckets): number {
   let below = 0;
   let found = 0;

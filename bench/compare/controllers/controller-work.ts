@@ -1,4 +1,4 @@
-/** Gives controllers and a scheduler work on simulated nodes, and waits until they have done it. */
+/** Creates workloads on simulated nodes, and waits until the controllers and the scheduler have handled them. */
 import pLimit from 'p-limit';
 import type { Deployment } from '../../../api/types/apps-v1.ts';
 import type { Node, Pod, PodSpec } from '../../../api/types/core-v1.ts';

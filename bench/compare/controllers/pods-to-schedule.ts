@@ -40,7 +40,7 @@ export class PodsToSchedule {
 
   async create(path: string, body: object): Promise<void> {
     const { status, text } = await this.#api.request('POST', path, { body });
-    // controllers create service accounts, too
+    // accept 409, because a controller may already have created the service account
     if (status > 299 && status !== 409) throw new Error(`${path}: ${status} ${text}`);
   }
 

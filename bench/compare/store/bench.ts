@@ -6,9 +6,10 @@
  *   npm run bench -- [--rounds 5] [--minutes 18] [--only PART-OF-NAME ...] [--quick] [--etcd PATH] [--no-big]
  *                    [--tls both|on|off] [--seconds 2]
  *
- * It first measures stores with a million keys, and then the workloads. Each round has new processes, and no round of
- * the workloads begins that would end after `--minutes`. `--seconds` is the length of each phase. `--quick` runs one
- * round of the main workloads with phases of 1.5 s, and stores of 100,000 keys only if `--only` names the big ones.
+ * It first measures stores with a million keys, and then the workloads. Each round has new processes. A round of the
+ * workloads is skipped if it would end after `--minutes`. `--seconds` is the length of each phase. `--quick` runs one
+ * round of the main workloads with phases of 1.5 s. It skips the big stores unless `--only` names them, and then fills
+ * them with only 100,000 keys.
  */
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../../base/clock.ts';

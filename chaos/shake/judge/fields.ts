@@ -24,7 +24,7 @@ const bookkeepingOf: Readonly<Record<string, RegExp>> = {
 const times = [
   /\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d)?([.,]\d+)?( ?(Z|[+-]\d\d:?\d\d))?( [A-Z]{3,4})?( m=\+[\d.]+)?/,
   /\b\d\d:\d\d:\d\d\b/,
-  // seconds to nanoseconds since 1970, from 2023 to 2039; 2 GiB is 2147483648
+  // Unix times from 2023 to 2039 in s, ms, µs or ns. 2147483648 is excluded, because it is also 2 GiB in bytes
   /\b(?!2147483648\b)(1[7-9]|2[01])\d{8}(\d{3}){0,3}(\.\d+)?\b/,
 ];
 const anyTime = new RegExp(times.map(({ source }) => source).join('|'), 'g');

@@ -29,7 +29,7 @@ function reasonOf(object: KubeObject, id: string, ignored: readonly Ignored[]): 
 }
 
 /**
- * Checks the goal that each custom resource of the steps is ready after at least one step. (A single step may leave a
+ * Checks the goal that each custom resource of the steps is ready at the end of some step. (A single step may leave a
  * resource unready on purpose.) `states` has the objects at the end of each step so far. Returns a line for each
  * resource that has never been ready.
  */

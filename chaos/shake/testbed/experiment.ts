@@ -28,7 +28,7 @@ export interface ExperimentOptions {
   /** in the order of their steps */
   readonly faults?: readonly Fault[];
   readonly timing: Timing;
-  /** for the first clean runs; a reference has its own */
+  /** the ignored fields for the first clean runs. Later runs take them from the reference */
   readonly ignored?: readonly Ignored[];
   /** true if a wrong state must last for the long timeouts */
   readonly isRepetition?: boolean;

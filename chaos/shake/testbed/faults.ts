@@ -102,7 +102,7 @@ export class Injector {
     return true;
   }
 
-  /** Only a list at resourceVersion 0 may get an old answer. */
+  /** Rewrites a list request so that it returns old state. Kubernetes allows that only at resourceVersion 0. */
   beforeRead({ info, resource, url: { searchParams: query } }: Request): void {
     if (info.verb !== 'list' || query.get('resourceVersion') !== '0' || !this.#isOld(resource)) return;
     query.set('resourceVersion', String(this.#oldRevision));
@@ -162,7 +162,7 @@ export class Injector {
     return fault.of === undefined ? oldLists.has(resource) : fault.of.resource === resource;
   }
 
-  /** Kills the operator until the fault ends. */
+  /** Kills the operator, and starts it again when the fault ends. */
   #takeDown(): Promise<void> {
     const killed = this.#stage.kill();
     this.#begin(() => killed.then(() => this.#stage.start()));

@@ -52,7 +52,7 @@ export interface PodPortsOptions {
 function serve({ objects, answer }: PodPortsOptions, request: IncomingMessage, response: ServerResponse): void {
   const { method = 'GET', url = '/', socket, headers } = request;
   const owner = objects().find((object) => addressOf(object) === socket.localAddress);
-  // headless Services share one address
+  // all headless Services resolve to 127.0.0.1, so the Host header tells them apart
   const pod = socket.localAddress === '127.0.0.1' ? headers.host?.split(/[.:]/)[0] : owner?.metadata?.name;
   const { status = 404, body = '' } =
     answer({ pod: pod ?? '', port: socket.localPort!, method, path: url.split('?')[0]! }) ?? {};

@@ -35,7 +35,7 @@ export class QuietTimer {
   readonly #traffic: Traffic;
   readonly #isBusy: (withCluster: boolean) => boolean;
   readonly #fieldChanges = new Map<string, number>();
-  /** fields that have changed during the current quiet time */
+  /** counters and heartbeats: fields that have changed too often to reset the quiet time */
   readonly #restless = new Map<string, readonly [id: string, path: string]>();
   #seen: { changes: number; new: number; repeated: number };
   #quietSinceMs = systemClock.monotonicMs();

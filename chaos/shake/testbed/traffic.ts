@@ -165,7 +165,7 @@ export class Traffic {
     }
   }
 
-  /** Describes a write that can get a fault. Returns undefined for reads and for other writes. */
+  /** Describes a write at which a fault can be injected. Returns undefined for reads and for other writes. */
   attemptOf(request: Request): Attempt | undefined {
     const { info, resource, url, body } = request;
     const { verb, subresource } = info;
