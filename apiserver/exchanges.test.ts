@@ -15,14 +15,6 @@ interface Exchange {
   warning?: string;
 }
 
-/** Why an exchange is not replayed. */
-const skipped: readonly (readonly [RegExp, string])[] = [
-  [/server-side apply/, 'server-side apply is not supported yet'],
-  [/custom resource|crd/, 'custom resources are not served yet'],
-  [/selfsubject/, 'depends on the user of the recording'],
-];
-const unservedPaths = /customresource|ex\.io/;
-
 /** Values that differ from one server to the next, wherever they appear. */
 const replacements: readonly (readonly [RegExp, string])[] = [
   [/10\.0\.0\.0\/16/g, '<range>'],
@@ -65,8 +57,8 @@ void t.test('responses match those recorded from a real server', async (t) => {
   t.teardown(() => server.stop());
   for (const exchange of readTestdata<Exchange[]>('exchanges.json')) {
     const { title, request, status, response, warning } = exchange;
-    const why = skipped.find(([pattern]) => pattern.test(title))?.[1];
-    if (why !== undefined || unservedPaths.test(request.path)) continue;
+    // the response describes the user who made the recording
+    if (title.includes('selfsubject')) continue;
     await t.test(title, async (t) => {
       const { method, path, contentType, body } = request;
       const answer = await server.admin.request(method, path, { body, contentType });
