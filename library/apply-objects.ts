@@ -18,7 +18,7 @@ const firstKinds = ['Namespace', 'CustomResourceDefinition'];
 const rankOf = ({ object }: FoundObject): number => (firstKinds.includes(object.kind) ? 0 : 1);
 
 export const statusAdvice = 'the API ignores `status` in this request; use setStatus()';
-/** True if the API has ignored a status that was written. */
+/** True if the given object has a status that the stored one lacks, which means that the API ignored it. */
 export const lacksStatus = (
   stored: object,
   { status }: { readonly kind?: string; readonly status?: unknown },

@@ -16,7 +16,10 @@ import type { Enqueue, Source } from './watch.ts';
 /** the index of pods without a controller, by namespace */
 const orphans = 'orphans';
 
-/** Each sync reads all pods of an owner, so large owners wait to batch changes: 1 ms for every `podsPerMs` pods. */
+/**
+ * Each sync reads all pods of an owner, so an owner with many pods delays its sync to batch changes: by 1 ms for every
+ * `podsPerMs` pods.
+ */
 const podsPerMs = 50;
 const sizeDelayMsMax = 100;
 
@@ -140,8 +143,8 @@ export class OwnedPods<O extends KubeObject> implements Source {
         const pod = await request(() => this.#podClient.create(wanted[i] as Pod));
         this.#succeeded(owner, 'Create', pod);
       } catch (error) {
-        // Report only errors that the API server returned.
-        // A closed connection may just mean that this replica lost the Lease.
+        // Report only errors that the API server returned. A closed connection may just mean that this controller
+        // manager lost the leader election.
         if (error instanceof ApiError && !isNamespaceTerminating(error))
           this.#failed(owner, 'Create', wanted[i] as Pod, error);
         throw error;

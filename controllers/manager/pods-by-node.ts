@@ -4,7 +4,7 @@ import { pods } from '../../client/resources.ts';
 
 const index = 'nodeName';
 
-/** Returns a function that finds the pods on a node by its name. */
+/** Returns a function that takes a node's name and returns the pods on that node. */
 export function podsByNode(informers: InformerFactory): (node: string) => Pod[] {
   const informer = informers.informer(pods);
   informer.addIndex(index, ({ spec }) => (spec?.nodeName ? [spec.nodeName] : []));

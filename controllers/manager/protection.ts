@@ -9,7 +9,10 @@ export interface Protection<T extends KubeObject> {
   readonly name: string;
   readonly for: ResourceRef<T>;
   readonly finalizer: string;
-  /** true if the API server may not serve this resource. A finalizer that a user has removed is then not added again */
+  /**
+   * true if the API server might not serve this resource. For such a resource, the controller only removes the
+   * finalizer, and never adds it
+   */
   readonly isOptional?: boolean;
   readonly isUsed: (object: T) => boolean | Promise<boolean>;
   /** Returns further sources of changes. `due` returns the keys of the objects that need a check. */

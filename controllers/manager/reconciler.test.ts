@@ -82,7 +82,7 @@ void t.test('reconciler handles new and updated objects, and no deleted ones', a
   test.strictSame(await runs(() => informers.delete(deployments, web())), []);
 });
 
-void t.test('reconciler leaves out what `only` and `when` refuse', async (test) => {
+void t.test('reconciler skips objects and updates that `only` and `when` reject', async (test) => {
   const { informers, runs } = start(test, {
     only: ({ spec }) => spec?.paused !== true,
     when: changed(({ spec }) => spec),

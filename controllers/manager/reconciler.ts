@@ -43,8 +43,8 @@ export interface ReconcilerOptions<T extends KubeObject> extends Omit<KeyReconci
   /** Selects the orphans that an object could adopt; their changes wake it too. */
   readonly matcherOf?: (object: T) => LabelMatcher;
   /**
-   * The key is `namespace/name`, or `name` for cluster-scoped objects.
-   * Durations that begin at a stored time need `correct`.
+   * The key is `namespace/name`, or `name` for cluster-scoped objects. Pass a stored timestamp through `correct` before
+   * measuring a duration from it, because the wall clock may have jumped since.
    */
   readonly reconcile: (object: T, key: string, signal: AbortSignal, correct: CorrectTime) => Promise<Requeue>;
   /** Drops the controller's in-memory state for a deleted object. */

@@ -91,7 +91,8 @@ export class RevisionHistory<O extends RevisionedOwner> {
   }
 
   /**
-   * Returns the revision of the owner's template. It may be an older one that becomes the newest again, or a new one.
+   * Returns the revision of the owner's template. If an older revision has this template, it becomes the newest again;
+   * if none has, a new one is created.
    */
   async ofTemplate(owner: O, revisions: readonly ControllerRevision[]): Promise<UpdateRevision> {
     const collisionCount = owner.status?.collisionCount ?? 0;

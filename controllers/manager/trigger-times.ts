@@ -41,7 +41,7 @@ export class TriggerTimes {
   }
 }
 
-/** Returns the object with this annotation, or without it. */
+/** Returns the object with `time` in the trigger time annotation, or without the annotation if `time` is undefined. */
 export function withTriggerTime<T extends KubeObject>(object: T, time: string | undefined): T {
   const { [triggerAnnotation]: _, ...rest } = object.metadata?.annotations ?? {};
   const annotations = time === undefined ? rest : { ...rest, [triggerAnnotation]: time };

@@ -10,7 +10,7 @@ interface Queue {
   readonly worked: DurationHistogram;
 }
 
-/** The work of controllers' queues, under the names of Kubernetes' client library. */
+/** Metrics of the controllers' work queues, with the same names as in client-go. */
 export class QueueMetrics implements WorkQueueMetrics {
   readonly #queues = new Map<string, Queue>();
 

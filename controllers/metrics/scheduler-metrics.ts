@@ -3,16 +3,13 @@ import { histogram, histograms, metric } from '../../base/metrics/metrics-text.t
 
 export type AttemptResult = 'scheduled' | 'unschedulable' | 'error';
 
-/** The scheduler's decisions, under kube-scheduler's names. */
+/** Metrics of the scheduler's decisions, with the same names as in kube-scheduler. */
 export class SchedulerMetrics {
   readonly #attempts: { profile: string; result: AttemptResult; of: DurationHistogram }[] = [];
   readonly #algorithm = new DurationHistogram();
   readonly #untilScheduled = new DurationHistogram();
 
-  /**
-   * Counts a decision. `profile` is the scheduler's name for the pod, and `waitedMs` the pod's age when it got its
-   * node.
-   */
+  /** Counts a decision. `profile` is the pod's `schedulerName`, and `waitedMs` the pod's age when it got its node. */
   decided(profile: string, result: AttemptResult, tookMs: number, waitedMs?: number): void {
     let attempts = this.#attempts.find((each) => each.profile === profile && each.result === result);
     if (attempts === undefined) this.#attempts.push((attempts = { profile, result, of: new DurationHistogram() }));

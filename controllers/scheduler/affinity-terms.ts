@@ -44,7 +44,7 @@ function termOf(term: PodAffinityTerm, owner: Pod, kind: AffinityTerm['kind'], w
   return { id: JSON.stringify([kind, weight, term.topologyKey, query.id]), key: term.topologyKey, query, kind, weight };
 }
 
-/** Returns all terms about other pods. */
+/** Returns the pod's inter-pod affinity and anti-affinity terms, both required and preferred. */
 export function affinityTermsOf(pod: Pod): readonly AffinityTerm[] {
   const { podAffinity: near, podAntiAffinity: far } = pod.spec?.affinity ?? {};
   if (!near && !far) return [];

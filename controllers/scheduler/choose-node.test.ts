@@ -90,7 +90,7 @@ const cases: [name: string, nodes: Node[], pods: Pod[], wanted: Pod, expected: s
     '0/3 nodes are available: 1 Insufficient cpu, 1 Too many pods, 1 node(s) were unschedulable.',
   ],
   [
-    'a node that lacks two things counts for both',
+    'a node that lacks two resources is counted under both reasons',
     [node('n1')],
     [],
     pod({ requests: { cpu: '5', 'nvidia.com/gpu': '1' } }),

@@ -43,7 +43,7 @@ export async function chooseWithExtenders(
 /** Extenders score up to 10, and plugins up to 100. */
 const extenderScoreFactor = 10;
 
-/** Without an answer, the other scores decide. */
+/** Adds an extender's scores to `totals`. If the extender fails, they stay unchanged. */
 async function addScores(
   extender: Extender,
   pod: PodInfo,

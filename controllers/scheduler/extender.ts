@@ -34,7 +34,7 @@ function agentOf({ urlPrefix, tls }: ExtenderSettings): HttpAgent | HttpsAgent {
 const answerBytesMax = 256 * 1024 * 1024;
 const tooLong = (bytesMax: number): Error => new Error(`the answer of an extender is longer than ${bytesMax} bytes`);
 
-/** Go programs write and read `NodeNames`, `nodeNames` and `nodenames` alike. */
+/** Lowercases an object's keys, because Go's JSON decoder treats `NodeNames`, `nodeNames` and `nodenames` alike. */
 const lowerKeys = (value: unknown): Record<string, unknown> =>
   Object.fromEntries(Object.entries(value ?? {}).map(([key, each]) => [key.toLowerCase(), each]));
 

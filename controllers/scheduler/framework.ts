@@ -99,10 +99,10 @@ export type ClusterChange =
   | 'node-changed'
   | 'node-removed'
   | 'pod-added'
-  /** also a pod that finished, or now requests less */
+  /** also reported when a pod finishes or lowers its requests */
   | 'pod-removed'
   | 'storage-changed'
-  /** also claims for devices */
+  /** also reported when a ResourceClaim changes */
   | 'devices-changed'
   | 'namespace-changed';
 

@@ -68,7 +68,7 @@ export class PodFilter {
     return names && { names, plugins };
   }
 
-  /** `among` chooses the plugins; default all */
+  /** Returns the first plugin's refusal of the node, if any. `among` selects the plugins to run; by default all run. */
   refusal(node: NodeInfo, among?: (plugin: FilterPlugin) => boolean): Refusal | undefined {
     if (this.general && (among?.(this.general.plugin) ?? true)) return this.general;
     const found = this.changed(node);

@@ -123,7 +123,7 @@ export class Preemptor {
     await this.#evict(victims, pod, { what: 'pod', uid: pod.metadata?.uid, node });
   }
 
-  /** The same for a group, of which `member` is a pod. */
+  /** Like `execute`, but for a group. `member` is one of the group's pods. */
   async executeForGroup({ metadata }: PodGroup, member: Pod, victims: readonly Pod[]): Promise<void> {
     await this.#evict(victims, member, { what: 'podgroup', uid: metadata?.uid, node: 'cluster' });
   }

@@ -20,8 +20,8 @@ export interface Reservation {
 export interface ReservePlugin {
   readonly name: string;
   /**
-   * Runs before the next decision.
-   * Returns undefined if the pod needs nothing, and throws if the node can no longer serve it.
+   * Reserves what the pod needs on the node, before the scheduler decides about the next pod. Returns undefined if the
+   * pod needs nothing, and throws if the node can no longer serve it.
    */
   reserve(pod: PodInfo, node: NodeInfo): Reservation | undefined;
   /** cancels the plugin's pending waits when the scheduler stops */

@@ -57,7 +57,7 @@ export interface SchedulingOptions {
   /** handles the pods of these profiles */
   readonly profiles?: readonly Profile[];
   readonly extenders?: readonly ExtenderSettings[];
-  /** plugins of programs that use this scheduler, for the time between the choice of a node and the binding */
+  /** plugins from programs that embed this scheduler. They run between the choice of a node and the binding */
   readonly reservePlugins?: readonly ReservePlugin[];
   /** how long a pod that failed waits for its next attempt */
   readonly backoff?: Pick<QueueOptions, 'backoffMsFirst' | 'backoffMsMax'>;
@@ -242,7 +242,10 @@ function followGroups(factory: InformerFactory, queue: SchedulingQueue, waiting:
   });
 }
 
-/** Older API servers do not know all resources of devices, and pod groups are served only if enabled. */
+/**
+ * Returns the listers, and tolerates resources that are not served: older API servers lack some device resources, and
+ * pod groups are served only if enabled.
+ */
 const listersOf = (factory: InformerFactory): ClusterListers =>
   clusterListers((ref) => {
     const mayBeUnknown = ref.group === resourceClaims.group || ref.resource === podGroups.resource;
@@ -261,7 +264,10 @@ function recordersFor(profiles: readonly Profile[], { client, clock, log }: Sche
   return { recorderOf, stop: () => Promise.all([...recorders.values()].map((recorder) => recorder.stop())) };
 }
 
-/** Schedules until `signal` ends the term. It creates everything again, so that no state of an earlier term remains. */
+/**
+ * Schedules until `signal` ends the leadership term. Each call creates new caches and queues, so that no state of an
+ * earlier term remains.
+ */
 export async function runScheduler(options: SchedulingOptions, signal: AbortSignal): Promise<void> {
   const { client, clock = systemClock, random = systemRandom, log = silentLog } = options;
   const profiles = options.profiles ?? [defaultProfile(options.schedulerName)];

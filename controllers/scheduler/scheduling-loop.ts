@@ -58,7 +58,10 @@ const flushPeriodMs = 30_000;
 /** the number of decisions before other work of the process gets a turn */
 const decisionsPerTurn = 16;
 
-/** Decides for one pod or group after another, and binds in the background. A decision never waits. */
+/**
+ * Decides for one pod or group after another, and binds in the background. A decision waits for no request, except
+ * those to extenders.
+ */
 export class SchedulingLoop {
   readonly #options: SchedulingLoopOptions;
   readonly #requests = new BackgroundWork();
@@ -153,7 +156,10 @@ export class SchedulingLoop {
     }
   }
 
-  /** Also calls extenders. No other pod is scheduled meanwhile, because it could take the same resources. */
+  /**
+   * Like `#tryDecide`, but also calls extenders. No other pod is scheduled meanwhile, because it could take the same
+   * resources.
+   */
   async #tryDecideWith(extenders: readonly Extender[], pod: Pod): Promise<void> {
     const done = this.#measure(pod);
     try {

@@ -15,7 +15,7 @@ const only =
     event.change === change;
 const popped = (queue: SchedulingQueue, nowMs: number): string | undefined => queue.pop(nowMs)?.metadata?.name;
 
-void t.test('the heap gives its items in order', (t) => {
+void t.test('the heap pops its items in order', (t) => {
   const heap = new Heap<number>((a, b) => a < b);
   for (const n of [5, 3, 8, 1, 9, 2, 2]) heap.push(n);
   const out: (number | undefined)[] = [];

@@ -39,7 +39,7 @@ interface Entry {
   hasNews: boolean;
   /** undefined if every event may help */
   wakenBy: QueueingHint | undefined;
-  /** distinguishes the entry's place in a heap from an earlier one that is no longer valid */
+  /** identifies the entry's current item in a heap; items with an older ticket are stale */
   ticket: number;
 }
 interface Ticket {
@@ -57,7 +57,7 @@ const priorityOf = ({ entry }: Ticket): number => entry.object.spec?.priority ??
  *     backoff        failed; tried again after 1 s, 2 s, 4 s … 10 s
  *     unschedulable  fits on no node; waits for a change that may help, or for five minutes
  *
- * Changes while a pod is in flight wake it when it returns.
+ * A popped pod is "in flight". If it is then refused, the changes that it missed meanwhile can still wake it.
  */
 export class SchedulingQueue {
   readonly #entries = new Map<string, Entry>();
@@ -192,7 +192,7 @@ export class SchedulingQueue {
     return Math.min(backoffMsMax, backoffMsFirst * 2 ** Math.min(Math.max(0, entry.attempts - 1), 30));
   }
 
-  /** Moves a pod to the active ones, after its backoff since the last attempt. */
+  /** Moves a pod to the active queue, or to the backoff queue if its backoff has not ended yet. */
   #wake(entry: Entry, nowMs: number): void {
     const untilMs = entry.atMs + this.#backoffMs(entry);
     if (untilMs <= nowMs) {

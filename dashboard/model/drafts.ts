@@ -14,7 +14,10 @@ export type DraftAction =
   /** a rollback to the previous revision */
   | { readonly type: 'rollback' };
 
-/** A change that the API server checks first. `isDryRun` writes nothing. */
+/**
+ * Asks the proxy to make the change `wish` to the object `of`. With `isDryRun`, the API server only checks the change
+ * and stores nothing.
+ */
 export interface DraftRequest {
   readonly of: ObjectRef;
   readonly wish: DraftAction;
@@ -29,7 +32,7 @@ export interface Draft {
 const scaled = new Set(['deployments.apps', 'statefulsets.apps', 'replicasets.apps']);
 const rolled = new Set(['deployments.apps', 'statefulsets.apps', 'daemonsets.apps']);
 
-/** The buttons that make sense for a kind. */
+/** Returns the actions that the page offers for objects of this kind. */
 export const draftActionsFor = (kind: string): readonly DraftAction['type'][] => [
   ...(scaled.has(kind) ? (['scale'] as const) : []),
   ...(rolled.has(kind) ? (['restart'] as const) : []),

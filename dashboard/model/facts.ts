@@ -105,7 +105,7 @@ const facts: Readonly<Record<string, Facts>> = {
   ],
 };
 
-/** Returns what people look for first in an object of this kind. */
+/** Returns the most important facts about an object, which depend on its kind. */
 export function factsOf(object: AnyObject): readonly Fact[] {
   const found = facts[object.kind ?? '']?.(object) ?? [];
   return found

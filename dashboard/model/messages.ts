@@ -16,7 +16,10 @@ import type { TerminalRequest } from './terminal.ts';
 import type { UseRequest, UseView } from './use.ts';
 
 export const protocolName = 'kuorum.dashboard.v1';
-/** Prefixes of the secret among the subprotocols, because a browser cannot add headers to a WebSocket. */
+/**
+ * The page sends its secret as a WebSocket subprotocol with one of these prefixes, because a browser cannot add headers
+ * to a WebSocket.
+ */
 export const linkPrefix = 'link.';
 export const keyPrefix = 'key.';
 

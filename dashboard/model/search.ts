@@ -13,8 +13,8 @@ export interface Searched {
 }
 
 /**
- * Returns how well the words fit: the lower the better; undefined if one does not.
- * A word may be in any of the three fields.
+ * Returns how well an object matches the search words: the lower the better; undefined if a word does not match. A word
+ * may match the name, the namespace or the kind.
  */
 export function searchRank({ name, namespace, kind }: Searched, words: readonly string[]): number | undefined {
   let rank = name.length / 1000;

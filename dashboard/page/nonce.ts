@@ -1,2 +1,2 @@
-/** Returns the page's nonce. The content security policy accepts styles that a library writes only with it. */
+/** Returns the page's nonce. Styles that a library adds need it, or the content security policy blocks them. */
 export const styleNonce = (): string => document.querySelector<HTMLLinkElement>('link[rel=stylesheet]')?.nonce ?? '';

@@ -21,7 +21,9 @@ export const namespace = computed(() => route.value.query['in'] ?? '');
 /** An RFC 3339 time; '' means now. */
 export const moment = computed(() => route.value.query['at'] ?? '');
 
-/** Returns an address that keeps the namespace and the moment. '' removes a part of the query. */
+/**
+ * Returns a link's URL, which keeps the current namespace and moment. The value '' in `query` removes that parameter.
+ */
 export function href(parts: readonly string[], query: Readonly<Record<string, string>> = {}): string {
   const all = { in: namespace.value, at: moment.value, ...query };
   const kept = new URLSearchParams(Object.entries(all).filter(([, value]) => value !== ''));

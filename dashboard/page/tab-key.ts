@@ -1,13 +1,13 @@
 /**
- * A tab keeps its session key in memory, because a cookie would be sent to every program on this machine's ports. To
- * survive a reload, the key stays in sessionStorage until the page has loaded again. A new tab asks the other tabs for
- * the key.
+ * A tab keeps its session key in memory, because browsers would send a cookie to every port of this machine, and so to
+ * other programs. To survive a reload, the key stays in sessionStorage until the page has loaded again. A new tab asks
+ * the other tabs for the key.
  */
 const storageName = 'kuorum-key';
 const channelName = 'kuorum';
 const timeoutMs = 400;
 
-/** Leaves the key for the next page of this tab. */
+/** Saves the key in sessionStorage when the page unloads, so that it survives a reload. */
 export function keepForReload(key: () => string): void {
   addEventListener('pagehide', () => {
     if (key() !== '') sessionStorage.setItem(storageName, key());

@@ -1,6 +1,6 @@
 import { systemClock } from '../../base/clock.ts';
 
-/** Lets one loop sleep until something has happened. Several rings while the loop is busy count as one. */
+/** Lets one loop sleep until `ring` is called. Several calls while the loop is busy count as one. */
 export class WakeSignal {
   #isRung = false;
   #wake = (): void => {};
@@ -10,7 +10,7 @@ export class WakeSignal {
     this.#wake();
   }
 
-  /** Resolves when the bell has rung since the last wait, or after `limitMs`. */
+  /** Resolves when `ring` has been called since the last wait, or after `limitMs`. */
   async wait(limitMs?: number): Promise<void> {
     if (!this.#isRung) {
       await new Promise<void>((resolve) => {

@@ -5,7 +5,7 @@ import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 
 const foundMax = 40;
 
-/** Searches the names of all kinds. Objects that need attention win against others that fit equally well. */
+/** Searches the names of objects of all kinds. Among equally good matches, unhealthy objects come first. */
 export const findObjects =
   (record: ClusterRecord): Handler<'search'> =>
   async (text, { send }) => {

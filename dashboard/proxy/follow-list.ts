@@ -3,7 +3,7 @@ import { ListWatch } from '../../client/list-watch.ts';
 import type { Follower, ListWatchOptions } from '../../client/list-watch.ts';
 import type { KubeObject, ResourceClient } from '../../client/types.ts';
 
-/** Small pages show the first rows early. */
+/** The page size of lists. It is small, so that the first rows appear early. */
 const pageItems = 200;
 
 /**

@@ -38,8 +38,8 @@ export interface Verdicts {
 }
 
 /**
- * Runs the scheduler's own filters on each node.
- * A pending pod's message only counts the nodes for each reason, and does not say which node has which.
+ * Runs the scheduler's own filters on each node, because a pending pod's message only counts the nodes for each reason,
+ * and does not say which node has which reason.
  */
 export async function nodeVerdicts(record: ClusterRecord, pod: Pod, atMs: number): Promise<Verdicts> {
   const cluster = await clusterOf(record, atMs);

@@ -79,7 +79,7 @@ export const openTerminal =
           if (failure !== undefined) reject(new Error(failure));
           return;
         }
-        // a page that reads slowly slows down the program
+        // apply backpressure to the container's shell if the page reads slowly
         socket.pause();
         void send(decoder.decode(text, { stream: true })).then(() => socket.resume());
       });

@@ -14,7 +14,7 @@ const types: Readonly<Record<string, string>> = {
 export interface PageFile {
   readonly type: string;
   readonly content: Buffer;
-  /** each answer has another nonce for styles */
+  /** true if each response with this file gets a new nonce for styles */
   readonly hasNonce: boolean;
   /** compressed at the first request */
   gzipped(): Promise<Buffer>;

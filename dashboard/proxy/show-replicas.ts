@@ -11,7 +11,7 @@ export interface ReplicaSource {
 }
 
 export interface KnownReplicas extends ReplicaSource {
-  /** the last reading. It shows a view at once, even if a replica does not answer */
+  /** returns the last result of `read`, so that the view can appear at once, even if a replica does not answer */
   readonly latest: () => ReplicasView | undefined;
 }
 

@@ -41,7 +41,7 @@ async function usagesNow(api: ApiAccess, record: ClusterRecord, of: ObjectRef): 
     .flatMap(({ containers }) => containers.map(({ usage }) => usage));
 }
 
-/** Returns nothing if the cluster measures nothing. */
+/** Returns the current usage; an empty list if the metrics API is missing, forbidden or unavailable. */
 async function presentUse(api: ApiAccess, record: ClusterRecord, of: ObjectRef): Promise<readonly Usage[]> {
   try {
     return await usagesNow(api, record, of);

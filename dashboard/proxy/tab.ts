@@ -7,7 +7,7 @@ import type { Handler, Handlers } from './exchange.ts';
 
 /** The maximum number of open exchanges per tab. A view needs about five. */
 const exchangesMax = 64;
-/** Above this, handlers wait until the page has read what it got. */
+/** If more bytes than this are buffered for the page, handlers wait until it has read them. */
 const unreadBytesMax = 1024 * 1024;
 const drainCheckMs = 20;
 

@@ -114,7 +114,7 @@ export class TableList implements Follower<ApiTable>, TableSource {
   }
 
   #readColumns(definitions: NonNullable<ApiTable['columnDefinitions']>): void {
-    // the server's formatted age would soon be stale
+    // the page computes the Age column itself, because the server's formatted age would soon be stale
     this.#ageColumn = definitions.findIndex(({ name }) => name === 'Age');
     this.#columns = definitions.map(({ name, type, description = '', priority = 0 }, i) => ({
       name,

@@ -81,7 +81,7 @@ const unhealthyConditions = ['Failed', 'Degraded', 'Stalled', 'Denied'];
 const firstOf = (object: AnyObject, types: readonly string[]): Condition | undefined =>
   types.map((type) => conditionOf(object, type)).find(Boolean);
 
-/** Returns the condition that says that an object does not work. */
+/** Returns the condition that reports the object as unhealthy, if any. */
 export function faultyCondition(object: AnyObject): Condition | undefined {
   const healthy = firstOf(object, healthyConditions);
   // an autoscaler is off while its target is scaled to 0

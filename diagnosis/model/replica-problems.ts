@@ -42,7 +42,7 @@ function outlook(replicas: readonly ReplicaView[]): string {
   return left === 0 ? 'If one more replica fails, the cluster cannot write.' : 'The cluster keeps running without it.';
 }
 
-/** Returns the replicas that do not work as problems. */
+/** Returns a problem for each replica that does not work. */
 export const replicaProblems = (replicas: readonly ReplicaView[]): Problem[] =>
   replicas.flatMap((replica) => {
     const cause = causeOf(replica);

@@ -9,8 +9,8 @@ const waitWords =
   /^(Pending|ContainerCreating|PodInitializing|Init:\d+\/\d+|Terminating|Released|NotReady|SchedulingGated|Progressing|Unschedulable|Suspended|Ready,SchedulingDisabled|Creating|Provisioning|WaitForFirstConsumer)$/;
 
 /**
- * Judges a cell of a table by the words that Kubernetes uses for states. `0/3` under `Ready` means that something is
- * missing.
+ * Returns the health level for a table cell, from the words that Kubernetes uses for states. In the column `Ready`,
+ * fewer ready than wanted, such as `0/3`, gives `wait`.
  */
 export function levelOfWord(column: string, word: string): Level {
   if (badWords.test(word.replace(/^Init:(?=[A-Z])/, ''))) return 'bad';

@@ -148,7 +148,7 @@ export class ClusterRecord {
     const owners: Recorded[] = [];
     while (owners.length < 10) {
       const above = (owners.at(-1) ?? object).owners.map((uid) => this.#objects.get(uid)).find(Boolean);
-      // nodes own their static pods
+      // stop at a node: it owns its static pods, but is not their workload
       if (above === undefined || above.link.kind === 'nodes') break;
       owners.push(above);
     }
@@ -176,7 +176,7 @@ export class ClusterRecord {
     return JSON.parse(text) as AnyObject;
   }
 
-  /** Returns the object's versions, the oldest first. The first one may be as old as the object. */
+  /** Returns the object's versions, the oldest first. The first one may date from before the record's start. */
   lifeOf(object: Recorded): Version[] {
     const versions: Version[] = [];
     let text = unpack(object.newest);
@@ -310,7 +310,7 @@ export class ClusterRecord {
     known.version = object.metadata?.resourceVersion ?? '';
     known.newest = pack(text);
     Object.assign(known, this.#summaryOf(known.link.kind, object));
-    // only the paths matter here
+    // do not format the values, because only the paths matter here
     const differences = differencesOf(JSON.parse(old) as AnyObject, object, () => '');
     if (differences.length > 0) {
       this.#note(known, 'changed', packWithDictionary(old, text), isIntended(differences), atMs);

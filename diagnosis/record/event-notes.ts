@@ -31,7 +31,7 @@ export class EventNotes {
     const uid = involvedObject?.uid ?? '';
     const notes = this.#byObject.get(uid) ?? new Map<string, EventNote>();
     const id = metadata?.uid ?? '';
-    // the object with the newest event is last
+    // move the object to the end, because the map is in the order of the newest events
     this.#byObject.delete(uid);
     this.#byObject.set(uid, notes);
     notes.delete(id);

@@ -209,8 +209,8 @@ void t.test('a member with mutual TLS survives invalid input', async (t) => {
       ['client port', clientPort],
       ['peer port', peerPort],
     ] as const) {
-      t.not(await greet(port, expired, ours.ca), '', `${name}: one that is over`);
-      t.not(await greet(port, foreign, ours.ca), '', `${name}: one of another authority`);
+      t.not(await greet(port, expired, ours.ca), '', `${name}: an expired certificate`);
+      t.not(await greet(port, foreign, ours.ca), '', `${name}: a certificate of another CA`);
       t.not(await greet(port, {}, ours.ca), '', `${name}: none`);
     }
     await answers(t, client, 'after strangers');
@@ -221,12 +221,12 @@ void t.test('a member with mutual TLS survives invalid input', async (t) => {
     for (const port of ports) {
       const caller = new Caller(port);
       caller.socket.write('GET /health HTTP/1.1\r\nhost: x\r\n\r\n');
-      await eventually('it is hung up on', () => caller.ended, timeoutMs);
+      await eventually('the server disconnects', () => caller.ended, timeoutMs);
     }
   });
 
   await t.test('an incomplete TLS handshake is disconnected', async (t) => {
-    await eventually('it is hung up on', () => halfHandshakes.every(({ ended }) => ended), timeoutMs);
+    await eventually('the server disconnects', () => halfHandshakes.every(({ ended }) => ended), timeoutMs);
     await answers(t, client, 'at the end');
   });
 });

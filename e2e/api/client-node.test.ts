@@ -38,7 +38,10 @@ async function refusal(request: Promise<unknown>): Promise<V1Status & { httpCode
   throw new Error('the request was not refused');
 }
 
-/** Requests are plain JSON. The library's classes are only for answers. */
+/**
+ * Returns a changed copy as a plain object. That is enough for a request: the library uses its classes only for
+ * responses.
+ */
 const changed = <T extends object>(object: T, change: Partial<T>): T => Object.assign({}, object, change);
 
 const withPatch = (strategy: PatchStrategy) => setHeaderOptions('Content-Type', strategy);

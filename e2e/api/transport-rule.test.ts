@@ -1,4 +1,7 @@
-/** The rule of the transports: a valid request gets its answer, and a finished or abandoned one leaks nothing. */
+/**
+ * Tests the rule for all HTTP transports: a valid request gets its answer, and a finished or abandoned one leaks
+ * nothing.
+ */
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { connect } from 'node:tls';
@@ -41,8 +44,8 @@ await api.admin.request('POST', configMaps, { body: { metadata: { name: 'a' }, d
 const pick = <T>(random: Random, values: readonly T[]): T => values[random.below(values.length)]!;
 
 /**
- * Returns a call, and a string that its answer must contain.
- * A review returns its input, so answers are as long as bodies.
+ * Returns a call, and a string that its answer must contain. The server echoes the body of a review, so a large request
+ * also gets a large answer.
  */
 function randomCall(random: Random): { call: Call; code: number; echo: string } {
   const leavesAfter = random.below(3) === 0 ? pick(random, stages) : undefined;

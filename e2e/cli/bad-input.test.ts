@@ -256,7 +256,7 @@ void t.test('a damaged log is repaired or refused', async (t) => {
       refused(t, outcome, message, name);
       t.match(outcome.stderr, /^kuorum: replica-1 could not start: .* \(log: .*replica-1\.log\)\n$/m, 'one line');
       t.comment(outcome.stderr);
-      // at most the half record at its very end is cut off
+      // the replica may truncate only the incomplete record at the end of the file
       const left = readFileSync(segment);
       t.ok(left.length > 0 && damaged.subarray(0, left.length).equals(left), 'the intact part of the file is kept');
       t.strictSame((await cluster.status()).front.state, 'stopped', 'up stops the components that it started');

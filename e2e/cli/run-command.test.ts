@@ -46,7 +46,7 @@ pages: 7
 `;
 
 void t.test('kuorum run gives a command a cluster of its own', async (t) => {
-  // a short path, because sockets whose paths are too long are placed elsewhere
+  // use a short path, because Kuorum puts a socket in another folder if its path would be too long
   const temporary = mkdtempSync(join(tmpdir(), 'run-'));
   t.teardown(() => rmSync(temporary, { recursive: true, force: true }));
   const folders = (): string[] => readdirSync(temporary).filter((name) => name.startsWith('kuorum-'));

@@ -7,8 +7,8 @@ import { failLeader } from '../../bench/workloads/kill-leader.ts';
 import { buildOnce } from '../../testing/local-cluster.ts';
 
 /**
- * Without an early election or a leadership transfer, an outage would exceed the election timeout of one second. On a
- * busy machine, the limit grows by the duration of this many writes.
+ * The limit for an outage is the case's `medianMs` plus the duration of this many writes, so that it grows on a busy
+ * machine.
  */
 const extraWrites = 100;
 t.setTimeout(700_000); // only catches a hang; busy machines are slow

@@ -8,7 +8,10 @@ import { median } from '../../bench/report/median.ts';
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const kills = 3;
 const electionTimeoutMs = 1000;
-/** reconnects and elections take about as long as this many writes, on any machine */
+/**
+ * The limit for an outage grows by the duration of this many writes, to allow for reconnects and elections on a busy
+ * machine.
+ */
 const extraWrites = 30;
 const rounded = (values: readonly number[]): string => values.map((ms) => `${Math.round(ms)} ms`).join(', ');
 

@@ -10,7 +10,7 @@ t.setTimeout(timeout);
 /** All machines see their own file at this path. */
 const path = '/home/keys.json';
 
-/** Each letter is a key, and the first one encrypts. */
+/** Writes the machine's encryption configuration, with one key for each letter. The first key encrypts. */
 function edit(machine: TestMachine, letters: string): void {
   const keys = letters.split('').map((name) => ({ name, secret: Buffer.alloc(32, name).toString('base64') }));
   const resources = [{ resources: ['secrets'], providers: [{ aescbc: { keys } }] }];

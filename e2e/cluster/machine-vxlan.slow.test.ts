@@ -1,4 +1,4 @@
-/** `network.vxlan` on two machines with root, beside one without it. */
+/** `network.vxlan` on two machines where Kuorum runs as root, and a third where it runs as an ordinary user. */
 import t from 'tap';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { joinBy, longTimeoutsYaml } from '../testing/machine-session.ts';
@@ -49,5 +49,5 @@ void t.test('the kernel carries the packets of pods', { skip: machinesSkipReason
   await a.until("kubectl get pod b -o 'jsonpath={..restartCount} {..ready}'", /[1-9] true/);
   addresses['b'] = await a.ok("kubectl get pod b -o 'jsonpath={.status.podIP}'");
   t.equal(await call('a', 'b'), addresses['a'], 'without VXLAN, packets use the link again');
-  for (const machine of [b, a]) await machine.ok('kuorum reset --yes'); // root's cgroups outlive a machine
+  for (const machine of [b, a]) await machine.ok('kuorum reset --yes'); // removes cgroups, which outlive a machine
 });

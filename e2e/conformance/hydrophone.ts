@@ -19,7 +19,7 @@ const programs = {
   kubectl: 'kubectl',
 };
 const suiteImage = 'registry.k8s.io/conformance:v1.37.2';
-/** Hydrophone's default; the tests use another version. */
+/** The busybox image that Hydrophone uses by default. The conformance tests use another version. */
 const busybox = 'registry.k8s.io/e2e-test-images/busybox:1.36.1-1';
 
 /** The programs that a Hydrophone run needs, besides those in the tests' images. */

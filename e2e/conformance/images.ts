@@ -18,7 +18,7 @@ export const missingImagePrograms = (): string[] =>
   [...programs, ...tools, ...hostTools, 'stress'].filter((name) => findPeer(name) === undefined);
 
 const testImage = (name: string): string => `registry.k8s.io/e2e-test-images/${name}`;
-/** A web server with nginx' folder and port. Tests only need its behaviour. */
+/** A stand-in for nginx, with the same folder and port. Tests need only some web server. */
 const web = ['sh', '-c', "trap 'exit 0' TERM QUIT; httpd -f -p 80 -h /usr/share/nginx/html & wait"];
 
 /** The names are those in test/utils/image/manifest.go of the suite's release. */
@@ -77,7 +77,7 @@ const layers = {
     await writeFile(join(root, 'localhost.crt'), cert);
     await writeFile(join(root, 'localhost.key'), key);
   },
-  /** For `/bin/sh`, because busybox' shell always uses its own nc. */
+  /** Links `/bin/sh` to bash, because busybox' shell always runs its own nc instead of the one in PATH. */
   async bash(root: string): Promise<void> {
     await mkdir(join(root, 'bin'));
     for (const name of ['sh', 'bash']) await symlink('/usr/local/bin/bash', join(root, 'bin', name));

@@ -25,7 +25,7 @@ async function runBatches(names: readonly string[], { count, run, isStopped }: L
 
 /** Runs tests in several lanes, and then in one lane those that must run alone. */
 export async function runInLanes(names: readonly string[], lanes: Lanes): Promise<void> {
-  // one autoscaler test also runs alone, because its pods request most of a small cluster's CPU
+  // autoscaler tests also run alone, because the pods of one such test request most of a small cluster's CPU
   const isAlone = (name: string): boolean => /\[(Serial|Feature:HPA)\]/.test(name);
   await runBatches(
     names.filter((name) => !isAlone(name)),

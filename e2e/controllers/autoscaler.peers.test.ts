@@ -28,7 +28,10 @@ t.setTimeout(900_000); // only catches a hang; busy machines are slow
 
 const controller = 'horizontal-pod-autoscaler-controller';
 const syncPeriodMs = 1000;
-/** Both controllers must have seen the last change several times. */
+/**
+ * The results count as settled after this time without a change. It is long enough for several syncs of both
+ * controllers.
+ */
 const quietMs = 8_000;
 const casesCount = Number(process.env['KUORUM_CASES'] ?? 12);
 const seed = Number(process.env['KUORUM_SEED'] ?? 1);
@@ -102,7 +105,8 @@ async function outcomes(cluster: Cluster): Promise<Record<string, Outcome>> {
       {
         replicas: scales.get(name),
         metrics: status?.currentMetrics,
-        // kube-controller-manager mixes up the words of this message before 1.37
+        // do not compare the message of FailedGetObjectMetric, because kube-controller-manager mixes up its words
+        // before 1.37
         conditions: status?.conditions?.map(({ type, status: state, reason, message }) => [
           type,
           state,

@@ -120,7 +120,7 @@ void t.test('controllers maintain endpoints, service accounts and namespaces', a
   });
 });
 
-/** The part of a CSI driver's external-resizer that changes volumes whose claims name another class. */
+/** Acts as a CSI driver's external-resizer: modifies each volume whose claim names a new VolumeAttributesClass. */
 async function modifyVolumes(admin: KubeClient, modifyVolume: (id: string, parameters: object) => void): Promise<void> {
   for (const claim of (await admin.resource(refs.persistentVolumeClaims).list()).items) {
     const { name = '', namespace } = claim.metadata ?? {};

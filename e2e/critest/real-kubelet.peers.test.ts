@@ -59,7 +59,7 @@ if (!hasOwnNetwork)
   void t.test("Kubernetes' kubelet with kuorum cri", { skip, timeout }, (t) => inOwnNetwork(t, timeout));
 else {
   void t.test("Kubernetes' kubelet runs a pod, probes it and removes it", { timeout }, async (t) => {
-    // the kubelet uses folders there that no flag can change
+    // the kubelet writes to fixed paths under these folders, which no flag can change
     for (const path of ['/var/lib', '/var/log']) await run('mount', ['-t', 'tmpfs', 'tmpfs', path]);
     const endpoint = await serveRuntime(t);
     const folder = await mkdtemp(join(tmpdir(), 'kuorum-kubelet-'));

@@ -92,7 +92,10 @@ function named(target: Target, base: object, name: string): Json {
 /** Kinds whose names are derived from their content. */
 const namedByContent = new Set(['apiservices', 'customresourcedefinitions', 'ipaddresses', 'csidrivers']);
 
-/** Makes request `index` of a run. It is always the same, except for data from existing objects. */
+/**
+ * Makes the requests of a run. The same seed and index give the same request, except for data that it takes from
+ * existing objects.
+ */
 export class RequestSource {
   readonly #seed: number;
   readonly #targets: readonly Target[];

@@ -16,8 +16,8 @@ export interface Failure {
 }
 
 /**
- * The maximum CPU time per request, for client and server together.
- * On a slow CPU, the limit scales with the startup time.
+ * The maximum CPU time per request, for client and server together. On a slow CPU, the limit rises to `shareOfStartMax`
+ * of the CPU time that the startup took.
  */
 const cpuMsMax = 1_500;
 const shareOfStartMax = 0.5;

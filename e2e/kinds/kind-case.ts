@@ -109,7 +109,10 @@ export class ResourceCases {
     return { title, method: 'GET', path: this.#path + (name && `/${name}`), accept };
   }
 
-  /** PUTs the answer to `of` with changes, and without its version, so that it replaces the newest one. */
+  /**
+   * PUTs the object that the case titled `of` returned, with changes. It has no resource version, so the update is
+   * unconditional.
+   */
   put(title: string, of: string, changes: Changes, subresource = ''): KindCase {
     return {
       title,
@@ -119,7 +122,7 @@ export class ResourceCases {
     };
   }
 
-  /** Returns one PUT for each row, with the row's changes of the answer to `of`. */
+  /** Returns one `put` for each row, with the row's title and changes. */
   puts(of: string, rows: Readonly<Record<string, Changes>>, subresource = ''): KindCase[] {
     return Object.entries(rows).map(([title, changes]) => this.put(title, of, changes, subresource));
   }

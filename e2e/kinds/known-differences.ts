@@ -1,4 +1,4 @@
-/** Since 1.37, the validation rules that are declared in the types run last and have different messages. */
+/** In Kubernetes 1.37, declarative validation rules run last and have different messages than hand-written ones. */
 const laterRules = 'words and order are those of rules in code';
 
 /** Cases with intended differences, and their reasons, which docs/reference/divergence.md also lists. */

@@ -13,8 +13,8 @@ const sources = [
   { module: 'k8s.io/kube-aggregator', folder: 'pkg/apis' },
 ];
 /**
- * The beta and alpha versions that have types that their group's stable version lacks or defines differently, and which
- * of these are served.
+ * The beta and alpha packages with types that the group's stable version lacks or defines differently. Each pattern
+ * selects the types that Kuorum serves.
  */
 const unstablePackages: Readonly<Record<string, RegExp>> = {
   'apiserverinternal/v1alpha1': /./,
@@ -62,8 +62,8 @@ function readPackage(path: string, folder: string, wanted = typeFiles): Record<s
 }
 
 /**
- * Returns the types of a beta version that differ from those of v1, or contain a type that differs. For all other
- * types, they refer to v1.
+ * Returns the types of a beta version that differ from those of v1, or contain a type that differs. In the result,
+ * references to all other types point to v1.
  */
 export function ownTypes(
   beta: Readonly<Record<string, TypeFact>>,

@@ -40,7 +40,10 @@ async function columnsOf(send: Send, path: string, verbs: readonly string[]): Pr
   return table.columnDefinitions?.map(({ name, type, format, priority }) => [name, type, format, priority]);
 }
 
-/** Leaves out unstable versions of resources that have a newer one, because they have the same facts. */
+/**
+ * Returns the served resources. It leaves out an alpha or beta version if the resource has a newer version, because
+ * both have the same facts.
+ */
 export async function readResources(send: Send): Promise<ResourceFacts[]> {
   const facts: ResourceFacts[] = [];
   for (const { group, version, path } of await groupVersions(send)) {

@@ -64,7 +64,7 @@ async function change(cluster: library.RunningCluster, client: KubeClient, rando
   await actions[random.below(actions.length)]?.().catch(() => {});
 }
 
-/** A restore does not bring back heartbeats and reports of the current state. */
+/** These resources hold heartbeats or report the current state, so a restore does not reset them. */
 const notCompared = new Set(['events', 'leases', 'nodes', 'componentstatuses']);
 
 interface Condition {
@@ -72,7 +72,7 @@ interface Condition {
   readonly status: string;
 }
 
-/** A Deployment may lose and regain a condition while its pods return. */
+/** Reduces conditions to their type and status, because a Deployment may lose and regain one while its pods return. */
 const withoutTimes = (key: string, value: unknown): unknown =>
   key === 'conditions' && Array.isArray(value)
     ? (value as readonly Condition[])
@@ -94,7 +94,7 @@ async function contentOf(client: KubeClient): Promise<string[]> {
       for (const { metadata, ...object } of items) {
         const kept = { ...metadata, resourceVersion: '', managedFields: [] };
         const text = JSON.stringify({ ...object, metadata: kept }, withoutTimes);
-        // controllers record which version they have seen
+        // also drop the resource versions and trigger times that controllers copy into other objects
         content.push(
           `${name} ${text.replaceAll(/"(resourceVersion|endpoints\.kubernetes\.io\/last-change-trigger-time)":"[^"]*"/g, '')}`,
         );

@@ -91,13 +91,13 @@ void t.test('restore returns to a snapshot, and running programs see ordinary ev
   await client.request('DELETE', books);
   await eventually('no pods are left', async () => (await podsNow()).length === 0);
   await cluster.restore(prepared);
-  t.strictSame(await podsNow(), podsBefore, 'the same pods run at once');
+  t.strictSame(await podsNow(), podsBefore, 'the same pods run again immediately');
   const bookNow = await client.request<KubeObject>('GET', books);
   t.equal(identityOf(bookNow), identityOf(bookBefore));
   t.equal(bookNow.metadata?.deletionTimestamp, undefined);
   await t.rejects(client.resource(namespaces).get('left'), { code: 404 });
   const names = podsBefore.map((pod) => pod.split(' ')[0]); // in the order of their names
-  await eventually('the watch has seen both', () => Promise.resolve(seen.length >= 4));
+  await eventually('the watch has seen both pods deleted and added again', () => Promise.resolve(seen.length >= 4));
   t.strictSame(
     seen.toSorted((a, b) => a.localeCompare(b)),
     [...names.map((name) => `ADDED ${name}`), ...names.map((name) => `DELETED ${name}`)],

@@ -36,7 +36,7 @@ const request = require('node:http').get({ host, port, timeout: 20000 }, (respon
 request.on('timeout', () => request.destroy(new Error('silence')));
 request.on('error', (error) => console.log(error.code ?? error.message));`;
 
-/** Browsers resolve names under .localhost to this machine; not every resolver does. */
+/** Fetches a .localhost URL from 127.0.0.1, as browsers do. The system's resolver may not know such names. */
 async function pageOf(url: string): Promise<string> {
   const { host, port } = new URL(url);
   const response = await new Promise<IncomingMessage>((resolve, reject) => {

@@ -57,7 +57,8 @@ async function judge(api: ScratchApi, peer: PeerScheduler, waiting: readonly Pod
 }
 
 /**
- * Drops volumes and claims, which a scheduler would write before the binding. Undefined if the pod requests devices.
+ * Returns the pod for a test of the node choice: without its volumes and claims, because a scheduler would update those
+ * objects before the binding. Undefined if the pod requests devices as extended resources.
  */
 function choosingPod({ metadata, spec }: Pod): Pod | undefined {
   if (/accelerator|deviceclass/.test(JSON.stringify(spec))) return undefined;

@@ -61,7 +61,7 @@ async function play(parts: Parts, wanted?: readonly State[]): Promise<State[]> {
   }
 }
 
-/** Prints a line for each cluster. Returns the number of those that ended differently. */
+/** Prints a line for each cluster. Returns the number of clusters whose states differed from Kubernetes'. */
 async function printMatrix(): Promise<number> {
   const mixes = makers.flatMap((store) =>
     makers.flatMap((apiserver) => makers.map((controllers) => ({ store, apiserver, controllers }))),

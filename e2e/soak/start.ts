@@ -69,7 +69,7 @@ async function soak(cluster: LocalCluster): Promise<Figure[][]> {
   return samples;
 }
 
-// with a long Lease, the controllers stay in their replica on a busy machine
+// a long Lease keeps the controllers from moving to another replica on a busy machine
 const cluster = await startCluster({ runtime: 'oci', lease: '30s' });
 for (const signal of ['SIGINT', 'SIGTERM']) {
   process.once(signal, () => void cluster.destroy().finally(() => process.exit(1)));

@@ -91,7 +91,10 @@ const limit = until('grep -r --include=memory.max 104857600 /sys/fs/cgroup/syste
 const replica = "pgrep -f '[k]uorum replica-1'";
 const unit = 'systemctl show kuorum -p ActiveState -p NRestarts | sort | xargs';
 
-/** These steps run as root. The user has no session, and the package that notifies systemd is missing. */
+/**
+ * Steps that test the system unit, run as root. The ordinary user has no login session, and the npm package that
+ * notifies systemd is removed.
+ */
 const unitSession: readonly Step[] = [
   {
     command: 'cd /home/user && rm -rf kuorum/node_modules/node-unix-socket* served .local && install -d -o user served',

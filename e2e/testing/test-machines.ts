@@ -182,7 +182,7 @@ export interface TestMachines<Name extends string> {
 }
 
 export async function startMachines<Name extends string>(...names: readonly Name[]): Promise<TestMachines<Name>> {
-  execFileSync(process.execPath, [here('../../tools/build.mjs')]); // the machines' users cannot write there
+  execFileSync(process.execPath, [here('../../tools/build.mjs')]); // the machines' users cannot write dist/
   const folder = mkdtempSync('/var/tmp/kuorum-machines.');
   const hub = await started(['--net', 'sh', '-ec', 'ip link add switch up type bridge; echo; exec cat']);
   const all = names.map((name, i) => new TestMachine(name, i + 1, join(folder, name), hub.pid!));

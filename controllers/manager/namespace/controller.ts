@@ -12,7 +12,10 @@ import { reconciler } from '../reconciler.ts';
 import { isEmptied, namespaceConditions } from './plan.ts';
 
 const finalizerName = 'kubernetes';
-/** A short retry delay, because objects with a grace period are gone soon. Finalizers may take longer. */
+/**
+ * The delays before a namespace is checked again. It is short because objects with a grace period are gone soon, and
+ * longer if all remaining objects have finalizers.
+ */
 const soonMs = 500;
 const laterMs = 2_000;
 const parallelResources = 8;

@@ -40,7 +40,7 @@ function rangeAllocator(context: ControllerContext, ranges: NodeRanges): Control
   const set = (owner: string, cidrs: readonly string[]): void => pools.forEach((pool) => pool.set(owner, cidrs));
   set('/services', ranges.serviceCidrs);
   const note = (node: Node): void => {
-    // a node without a range in the cache may have just got one
+    // do not free the ranges of a node that has none in the cache: we may have just assigned them
     if (rangesOf(node).length > 0) set(node.metadata?.name ?? '', rangesOf(node));
   };
   context.informers.informer(nodes).addHandlers({

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { RangePool } from './range-pool.ts';
 
-void t.test('RangePool gives each owner a separate part, and reuses free ones last', (t) => {
+void t.test('RangePool gives each owner a separate part, and reuses released parts last', (t) => {
   const pool = new RangePool('10.244.0.0/22', 24);
   t.equal(pool.take('a'), '10.244.0.0/24');
   t.equal(pool.take('a'), '10.244.0.0/24', 'the same owner gets the same range again');
@@ -33,7 +33,7 @@ void t.test('RangePool skips ranges in use, of any size', (t) => {
   t.end();
 });
 
-void t.test('RangePool divides ranges of IPv6, and refuses what cannot be divided', (t) => {
+void t.test('RangePool divides IPv6 ranges, and refuses a range that cannot be divided', (t) => {
   const pool = new RangePool('fd00:244::/48', 64);
   t.equal(pool.take('a'), 'fd00:244::/64');
   t.equal(pool.take('b'), 'fd00:244:0:1::/64');

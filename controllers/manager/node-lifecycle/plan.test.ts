@@ -58,14 +58,14 @@ void t.test('a node’s conditions become Unknown after a grace period without a
   test.equal(
     silentConditions({ metadata: { name: 'new' } }, 50_000, 40_000, 'now'),
     undefined,
-    'a new node has a minute',
+    'a new node has a minute to report',
   );
   const first = healthAfterHeartbeat(undefined, { readyHeartbeat: '1', leaseRenewTime: '1' }, 100);
   test.equal(healthAfterHeartbeat(first, { readyHeartbeat: '1', leaseRenewTime: '1' }, 200).heardAtMs, 100);
   test.equal(
     healthAfterHeartbeat(first, { readyHeartbeat: '1', leaseRenewTime: '0' }, 200).heardAtMs,
     200,
-    'any change counts, forward or back',
+    'a changed timestamp is a heartbeat, even if it is earlier',
   );
   test.end();
 });
@@ -86,7 +86,7 @@ void t.test('planEvictions: one node at a time, and none when everything looks d
   test.strictSame(
     names([node('a', 'Unknown', { taints: unreachable }), b, ok, ok]),
     ['a', 'b'],
-    'those that have the taint keep it',
+    'nodes that already have the eviction taint keep it',
   );
   test.strictSame(names([a, b]), [], 'no evictions if all nodes are down');
   test.strictSame(

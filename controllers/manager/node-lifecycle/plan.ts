@@ -7,7 +7,8 @@ const monitored = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
 const startupGraceMs = 60_000;
 
 /**
- * Any change of these fields counts as a heartbeat. We compare their times only with each other, never with our clock.
+ * Any change of these timestamps counts as a heartbeat. We compare each only with its previous value, never with our
+ * clock.
  */
 export interface Heartbeat {
   readonly readyHeartbeat: string;
@@ -99,7 +100,7 @@ const isOwn = (taint: Taint): boolean =>
   ownKeys.has(taint.key) &&
   (taint.effect === 'NoSchedule' || (taint.effect === 'NoExecute' && readyKeys.includes(taint.key)));
 
-/** All taints of the node, including those of others; undefined if they have not changed. */
+/** Returns the node's new taints, including those that other components set; undefined if they have not changed. */
 export function planTaints(node: Node, mayEvict: boolean, now: string): Taint[] | undefined {
   const current = node.spec?.taints ?? [];
   const wanted = wantedTaints(node, mayEvict);

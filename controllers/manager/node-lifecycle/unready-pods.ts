@@ -16,7 +16,8 @@ export function unreadyPodsController(context: ControllerContext): Reconciler {
   const recorder = context.recorder('node-controller');
   const podsOn = podsByNode(informers);
   /**
-   * Nodes that reported themselves as not ready. We mark their pods only once, because a live kubelet may correct that.
+   * Nodes that reported themselves as not ready. We mark their pods only once, because their kubelet is alive and may
+   * report the pods as ready again.
    */
   const reported = new Set<string>();
 

@@ -25,7 +25,10 @@ async function write<T extends Stored>(client: KubeClient, ref: ResourceRef<T>, 
   }
 }
 
-/** Asks the server for the other side of a binding if the cache does not have it. */
+/**
+ * Returns functions that find a volume's claim and a claim's volume. They ask the server if the cache does not have the
+ * object.
+ */
 function confirmed(
   client: KubeClient,
   claims: Lister<PersistentVolumeClaim>,

@@ -93,7 +93,7 @@ void t.test('planClaim chooses the volume', (t) => {
     ['not one of an earlier claim of its name', claim(), [volume('old', { claimRef: ref('u0') })], undefined],
     ['that it names', claim({ volumeName: 'b' }), [volume('a'), volume('b')], 'b'],
     [
-      'left to the scheduler',
+      'none if the class waits for the scheduler',
       claim({ storageClassName: 'later' }),
       [volume('a', { storageClassName: 'later' })],
       undefined,

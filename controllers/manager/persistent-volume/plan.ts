@@ -171,7 +171,7 @@ export function planClaim(claim: PersistentVolumeClaim, view: StorageView): Bind
   return { claim: waits, event: normal('FailedBinding', message) };
 }
 
-/** Plans the next step for a volume whose claim is gone. The volume's provisioner deletes it. */
+/** Plans the next step for a volume whose claim is gone. Deleting the volume is left to its provisioner. */
 function release(volume: PersistentVolume): Binding {
   const { phase } = volume.status ?? {};
   const policy = volume.spec?.persistentVolumeReclaimPolicy;
@@ -189,10 +189,12 @@ function release(volume: PersistentVolume): Binding {
   return { volume: volumeInPhase(volume, 'Failed', message), event: warning(reason, message) };
 }
 
-/** Plans the next step for a volume, unless its claim decides that. */
+/**
+ * Plans the next step for a volume. It plans nothing while the volume's claim is being bound: `planClaim` does that.
+ */
 export function planVolume(volume: PersistentVolume, view: StorageView): Binding {
   const ref = volume.spec?.claimRef;
-  // reserved for a claim that does not exist yet
+  // the volume is free, or is reserved only by the name of a claim that is not bound to it yet
   if (!ref?.uid) return { volume: volumeInPhase(volume, 'Available') };
   const claim = view.claim(ref.name ?? '', ref.namespace ?? '');
   if (claim === undefined || claim.metadata?.uid !== ref.uid) return release(volume);

@@ -5,7 +5,7 @@ import { isPodFinished } from '../pod-state.ts';
 export interface PodGcInput {
   readonly pods: readonly Pod[];
   nodeNamed(name: string): Node | undefined;
-  /** the first time when a node was missing, by the monotonic clock */
+  /** by node name, when the node was first found missing, on the monotonic clock */
   readonly missingSinceMs: ReadonlyMap<string, number>;
   readonly nowMs: number;
   readonly quarantineMs: number;

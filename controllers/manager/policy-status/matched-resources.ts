@@ -1,6 +1,9 @@
 import type { ValidatingAdmissionPolicy } from '../../../api/types/admissionregistration-v1.ts';
 
-/** Checking more kinds would be slow, and a policy that matches so many kinds rarely uses their own fields. */
+/**
+ * The maximum number of kinds to check a policy against. More would be slow, and a policy that matches so many kinds
+ * rarely uses kind-specific fields.
+ */
 const kindsMax = 10;
 
 export interface MatchedResource {

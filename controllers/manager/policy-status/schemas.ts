@@ -17,7 +17,10 @@ export interface OpenApiDocument {
 
 const refOf = ({ $ref, allOf }: DocumentNode): string | undefined => $ref ?? allOf?.[0]?.$ref;
 
-/** In a recursive type, such as a JSON schema, the first repetition becomes an object without fields. */
+/**
+ * Replaces references with the schemas that they name. Where a type contains itself, as a JSON schema does, the inner
+ * occurrence becomes an object without fields.
+ */
 function resolve(node: DocumentNode, document: OpenApiDocument, within: readonly string[]): SchemaNode {
   const ref = refOf(node);
   if (ref !== undefined) {

@@ -16,7 +16,7 @@ export interface MatchedKind {
 /** `apps/v1, Kind=Deployment`, `/v1, Kind=Pod` */
 const titleOf = ({ group, version, kind }: MatchedKind): string => `${group}/${version}, Kind=${kind}`;
 
-/** Gives variables the type of a schema. Without one, they can be anything. */
+/** Gives variables the type of a schema. Without a schema, they can have any type. */
 function withTyped(env: Environment, variables: readonly string[], name: string, schema?: SchemaNode): Environment {
   const shape = schema && shapeOf(schema, name, true);
   if (shape === undefined) return env;

@@ -18,8 +18,8 @@ const usedDevices = (claims: readonly ResourceClaim[]): DeviceRequestAllocationR
   claims.flatMap(({ status }) => status?.allocation?.devices?.results ?? []).filter(({ adminAccess }) => !adminAccess);
 
 /**
- * Returns the pools of a driver, sorted by name.
- * A driver that changes a pool publishes new slices first; the highest generation counts.
+ * Returns the pools of a driver, sorted by name. Only the slices of a pool's highest generation count, because old
+ * slices remain for a while after a driver changes the pool.
  */
 export function devicePools(
   driver: string,

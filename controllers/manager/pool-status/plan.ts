@@ -68,7 +68,7 @@ function namesOf({ driver, name, slices }: DevicePool): PoolStatus {
   };
 }
 
-/** True while a driver still publishes slices. */
+/** True if the driver has not yet published all slices of the pool. */
 const isIncomplete = ({ slices }: DevicePool): boolean =>
   slices.length < (slices[0]?.spec.pool.resourceSliceCount ?? 0);
 
@@ -103,7 +103,7 @@ export function poolsStatus(
   return { ...ended('Complete', message, now), poolCount: all.length, ...(pools.length > 0 && { pools }) };
 }
 
-/** When a request is deleted: an hour after its answer, or a day after its creation. */
+/** Returns when to delete a request: an hour after its answer, or a day after its creation if it has no answer. */
 export function endMsOf({ metadata, status }: ResourcePoolStatusRequest): number {
   const createdMs = Date.parse(metadata?.creationTimestamp ?? '');
   if (status === undefined) return createdMs + pendingMs;

@@ -76,7 +76,8 @@ class Replicas {
       const plan = planReplicas(set, active, () => this.#related(set, active), this.#clock.nowMs());
       const outcome = await this.#execute(set, plan);
       ({ deleted = [], failure, error } = outcome);
-      // Leave out deleted pods at once. Otherwise a Deployment would count them as available and remove others.
+      // Leave the pods that we just deleted out of the status. Otherwise a Deployment would count them as available and
+      // delete too many other pods.
       if (deleted.length > 0) active = active.filter((pod) => !deleted.includes(pod));
     }
     const nowMs = this.#clock.nowMs();
@@ -126,8 +127,8 @@ class Replicas {
   }
 
   /**
-   * Retries a status write once with the newest version, like Kubernetes.
-   * Deployments often resize their sets, and the counts are still valid.
+   * Retries a status write once with the set's newest version, like Kubernetes. Conflicts are common because
+   * Deployments resize their sets, and a resize does not invalidate our pod counts.
    */
   async #writeStatusOfFresh(set: ReplicaOwner, status: ReplicaSetStatus): Promise<void> {
     const { name = '', namespace, uid } = set.metadata ?? {};

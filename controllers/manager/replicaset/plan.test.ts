@@ -95,7 +95,7 @@ void t.test('planReplicas creates or deletes pods to reach the wanted number, at
   test.end();
 });
 
-void t.test('replicaSetStatus counts and reports failures once', (test) => {
+void t.test('replicaSetStatus counts pods, and reports a failure only once', (test) => {
   const pods = [pod('a'), pod('b', { readyFor: 5 }), pod('c', { readyFor: -5 })];
   const status = replicaSetStatus(set(3, 10), pods, undefined, nowMs, 'now');
   test.match(status, {
@@ -118,7 +118,7 @@ void t.test('replicaSetStatus counts and reports failures once', (test) => {
   test.end();
 });
 
-void t.test('podFromTemplate is owned by its set', (test) => {
+void t.test('podFromTemplate returns a pod that its set owns', (test) => {
   test.hasStrict(podFromTemplate(replicaSets, set(1), set(1).spec?.template), {
     metadata: {
       generateName: 's-',

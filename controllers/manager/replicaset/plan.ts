@@ -15,8 +15,8 @@ export type ReplicaPlan =
   | { readonly action: 'delete'; readonly pods: Pod[] };
 
 /**
- * Plans how to get from the active pods to the wanted number. `related` returns the pods that the ranking counts on
- * each node.
+ * Plans how to get from the active pods to the wanted number. `related` returns the pods that count when `podsToDelete`
+ * looks for crowded nodes.
  */
 export function planReplicas(
   set: ReplicaOwner,

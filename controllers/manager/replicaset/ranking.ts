@@ -23,7 +23,10 @@ const createdMs = (pod: Pod): number | undefined => {
   return Number.isNaN(ms) ? undefined : ms;
 };
 
-/** Prefers younger pods. Ages with the same power of two are equal; then the uid decides, which spreads deletions. */
+/**
+ * Sorts younger pods first. Ages that round down to the same power of two count as equal; then the uid decides, so that
+ * deletions are spread over pods of similar age.
+ */
 function youngerFirst(a: number | undefined, b: number | undefined, podA: Pod, podB: Pod, nowMs: number): number {
   if (a === b) return 0;
   if (a === undefined || b === undefined) return a === undefined ? -1 : 1;

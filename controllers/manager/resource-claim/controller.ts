@@ -121,7 +121,10 @@ class PodClaims {
     if (pod.spec?.nodeName) await this.#reserveClaims(pod);
   }
 
-  /** Returns the name of a claim that the pod's status does not have yet. */
+  /**
+   * Finds or creates the claim for a pod's entry. Returns its name if the pod's status needs it, and otherwise
+   * undefined.
+   */
   async #ensureClaim(pod: Pod, entry: PodResourceClaim): Promise<string | undefined> {
     const known = claimOfEntry(pod, entry);
     const key = `${pod.metadata?.uid}/${entry.name}`;

@@ -9,7 +9,7 @@ import type {
 import { controllerOf } from '../../../client/types.ts';
 import { isPodFinished } from '../pod-state.ts';
 
-/** names the pod's entry for which a claim was created */
+/** names the entry of the pod's `spec.resourceClaims` for which a claim was created */
 export const entryAnnotation = 'resource.kubernetes.io/pod-claim-name';
 /** leaves room for a random suffix */
 const baseLengthMax = 57;
@@ -52,7 +52,7 @@ export interface ClaimPlan {
   readonly release: boolean;
 }
 
-/** Plans what to do with a claim that only `remaining` still use; undefined if nothing. */
+/** Plans the changes to a claim whose only remaining consumers are `remaining`; undefined if there are none to make. */
 export function planClaim(
   claim: ResourceClaim,
   remaining: readonly ResourceClaimConsumerReference[],

@@ -5,7 +5,7 @@ import type { ControllerContext } from '../controller-context.ts';
 
 /** the shortest time between two searches for an unknown resource */
 const refreshMsMin = 10_000;
-/** the longest wait for a first list, which may never come; there are few workers */
+/** the longest wait for a first list: it may never arrive, and the wait blocks one of the few workers */
 const firstListMsMax = 2_000;
 
 interface Watched {
@@ -17,7 +17,7 @@ interface Watched {
 }
 
 /**
- * Watches the metadata of resources that quotas count, starting with the first quota that names them. Other
+ * Watches the metadata of resources that quotas count. A resource's watch starts when a quota first names it, so other
  * resources cost nothing.
  */
 export class CountedResources {

@@ -18,8 +18,8 @@ export interface Conflict {
 }
 
 /**
- * Returns a name for the storage of a volume whose driver can mount it with a label; undefined for others, whose files
- * are labelled one by one.
+ * Returns an id of the storage behind a volume, if its driver can mount it with an SELinux label; undefined for other
+ * volumes, whose files are labelled one by one.
  */
 export function labelledVolume(
   { spec }: PersistentVolume,
@@ -36,7 +36,7 @@ const textOf = ({ user = '', role = '', type = '', level = '' }: SELinuxOptions)
   return label === ':::' ? '' : label;
 };
 
-/** Returns the different labels of the containers that mount a volume of the pod. */
+/** Returns the distinct SELinux labels of the pod's containers that mount this volume. */
 export function labelsOf({ spec }: Pod, volume: string): string[] {
   const mounts = ({ volumeMounts = [] }: Container): boolean => volumeMounts.some(({ name }) => name === volume);
   const options = (spec ? containersOf(spec, '') : [])

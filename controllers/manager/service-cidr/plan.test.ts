@@ -20,7 +20,7 @@ void t.test('planRange protects a range with a finalizer until it is deleted and
   const cases: [string, ServiceCIDR, IPAddress[], RangeStep | undefined][] = [
     ['a new range gets its finalizer', { ...main, metadata: { name: 'new' } }, [], { action: 'protect' }],
     [
-      'then it is ready',
+      'a range with the finalizer becomes ready',
       range('new', '10.97.0.0/16'),
       [],
       { action: 'report', ready: { status: 'True' } } as RangeStep,

@@ -11,7 +11,7 @@ import { keyReconciler } from '../key-reconciler.ts';
 import { watch } from '../watch.ts';
 import { accountOf, legacyClaims, planToken, tokenSecrets } from './plan.ts';
 
-const isGone = (error: unknown): boolean => isNotFound(error) || isConflict(error);
+const isStale = (error: unknown): boolean => isNotFound(error) || isConflict(error);
 
 /** Adds tokens to Secrets that request one, and deletes these Secrets together with their account. */
 export function serviceAccountTokenController(context: ControllerContext): Controller {
@@ -72,12 +72,12 @@ class AccountTokens {
         await resource.update({ ...plan.secret, data: { ...plan.secret.data, ...token } });
       }
     } catch (error) {
-      // The watch will bring the newer version.
-      if (!isGone(error)) throw error;
+      // If the Secret was changed or deleted meanwhile, the watch reports that.
+      if (!isStale(error)) throw error;
     }
   }
 
-  /** Asks the server if the cache does not have the account, so that we never delete the Secret of a new account. */
+  /** If the cache does not have the account, asks the server, so that we never delete the Secret of a new account. */
   async #account({ name, uid }: ReturnType<typeof accountOf>, namespace: string): Promise<ServiceAccount | undefined> {
     if (name === '') return undefined;
     const cached = this.#accounts.get(name, namespace);
@@ -97,7 +97,7 @@ class AccountTokens {
     try {
       await this.#client.resource(serviceAccounts).update({ ...account, secrets: left });
     } catch (error) {
-      if (!isGone(error)) throw error;
+      if (!isStale(error)) throw error;
     }
   }
 }

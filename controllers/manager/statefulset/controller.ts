@@ -94,7 +94,9 @@ class Members {
     return requeueAfterMs === undefined ? undefined : { requeueAfterMs };
   }
 
-  /** Returns the ms to wait if a claim must be deleted first. */
+  /**
+   * Deletes or creates the pods of these steps. Returns the ms until the next sync if an old claim must be gone first.
+   */
   async #carryOut(
     set: StatefulSet,
     steps: readonly Step[],
@@ -140,7 +142,10 @@ class Members {
     return true;
   }
 
-  /** Restores what a pod needs to be found and to start: its labels, and claims that were deleted. */
+  /**
+   * Restores a pod's identity labels, by which Services select it, and its deleted claims, without which it cannot
+   * start.
+   */
   async #keepMember(set: StatefulSet, pod: Pod): Promise<void> {
     const ordinal = ordinalOf(set, pod) ?? 0;
     const { name = '', namespace, uid, deletionTimestamp } = pod.metadata ?? {};

@@ -81,7 +81,7 @@ void t.test('statefulSetStatus makes the update the current revision when all po
   test.end();
 });
 
-void t.test('memberPod has its name, its host and its claims', (test) => {
+void t.test('memberPod sets the pod’s name, host name and claims', (test) => {
   const set = setOf({ volumeClaimTemplates: [{ metadata: { name: 'data' } }] });
   const volumes = [
     { name: 'data', emptyDir: {} },

@@ -24,7 +24,7 @@ async function start(test: Test) {
   return { ...cluster, names, make, remove };
 }
 
-void t.test('a deleted claim stays while a pod on a node uses it, and no longer', async (test) => {
+void t.test('a deleted claim stays only while a pod on a node uses it', async (test) => {
   const { create, make, remove, names } = await start(test);
   for (const name of ['used', 'unused', 'pending']) make(persistentVolumeClaims, name, 'pvc-protection');
   const spec = (claimName: string): object => ({ volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }] });

@@ -11,7 +11,7 @@ import { watch } from '../watch.ts';
 import { finalStatus, nextMigration, resourceKey, runningStatus, type Outcome } from './plan.ts';
 
 const pageItems = 500;
-/** A resource that is this new may not be served yet. */
+/** How long after its creation a migration waits for the server to serve its resource. Then it fails. */
 const unservedMsMax = 60_000;
 
 /** True if the server is busy or unreachable, or a list's continue token expired. The migration then restarts later. */
@@ -107,7 +107,10 @@ class Migrator {
     return ifFound(this.#context.client.resource(customResourceDefinitions).get(name));
   }
 
-  /** `definition` was read before the migration. If it has changed since, objects may be stored in another version. */
+  /**
+   * Removes the old versions from the definition's `storedVersions`. `definition` was read before the migration. If it
+   * has changed since, this does nothing, because objects may be stored in another version.
+   */
   async #forgetOldVersions(definition: CustomResourceDefinition): Promise<void> {
     const stored = definition.spec.versions.filter(({ storage }) => storage).map(({ name }) => name);
     const client = this.#context.client.resource(customResourceDefinitions);

@@ -39,7 +39,7 @@ const condition = (
   lastTransitionTime: now,
 });
 
-/** The status while objects are written again. `resourceVersion` is that of the first list. */
+/** The status while the migration rewrites objects. `resourceVersion` is that of its first list. */
 export const runningStatus = (resourceVersion: string, now: string): StorageVersionMigration['status'] => ({
   resourceVersion,
   conditions: [condition('Running', 'True', 'MigrationRunning', 'The migration is running', now)],

@@ -17,9 +17,9 @@ export const noExecuteTaints = (node: Node | undefined): Taint[] =>
   (node?.spec?.taints ?? []).filter((taint) => taint.effect === 'NoExecute');
 
 /**
- * The time (ms since 1970) at which the pod must leave; undefined if it may stay. `seenMs` replaces a missing
- * `timeAdded`. Without a toleration the pod leaves now. Otherwise the shortest `tolerationSeconds` counts. It starts
- * with the taint, or with the pod's arrival if that is later; otherwise the node would evict each replacement at once.
+ * The time (ms since 1970) at which the pod must be evicted; undefined if it may stay. `seenMs` replaces a missing
+ * `timeAdded`. A pod without a toleration is evicted now. Otherwise the shortest `tolerationSeconds` counts, from when
+ * the taint was added, or from the pod's arrival if that is later, so that replacements are not evicted at once.
  */
 export function evictionTimeMs(
   pod: Pod,

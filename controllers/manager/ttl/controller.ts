@@ -15,7 +15,7 @@ export function ttlController(context: ControllerContext): Controller {
   const steps = new TtlSteps();
   let ttl = '0';
   const isOutdated = ({ metadata }: Node): boolean => metadata?.annotations?.[annotation] !== ttl;
-  /** The time depends on the number of nodes. */
+  /** Computes the TTL for the current number of nodes. If it has changed, returns the nodes that need the new one. */
   const outdatedNodes = (): string[] => {
     const next = String(steps.ttlSeconds(lister.size));
     if (next === ttl) return [];

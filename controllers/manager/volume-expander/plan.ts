@@ -21,7 +21,10 @@ export interface Expander {
   readonly driver?: string;
 }
 
-/** Returns which component expands a volume. Kubernetes no longer has an in-tree plugin that does. */
+/**
+ * Returns the component that expands a volume. It is never an in-tree plugin, because Kubernetes no longer has one that
+ * expands volumes.
+ */
 export function expanderOf({ spec }: PersistentVolume): Expander {
   for (const [field, [plugin, driver]] of Object.entries(replacedPlugins)) {
     if (spec?.[field as keyof typeof replacedPlugins] === undefined) continue;

@@ -58,7 +58,7 @@ export class PodBinder {
     this.#preparing.add(ready);
   }
 
-  /** The pod was deleted: plugins need not wait any longer to permit it. */
+  /** Call it when a pod is deleted. It cancels the pod's wait for the plugins' permission to bind. */
   deleted(uid: string): void {
     this.#reserved.get(uid)?.cancel('the pod was deleted');
   }
@@ -113,7 +113,7 @@ export class PodBinder {
     }
   }
 
-  /** Releases the pod's resources in the cache, and wakes pods that were refused because of it. */
+  /** Releases the pod's resources in the cache, and wakes the pods that were refused for lack of them. */
   #releaseResources(uid: string): void {
     const forgotten = this.#options.cache.forget(uid);
     if (forgotten) this.#options.onRoom(forgotten);

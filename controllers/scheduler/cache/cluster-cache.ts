@@ -98,7 +98,8 @@ export class ClusterCache implements ClusterView {
   removeNode(name: string): void {
     const info = this.#nodes.get(name);
     if (info === undefined) return;
-    // keep it while it has pods: their deletions come later, or a node with the same name may return
+    // keep a deleted node's entry while it has pods: their deletions come later, or a node with the same name may
+    // return
     if (info.pods.size === 0) this.#nodes.delete(name);
     else info.setNode({});
     this.#index.setNodeLabels(name, undefined);

@@ -8,7 +8,7 @@ function addTo(sums: Record<string, number>, amounts: Readonly<Record<string, nu
   for (const name in amounts) sums[name] = (sums[name] ?? 0) + sign * (amounts[name] ?? 0);
 }
 
-/** A node with changing pods. */
+/** A node and its pods, which can be added and removed. */
 export class NodePods implements NodeInfo {
   node: Node = {};
   labels: Record<string, string> = {};

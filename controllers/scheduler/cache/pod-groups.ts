@@ -16,7 +16,10 @@ export const isPodGroup = (object: Pod | PodGroup): object is PodGroup =>
 /** The number of pods that must have nodes before any of them is bound. */
 export const minCountOf = ({ spec }: PodGroup): number => spec.schedulingPolicy.gang?.minCount ?? 1;
 
-/** True if an attempt makes sense: all waiting pods may be scheduled, and there are enough in the group. */
+/**
+ * True if the scheduler should try the group: it has waiting pods, none with a scheduling gate, and at least `minCount`
+ * pods in total.
+ */
 export const isGroupReady = (group: PodGroup, waiting: readonly Pod[], scheduled: number): boolean =>
   waiting.length > 0 &&
   waiting.length + scheduled >= minCountOf(group) &&

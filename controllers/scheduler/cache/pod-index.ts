@@ -9,7 +9,7 @@ import type { StatedTerm } from '../framework.ts';
 /** The maximum number of queries whose counts are kept up to date; the least recently used are dropped first. */
 const queriesMax = 2_000;
 
-/** Pods that are equal for all queries, for example those of a ReplicaSet. */
+/** Pods that no query can tell apart, for example those of a ReplicaSet. */
 interface EquivalentPods {
   readonly traits: PodTraits;
   readonly counts: TopologyCounts;

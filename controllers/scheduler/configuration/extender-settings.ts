@@ -17,7 +17,10 @@ export interface ExtenderSettings {
   readonly nodeCacheCapable: boolean;
   /** true if decisions continue without it while it fails */
   readonly ignorable: boolean;
-  /** It takes part only for pods that need one of these resources; without any, for all pods. */
+  /**
+   * The extender is called only for pods that need one of these resources. If the list is empty, it is called for all
+   * pods.
+   */
   readonly managedResources: readonly string[];
   /** resources that the scheduler does not count itself */
   readonly ignoredResources: readonly string[];

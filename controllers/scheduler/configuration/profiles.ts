@@ -34,7 +34,7 @@ function pluginSet(points: Section, point: string): PluginSet {
   return { enabled, disabled: new Set(disabled.map(({ name }) => name)) };
 }
 
-/** Kubernetes' defaults come first, in their order, then those that the file adds. */
+/** Returns the enabled plugins: first Kubernetes' default ones, in their order, then those that the file adds. */
 function merged({ enabled, disabled }: PluginSet): Choice[] {
   const byName = new Map(enabled.map((choice) => [choice.name, choice]));
   const isKept = (name: string): boolean => !disabled.has('*') && !disabled.has(name);

@@ -16,7 +16,7 @@ export interface ElectionSettings {
 }
 
 export interface SchedulerConfiguration {
-  /** the groups of fields in the file, such as `profiles` */
+  /** the top-level fields that the file sets, such as `profiles` */
   readonly given: readonly string[];
   readonly kubeconfig: string | undefined;
   readonly scheduling: Required<Pick<SchedulingOptions, 'profiles' | 'extenders' | 'backoff'>>;
@@ -43,7 +43,10 @@ function readElection(section: Section): ElectionSettings {
   return election;
 }
 
-/** Our client has no rate limit and chooses the content type itself, so those fields are ignored. */
+/**
+ * Reads `clientConnection`. Its fields for rate limits and content types are ignored, because our client has no rate
+ * limit and chooses the content type itself.
+ */
 function readConnection(section: Section): string | undefined {
   const kubeconfig = section.text('kubeconfig', '') || undefined;
   for (const name of ['acceptContentTypes', 'contentType', 'qps', 'burst']) section.raw(name);

@@ -87,7 +87,7 @@ export class ClusterDevices {
     });
   }
 
-  /** Returns the claim for extended resources that an earlier attempt has left. */
+  /** Returns the pod's claim for extended resources if an earlier scheduling attempt left one behind. */
   leftClaimOf(pod: Pod): ResourceClaim | undefined {
     return this.#listers.deviceClaims
       .ownedBy(pod.metadata?.uid ?? '')

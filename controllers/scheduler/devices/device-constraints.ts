@@ -1,7 +1,9 @@
 import type { DeviceAttribute, DeviceConstraint } from '../../../api/types/resource-v1.ts';
 import type { OfferedDevice } from './device-pools.ts';
 
-/** Returns the attribute's value as a string that differs between types; undefined if the device lacks it. */
+/**
+ * Returns the attribute's value as a string that also encodes its type; undefined if the device lacks the attribute.
+ */
 function attributeOf({ device, slice }: OfferedDevice, name: string): string | undefined {
   const [domain, id = ''] = name.split('/');
   const own = domain === slice.spec.driver ? device.attributes?.[id] : undefined;

@@ -46,7 +46,10 @@ export function* attemptGroup(
   return { refusal: placed === 0 ? unschedulable : undefined, refused };
 }
 
-/** Returns the message for a pod's status after a failed attempt. `preemption` tells whether evictions help. */
+/**
+ * Returns the message for a pod's status after a failed attempt. It includes the result of the search for victims,
+ * `preemption`.
+ */
 export function refusalOf(
   pod: PodInfo,
   wasPlaced: boolean,

@@ -39,7 +39,7 @@ export interface GroupSchedulerOptions extends GroupPlacementOptions {
   readonly requests: BackgroundWork;
   readonly requestsMax: number;
   readonly metrics?: SchedulerMetrics | undefined;
-  /** a group may be tried again */
+  /** called when a group is requeued */
   readonly onRetry: () => void;
 }
 
@@ -186,7 +186,7 @@ export class GroupScheduler {
     for (const { pod } of pods) noteDecision(this.#options, pod, 'error', 0);
   }
 
-  /** Counts each pod, with its share of the time. */
+  /** Records a decision for each pod in the metrics, with an equal share of the attempt's duration. */
   #measure({ pods }: GroupAttempt, draft: DraftPlacement, { refusal }: GroupOutcome, tookMs: number): void {
     const placed = new Set(refusal === undefined ? draft.placed.map(({ info }) => info) : []);
     for (const info of pods) {

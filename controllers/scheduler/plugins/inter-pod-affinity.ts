@@ -27,7 +27,10 @@ function wantedBy(pod: PodInfo, view: ClusterView): FilterState['wanted'] {
   return { query, tallies: needs.map(({ key }) => new DomainTally(key, counts.by(key))) };
 }
 
-/** Checks required affinity. The first pod of a group may go to any node with the label. */
+/**
+ * Checks required affinity. If no pod matches the terms yet but this pod itself does, any node with the topology labels
+ * passes.
+ */
 function affinityHolds({ wanted, pod, namespaceLabels }: FilterState, node: NodeInfo): boolean {
   if (wanted === undefined) return true;
   const { query, tallies } = wanted;

@@ -3,7 +3,7 @@ import type { FilterPlugin } from '../framework.ts';
 
 const containersOf = ({ spec }: Pod): Container[] => [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];
 
-/** Returns the features of new kubelets that the pod needs. */
+/** Returns the features that the pod needs and that only newer kubelets have. */
 function featuresOf(pod: Pod): string[] {
   const needs: Readonly<Record<string, boolean>> = {
     RestartAllContainersOnContainerExits: containersOf(pod).some(({ restartPolicyRules }) =>

@@ -42,7 +42,10 @@ interface State {
   readonly resources: readonly string[];
 }
 
-/** Prefers nodes whose balance the pod improves: 75 if it changes nothing, up to 100 if it does. */
+/**
+ * Prefers nodes whose resource balance the pod improves. The score is 75 if the balance stays the same, and up to 100
+ * if it improves.
+ */
 export const balancedAllocation = (resources: readonly string[] = ['cpu', 'memory']): ScorePlugin<State> => ({
   name: 'NodeResourcesBalancedAllocation',
   weight: 1,

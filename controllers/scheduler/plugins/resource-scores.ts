@@ -28,7 +28,8 @@ export function shapeScore(shape: readonly ShapePoint[], used: number): number {
 }
 
 /**
- * How to score nodes by their resources: those with the most free, the least free, or by a function of the used share.
+ * How to score nodes by their resources: prefer the emptiest node, prefer the fullest, or use a function of the
+ * utilization.
  */
 export type ScoringStrategy =
   | { readonly type: 'LeastAllocated' | 'MostAllocated' }

@@ -1,6 +1,6 @@
 /**
  * Tracks the number of pods in each domain and the lowest of them.
- * Changes by one take constant time, because we also count the domains with each number of pods.
+ * Adding or removing a pod takes constant time, because we also count the domains with each number of pods.
  *
  *     a: 3   b: 1   c: 1      →   one domain with 3, two with 1   →   least 1
  */

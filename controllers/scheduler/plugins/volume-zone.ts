@@ -17,7 +17,7 @@ const allowedLabelsOf = ({ metadata }: PersistentVolume): Place[] =>
   keys.flatMap((key) => {
     const value = metadata?.labels?.[key];
     const values = value?.split('__').map((each) => each.trim());
-    // Kubernetes ignores labels with an empty part
+    // like Kubernetes, ignore a label if one of its `__`-separated values is empty
     return values === undefined || values.includes('') ? [] : [[key, values] as const];
   });
 

@@ -1,6 +1,6 @@
 import type { Difference } from '../../../diagnosis/model/differences.ts';
 
-/** `spec.template.spec.containers[web].image` → `containers[web].image`: the part that people know. */
+/** Shortens a path for display: `spec.template.spec.containers[web].image` → `containers[web].image`. */
 const shortPath = (path: string): string =>
   path.replace(/^spec\.(jobTemplate\.spec\.)?(template\.spec\.)?|^status\.(conditions\[)?/, (start) =>
     start.endsWith('[') ? 'condition [' : '',

@@ -19,7 +19,7 @@ function partsOf(values: Values, most: number): string[] {
     if (value === null) parts.push([]);
     else {
       const y = (height - (value / most) * height).toFixed(1);
-      // each value holds for its period, so that a single one is visible
+      // draw each value as a horizontal segment over its period, so that an isolated value is visible too
       part?.push(`${(i * step).toFixed(1)},${y}`, `${((i + 1) * step).toFixed(1)},${y}`);
     }
   }
@@ -30,7 +30,7 @@ interface CurveProps {
   readonly title: string;
   readonly values: Values;
   readonly text: (value: number) => string;
-  /** the minimum for the top of the axis */
+  /** the top of the axis is this value times a power of two */
   readonly unit: number;
   /** the label of the oldest value */
   readonly start: string;
@@ -73,7 +73,7 @@ const memoryText = (bytes: number): string =>
   bytes < 2 ** 30 ? `${(bytes / 2 ** 20).toFixed(0)} MiB` : `${(bytes / 2 ** 30).toFixed(1)} GiB`;
 const rangeWords: Readonly<Record<UseRange, string>> = { hour: 'Last hour', day: 'Last day' };
 
-/** CPU and memory of the last hour or day. It shows nothing if the cluster measures nothing. */
+/** CPU and memory usage of the last hour or day. It shows nothing if the cluster has no metrics. */
 export function Use({ of: { kind, namespace, name, uid } }: { of: ObjectLink }) {
   const range = useSignal<UseRange>('hour');
   const request = { kind, namespace, name, range: range.value };

@@ -4,7 +4,7 @@ import type { Rollout, RolloutGroup } from '../../../diagnosis/model/rollout.ts'
 import { Mark } from '../parts/mark.tsx';
 import { useTopic } from '../use-topic.ts';
 
-/** A rollout of any length plays in at most this time, and no step is faster than `stepMsMin`. */
+/** A longer rollout is sped up to play in about this time. Each step still takes from `stepMsMin` to `stepMsMax`. */
 const playMs = 20_000;
 const stepMsMin = 250;
 const stepMsMax = 2000;

@@ -7,8 +7,8 @@ import { subscribe } from '../live.ts';
 import { styleNonce } from '../nonce.ts';
 
 /**
- * xterm writes its styles into elements of its own, which the content security policy accepts only with the page's
- * nonce.
+ * Adds the page's nonce to the style elements that xterm creates, because the content security policy would otherwise
+ * block them.
  */
 function giveNonceToStyles(): void {
   const nonce = styleNonce();

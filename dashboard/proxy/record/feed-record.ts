@@ -19,13 +19,18 @@ import type { HasAllObjects } from '../../../diagnosis/record/record-view.ts';
 /** The kinds that reveal problems. They are loaded first. */
 const urgent = new Set(['pods', 'nodes', 'deployments.apps', 'replicasets.apps', 'events']);
 const definitions = new Set(['customresourcedefinitions.apiextensions.k8s.io', 'apiservices.apiregistration.k8s.io']);
-/** A new definition needs a moment until the server lists its kind. */
+/**
+ * The delay before discovery runs again after a CRD or APIService changes, because the server lists the new kind only a
+ * moment later.
+ */
 const discoveryPauseMs = 1500;
 /** The number of objects to import in one turn of the event loop. */
 const sliceObjects = 25;
 /** The retry delay if the server fails to answer. */
 const retryMs = 5000;
-/** An extension API server that hangs must not keep the page waiting. */
+/**
+ * The longest wait for a kind's first list, so that an extension API server that hangs does not keep the page waiting.
+ */
 const slowKindMs = 10_000;
 
 /** Imports the objects of one kind into the record. */
@@ -104,7 +109,10 @@ export interface FeedState {
   readonly pods: number;
 }
 
-/** V8 shrinks its young generation only if few objects were allocated in the last seconds. */
+/**
+ * The delay before the garbage collection, because V8 shrinks its young generation only if few objects were allocated
+ * in the last seconds.
+ */
 const quietMs = 10_000;
 
 /**

@@ -55,7 +55,8 @@ export interface PastRequest {
 const versionOf = ({ metadata }: AnyObject): number => Number(metadata?.resourceVersion);
 
 /**
- * The server's cache of a kind begins later than the store's history: it has started late, or has dropped old events.
+ * Thrown if the server's watch cache of a kind begins later than the store's history, because the cache started late or
+ * has dropped old events.
  */
 class HistoryBeginsLater extends Error {
   readonly from: number;

@@ -10,10 +10,13 @@ export interface WithMetadata {
   readonly metadata?: ObjectMeta;
 }
 
-/** A cluster at one moment. Kinds are ids such as `deployments.apps`; the namespace '' means all, or none. */
+/**
+ * A cluster at one moment. Kinds are ids such as `deployments.apps`. The namespace '' means all namespaces, and is also
+ * used for cluster-scoped kinds.
+ */
 export interface ClusterView {
   readonly nowMs: number;
-  /** False if the objects could not be read. Then the absence of one proves nothing. */
+  /** False if the objects of this kind could not be read. An object that seems to be missing may then exist. */
   knows(kind: string, namespace: string): boolean;
   links(kind: string, namespace: string): readonly ObjectLink[];
   // oxlint-disable-next-line no-unnecessary-type-parameters -- the kind decides the type

@@ -23,7 +23,8 @@ export interface PodContainer {
 /** A container that is not ready for this long counts as broken, not just slow. */
 const startMsMax = 60_000;
 /**
- * A restarted container counts as crashing until it has run about twice as long as its previous run, or for this long.
+ * A restarted container counts as crashing until it has run about twice as long as its previous run, but at most for
+ * this time.
  */
 const stableMs = 120_000;
 const crashMsMax = 600_000;

@@ -41,7 +41,7 @@ function adviceFor(container: Container, kind: ProbeKind, message: string): stri
   return guess(`Check that the program listens on port ${port}, and not only on 127.0.0.1.`);
 }
 
-/** Returns a cause if the container has such a probe, and an event says that it has failed. */
+/** Returns a cause if the container has a probe of this kind, and an event says that the probe has failed. */
 export function probeCause(
   container: Container,
   path: string,

@@ -89,7 +89,7 @@ export function ingressCause(ingress: Ingress, cluster: ClusterView): Cause | un
     cluster.links(kindIds.IngressClass, '').length === 0 || Boolean(ingress.status?.loadBalancer?.ingress?.length);
   return worstOf([
     ...backends,
-    // controllers fall back on a default certificate
+    // a missing TLS Secret is only a note, because ingress controllers fall back on a default certificate
     ...secrets.map((cause) => cause && downgradeToNote(cause)),
     rivalCause(ingress, cluster),
     noClass && mayWork ? downgradeToNote(noClass) : noClass,

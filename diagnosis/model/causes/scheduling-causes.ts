@@ -34,8 +34,8 @@ export function refusalText(reason: string): string {
 }
 
 /**
- * The scheduler's last filters come first: a node that fails one of them has passed the others, so it is the closest to
- * fitting.
+ * Rules for the filters that the scheduler runs last. They take priority, because a node that fails one of them has
+ * passed the other filters, and so is the closest to fitting.
  */
 const lateRules: readonly Rule[] = [
   [

@@ -50,7 +50,7 @@ export const workloadsOf = (selector: LabelMatcher, namespace: string, cluster: 
 /** Operators and programs set such labels on running pods, so at times no pod has the wanted value. */
 const roleLabel = /role|active|standby|leader|primary|master/i;
 
-/** True if a Service is often without pods on purpose. */
+/** True for the types of Service that often have no pods on purpose. */
 function mayBeEmpty(service: Service, cluster: ClusterView): boolean {
   const { selector = {}, clusterIP } = service.spec ?? {};
   // monitoring tools create such Services for control plane components, which need not run as pods
@@ -149,7 +149,7 @@ function portCause(ports: readonly ServicePort[], pods: readonly Pod[], cluster:
     // a program may listen on a port that it does not declare, and charts often list a port for a feature that is off
     return isNamed && podWithoutPort !== undefined ? cause : downgradeToNote(cause);
   }
-  // pods without a named port get no traffic
+  // if all target ports are names that this pod lacks, it gets no traffic, so selecting it does no harm
   if (podWithoutPort === undefined || !ports.some((each) => targetIn(podWithoutPort, each))) return undefined;
   return suspicion(
     `also selects the pods of ${cluster.rootOf(podWithoutPort).name}, which lack its port`,

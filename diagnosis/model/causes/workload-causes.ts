@@ -12,7 +12,9 @@ import { podSizeCause } from './size-causes.ts';
 import { containersIn, requiredBy, servicesIn, settingsOf } from './spec-references.ts';
 import { podSubPathCause } from './sub-path-causes.ts';
 
-/** Rollouts do not replace one pod this often. */
+/**
+ * If a controller has replaced one pod this many times, the pod is failing: a rollout would not replace it so often.
+ */
 const replacementsMax = 10;
 
 /** Rules for the messages with which the API server refuses an object. Their `field` paths are relative to the pod. */
@@ -88,8 +90,8 @@ const refusalRules: readonly Rule[] = [
 ];
 
 /**
- * Returns why the API server refuses the pods, or Jobs, of an object that lacks some. `template` is the path of its pod
- * template.
+ * For a workload that has too few pods or Jobs, returns why the API server refuses to create them. `template` is the
+ * path of the workload's pod template.
  */
 export function refusalCause(object: AnyObject, cluster: ClusterView, template = 'spec.template'): Cause | undefined {
   const failure = conditionOf(object, 'ReplicaFailure');

@@ -9,7 +9,7 @@ import { portMistakes } from './port-mistakes.ts';
 import type { Mistake, Suspect } from './suspect.ts';
 import { absenceMistakes, linkMistakes, sizeMistakes, valueMistakes } from './variable-mistakes.ts';
 
-/** Older lines are rarely about the failure. */
+/** Only this many of the last log lines are checked, because older lines are rarely about the failure. */
 const linesMax = 30;
 const lineMax = 1000;
 

@@ -1,11 +1,15 @@
-/** The reason of a crash often appears above a long stack trace. */
+/**
+ * The number of log lines to read. It is high because the reason for a crash often appears above a long stack trace.
+ */
 export const readLinesMax = 200;
 
 const errorLine = /^\S*(Error|Exception)\b|^(Caused by|Exception in|panic|fatal error)\b|\b(FATAL|ERROR|emerg)\b/;
 
 export const isStackFrame = (line: string): boolean => /^\s+(at |File "|from |\.\.\. \d+ )|^\t\//.test(line);
 
-/** Returns the last lines of a log, at most `count`. If the last error is above them, they begin with it. */
+/**
+ * Returns the last lines of a log, at most `count`. If the last error is further up, the result begins with that error.
+ */
 export function excerptOfLog(lines: readonly string[], count: number): readonly string[] {
   const at = lines.findLastIndex((line) => errorLine.test(line));
   if (at < 0 || at >= lines.length - count) return lines.slice(-count);

@@ -140,8 +140,8 @@ const rules: readonly Rule[] = [
 ];
 
 /**
- * Returns the common failures that the log names, the last one first.
- * A program may survive each of them, so the advice is a guess.
+ * Returns the common failures that the log names, the last one first. The advice is only a guess, because a program may
+ * keep running after any of them.
  */
 export const logMistakes = (suspect: Suspect): Mistake[] =>
   suspect.lines.toReversed().flatMap((line) =>

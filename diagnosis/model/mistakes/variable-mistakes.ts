@@ -81,7 +81,7 @@ export function sizeMistakes(suspect: Suspect): Mistake[] {
   });
 }
 
-/** Random tokens are base64 too, but they do not decode to text. */
+/** True if the value is base64 of printable text. Random tokens are valid base64 too, but do not decode to text. */
 function isEncodedText(value: string): boolean {
   if (value.length < 8 || value.length % 4 !== 0 || !/^[A-Za-z\d+/]+={0,2}$/.test(value)) return false;
   return /^[ -~\r\n]+$/.test(atob(value)) && btoa(atob(value)) === value;

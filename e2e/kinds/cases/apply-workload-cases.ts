@@ -2,7 +2,7 @@ import { changed } from '../kind-case.ts';
 import type { KindCase } from '../kind-case.ts';
 import { container, deployments, labels, nodes, pods, richPod, roles, services, spec } from './apply-writer.ts';
 
-/** Lists of lists, status and scale. */
+/** Server-side apply of workloads and related kinds: nested lists, and the subresources `status` and `scale`. */
 export const workloads: readonly KindCase[] = [
   deployments.apply('a deployment by apply', 'dep', { spec, metadata: { labels } }),
   deployments.apply('the same deployment', 'dep', { spec, metadata: { labels } }),

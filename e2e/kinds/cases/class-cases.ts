@@ -20,7 +20,10 @@ const mount = { name: 'own', mountPath: '/var/run/secrets/kubernetes.io/servicea
 const enforced = { 'kubernetes.io/enforce-mountable-secrets': 'true' };
 const mirror = { 'kubernetes.io/config.mirror': 'x' };
 
-/** Classes, accounts, taints and finalizers that admission adds, and objects that it refuses. */
+/**
+ * The default classes, service accounts, taints and finalizers that admission adds to objects, and the objects that it
+ * refuses.
+ */
 export const classGroup: KindGroup = {
   name: 'classes',
   cases: [

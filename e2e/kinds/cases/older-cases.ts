@@ -27,7 +27,7 @@ const projected = [
 const scaler = { spec: { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' }, maxReplicas: 3 } };
 const external = { type: 'External', external: { metric: { name: 'm' }, target: { type: 'Value', value: '1' } } };
 
-/** Requests whose answers depend on features of 1.37. Both versions get them. */
+/** Requests whose answers depend on features of 1.37. They are sent both to a 1.36 and to a 1.37 server. */
 const cases = [
   ...pods.creates(pod, {
     'pod with projected certificates': { 'spec.volumes': [{ name: 'v', projected: { sources: projected } }] },

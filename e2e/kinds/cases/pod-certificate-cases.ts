@@ -7,7 +7,7 @@ const path = 'namespaces/{ns}/podcertificaterequests';
 const older = new ResourceCases(`/apis/certificates.k8s.io/v1beta1/${path}`);
 const newer = new ResourceCases(`/apis/certificates.k8s.io/v1/${path}`);
 
-/** Keys in the older form, and the UID `u` signed with them. */
+/** Public keys in the older form, each with its signature of the UID `u` as the proof of possession. */
 const keys = {
   p256: {
     pkixPublicKey:

@@ -100,8 +100,9 @@ const roles = new ResourceCases('/apis/rbac.authorization.k8s.io/v1/clusterroles
 const bindings = new ResourceCases('/apis/rbac.authorization.k8s.io/v1/clusterrolebindings');
 
 /**
- * With these feature gates, drivers and requests name the attribute by which partitions are counted, and further
- * controllers have roles.
+ * Cases that need feature gates. They check the RBAC roles and bindings of the controllers that the gates enable. They
+ * also check the validation of the fields that name the partition type attribute, in ResourceSlices and
+ * ResourcePoolStatusRequests.
  */
 export const featureGroup: KindGroup = {
   name: 'features',

@@ -3,7 +3,7 @@ import type { Secured } from '../secured.ts';
 import { secured } from '../secured.ts';
 import { op } from '../session.ts';
 
-/** Makes a lease with keys that u may write, and one with a further key. */
+/** Makes three leases. User u may write all keys of lease 1, but only one of the two keys of leases 2 and 3. */
 async function leases(s: Secured): Promise<void> {
   for (const [ID, keys] of [
     [1n, ['w1']],

@@ -5,7 +5,7 @@ import type { RangeIn, Session } from '../session.ts';
 const orders = { none: 0, ascending: 1, descending: 2 } as const;
 const targets = { key: 0, version: 1, create: 2, mod: 3, value: 4 } as const;
 
-/** Puts four keys whose order differs for each target. */
+/** Puts four keys whose order differs for each sort target. */
 async function fourKeys(s: Session): Promise<void> {
   for (const [key, value] of [
     ['c', '1'],

@@ -84,7 +84,7 @@ const workloadSteps: readonly Step[] = [
   ['kubectl wait job/once --for=condition=complete --timeout=150s', /condition met/],
 ];
 
-/** The final results of the controllers. */
+/** Commands that show the controllers' final results, each with its expected output. */
 const outcomes: readonly (readonly [line: string, prints: RegExp])[] = [
   [
     'kubectl get endpointslices -l kubernetes.io/service-name=web -o jsonpath="{..conditions.ready}"',
@@ -98,8 +98,8 @@ const outcomes: readonly (readonly [line: string, prints: RegExp])[] = [
 type ContentTypes = Readonly<Record<'kube-controller-manager' | 'kube-scheduler', 'json' | 'vnd.kubernetes.protobuf'>>;
 
 /**
- * Starts the controller manager and the scheduler as kubeadm does, but with separate addresses.
- * Each controller has its own service account.
+ * Starts the controller manager and the scheduler as kubeadm does, but without their HTTPS ports. Each controller has
+ * its own service account.
  */
 async function startRealControllers(node: OneNode, types: ContentTypes): Promise<RealComponent[]> {
   const { folder, ca, tokenKey } = node;
