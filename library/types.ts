@@ -25,8 +25,8 @@ export interface ClusterOptions {
   readonly runtime?: string;
   /**
    * A new cluster starts with the objects in this file. The file can come from a snapshot's `save(file)`, `kuorum
-   * snapshot save`, `kuorum backup` or etcd. Start it with as many nodes as the old one, or more. Default: an empty
-   * cluster.
+   * snapshot save`, `kuorum backup` or etcd. Start the new cluster with at least as many nodes as the old one had.
+   * Default: an empty cluster.
    */
   readonly snapshot?: string;
   /**
@@ -54,7 +54,7 @@ export type Manifest = string | object;
 export interface ClusterClock {
   /**
    * Lets time pass for CronJobs, deadlines and everything else that depends on the cluster's wall clock.
-   * Nodes stay ready, and tokens and certificates valid. Your own program's clock does not change.
+   * Nodes stay ready, and tokens and certificates stay valid. Your own program's clock does not change.
    * @param duration such as `90s`, `1h30m` or `720h`
    */
   advance(duration: string): Promise<void>;
@@ -84,7 +84,7 @@ export interface RunningCluster extends ObjectHelpers {
    * accepted all of them, and rejects with an `ApiFailure` at the first one that it refuses.
    */
   apply(...manifests: readonly Manifest[]): Promise<void>;
-  /** The cluster's clock. Only clusters in a single process have their own. */
+  /** The cluster's clock. Only a cluster that runs in a single process has a clock that you can advance. */
   readonly clock: ClusterClock;
   /**
    * Saves all objects of the cluster in memory, so that `restore()` can return to them. Waits until the nodes are

@@ -64,7 +64,10 @@ export interface ListOptions {
 }
 
 export interface WaitOptions extends TargetOptions {
-  /** 30,000 by default. Your test runner needs a longer timeout, or it ends the test before the explanation */
+  /**
+   * 30,000 by default. Your test runner needs a longer timeout, or it ends the test before the timeout error can
+   * explain what differs
+   */
   readonly timeoutMs?: number;
 }
 
@@ -72,7 +75,7 @@ export interface WaitOptions extends TargetOptions {
  * The condition to wait for:
  * - a condition in the object's status: `'Available'`, or `'Ready=False'`
  * - a part of the object: `{ status: { readyReplicas: 2 } }`.
- *   Lists must contain the elements, and `null` stands for absent fields
+ *   A list matches if it contains the given elements in any order, and `null` matches an absent field
  * - a function. It is called after each change, and may also throw, for example an error of `node:assert`
  */
 export type Condition<T = KubernetesObject> = string | object | ((object: T) => unknown);

@@ -1,7 +1,7 @@
 import { familyItems, IpBlock } from '../../base/net/ip-block.ts';
 
 const prefixBitsMin = 8;
-/** Enough for the network address, the gateway and one pod. */
+/** The minimum number of host bits in a range: enough for the network address, the gateway and one pod. */
 const hostBitsMin = 2;
 /** The maximum number of addresses to use from an IPv6 range, which has more than any node needs. */
 const countMax = 2 ** 30;

@@ -23,7 +23,10 @@ export class AnswerCache {
   readonly #answers = new Map<string, Buffer>();
   #revision = 0;
 
-  /** Returns the answer to an equal query, with the new query's id. `revision` grows with each change. */
+  /**
+   * Returns the cached answer to an equal query, with the new query's id. `revision` grows with each change of a
+   * Service or an endpoint, and answers from another revision are not used.
+   */
   find(query: Buffer, revision: number): Buffer | undefined {
     if (revision !== this.#revision) return undefined;
     const known = this.#answers.get(query.toString('latin1', 2));

@@ -27,7 +27,7 @@ export type NameRecord = StringAnswer | SoaAnswer | SrvAnswer | TxtAnswer;
 export type FoundName = readonly NameRecord[] | 'missing' | 'outside';
 
 const version = '1.1.0';
-/** The time in seconds after which clients see changes. */
+/** How long clients may cache a record, in seconds. */
 export const ttl = 5;
 
 /** The SOA record. It tells resolvers not to cache missing names, because they may exist a moment later. */
@@ -190,7 +190,7 @@ function reverseNames(asked: string, address: string, domain: string, source: Na
   return names.length === 0 ? 'outside' : [...new Set(names)].sort((a, b) => isDerived(a) - isDerived(b)).map(pointer);
 }
 
-/** `name` comes from the query, without the final dot. */
+/** Returns the records of a name. `name` comes from the query, without the final dot. */
 export function findName(name: string, domain: string, source: NameSource): FoundName {
   const lower = name.toLowerCase();
   const reversed = reversedAddress(lower);

@@ -20,7 +20,7 @@ const pointerBytes = 2;
 const flagTruncated = 0x02;
 /** The bytes of type, class, time to live and the data's length. */
 const fixedBytes = 10;
-/** Pointers have 14 bits. */
+/** The largest offset that a compression pointer can refer to, because it has 14 bits. */
 const pointedMax = 0x3fff;
 
 function nameEnd(message: Buffer, start: number): number {

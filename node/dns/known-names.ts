@@ -17,7 +17,10 @@ const readyWithinMs = 3000;
 const sharedMax = 1000;
 const sharedValues = new Map<string, unknown>();
 
-/** Many Services have equal ports and an equal status, so they share one object in memory. */
+/**
+ * Returns one shared object for all equal values. That saves memory, because many Services have equal ports and an
+ * equal status.
+ */
 function shared<T>(value: T): T {
   const text = JSON.stringify(value);
   if (text === undefined) return value;
@@ -28,7 +31,10 @@ function shared<T>(value: T): T {
   return value;
 }
 
-/** Fields of Services that affect neither names nor ports of this machine. */
+/**
+ * Fields of Services that are dropped to save memory. They affect neither DNS names nor the ports opened on this
+ * machine.
+ */
 const unused: ReadonlySet<string> = new Set([
   'selector',
   'sessionAffinity',

@@ -33,7 +33,7 @@ const byNode = 'node';
 
 const isFinal = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
-/** True if the status is right and stays so until the pod changes. */
+/** True if the pod's status needs no further update until someone changes the pod. */
 function isSettled(pod: Pod): boolean {
   if (pod.metadata?.deletionTimestamp !== undefined) return false;
   if (isFinal(pod)) return true;
@@ -96,7 +96,7 @@ export class FleetPods {
     return this.#informer.lister.get(name, namespace);
   }
 
-  /** Called when the node works again. */
+  /** Processes the node's pods again. Called when a halted node resumes. */
   wake(node: string): void {
     for (const pod of this.#informer.lister.byIndex(byNode, node)) this.#onPod(pod);
   }

@@ -19,7 +19,7 @@ export interface FleetOptions {
   readonly hostIps: readonly string[];
   readonly dataDir: string;
   readonly leaseMs: number;
-  /** returns the names of nodes that must behave like dead ones */
+  /** returns the names of the nodes that must behave as if they had crashed */
   readonly halted: () => ReadonlySet<string>;
   /** the settings of the kubelet API; absent if the nodes have none */
   readonly server?: Omit<KubeletServerSettings, 'port'>;

@@ -11,7 +11,7 @@ export interface ImageRecord {
   readonly image: string;
   /** true for the name of an image from a file, not from a registry */
   readonly isLoaded?: true;
-  /** the folder of a container's node */
+  /** in a container's record: the data folder of the node that runs the container */
   readonly holder?: string;
 }
 

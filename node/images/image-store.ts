@@ -60,7 +60,7 @@ export interface ImageStoreOptions {
   readonly holder?: string;
   /** the name that the built-in image shows; the default is this machine's name */
   readonly nodeName?: string;
-  /** The unix socket of a process that pulls, for nodes without this machine's network. */
+  /** For nodes outside this machine's network namespace: the unix socket of a process that pulls images for them. */
   readonly pullsThrough?: string;
 }
 
@@ -128,8 +128,8 @@ export class ImageStore {
   }
 
   /**
-   * Finds an image by its name, digest (`nginx@sha256:…`) or id.
-   * Also undefined if a part of the image is missing, so that callers pull it again.
+   * Finds an image by its name, digest (`nginx@sha256:…`) or id. Returns undefined if the image is unknown, and also if
+   * a part of the image is missing, so that callers pull it again.
    */
   async resolve(reference: string): Promise<StoredImage | undefined> {
     const records = await this.#names.list();

@@ -6,8 +6,8 @@ import { TarParser } from './tar-parser.ts';
 
 export interface LayerRules {
   /**
-   * The namespace of overlayfs's extended attributes: `user` for mounts without root privileges on the host.
-   * Only the host's root can create device files.
+   * The namespace of overlayfs's extended attributes: `user` for mounts without root privileges on the host. With
+   * `user`, device files are skipped, because only the host's root can create them.
    */
   readonly overlayAttributes: 'trusted' | 'user';
   /** If false, all files belong to the current user, and folders stay writable for their owner. */
@@ -31,7 +31,7 @@ const noAttributes: ReadonlyMap<string, string> = new Map();
 const fileBytesMin = 4096;
 /** The maximum number of symbolic links in a path, as in Linux. */
 export const linksMax = 40;
-/** Each hard link to a lower layer costs one child process. */
+/** The maximum number of hard links to lower layers, because copying each linked file takes one child process. */
 const lowerLinksMax = 10_000;
 const pathBytesMax = 4096;
 
@@ -72,7 +72,7 @@ export class LayerEntries {
   readonly #seen = new Map<string, Folder | undefined>();
   /** the targets of symbolic links */
   readonly #links = new Map<string, string>();
-  /** the originals of hard links to lower layers */
+  /** hard links to files of lower layers: the link's path → the file's path */
   readonly #lowerLinks = new Map<string, string>();
   readonly #undeclared = new Set<string>();
   readonly #skipped = new Set<string>();
@@ -95,7 +95,10 @@ export class LayerEntries {
     return [...this.#undeclared].map(asText);
   }
 
-  /** The hard links that the new archive lacks. Links whose folder was replaced later are excluded. */
+  /**
+   * The hard links to files of lower layers, which the output archive omits. Links whose folder was replaced later are
+   * excluded.
+   */
   get lowerLinks(): LowerLink[] {
     return [...this.#lowerLinks]
       .filter(([path]) => parentsOf(path).every((parent) => this.#seen.get(parent) !== undefined))

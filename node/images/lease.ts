@@ -8,7 +8,8 @@ const staleMs = 15_000;
 const retryMs = 50;
 
 /**
- * The time since an owner has touched its file. A file from the future was last touched before the clock was set back.
+ * Returns the time since the owner last touched its lease file. An mtime in the future means that the clock was set
+ * back since then, so the absolute difference is used.
  */
 export const untouchedMs = (mtimeMs: number): number => Math.abs(machineTimeMs(systemClock) - mtimeMs);
 

@@ -2,7 +2,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 
-/** No download or unpacking takes that long. */
+/** The age at which a file counts as abandoned. No download or unpacking takes that long. */
 const abandonedMs = 24 * 60 * 60 * 1000;
 
 /** Returns the entries of a folder that are unchanged for a day, or for `ageMs`. */

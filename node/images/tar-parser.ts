@@ -24,7 +24,7 @@ export class TarParser {
   #held: Buffer = Buffer.alloc(0);
   #extension: { readonly type: string; readonly size: number } | undefined;
   #records = new Map<string, string>();
-  /** the remaining content with its padding */
+  /** the bytes of the current entry's content that are still to come, including its padding */
   #contentLeft = 0;
   #padding = 0;
   #ended = false;

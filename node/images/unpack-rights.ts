@@ -4,7 +4,10 @@ import type { LayerRules } from './layer-entries.ts';
 
 export type UnpackRights = Pick<LayerRules, 'keepsOwnership' | 'overlayAttributes' | 'asRoot'>;
 
-/** The usual number of subordinate ids. Images rarely need more. */
+/**
+ * Unpacked files keep their owners only if this many ids are mapped. It is the usual number of subordinate ids, and
+ * images rarely need more.
+ */
 const mappedIdsMin = 65_536;
 
 /**
@@ -20,10 +23,10 @@ export function rightsOf(
     .split('\n')
     .map((line) => line.trim().split(/\s+/).map(Number));
   const mapped = ranges.reduce((sum, [, , count = 0]) => sum + count, 0);
-  const isMachine = ranges.length === 1 && ranges[0]?.[1] === 0 && mapped === 2 ** 32 - 1;
+  const isInitialNamespace = ranges.length === 1 && ranges[0]?.[1] === 0 && mapped === 2 ** 32 - 1;
   return {
     keepsOwnership: uid === 0 && mapped >= mappedIdsMin,
-    overlayAttributes: uid === 0 && isMachine ? 'trusted' : 'user',
+    overlayAttributes: uid === 0 && isInitialNamespace ? 'trusted' : 'user',
   };
 }
 
@@ -40,5 +43,8 @@ async function detectRights(): Promise<UnpackRights> {
 
 let found: Promise<UnpackRights> | undefined;
 
-/** Returns the best rights for this process. Like nodes, ordinary users have subordinate ids in a user namespace. */
+/**
+ * Returns the widest rights with which this process can unpack layers. For an ordinary user, it unpacks as root of a
+ * user namespace with subordinate ids, as the nodes do.
+ */
 export const findRights = (): Promise<UnpackRights> => (found ??= detectRights());

@@ -9,12 +9,12 @@ import type { LayerRules, LowerLink } from './layer-entries.ts';
 
 const complaintBytesMax = 4096;
 
-/** BusyBox tar cannot set extended attributes, and BSD tar has different options. */
+/** Unpacking needs GNU tar: BusyBox tar cannot set extended attributes, and BSD tar has different options. */
 const hasGnuTar = (): boolean => String(spawnSync('tar', ['--version']).stdout).includes('GNU tar');
 
 function tarError(complaint: string, code: unknown): ImageError {
   const [first = `tar ended with ${String(code)}`] = complaint.trim().split('\n');
-  // tar gives no reason after a partial write of a block
+  // if the disk fills up in the middle of a block, tar says "Wrote only …" and gives no reason
   if (/No space left|quota exceeded|Wrote only/.test(complaint)) {
     return new ImageError('no-space', `no space left to unpack the layer: ${first}`);
   }
@@ -48,7 +48,7 @@ function startTar(
   tar.stderr.on('data', (text: Buffer) => {
     if (complaint.length < complaintBytesMax) complaint += text.toString();
   });
-  // the exit status and the messages report the reason
+  // ignore write errors: tar's exit status and messages report why it stopped reading
   tar.stdin.on('error', () => {});
   tar.on('error', (error) => (complaint ||= error.message));
   const failure = new Promise<ImageError | undefined>((resolve) => {

@@ -1,6 +1,6 @@
 import { ImageError } from './image-error.ts';
 
-/** The default limit of the zstd program. */
+/** The largest accepted decompression window. The zstd program has the same limit by default. */
 const windowBytesMax = 128 * 1024 * 1024;
 const headerBytesMax = 18;
 /** The largest content of a block (RFC 8878, section 3.1.1.2.4). */

@@ -14,7 +14,7 @@ export async function atMost(
   try {
     await Promise.race([work, late]);
   } catch {
-    // the caller of the work handles its error
+    // the code that started the work handles its error
   } finally {
     cancel();
     signal?.removeEventListener('abort', stopWaiting);

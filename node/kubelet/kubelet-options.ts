@@ -38,7 +38,8 @@ export interface KubeletOptions {
   /** the folder for pods' volumes and logs, and the embedded runtime's state */
   readonly dataDir: string;
   /**
-   * `/var/log`, if the node exposes the logs of its pods there in `pods`. The kubelet then keeps links in `containers`
+   * `/var/log`, if the node exposes its pods' logs in the subfolder `pods`. The kubelet then keeps links to the logs in
+   * the subfolder `containers`
    */
   readonly nodeLogs?: string;
   /**

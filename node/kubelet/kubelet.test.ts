@@ -100,7 +100,7 @@ void t.test('a pod that is deleted ends its containers, reports it, and is gone'
   await eventually('the pod is gone', () => get('a') === undefined);
   cancel();
   const wanted = ['Running running ready', 'Succeeded terminated'];
-  t.strictSame([...new Set(states)], wanted, 'it stays ready until it ended, and that is reported before it is gone');
+  t.strictSame([...new Set(states)], wanted, 'it is ready until it exits, and is reported as ended before it is gone');
   await eventually('its files are gone', async () => {
     return (await readFile(join(dataDir, 'pods', uid, 'etc-hosts')).catch(() => undefined)) === undefined;
   });
@@ -216,7 +216,7 @@ void t.test('a pod that does not fit is refused with Kubernetes’ message', asy
   await node.restart();
   create('late', { activeDeadlineSeconds: 1 }, { 'kuorum.dev/simulate': 'pull=fail' });
   await eventually('a pod without its image fails at its deadline', () => phase('late') === 'Failed');
-  t.equal(get('second')?.status?.containerStatuses, undefined, 'no state of a container hides the reason');
+  t.equal(get('second')?.status?.containerStatuses, undefined, 'a refused pod has no container statuses');
   t.equal(get('late')?.status?.containerStatuses?.[0]?.state?.terminated?.reason, 'ContainerStatusUnknown');
 });
 
@@ -315,13 +315,13 @@ void t.test('an unknown simulated program exits in an init container, a Job or a
   server.store.create(pods, 'default', { metadata: { name: 'of-a-job', ownerReferences }, spec } as Pod);
   create('hook', { restartPolicy: 'Never' }, { 'helm.sh/hook': 'test' });
   create('bare', { restartPolicy: 'Never' });
-  await eventually('the pod behind the init container is ready', () => condition('has-init', 'Ready') === 'True');
+  await eventually('the pod with the init container is ready', () => condition('has-init', 'Ready') === 'True');
   await eventually("the Job's pod is done", () => phase('of-a-job') === 'Succeeded');
   await eventually('the hook is done', () => phase('hook') === 'Succeeded');
   t.equal(phase('bare'), 'Running', 'other pods keep running');
 });
 
-void t.test('a container that cannot start has crashed', async (t) => {
+void t.test('a container that cannot start is treated like one that crashed', async (t) => {
   const { create, get, phase } = await startNode(t);
   const annotations = { 'kuorum.dev/simulate': 'start=fail' };
   create('once', { restartPolicy: 'Never' }, annotations);

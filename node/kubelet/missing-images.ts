@@ -19,7 +19,10 @@ export interface MissingImagesOptions {
   readonly hasAnswer: () => boolean;
 }
 
-/** A time limit, because a firewall may drop packets silently. */
+/**
+ * How long a pod waits for a registry's first answer. Without a limit, a firewall that drops packets would block the
+ * pod.
+ */
 const timeoutMs = 10_000;
 const retryMs = 10_000;
 const answerPollMs = 100;
@@ -56,8 +59,8 @@ export function simulatedPodsText(pods: readonly Pod[]): string | undefined {
 }
 
 /**
- * Lets a new cluster work without a network. Until a registry has answered, it finds pods with missing
- * images, which are simulated, and restarts them when the images arrive. After that, pods wait for images like in
+ * Lets a new cluster work without a network. Until a registry has answered, pods with missing images are simulated, and
+ * this class restarts them when the images arrive. Once a registry has answered, pods wait for images like in
  * Kubernetes.
  */
 export class MissingImages {

@@ -2,13 +2,16 @@ import { readFileSync } from 'node:fs';
 import { agentsCgroup } from '../../base/system/cgroup-mounts.ts';
 import { withArguments } from './init-process.ts';
 
-/** The name prefix of the container that encloses all nodes. runc puts it in a cgroup of that name beside its own. */
+/**
+ * The name prefix of the container that encloses all nodes. runc puts the container in a cgroup of that name, beside
+ * the cgroup in which runc itself runs.
+ */
 export const nodesContainer = 'kuorum-nodes';
 
 const enterCgroups = readFileSync(new URL('./enter-cgroups.sh', import.meta.url), 'utf8');
 
 /**
- * Each node has its own cgroups, because all kubelets use the same names for pods.
+ * Each node has its own cgroups, because all kubelets use the same cgroup names, such as `kubepods`.
  * It sees them at the usual path:
  *
  *     version 1: /sys/fs/cgroup/memory/kubepods      is /sys/fs/cgroup/memory/kuorum-1f2e/node-1/kubepods of the machine

@@ -54,7 +54,7 @@ ls ${shown}
 touch ${shown}/file 2>&1 | grep -o 'Read-only'
 `;
 
-/** Runs a command in each of the node's cgroups, on version 1, which has one for each controller. */
+/** With cgroup v1, which has a cgroup for each controller, runs a command for each of the node's cgroups. */
 const inCgroups = (command: string): string =>
   `[ -f /sys/fs/cgroup/cgroup.controllers ] || for each in /sys/fs/cgroup/*; do [ ! -f "$each/cgroup.procs" ] || ${command}; done 2>/dev/null`;
 

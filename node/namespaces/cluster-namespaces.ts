@@ -31,7 +31,7 @@ export interface ClusterNamespacesOptions {
 
 export interface NodeOptions {
   readonly name: string;
-  /** the folder for the node's own folders */
+  /** the folder that holds the node's private /var/lib/kubelet, /tmp and so on; see `ownFolders` */
   readonly files: string;
   /** one for each family */
   readonly addresses: readonly string[];

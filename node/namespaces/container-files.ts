@@ -21,7 +21,7 @@ async function runAsRoot(command: readonly string[]): Promise<void> {
   await run(command[0] ?? '', command.slice(1));
 }
 
-/** Deletes as much as the user may. */
+/** Deletes the paths, including files that containers' users own. Ignores what it cannot delete. */
 export const removeAsRoot = (paths: readonly string[]): Promise<void> =>
   runAsRoot(['rm', '-rf', '--', ...paths]).catch(() => {});
 

@@ -33,8 +33,9 @@ mount -t proc proc /proc
 ip link set lo up`;
 
 /**
- * The script of the init process in a set of namespaces. It runs the programs whose names it reads from `commands`.
- * The kernel ends their remaining processes. After SIGTERM, it ends together with all processes of the namespaces.
+ * The script of the init process in a set of namespaces. It runs the programs whose names it reads from `commands`. It
+ * ignores SIGCHLD, so the kernel reaps its children. After SIGTERM, it ends together with all processes of the
+ * namespaces.
  */
 export const serve = readFileSync(new URL('./serve-commands.sh', import.meta.url), 'utf8');
 

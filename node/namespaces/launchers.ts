@@ -26,7 +26,7 @@ import type { Launched } from './init-process.ts';
 /** Starts `sh ./first.sh` in its folder as the init process of new namespaces. */
 export interface Launcher {
   readonly name: string;
-  /** true if each of the machine's folders is a separate mount there */
+  /** true if each top-level folder of the machine is a separate mount in the new namespaces */
   readonly mountsEach: boolean;
   launch(folder: string, logFile: string): Promise<Launched>;
 }
@@ -127,12 +127,16 @@ const byOciRuntime = (program: string, prefix: readonly string[]): Launcher => (
 });
 
 /**
- * True if systemd must delegate a cgroup. With version 2, other programs may create cgroups only in a delegated one.
+ * True if systemd must delegate a cgroup. With cgroup v2, programs other than systemd may create cgroups only below a
+ * delegated one.
  */
 const delegatesCgroups = (): boolean =>
   existsSync('/run/systemd/system') && existsSync('/sys/fs/cgroup/cgroup.controllers');
 
-/** Starts the nodes in their own scope. Otherwise they would end with the user's session. */
+/**
+ * Returns the command prefix that starts the nodes in their own systemd scope. Otherwise they would end with the user's
+ * login session.
+ */
 const scope = (isRoot: boolean): string[] => [
   'systemd-run',
   ...(isRoot ? [] : ['--user']),

@@ -20,7 +20,7 @@ const entriesOf = (folder: string): string[] => {
   }
 };
 
-/** Returns the cgroups of this user, in the hierarchies of versions 1 and 2. */
+/** Returns the cgroups of this user, in the hierarchies of cgroup v1 and v2. */
 function ownCgroups(root: string): string[] {
   const hierarchies = [root, ...entriesOf(root).map((name) => join(root, name))];
   return hierarchies
@@ -61,7 +61,7 @@ function removeEmpty(path: string): void {
  * Removes the empty cgroups of this user's deleted clusters. No other program does that if a cluster's data folder was
  * deleted and its processes were killed. Returns the names of the clusters' cgroups.
  *
- * In a container, clusters outside are not visible, so nothing is removed there.
+ * Inside a container it removes nothing, because it cannot see whether clusters outside are still running.
  */
 export function removeLeftoverCgroups(root = machineCgroups): string[] {
   try {

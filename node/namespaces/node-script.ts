@@ -12,7 +12,7 @@ export interface NodeNamespaces {
   readonly cgroup: string;
   /** the folder of the init process */
   readonly folder: string;
-  /** the folder for the node's own folders */
+  /** the folder that holds the node's private /var/lib/kubelet, /tmp and so on; see `ownFolders` */
   readonly files: string;
   /** folders of this machine that the node sees unchanged */
   readonly kept: readonly string[];
@@ -73,7 +73,7 @@ function linksOf({ name, addresses, podCidr, simulatedPodCidr, machineRange }: N
       `address add ${single(address)} dev eth0`,
       `route add ${gatewayFor(address)} dev eth0${address.includes(':') ? '' : ' scope link'}`,
       `route add default via ${gatewayFor(address)} dev eth0 src ${address}`,
-      // otherwise packets would loop between the node and its gateway
+      // refuse packets to simulated pods, which would otherwise loop between the node and its gateway
       `route add unreachable ${simulated[i]} metric 4294967295`,
       // route the range through eth0, because the rules for Services do not see packets that leave through loopback
       ...(machineRange !== undefined && !address.includes(':')

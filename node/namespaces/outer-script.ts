@@ -10,8 +10,8 @@ export interface OuterNamespaces {
   /** the folder of the init process */
   readonly folder: string;
   /**
-   * the cluster and its nodes end when this file is deleted.
-   * The path is relative to `folder`, because a new cluster may use the same folder
+   * the cluster and its nodes end when this file is deleted. The path is relative to `folder`, so that it does not
+   * match the state file of a new cluster at the same location
    */
   readonly stateFile: string;
   /** the name of the cluster's cgroups */
@@ -44,7 +44,7 @@ export function outerScript(options: OuterNamespaces): string {
     ...apiAddresses.map((address) => `ip address add ${single(address)} dev lo`),
     'echo 1 >/proc/sys/net/ipv4/ip_forward',
     disableIcmpRateLimit,
-    // keep each folder as a separate mount before others cover it
+    // bind-mount the writable folders aside before the mounts below make them read-only or cover them
     ...kept.flatMap((path, i) => [`mkdir -p kept/${i}`, `mount --rbind ${shellQuote(path)} kept/${i}`]),
     ...toProtect.map(
       ({ path, options }) =>

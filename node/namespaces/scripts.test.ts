@@ -38,15 +38,15 @@ for (const [name, script] of Object.entries(scripts)) {
   });
 }
 
-void t.test('outerScript makes the nodes’ folders writable, its own one last', (t) => {
+void t.test('outerScript makes the nodes’ folders writable, and the one that contains its own folder last', (t) => {
   const back = scripts.outerScript.split('\n').filter((line) => line.startsWith('mount --rbind kept'));
   t.strictSame(back, ['mount --rbind kept/0 /tmp/images', `mount --rbind kept/1 '/tmp/it'\\''s my $data'`]);
   t.end();
 });
 
-void t.test('nodeInitScript keeps folders of this machine that are below one of its own', (t) => {
+void t.test('nodeInitScript keeps folders of this machine that are below a folder that the node replaces', (t) => {
   const [setArguments] = scripts.nodeInitScript.split('\n');
   const { stdout } = spawnSync('sh', ['-c', `${setArguments}; shift 4; printf '%s\\n' "$@"`], { encoding: 'utf8' });
-  t.equal(stdout, `${data}\n/tmp/images\n`, 'and /work stays visible anyway');
+  t.equal(stdout, `${data}\n/tmp/images\n`, '/work is not listed, because nothing covers it');
   t.end();
 });

@@ -38,7 +38,10 @@ const onlyAddresses = ({ metadata, status }: Node): Node => {
 
 const idOf = ({ object, message }: PortWarning): string => `${object.metadata?.uid} ${message}`;
 
-/** Opens NodePorts and the host ports of pods on this machine at 127.0.0.1, and at the nodes' addresses here. */
+/**
+ * Opens NodePorts and the host ports of pods on this machine: at 127.0.0.1, and at the address that each node has on
+ * this machine.
+ */
 export class HostPorts {
   readonly #options: HostPortsOptions;
   readonly #requests: PortRequests;

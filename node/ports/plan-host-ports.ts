@@ -52,7 +52,9 @@ export function nodePortAddressesOf({ status }: Node): NodePortAddresses | undef
 
 /** The error codes of ports that could not be opened, by their ids. */
 export type RefusedPorts = Readonly<Record<string, string>>;
-/** The code for ports above the limit of the listening process. */
+/**
+ * The error code for ports that the listening process refuses because it already has its maximum number of ports open.
+ */
 export const tooManyPorts = 'too many';
 
 export interface PortWarning {

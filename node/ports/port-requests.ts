@@ -3,12 +3,12 @@ import { connectUnix } from '../../base/net/unix-socket.ts';
 import { parseJsonLines } from '../../client/json-lines.ts';
 import type { HostPort, RefusedPorts } from './plan-host-ports.ts';
 
-/** The owner of NodePorts at the nodes' addresses. */
+/** The `owner` in requests for ports at the nodes' addresses. */
 export const ownerOfNodes = 'nodes';
 
 /** A line of JSON for the process that listens on this machine, with all ports that `owner` wants now. */
 export interface PortRequest {
-  /** the default is the owner of NodePorts */
+  /** identifies this set of ports; absent for the NodePorts at 127.0.0.1 */
   readonly owner?: string;
   readonly ports: readonly HostPort[];
 }

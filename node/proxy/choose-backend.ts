@@ -73,7 +73,7 @@ export function installedMode(): ProxyMode | 'userspace' {
 /** Chooses the backend for Services: nftables, else iptables, else forwarding in this process. */
 export function chooseBackend({ mode, run, ...options }: BackendOptions): ServiceBackend {
   const { families, log } = options;
-  // tests write their own rules
+  // tests pass their own `run`, which receives the nftables rules
   if (run !== undefined) return new KernelServices({ ...options, run });
   const chosen = mode ?? installedMode();
   if (chosen === 'nftables') {

@@ -21,7 +21,7 @@ void t.test('each endpoint has its share of the slots', (t) => {
     const shares = new Map<number, number>();
     for (const owner of slotOwners(endpoints)) shares.set(owner, (shares.get(owner) ?? 0) + 1);
     const fair = slotCount(count) / count;
-    t.equal(shares.size, count, `${count}: nobody is left out`);
+    t.equal(shares.size, count, `${count}: every endpoint has a slot`);
     t.ok(Math.max(...shares.values()) < fair * 3, `${count}: at most three times the fair share`);
   }
   t.end();

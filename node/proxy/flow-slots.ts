@@ -8,7 +8,10 @@
  */
 const slotsMin = 256;
 const slotsMax = 4096;
-/** The slots for each endpoint. With fewer, some endpoints would get much more traffic than others. */
+/**
+ * The minimum number of slots per endpoint, until `slotsMax` is reached. With fewer, some endpoints would get much more
+ * traffic than others.
+ */
 const slotsEach = 16;
 
 /** Turns similar numbers into very different ones, like the last step of MurmurHash3. */

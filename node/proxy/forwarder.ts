@@ -10,7 +10,7 @@ import { forwardedPorts, type ForwardedPort, type Target } from './forwarded-por
 import type { ServiceBackend, ServiceState } from './kernel-services.ts';
 import type { Family } from './endpoint-places.ts';
 
-/** The number that marks our routes. */
+/** The routing protocol number (`proto` in `ip route`) that marks our routes. */
 const routeProtocol = 77;
 const connectionsMax = 4_000;
 const flowsMax = 4_096;
@@ -127,8 +127,8 @@ function listenUdp(first: ForwardedPort, failed: (error: Error) => void): Listen
 }
 
 /**
- * Serves Services without nftables. This is slower, and endpoints see this node as their client.
- * Other programs on this node keep the ports that they use.
+ * Serves Services without nftables. This is slower, and endpoints see this node as their client. A port that another
+ * program on this node already uses is not forwarded.
  */
 export class Forwarder implements ServiceBackend {
   readonly #families: readonly Family[];

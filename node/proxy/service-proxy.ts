@@ -51,7 +51,7 @@ export interface ServiceProxy {
 }
 
 const serviceNameLabel = 'kubernetes.io/service-name';
-/** Clients of headless Services choose a pod themselves. */
+/** A label selector that skips headless Services, whose clients choose a pod themselves. */
 const notHeadless = '!service.kubernetes.io/headless';
 const bySlice = 'service';
 const byAddress = 'address';

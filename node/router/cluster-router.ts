@@ -35,7 +35,7 @@ export interface ClusterRouterOptions {
 }
 
 const httpsPort = 443;
-/** Ranges that pods reach neither inside nor outside the cluster. */
+/** Special ranges, such as loopback, link-local and multicast, for which the router forwards no connections. */
 const unreachableRanges: Readonly<Record<IpFamily, readonly string[]>> = {
   IPv4: ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/3'],
   IPv6: ['::1/128', 'fe80::/10', 'ff00::/8'],

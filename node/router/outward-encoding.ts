@@ -14,13 +14,13 @@ import { isIPv6 } from 'node:net';
 import type { IpFamily } from '../../base/net/ip-block.ts';
 import type { Target } from '../../base/net/connect-target.ts';
 
-/** Above Linux's ephemeral ports and the NodePort range. */
+/** The first port of the listeners. It is above Linux's ephemeral ports and the NodePort range. */
 export const firstListener = 61_440;
 export const listenerCount = 256;
 
 /**
- * Addresses for documentation (RFC 5737, RFC 3849), which no client has.
- * The last part is the high byte of the original port.
+ * The prefixes of the fake client addresses. They are reserved for documentation (RFC 5737, RFC 3849), so no real
+ * client has them. The rest of the address is the high byte of the original port.
  */
 const disguises = {
   IPv4: { start: '192.0.2.', base: 10 },

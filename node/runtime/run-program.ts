@@ -6,7 +6,7 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 export interface ProgramOptions {
   readonly cwd?: string;
   readonly input?: string;
-  /** for programs that leave others running, which would hold the output open */
+  /** discards the output; for programs that start background processes, which would keep the output pipe open */
   readonly isSilent?: boolean;
 }
 
@@ -21,7 +21,9 @@ export class ProgramError extends Error {
   }
 }
 
-/** Longer outputs of two programs could interleave in the pipe. */
+/**
+ * A program's output is cut to this size, because longer outputs of two programs could interleave in the shared pipe.
+ */
 const outputBytesMax = 3500;
 
 interface Waiting {

@@ -9,7 +9,7 @@ import { StreamingServer } from './streaming/streaming-server.ts';
 
 export interface OciRuntimeServer {
   readonly runtime: OciContainerRuntime;
-  /** Pods and containers keep running when it is started again with the same folder. */
+  /** Stops the server. Pods and containers keep running, and the next server with the same folder adopts them. */
   close(): Promise<void>;
 }
 
@@ -17,7 +17,8 @@ const requestBytesMax = 16 * 1024 * 1024;
 
 /**
  * Serves CRI v1 on a unix socket, for containers that an OCI runtime of this machine runs. Works for root, and for root
- * of an ordinary user's namespaces. A kubelet's own process may open it, and then connects to the socket.
+ * of an ordinary user's namespaces. A kubelet may start this server in its own process, and still connects to it
+ * through the socket.
  */
 export async function startOciRuntime(
   endpoint: `unix://${string}`,

@@ -167,7 +167,7 @@ export class EmbeddedRuntime {
     for (const container of containers) {
       this.containers.set(container.id, container);
       const { exit, lines } = this.#process(container);
-      // its log is gone as well
+      // the log of an exited container was lost with its record, so write it again
       if (container.state === containerState.exited) this.#print(container, lines);
       else if (exit) container.ending = { atMs: this.nowMs + exit.afterMs, code: exit.code };
       this.#schedule(container);
@@ -189,7 +189,7 @@ export class EmbeddedRuntime {
     if (!this.sandboxes.has(id)) return;
     this.stopSandbox(id);
     for (const container of this.containersOf(id)) this.removeContainer(container.id);
-    this.#emit(containerEventType.deleted, id, id); // the kubelet finds the pod by the sandbox's labels
+    this.#emit(containerEventType.deleted, id, id); // emit first: the event needs the sandbox's labels
     this.sandboxes.delete(id);
   }
 

@@ -12,7 +12,7 @@ const readyAtOnce = (container: Container): Container => ({
 });
 
 /**
- * Returns a simulated pod without delays of probes and hooks, whose init containers and Jobs end at once.
+ * Returns a copy of a simulated pod in which probes and hooks have no delays, and init containers and Jobs end at once.
  * A pod with the annotation `kuorum.dev/simulate` keeps its own times.
  */
 export function withoutDelays(pod: Pod): Pod {

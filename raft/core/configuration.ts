@@ -28,7 +28,7 @@ export function configurationOf(state: ConfState): Configuration {
   };
 }
 
-/** Caches results, because every status needs them and a configuration never changes. */
+/** Caches the results of `confStateOf`, because every status needs them and a configuration never changes. */
 const confStates = new WeakMap<Configuration, ConfState>();
 
 /** Sorted, so that equal configurations are equal byte for byte. */

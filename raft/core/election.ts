@@ -89,8 +89,8 @@ function lose(raft: Raft): void {
 }
 
 /**
- * A grant carries the requested term.
- * A grant with our current term is stale: it belongs to the round before our last candidacy.
+ * A granted pre-vote carries the term that we asked about, which is our term + 1. A grant with our current term is
+ * stale: it belongs to the round before our last candidacy.
  */
 export function handlePreVoteResponse(raft: Raft, { from, term, reject }: Message): void {
   if (reject || term > raft.term) countPreVote(raft, from, !reject);

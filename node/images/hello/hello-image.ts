@@ -12,7 +12,7 @@ import { tarOf } from '../tar-archive.ts';
 import { helloPage } from './page.ts';
 import { serveHello } from './serve-hello.ts';
 
-/** No server has this name, and no request ever goes there. */
+/** The registry name of built-in images. No such registry exists, and no request is ever sent to it. */
 export const builtInRegistry = 'kuorum.dev';
 export const helloName = `${builtInRegistry}/hello:latest`;
 const program = '/hello.cjs';
@@ -39,7 +39,7 @@ interface BuiltInImage extends ImageContent {
 const tagsMax = 100;
 const made = new Map<string, BuiltInImage>();
 
-/** False for all other names of the built-in registry, whose images do not exist. */
+/** True for any tag of `kuorum.dev/hello`, the only image of the built-in registry. */
 export const isHello = ({ registry, repository, digest }: ImageReference): boolean =>
   registry === builtInRegistry && repository === 'hello' && digest === undefined;
 

@@ -94,8 +94,8 @@ async function receive(client: RegistryClient, { digest, size }: Descriptor, par
 }
 
 /**
- * Downloads a blob to a file, and checks its digest.
- * It continues an earlier attempt. `onBytes` gets the size of each part.
+ * Downloads a blob to a file, and checks its digest. It resumes a partial download in that file. `onBytes` gets the
+ * size of each received chunk.
  */
 export async function download(
   client: RegistryClient,

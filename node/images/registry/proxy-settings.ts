@@ -28,7 +28,7 @@ export function proxyFor(target: URL, environment: NodeJS.ProcessEnv = process.e
   // SOCKS proxies always resolve the names
   const url = text.includes('://') ? text.replace(/^socks5h:/i, 'socks5:') : `http://${text}`;
   if (/^(https?|socks5?):/i.test(url) && URL.canParse(url)) return url;
-  // the value may contain a password
+  // the error omits the variable's value, which may contain a password
   throw new ImageError(
     'invalid',
     `${name} must be HOST:PORT, or a URL that begins with http://, https:// or socks5://`,

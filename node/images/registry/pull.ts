@@ -47,8 +47,8 @@ const namesOf = (reference: ImageReference, digest: string): string[] => [
 ];
 
 /**
- * Returns the image without any download, if `storedConfig` has it under the digest that the registry currently
- * reports.
+ * Asks the registry for the image's current digest. If `storedConfig` finds an image with that digest, returns that
+ * image without any download.
  */
 export async function unchangedImage(
   client: RegistryClient,
@@ -139,7 +139,8 @@ export async function tryEndpoints<T>(
         refusal = new ImageError(code, `${message} (with the login in ${endpoint.loginSource})`, { cause: error });
         continue;
       }
-      // only `unavailable` moves on to the next endpoint, which may be the same registry with TLS instead of plain HTTP
+      // of the registry's remaining errors, only `unavailable` moves on to the next endpoint, which may be the same
+      // registry with TLS instead of plain HTTP
       if (code !== 'unavailable') throw (code === 'unauthorized' ? refusal : undefined) ?? error;
       reasons.add(message);
     }

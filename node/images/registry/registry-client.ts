@@ -46,7 +46,7 @@ export class RegistryClient {
   /** The requests for tokens, which simultaneous downloads share. */
   readonly #renewals = new Map<string, Promise<void>>();
 
-  /** Calls `answered` once, at the first successful answer. */
+  /** Calls `answered` once, at the first response with a status below 500. */
   constructor(endpoint: Endpoint, repository: string, answered: () => Promise<void>) {
     this.#answered = answered;
     this.#endpoint = endpoint;

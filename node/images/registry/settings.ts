@@ -22,7 +22,7 @@ export interface Endpoint {
   readonly allowsPlainHttp: boolean;
   readonly connection: Omit<HostSettings, 'base' | 'resolvesTags'>;
   readonly isMirror: boolean;
-  /** the registry's name, for mirrors */
+  /** for a mirror: the name of the registry that it mirrors, which requests pass in the parameter `ns` */
   readonly namespace: string | undefined;
 }
 

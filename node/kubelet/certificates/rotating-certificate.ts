@@ -29,7 +29,7 @@ export class RotatingCertificate {
   readonly #options: RotatingCertificateOptions;
   readonly #abort = new AbortController();
   #pair: CertificatePair | undefined;
-  /** when this kubelet got the certificate; 0 if an earlier one did */
+  /** when this kubelet got the certificate; 0 if it has the certificate from before its start */
   #gotMs = 0;
   #loop: Promise<void> = Promise.resolve();
 
@@ -50,7 +50,7 @@ export class RotatingCertificate {
     return this.#pair;
   }
 
-  /** Resolves when there is a certificate. */
+  /** Requests a new certificate, and retries until it gets one. */
   async ask(client: KubeClient): Promise<void> {
     const { store, need, clock, log } = this.#options;
     const { signal } = this.#abort;
@@ -70,7 +70,7 @@ export class RotatingCertificate {
     }
   }
 
-  /** Renews it in the background until `stop`. */
+  /** Renews the certificate in the background until `stop`. */
   rotate(client: KubeClient): void {
     this.#loop = this.#rotate(client).catch((error: unknown) => {
       if (!this.#abort.signal.aborted) throw error;

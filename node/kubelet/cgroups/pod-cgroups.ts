@@ -60,8 +60,8 @@ export class PodCgroups {
   }
 
   /**
-   * Creates the pod's cgroup or updates its limits.
-   * Resolves with its name for the runtime, or '' if that is impossible.
+   * Creates the pod's cgroup or updates its limits. Resolves with its name for the runtime, or '' if the kubelet cannot
+   * create cgroups.
    */
   async prepare(pod: Pod): Promise<string> {
     const { driver, pidsMax } = this.#options;
@@ -100,7 +100,7 @@ export class PodCgroups {
     }
   }
 
-  /** Removes empty cgroups. Pods may continue without the kubelet. */
+  /** Removes only the empty cgroups, because pods may keep running after the kubelet has stopped. */
   async close(): Promise<void> {
     if (!(await this.#parentsReady)) return;
     const ownPods = [...this.#limits.keys()].filter((path) => path.includes('/pod'));

@@ -32,7 +32,7 @@ export interface StarterOptions {
   /** Returns true if this sandbox or container is simulated, so that it has no processes. */
   readonly isSimulated: (id: string) => boolean;
   readonly features: () => RuntimeFeatures;
-  /** absent if pods wait for their images */
+  /** absent if pods with missing images always wait for them, and are never simulated */
   readonly missingImages?: MissingImages;
   readonly untilUnused?: KubeletOptions['untilUnused'];
 }

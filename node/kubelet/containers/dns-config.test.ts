@@ -14,7 +14,7 @@ const dnsConfig: PodDNSConfig = {
 const cases: [name: string, spec: Partial<PodSpec>, servers: string[], searches: string[], options: string[]][] = [
   ['cluster DNS is the default', {}, cluster.servers, ofCluster, ['ndots:5']],
   [
-    'own settings come on top',
+    'the pod’s dnsConfig is merged into the defaults',
     { dnsConfig },
     ['10.96.0.10', '192.0.2.1', '198.51.100.1'],
     [...ofCluster, 'own.example'],

@@ -25,8 +25,8 @@ async function callHttp(action: HTTPGetAction, target: ProbeTarget, signal: Abor
 }
 
 /**
- * Runs a postStart or preStop hook until it ends. Resolves with the reason if it failed, and never rejects.
- * Hooks of simulated containers only sleep.
+ * Runs a postStart or preStop hook until it ends. Resolves with the reason if it failed, and never rejects. For a
+ * simulated container, exec and HTTP hooks succeed without running.
  */
 export async function runHook(
   hook: LifecycleHandler,

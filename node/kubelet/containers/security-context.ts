@@ -63,7 +63,7 @@ export interface SecurityFacts {
   /** the image's user as a number or name */
   readonly imageUser?: number | string;
   readonly seccompFolder?: string;
-  /** the groups that the pod's persistent volumes name */
+  /** the group ids in the annotations of the pod's persistent volumes */
   readonly volumeGroups?: Iterable<number>;
 }
 

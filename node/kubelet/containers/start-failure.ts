@@ -7,7 +7,10 @@ import { nextBackoff } from '../plan/restart-backoff.ts';
 
 const startRetryMs = 2000;
 
-/** Puts the reason into the container's status and tries again. For images, each delay is longer than the last. */
+/**
+ * Records why the container waits, for its status, and when to try again. After failed image pulls, each delay is
+ * longer than the last.
+ */
 export function startFailed(
   record: PodRecord,
   container: Container,

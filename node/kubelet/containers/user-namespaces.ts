@@ -9,7 +9,7 @@ import { ownIds } from '../../runtime/id-ranges.ts';
 import { howToGetIds, idsPerPod, podRanges } from '../../runtime/pod/pod-users.ts';
 import type { ExistingIds } from '../../runtime/pod/pod-users.ts';
 
-/** The name that Kubernetes' kubelet uses. */
+/** The file in a pod's folder that records its id range. Kubernetes' kubelet uses the same name. */
 const fileName = 'userns';
 
 const mappingTo = (hostId: number): IdMapping => ({ hostId, containerId: 0, length: idsPerPod });

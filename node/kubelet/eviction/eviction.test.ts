@@ -48,7 +48,7 @@ void t.test('planEviction waits for the grace period of soft thresholds, and kee
   t.strictSame(look(0, 500), [[], undefined]);
   t.strictSame(look(10, 250), [pressure, undefined], 'the soft threshold is crossed');
   t.strictSame(look(20, 90), [pressure, 'hard'], 'a hard threshold applies at once');
-  t.strictSame(look(30, 120), [pressure, 'hard'], 'until the minimum is reclaimed, too');
+  t.strictSame(look(30, 120), [pressure, 'hard'], 'it stays active until the minimum reclaim is reached');
   t.strictSame(look(40, 160), [pressure, 'soft'], 'the soft threshold’s grace period has passed');
   t.strictSame(look(50, 400), [pressure, undefined], 'the condition stays');
   t.strictSame(look(99, 400), [pressure, undefined]);

@@ -60,7 +60,11 @@ void t.test('UsageHistory computes rates, averages five minutes, and survives a 
   }
   nowMs -= usageRanges.hour.periodMs;
   const [node, web] = (history.report({ range: 'hour' }) as Report).series;
-  t.strictSame(web?.cpuCores.slice(-5), [null, 0.2, 0.6, null, 0.4], 'a restart gives no rate');
+  t.strictSame(
+    web?.cpuCores.slice(-5),
+    [null, 0.2, 0.6, null, 0.4],
+    'the first sample after a container’s restart has no CPU rate',
+  );
   t.strictSame(node?.memoryBytes.slice(-2), [null, 1000]);
   t.strictSame((history.report({ range: 'day', namespace: 'shop' }) as Report).series[0]?.cpuCores.slice(-2), [
     null,

@@ -147,7 +147,7 @@ export class UsageHistory {
     const before = series.cpu;
     series.cpu = { seconds: cpuSeconds, atMs: nowMs };
     series.lastMs = nowMs;
-    // after a restart, the container's CPU time begins again
+    // a container's CPU time starts from 0 when it restarts, so a smaller value gives no rate
     if (before === undefined || cpuSeconds < before.seconds || nowMs <= before.atMs) return;
     const cores = ((cpuSeconds - before.seconds) * 1000) / (nowMs - before.atMs);
     series.rings.hour.cpu.set(nowMs, cores);

@@ -77,7 +77,7 @@ export class Housekeeping {
     });
   }
 
-  /** The reason to refuse new pods, because the node shuts down. */
+  /** The reason to refuse new pods while the node shuts down. Undefined at other times. */
   get refusal(): Failure | undefined {
     return this.#shutdown.refusal;
   }

@@ -33,7 +33,7 @@ export const noteConditions = (input: NodeInput, before: readonly NodeCondition[
     return [{ type, status: 'False', reason: otherwise[0], message: otherwise[1] }];
   });
 
-/** Joins the messages of these conditions. */
+/** Joins the messages of the node's note conditions that are True. Undefined if there are none. */
 export function nodeNoteOf({ status }: Node): string | undefined {
   const texts = notes.flatMap(({ type }) => {
     const condition = status?.conditions?.find((each) => each.type === type);

@@ -119,7 +119,8 @@ const addressTexts = ({ addresses = [] }: NodeStatus): string[] =>
 
 /**
  * Returns a strategic merge patch. Addresses merge by type, so a list with two of one type must be replaced as a whole.
- * The patch omits them if they are equal in `before`, because a cloud provider may have added one since.
+ * If `before` has the same list, the patch omits it, so as not to remove an address that a cloud provider has added
+ * since.
  */
 export function nodeStatusPatch(status: NodeStatus, before: NodeStatus = {}): object {
   const { addresses = [], ...others } = status;

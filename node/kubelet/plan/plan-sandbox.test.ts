@@ -52,7 +52,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     ['sandbox 1'],
   ],
   [
-    'with OnFailure, work that is done is not done again',
+    'with OnFailure, a container that succeeded does not run again',
     { restartPolicy: 'OnFailure', containers: [container('c'), container('d')] },
     observed([found('c', exited), found('d', exited, { exitCode: 137 })], [sandbox('s1', 1), lost('s0')]),
     ['start d/1'],

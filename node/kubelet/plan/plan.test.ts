@@ -11,17 +11,27 @@ const inits = { initContainers: [container('i1'), container('i2')] };
 const debugged = { ephemeralContainers: [container('debug')] };
 const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actions: string[], more?: object][] = [
   ['a new pod gets a sandbox', {}, observed([], []), ['sandbox 0']],
-  ['then its containers', { containers: [container('a'), container('b')] }, observed([]), ['start a/0', 'start b/0']],
+  [
+    'a pod with a sandbox gets its containers',
+    { containers: [container('a'), container('b')] },
+    observed([]),
+    ['start a/0', 'start b/0'],
+  ],
   ['a running container is left alone', {}, observed([found('c', running)]), []],
   ['init containers go first, one at a time', inits, observed([]), ['start i1/0']],
   ['an init container that runs is waited for', inits, observed([found('i1', running)]), []],
   ['the next init container', inits, observed([found('i1', exited)]), ['start i2/0']],
   ['after the init containers', inits, observed([found('i1', exited), found('i2', exited)]), ['start c/0']],
   ['a failed init container runs again', inits, observed([found('i1', exited, { exitCode: 1 })]), ['start i1/1']],
-  ['but not with Never', { ...inits, restartPolicy: 'Never' }, observed([found('i1', exited, { exitCode: 1 })]), []],
+  [
+    'with Never, a failed init container does not run again',
+    { ...inits, restartPolicy: 'Never' },
+    observed([found('i1', exited, { exitCode: 1 })]),
+    [],
+  ],
   ['init containers that were removed do not run again', inits, observed([found('c', running)]), []],
   [
-    'a sidecar must have started',
+    'containers wait until a sidecar counts as started',
     { initContainers: [side] },
     observed([found('side', running)]),
     [],
@@ -35,14 +45,24 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     ['start side/1'],
   ],
   ['Always restarts', {}, observed([found('c', exited)]), ['start c/1']],
-  ['OnFailure does not restart what succeeded', { restartPolicy: 'OnFailure' }, observed([found('c', exited)]), []],
   [
-    'OnFailure restarts what failed',
+    'OnFailure does not restart a successful container',
+    { restartPolicy: 'OnFailure' },
+    observed([found('c', exited)]),
+    [],
+  ],
+  [
+    'OnFailure restarts a failed container',
     { restartPolicy: 'OnFailure' },
     observed([found('c', exited, { exitCode: 1 })]),
     ['start c/1'],
   ],
-  ['Never does not', { restartPolicy: 'Never' }, observed([found('c', exited, { exitCode: 1 })]), []],
+  [
+    'Never does not restart a failed container',
+    { restartPolicy: 'Never' },
+    observed([found('c', exited, { exitCode: 1 })]),
+    [],
+  ],
   ['a container that failed to start is replaced', {}, observed([found('c', created)]), ['remove c-0', 'start c/1']],
   ['a failed liveness probe', {}, observed([found('c', running)]), ['stop c-0'], { live: false }],
   [
@@ -59,7 +79,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     ['start i1/1'],
   ],
   [
-    'only the last two of a container are kept',
+    'only the last two runs of a container are kept',
     {},
     observed([
       found('c', running, { metadata: { name: 'c', attempt: 3 } }),
@@ -75,20 +95,25 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     ['start debug/0'],
   ],
   [
-    'and before the init containers are done',
+    'an ephemeral container starts before the init containers are done',
     { ...inits, ...debugged },
     observed([found('i1', running)]),
     ['start debug/0'],
   ],
-  ['it never runs again', debugged, observed([found('c', running), found('debug', exited, { exitCode: 1 })]), []],
   [
-    'not even in a new sandbox',
+    'an ephemeral container never restarts',
+    debugged,
+    observed([found('c', running), found('debug', exited, { exitCode: 1 })]),
+    [],
+  ],
+  [
+    'an ephemeral container does not restart in a new sandbox',
     debugged,
     observed([found('c', running, { sandboxId: 's1' }), found('debug', exited)], [sandbox('s1', 1)]),
     [],
   ],
   [
-    'unless it never ran',
+    'an ephemeral container that was created but never ran is replaced',
     debugged,
     observed([found('c', running), found('debug', created)]),
     ['remove debug-0', 'start debug/1'],

@@ -136,8 +136,8 @@ class Planner {
   }
 
   /**
-   * Starts or replaces a container if necessary. Returns true if it runs correctly.
-   * With `anywhere`, an exit in an earlier sandbox also counts.
+   * Starts or replaces a container if necessary. Returns true if it runs correctly. With `anywhere`, it also looks for
+   * the container's last run in earlier sandboxes.
    */
   keepRunning(container: Container, anywhere = false): boolean {
     const { observed } = this.#input;

@@ -77,7 +77,7 @@ export interface PodRecord {
   readonly replaced: Set<string>;
   /** the current resources of containers by id */
   readonly resources: Map<string, ResourceRequirements>;
-  /** the resources of the whole pod with which each container runs, by id */
+  /** the pod-level resources that are in effect for each container, by container id */
   readonly podResources: Map<string, ResourceRequirements>;
   /** why its containers do not get the requested resources now */
   resizePending: ResizePending | undefined;
@@ -134,7 +134,8 @@ export const newRecord = (uid: string): PodRecord => ({
 });
 
 /**
- * Compares a pod with its last version. A container with another image need not wait for the back-off of the old one.
+ * Sets `isEdited` if the pod's labels, annotations or generation differ from its last version. Also ends the back-off
+ * of each container whose image has changed.
  */
 export function noteEdits(record: PodRecord, pod: Pod): void {
   if (record.pod === undefined) return;

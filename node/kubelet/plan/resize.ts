@@ -35,7 +35,7 @@ export function resourcesNow(
   return statuses.find(({ containerID }) => containerID?.endsWith(id))?.resources ?? container.resources ?? {};
 }
 
-/** The resources of the whole pod with which a container runs. Undefined if the pod specifies none. */
+/** Returns the pod-level resources that are in effect for a container. Undefined if the pod specifies none. */
 export function podResourcesNow(
   { pod, record }: ResizeInput,
   found: Pick<ObservedContainer, 'id'> | undefined,

@@ -48,7 +48,7 @@ export interface PodActionsOptions extends StarterOptions, ExpansionOptions {
   readonly log: Log;
   readonly dns: ClusterDns;
   readonly userNamespaces: UserNamespaces;
-  /** undefined if the runtime creates them by itself */
+  /** undefined if the runtime creates the pods' cgroups by itself */
   readonly cgroups: PodCgroups | undefined;
   /** undefined if this node has no CSI drivers */
   readonly csi: CsiVolumes | undefined;

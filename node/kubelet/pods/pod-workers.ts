@@ -46,7 +46,7 @@ export interface PodWorkersOptions {
   readonly files: PodFiles;
   readonly activity?: KubeletActivity;
   readonly hostIps: readonly string[];
-  /** returns the runtime's name for the ids of this sandbox or container */
+  /** returns the name of this sandbox's or container's runtime, which prefixes container ids in the status */
   readonly runtimeNameFor: (id: string) => string;
   /** reads the node again if the pod does not fit it, because the node may have new labels */
   readonly lookAtNode: (pod: Pod) => Promise<void>;
@@ -187,7 +187,8 @@ export class PodWorkers {
     const isEnding =
       pod.metadata?.deletionTimestamp !== undefined || record.failure !== undefined || isFinal(pod.status);
     const status = podStatus(await this.#statusInput(record, pod, observed, isEnding));
-    // Containers are maintained even without an API server. If the report fails, the whole step is repeated.
+    // Keep managing containers even if the status cannot be reported. The error is thrown later, which repeats the
+    // step.
     const unreported = await this.#report(record, pod, status).then(
       () => undefined,
       (error: unknown) => error,

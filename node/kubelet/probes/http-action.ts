@@ -21,7 +21,7 @@ export function portOf(port: number | string | undefined, container: Container):
 }
 
 export interface HttpActionOptions {
-  /** `probe` or `lifecycle`, which the server's log shows */
+  /** `probe` or `lifecycle`, for the User-Agent header */
   readonly purpose: string;
   readonly signal?: AbortSignal;
 }
@@ -33,7 +33,10 @@ const redirects = new Set([301, 302, 303, 307, 308]);
 const headerBytesMax = 10 * 1024 * 1024;
 const bodyBytesMax = 10 * 1024;
 
-/** Drops a fragment and escapes characters like Go, because Node.js refuses them. */
+/**
+ * Drops the URL fragment, and escapes spaces and non-ASCII or control characters as Go does, because Node.js refuses
+ * them in a path.
+ */
 const escaped = (path: string): string =>
   `/${path}`
     .replace(/^\/\/|#.*/gs, (found) => (found === '//' ? '/' : ''))

@@ -67,7 +67,7 @@ export function realProbeRunner(cri: CriClient): ProbeRunner {
         return await probeGrpc(hostPort(target.podIp, port), service, timeoutMs);
       }
       if (!probe.exec) return ok;
-      // only literal values count, as in Kubernetes
+      // as in Kubernetes, `$(NAME)` in the command expands only to a variable's literal `value`, not to its `valueFrom`
       const variables = new Map(target.container.env?.map(({ name, value = '' }) => [name, value]));
       const cmd = (probe.exec.command ?? []).map((word) => expand(word, variables));
       const request = { containerId: target.containerId, cmd, timeout: timeoutMs / 1000 };
@@ -77,7 +77,7 @@ export function realProbeRunner(cri: CriClient): ProbeRunner {
       if (probe.exec && error instanceof GrpcError && error.code === grpcCode.deadlineExceeded) {
         return failure(`command timed out: "${probe.exec.command?.join(' ')}" timed out after ${timeoutMs / 1000}s`);
       }
-      // a runtime that does not answer shows nothing about the container
+      // an error of the runtime says nothing about the container's health, so it does not count as a failed probe
       return { ...failure(messageOf(error)), isError: error instanceof UnknownPortError || error instanceof GrpcError };
     }
   };

@@ -54,7 +54,7 @@ async function* eventsOfBoth(parts: readonly CriClient[], signal: AbortSignal): 
     for await (const event of cri.events(ending.signal)) queue.push(event, 0);
   });
   const first = Promise.race(readings).finally(() => queue.end());
-  first.catch(() => {}); // the code below handles it
+  first.catch(() => {}); // avoids an unhandled rejection; `await first` below throws the error
   try {
     yield* queue;
     await first;
@@ -69,8 +69,8 @@ const updateFor = (podCidr: string): ConfigUpdate => ({ runtimeConfig: { network
 
 /**
  * Joins a runtime of real containers with the simulator. The simulator runs the pods whose sandbox has an annotation
- * for it. The real runtime handles all calls about the node. `rangesOf` divides the node's pod addresses between
- * the two.
+ * that requests simulation. The real runtime handles all calls about the node. `rangesOf` divides the node's pod
+ * addresses between the two.
  */
 export function joinRuntimes(
   real: CriClient,

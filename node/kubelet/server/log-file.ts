@@ -12,7 +12,7 @@ const newline = 0x0a;
 
 export interface TailStart {
   readonly position: number;
-  /** fewer than requested if the file is shorter */
+  /** the number of lines from `position` to the end; fewer than requested if the file is shorter */
   readonly lines: number;
 }
 

@@ -69,8 +69,8 @@ async function countLines(part: string): Promise<number> {
 }
 
 /**
- * Returns the older parts that contain the `count` lines before the newest part, and how many lines to skip in the
- * first.
+ * Returns the rotated parts that contain the last `count` lines of `older`, and how many lines to skip in the first of
+ * these parts.
  */
 export async function partsOfTail(
   older: readonly string[],

@@ -21,7 +21,10 @@ export interface LogSource {
   isRunning(): Promise<boolean>;
 }
 
-/** The remaining bytes for the client, and its position in a line, because runtimes split long lines. */
+/**
+ * How many bytes and lines the client may still get, and whether the next entry starts a new line. It may not, because
+ * runtimes split long lines into several entries.
+ */
 interface Progress {
   bytes: number;
   lines: number;
@@ -143,7 +146,10 @@ export async function* readLog(source: LogSource, options: LogOptions): AsyncGen
   }
 }
 
-/** Until there is a new file, the runtime still writes into the old one. */
+/**
+ * True if `path` is now another file than the open one. False while `path` is missing, because the runtime then still
+ * writes into the old file.
+ */
 const isReplaced = async (path: string, file: LogFile): Promise<boolean> => {
   const [now, opened] = await Promise.all([stat(path).catch(() => undefined), file.stat()]);
   return now !== undefined && now.ino !== opened.ino;

@@ -27,8 +27,8 @@ const termination = {
 };
 const pollMs = 200;
 /**
- * Pods that ignore SIGTERM are killed at the end of their grace period, and the API server must still learn that they
- * have ended.
+ * How long to wait after a group's grace period, so that the API server learns the final status of pods that ignored
+ * SIGTERM and were killed.
  */
 const reportMs = 2000;
 

@@ -46,7 +46,7 @@ export interface EnvironmentContext {
   readonly sources: PodSources;
   readonly node: NodeFacts;
   readonly podIps: readonly string[];
-  /** true if no container writes files */
+  /** true if containers are simulated. They write no files, so variables with a `fileKeyRef` are skipped */
   readonly isSimulated?: boolean;
   /** the path on the host for each mounted volume */
   readonly volumes?: ReadonlyMap<string, string>;

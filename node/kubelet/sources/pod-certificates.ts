@@ -15,7 +15,7 @@ export interface PodCredentials {
   readonly chain: string;
 }
 
-/** More certificates than a node's pods will mount. */
+/** The maximum number of cached certificates, which is more than a node's pods will mount. */
 const certificatesMax = 1_024;
 /** how long a mount waits for the signer, and how often it polls */
 const timeoutMs = 8_000;

@@ -27,7 +27,7 @@ void t.test('TokenCache renews a token after four fifths of its life', async (t)
   t.equal(await get('other'), 'token 2', 'every pod has its own');
   isDown = true;
   nowMs = 0.9 * hourMs;
-  t.equal(await get(), 'token 1', 'an old one is better than none');
+  t.equal(await get(), 'token 1', 'the old token is used if the renewal fails');
   nowMs = 1.1 * hourMs;
   await t.rejects(get(), { message: 'down' }, 'an expired token is not returned');
   isDown = false;

@@ -21,7 +21,7 @@ interface Kept extends IssuedToken {
   readonly receivedMs: number;
 }
 
-/** More than a node's pods need. */
+/** The maximum number of cached tokens, which is more than a node's pods need. */
 const tokensMax = 4_096;
 /** A token is renewed after this fraction of its lifetime, or after a day at the latest. */
 const renewalFraction = 0.8;

@@ -24,7 +24,7 @@ async function filesIn(path: string): Promise<string[]> {
   return paths.filter((_, i) => stats[i]?.isFile() === true);
 }
 
-/** As in Kubernetes. */
+/** The maximum size of a manifest, as in Kubernetes. */
 const manifestBytesMax = 10 * mebibyte;
 
 /** Reads a folder of manifests or a single one. An invalid file does not affect the others. */

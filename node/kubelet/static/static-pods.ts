@@ -175,7 +175,7 @@ export class StaticPods {
     try {
       await client.resource(pods).create(mirror, rest.namespace);
     } catch (error) {
-      if (!isAlreadyExists(error)) throw error; // the watch will report it
+      if (!isAlreadyExists(error)) throw error; // the watch will report the existing mirror
     }
   }
 

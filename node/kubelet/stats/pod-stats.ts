@@ -20,7 +20,10 @@ export interface RuntimeUsage {
 }
 
 const timeOf = (ns: number): string => rfc3339(ns / 1e6);
-/** Readers compute rates with these times, which whole seconds would distort. */
+/**
+ * Formats a time with microseconds, because clients compute rates from these times, and whole seconds would distort
+ * them.
+ */
 const exactTimeOf = (ns: number): string => rfc3339Micro(ns / 1e6);
 
 /** Removes unmeasured values. */

@@ -125,7 +125,7 @@ function stateOf(
   if (!ending && roundOf(found) < currentRound(input.pod, observed)) {
     return { state: { waiting: { reason: restartingAll, message: restartingAllMessage } }, lastState: ended };
   }
-  // a container that could not start has ended like any other
+  // a container that could not start counts as crashed, and gets the same back-off
   const hasCrashed = failed === undefined || failed.reason === 'RunContainerError';
   const why =
     failed && restartsAfter(input, container, found) ? { reason: failed.reason, message: failed.message } : undefined;

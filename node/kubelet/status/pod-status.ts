@@ -109,7 +109,7 @@ function allContainersRestarting({ pod, observed }: StatusInput, phase: string):
 
 /** The condition of a pod that is simulated because its images are missing. */
 const simulatedCondition = 'kuorum.dev/Simulated';
-/** The kubelet's temporary conditions. */
+/** The conditions that the kubelet removes from the status when they no longer apply. */
 const temporaryConditions = new Set([...resizeConditions, simulatedCondition]);
 
 /**
@@ -203,7 +203,7 @@ export function podStatus(input: StatusInput): PodStatus {
   const startTime = pod.status?.startTime ?? record.startTime ?? rfc3339(nowMs);
   const always = { startTime, qosClass: qosClassOf(pod), observedGeneration: pod.metadata?.generation };
   const isGivenUp = phase === 'Failed' && Boolean(reason);
-  // A rejected pod has no containers. Otherwise kubectl would show their state in place of the reason.
+  // A rejected pod gets no container statuses, because kubectl would show their state instead of the pod's reason.
   if (isGivenUp && !failure?.disruption && observed.sandboxes.length === 0 && !pod.status?.containerStatuses?.length)
     return { ...pod.status, phase, reason, message, ...always };
   const { init, containers } = isGivenUp ? withoutWaiting(statuses) : statuses;

@@ -170,7 +170,10 @@ async function importImages(socket: string, archive: string): Promise<void> {
   }
 }
 
-/** Removes pods like a kubelet. A killed pod would leave its network namespace and link behind. */
+/**
+ * Removes pods through CRI, as a kubelet does. Killing their processes would leave their network namespaces and
+ * interfaces behind.
+ */
 async function removePods(endpoint: `unix://${string}`): Promise<void> {
   const cri = createCriClient(endpoint);
   try {

@@ -68,7 +68,7 @@ void t.test('a claim is mounted from its volume’s path', async (t) => {
     await mkdir(join(folder, 'target'));
     await symlink('target', join(folder, 'link'));
     await claimedPath(sources, grouped, 'v', 'link', place);
-    t.equal((await stat(join(folder, 'target'))).gid, 2000, 'also if its path is a link');
+    t.equal((await stat(join(folder, 'target'))).gid, 2000, 'the group is also set through a symlink');
   }
   const refused: [string, RegExp][] = [
     ['none', /"none" not found/],
@@ -105,7 +105,7 @@ void t.test('a volume is found by its name, and made only once', async (t) => {
   await t.rejects(second.folderOf(db), { message: /is missing. Copy it to/ });
 });
 
-void t.test('the node removes requested folders, and reports it', async (t) => {
+void t.test('the node removes the volume folders that its annotations list, and confirms that', async (t) => {
   const dataDir = await mkdtemp(join(tmpdir(), 'kuorum-claims-'));
   const server = new FakeApiServer([nodes]);
   const client = createKubeClient({ servers: [await server.listen()] });

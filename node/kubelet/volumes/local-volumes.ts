@@ -11,14 +11,15 @@ import type { KubeClient } from '../../../client/types.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
 
 /**
- * The volumes of the default class.
- * The node finds them by name, since the cluster may have moved after a volume got its path.
+ * The volumes of the default StorageClass.
+ * The node finds them by name and not by their recorded path, because the cluster's folder may have moved since.
  *
  *     pvc-…/         a volume, made for its first pod
  *     .made/id       a link to a random id, which the provisioner copies into new volumes
  *     .made/pvc-…    an empty file for each volume that was ever made here
  *
- * A volume without a folder is new only if it has this id and no such file. Otherwise its data is lost or elsewhere.
+ * A volume without a folder is new only if it has this id and no file in `.made`. Otherwise its data is lost or
+ * elsewhere.
  */
 export class LocalVolumes {
   readonly folder: string;

@@ -44,7 +44,7 @@ export interface VolumeContext {
   readonly groups?: Set<number>;
   /** true if containers are simulated, so that no tmpfs is mounted and a hostPath without a type is not created */
   readonly isSimulated?: boolean;
-  /** reports features that a volume lacks */
+  /** reports a problem with a volume, such as a failed mount */
   warn(message: string, reason?: string): void;
 }
 

@@ -9,7 +9,7 @@ export type IptablesRules = Readonly<Record<TableName, ReadonlyMap<string, reado
 export interface IptablesFrame {
   /** the name prefix of all our chains */
   readonly prefix: string;
-  /** the chains that the kernel's own chains call */
+  /** our chains to which the built-in chains, such as PREROUTING, jump */
   readonly hooks: readonly (readonly [table: TableName, kernelChain: string, own: string])[];
 }
 

@@ -3,7 +3,9 @@ import type { Step } from './rule-book.ts';
 
 const elementsMax = 200;
 
-/** Returns the names of the dynamic sets, in which the kernel records the clients of each endpoint. */
+/**
+ * Returns the names of the dynamic sets, in which the kernel records the clients of each endpoint for session affinity.
+ */
 const dynamicSets = (parts: Iterable<RulePart>): Set<string> =>
   new Set([...parts].flatMap(({ sets }) => Object.keys(sets).filter((name) => sets[name]?.includes('dynamic'))));
 
@@ -27,4 +29,5 @@ export function keepClients(listing: string, table: string, parts: Iterable<Rule
   return steps;
 }
 
+/** True if any Service has session affinity, so that the kernel records its clients. */
 export const hasClients = (parts: Iterable<RulePart>): boolean => dynamicSets(parts).size > 0;

@@ -13,9 +13,10 @@ import { familyKeywords, type RulePart } from './rule-part.ts';
  */
 const bytesMaxOfUsers = 24_000;
 const bytesMaxOfRoot = 500_000;
-const bytesMaxLeast = 3_000;
+/** The size limit is halved whenever the kernel refuses a transaction as too long, until it reaches this value. */
+const transactionBytesFloor = 3_000;
 
-/** False in a user namespace, even for its root. */
+/** True for the machine's root user. False in a user namespace, even for its root. */
 function isMachinesRoot(): boolean {
   try {
     return process.getuid?.() === 0 && /^\s*0\s+0\s+4294967295\s*$/.test(readFileSync('/proc/self/uid_map', 'utf8'));
@@ -99,7 +100,8 @@ export class RuleTable {
         this.#book = book;
         return;
       } catch (error) {
-        if (!/Message too long|No buffer space/.test(messageOf(error)) || this.#bytesMax <= bytesMaxLeast) throw error;
+        if (!/Message too long|No buffer space/.test(messageOf(error)) || this.#bytesMax <= transactionBytesFloor)
+          throw error;
         this.#bytesMax /= 2;
       }
     }

@@ -57,7 +57,7 @@ void t.test('chains of Services with long names are short enough for nft', (t) =
 });
 
 void t.test(
-  'serviceRules routes load balancers’ addresses on this machine to pods, with ports that have moved',
+  'serviceRules routes load balancers’ addresses on this machine to pods, including their fallback ports',
   (t) => {
     const ports = [{ port: 80, protocol: 'TCP', error: 'kuorum.dev/open-at-8080' }];
     const balanced = (ipMode: string): Service => ({

@@ -26,7 +26,10 @@ const affinitySecondsDefault = 10_800;
 type Protocol = 'tcp' | 'udp' | 'sctp';
 const chainNameMax = 80;
 
-/** Returns an id such as `web/http/tcp`. Services may have long names, so it shortens them for nft. */
+/**
+ * Returns an id such as `default/web/tcp/http`. If that is too long for nft, it uses the Service's uid instead of the
+ * names.
+ */
 function portIdOf({ metadata }: Service, { name = '', port }: ServicePort, protocol: Protocol): string {
   const id = `${metadata?.namespace}/${metadata?.name}/${protocol}/${name || port}`;
   return id.length <= chainNameMax ? id : `${metadata?.uid}/${protocol}/${port}`;

@@ -141,7 +141,7 @@ class PolicyReader {
     };
   }
 
-  /** Opens only the nameserver's port, because other servers have the same addresses. */
+  /** Allows only the nameserver's port, because other servers listen at the same addresses. */
   #toNameserver({ peers, ports }: Rule): Allowance[] {
     const { nameserver, family } = this.#view;
     if (nameserver === undefined) return [];

@@ -12,7 +12,7 @@ export interface PodFiles {
   readonly shm: string;
 }
 
-/** The mounts that a container may have here. */
+/** Facts about this machine that decide which mounts a container can have. */
 export interface MountRights {
   /** terminals belong to the group `tty`, if there is one */
   readonly hasTtyGroup: boolean;

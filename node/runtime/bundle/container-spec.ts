@@ -22,7 +22,7 @@ export interface MachineLimits {
   readonly hasQueues: boolean;
   /** the lowest value that this runtime may set */
   readonly oomScoreAdjMin: number;
-  /** Node's name for it, e.g. `x64` */
+  /** the CPU architecture as Node.js names it, e.g. `x64` */
   readonly architecture: string;
   /** the user and group ids that exist here */
   readonly uids: readonly IdRange[];
@@ -45,7 +45,7 @@ export interface ContainerSpecInput {
   readonly rootPath: string;
   /** undefined: containers have no cgroups here */
   readonly cgroupsPath: string | undefined;
-  /** containers see their own cgroup as the root; needs version 2 */
+  /** containers see their own cgroup as the root; needs cgroup v2 */
   readonly hidesCgroups: boolean;
   readonly machine: MachineLimits;
   /** the profile that the container names in `seccomp.localhostRef` */

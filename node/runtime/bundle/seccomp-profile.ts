@@ -93,7 +93,7 @@ const namespaceFlags = 0x7e020000;
 const enosys = 38;
 const eperm = 1;
 
-/** The profile `RuntimeDefault` for a process with these capabilities. `architecture` is Node's name for it. */
+/** The profile `RuntimeDefault` for a process with these capabilities. `architecture` is a value of `process.arch`. */
 export function defaultSeccompProfile(capabilities: readonly string[], architecture: string): OciSeccomp {
   const extra = capabilities.flatMap((name) => allowedWith[name] ?? []);
   const own = ofArchitecture[architecture];

@@ -11,8 +11,8 @@ export interface AvailableUser {
 const countOf = (ranges: readonly IdRange[]): number => ranges.reduce((sum, { count }) => sum + count, 0);
 
 /**
- * Maps a process' user to one that exists in this user namespace. If root is the only user, it replaces all others,
- * because it also owns the files of images then. Otherwise, an unknown id is an error.
+ * Maps a process' user to one that exists in this user namespace. If root is the only user, the process runs as root,
+ * which then also owns the files of images. If there are more users, an unmapped id is an error.
  */
 export function availableUser(user: OciUser, uids: readonly IdRange[], gids: readonly IdRange[]): AvailableUser {
   const additionalGids = (user.additionalGids ?? []).filter((gid) => hasId(gids, gid));

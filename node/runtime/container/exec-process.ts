@@ -78,7 +78,10 @@ export class ExecProcess {
     await setTerminalSize(join(this.#folder, `${this.#name}.tty`), size);
   }
 
-  /** Ends the process and its helpers here. Does not wait for output that the process' children still hold open. */
+  /**
+   * Kills the process, or else the command that launches it, and waits for that command to exit. Does not wait for
+   * output that the process' children still hold open.
+   */
   async kill(): Promise<void> {
     const pid = Number(await readFile(join(this.#folder, `${this.#name}.pid`), 'utf8').catch(() => 0));
     // its parent has not reaped it yet, so its pid cannot belong to another process

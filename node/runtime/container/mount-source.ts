@@ -5,11 +5,11 @@ import { messageOf } from '../../../base/message-of.ts';
 import type { Mount } from '../../cri/types.ts';
 
 /**
- * Creates a missing folder, as containerd does. Nodes of `kuorum up` cannot write everywhere: there, a mount that is
- * read-only gets an empty folder in `folder`. Many machines have no /lib/modules, for example, which kube-proxy's
- * DaemonSet mounts.
+ * Creates a mount's source folder if it is missing, as containerd does. Nodes of `kuorum up` cannot write everywhere.
+ * If the source cannot be created, a read-only mount gets an empty folder below `folder` instead. For example,
+ * kube-proxy's DaemonSet mounts /lib/modules, which many machines lack.
  *
- * The result has no links, because some OCI runtimes refuse them.
+ * The resulting host path contains no symlinks, because some OCI runtimes refuse them.
  */
 export async function withSource(mount: Mount, index: number, folder: string): Promise<Mount> {
   if (mount.image?.image) return mount;

@@ -2,7 +2,7 @@
  * Restricts a container's mounts to the paths that pods may read and write. Hidden paths get a "cover": a mount on top
  * of them. A mount of /home/ann, with ~/.kube/cache among the shown paths, becomes:
  *
- *     /mnt                  a cover: a read-only folder of the container, with only a place for each mount below it
+ *     /mnt                  a cover: a read-only folder of the container, empty except for mount points
  *     /mnt/src              /home/ann/src
  *     /mnt/src/app/.kuorum  a cover
  *     /mnt/.kube/cache      /home/ann/.kube/cache

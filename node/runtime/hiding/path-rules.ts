@@ -3,7 +3,10 @@ import { readdir, realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { isAtOrBelow, isBelow } from '../../namespaces/machine-mounts.ts';
 
-/** The paths of the machine that volumes of pods must not show. The longest path decides, and `shown` wins a tie. */
+/**
+ * The paths of the machine that volumes of pods must not show. If several listed paths contain a file, the longest
+ * decides, and `shown` wins a tie.
+ */
 export interface HiddenPaths {
   /** folders whose entries are hidden if their names begin with a dot */
   readonly homes: readonly string[];

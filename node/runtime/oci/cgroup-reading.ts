@@ -11,7 +11,7 @@ interface Place {
   readonly factor?: number;
 }
 interface Source {
-  /** in version 1, which has a folder for each controller */
+  /** in cgroup v1, which has a folder for each controller */
   readonly v1: Place & { readonly controller: string };
   readonly v2: Place;
 }
@@ -67,7 +67,7 @@ export type Quantity = keyof typeof sources;
 export const quantities = Object.keys(sources) as Quantity[];
 export type Reading<Q extends Quantity = Quantity> = Readonly<Record<Q, number>>;
 
-/** in version 1, larger values mean "no limit" */
+/** in cgroup v1, larger values mean "no limit" */
 const limitMax = 2 ** 62;
 
 /** Extracts a number from a cgroup file. Several matches, such as one for each device, are added up. */
@@ -88,7 +88,8 @@ function textOf(path: string): string {
 }
 
 /**
- * `folderOf` returns a controller's folder in version 1, or undefined if it is in version 2. Unreadable values are 0.
+ * `folderOf` returns a controller's folder in cgroup v1, or undefined if the controller uses cgroup v2. Unreadable
+ * values are 0.
  */
 export function readCgroup<Q extends Quantity>(
   quantities: readonly Q[],

@@ -13,7 +13,7 @@ export const emptyContainer = (root: string, program: string, cgroupsPath: strin
     noNewPrivileges: true,
   },
   root: { path: root, readonly: true },
-  // the OCI runtime itself needs it, to close its open file descriptors
+  // the OCI runtime itself needs /proc, to close its open file descriptors
   mounts: [{ destination: '/proc', type: 'proc', source: 'proc', options: ['nosuid', 'noexec', 'nodev'] }],
   linux: {
     namespaces: [{ type: 'pid' }, { type: 'mount' }, { type: 'ipc' }, { type: 'network' }],

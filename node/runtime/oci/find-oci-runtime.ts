@@ -14,7 +14,7 @@ import type { OciRuntime } from './oci-runtime.ts';
 
 const run = promisify(execFile);
 
-/** With version 1 of cgroups, only runc can tell whether a container's memory was used up. */
+/** Prefers runc with cgroup v1, where only runc lets us detect that a container ran out of memory. */
 const candidatesFor = (cgroups: Cgroups): string[] =>
   cgroups.areThere && !cgroups.isUnified ? ['runc', 'crun'].flatMap(programPaths) : ociRuntimePaths();
 

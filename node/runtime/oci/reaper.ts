@@ -1,6 +1,6 @@
 /**
- * Machine code by Node.js' name of the architecture.
- * It ignores SIGCHLD, so that the kernel reaps processes, and then sleeps.
+ * The machine code for each value of `process.arch`. It ignores SIGCHLD, so that the kernel reaps processes, and then
+ * sleeps.
  */
 const programs: Readonly<Record<string, { readonly machine: number; readonly code: string }>> = {
   x64: {

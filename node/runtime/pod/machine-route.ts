@@ -5,7 +5,10 @@
 
 import { isIPv4 } from 'node:net';
 
-/** Prints the routes of the node that pods need, too. Fails if the kernel lacks policy routing. */
+/**
+ * A command that prints the node's routes for that range, which pods need, too. It fails if the kernel lacks policy
+ * routing.
+ */
 export const findMachineRoutes = 'ip -4 rule show >/dev/null && ip -4 -o route show table local type unicast';
 
 /** `127.25.43.0/24 via 169.254.1.1 dev eth0` → `127.25.43.0/24` */

@@ -27,7 +27,7 @@ const links = (namespace: string, ...lines: string[]): Promise<string> =>
  */
 const withoutBridgeFilters =
   'for file in /proc/sys/net/bridge/bridge-nf-call-*; do [ ! -e "$file" ] || echo 0 >"$file"; done';
-/** Routes traffic between pods, too, so that rules for Services see it. */
+/** Makes the node route even the traffic between its own pods, so that the rules for Services see it. */
 const routingV4 = `${withoutBridgeFilters}
 echo 1 >/proc/sys/net/ipv4/ip_forward
 echo 0 >/proc/sys/net/ipv4/conf/all/send_redirects
@@ -79,8 +79,8 @@ const unreachableRangeRoutes = ({ range, isV6 }: Gateway): string[] => [
 ];
 
 /**
- * Without a fixed hardware address, a bridge changes it when a port is added, and packets from pods with the old one
- * get lost.
+ * Without a fixed hardware address, a bridge changes its address when a port is added, and packets that pods send to
+ * the old address get lost.
  */
 function hardwareAddressFor({ address }: Gateway): string {
   const bytes = (parseIp(address) ?? []).slice(-4);

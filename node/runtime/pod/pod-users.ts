@@ -11,7 +11,7 @@ export interface ExistingIds {
 
 /** the number of ids that a pod with `hostUsers: false` gets, including its root */
 export const idsPerPod = 65_536;
-/** The first range belongs to the node's own users. */
+/** The index of the first range of ids that a pod can get. Range 0 belongs to the node's own users. */
 const firstRange = 1;
 const subordinateFrom = 100_000;
 

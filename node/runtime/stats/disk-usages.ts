@@ -2,7 +2,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { diskUsages } from '../container/disk-usage.ts';
 import type { DiskUsage } from '../container/disk-usage.ts';
 
-/** Counting the files of many containers takes CPU time. */
+/** How long a size stays cached, because counting the files of many containers takes CPU time. */
 const freshMs = 60_000;
 
 /** Caches the sizes of folders for a minute. */

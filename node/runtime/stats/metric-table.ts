@@ -20,7 +20,10 @@ export interface ContainerFacts {
   };
 }
 
-/** A metric with cAdvisor's name. If `label` is set, each value is followed by its label value. */
+/**
+ * A metric with cAdvisor's name. If `label` is set, each item of `values` is a number followed by the value of that
+ * label.
+ */
 export interface MetricRow<Facts> {
   readonly name: string;
   readonly help: string;

@@ -2,7 +2,7 @@ import { readFile, readdir, readlink } from 'node:fs/promises';
 import { addToGroup } from '../../../base/grouped.ts';
 import { allPids } from '../container/container-processes.ts';
 
-/** a constant of the kernel's interface on all machines that Node.js supports */
+/** the length of a clock tick in /proc (USER_HZ = 100), which is the same on all machines that Node.js supports */
 const nsPerTick = 1e7;
 const pageBytes = 4096;
 

@@ -68,7 +68,7 @@ export async function joinExec(process: ExecProcess, streams: CommandStreams): P
   const { error, stdin, stdout, stderr, resize } = streams;
   const leave = (): void => void process.kill();
   error.once('close', leave);
-  // both sides may close first; the exit code is the result
+  // ignore stream errors: either side may close first, and the exit code is the result
   const ignore = (): void => {};
   const joined = (from: Readable, to: Writable | undefined): Promise<void> => {
     if (to !== undefined) return pipeline(from, to, { end: false }).catch(ignore);

@@ -16,7 +16,7 @@ import { channelStreams, channelsOf } from './web-socket-streams.ts';
 import { serveSpdy } from './spdy-server.ts';
 import type { SpdyStream } from './spdy-server.ts';
 
-/** containerd has the same limits. */
+/** How many unused streaming URLs may exist, and how long each stays valid. containerd has the same limits. */
 const openMax = 1_000;
 const openMs = 60_000;
 const streamsMs = 30_000;

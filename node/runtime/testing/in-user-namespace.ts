@@ -5,7 +5,7 @@ import type { Test } from 'tap';
 import { eventually } from '../../../testing/eventually.ts';
 
 const marker = 'KUORUM_TEST_USERS';
-/** the account `nobody`; any other number works, too */
+/** the uid and gid of the ordinary user; it needs no account, and any other non-root id works, too */
 const user = 100_000;
 
 /** How many users this process's namespace has, if `inUserNamespace` made it. */

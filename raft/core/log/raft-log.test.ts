@@ -117,7 +117,7 @@ void t.test('handOutCommitted returns only durable entries, and no more than the
   log.unstable.handOut();
   log.commitTo(4);
   const taken = (): number[] => log.handOutCommitted().map((e) => e.index);
-  t.strictSame(taken(), [1, 2], 'about 60 bytes');
+  t.strictSame(taken(), [1, 2], 'the entries fit the limit of 60 bytes');
   t.strictSame(taken(), [3], 'one entry may go over the bound');
   t.strictSame(taken(), []);
   log.appliedTo(3);

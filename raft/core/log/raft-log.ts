@@ -60,7 +60,8 @@ export class RaftLog {
     const term = this.unstable.termAt(index);
     if (term !== undefined) return term;
     if (index < this.firstIndex - 1 || index > this.lastIndex) return undefined;
-    // avoid a closure here: every step calls this method, and the closure would cost more than the lookup
+    // use try/catch directly, not a helper that takes a closure: every step calls this method, and the closure would
+    // cost more than the lookup
     try {
       return this.#storage.term(index);
     } catch (error) {

@@ -41,8 +41,8 @@ const scanPeriodMs = 10_000;
 const foldersMax = 1000;
 
 /**
- * Returns the stamps of all sockets in a folder and below it by path, and the folders.
- * Skips names with a leading dot.
+ * Searches `root` recursively. Returns the stamp (inode and mtime) of each socket by path, and the folders that it
+ * searched. Skips names with a leading dot.
  */
 async function socketsIn(root: string): Promise<{ sockets: Map<string, string>; folders: string[] }> {
   const sockets = new Map<string, string>();
@@ -51,7 +51,7 @@ async function socketsIn(root: string): Promise<{ sockets: Map<string, string>; 
     for (const name of await readdir(folder).catch(() => [])) {
       const path = join(folder, name);
       const found = name.startsWith('.') ? undefined : await lstat(path, { bigint: true }).catch(() => undefined);
-      // a new socket often gets the inode of the old one
+      // the stamp includes the mtime, because a new socket often gets the inode of the old one
       if (found?.isSocket()) sockets.set(path, `${found.ino}/${found.mtimeNs}`);
       else if (found?.isDirectory() && folders.length < foldersMax) folders.push(path);
     }

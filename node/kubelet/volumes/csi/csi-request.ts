@@ -39,7 +39,8 @@ export function capabilityOf(
 }
 
 /**
- * True if the pod's group becomes the owner. By default, this needs a volume with one writer and a known file system.
+ * True if the volume's files get the pod's fsGroup. By default, this needs a volume with one writer and a known file
+ * system.
  */
 export function takesGroup(driver: CSIDriver | undefined, { source, mode }: WantedVolume): boolean {
   const policy = driver?.spec.fsGroupPolicy ?? 'ReadWriteOnceWithFSType';

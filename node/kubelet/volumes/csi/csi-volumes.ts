@@ -35,11 +35,14 @@ export interface CsiVolumesOptions {
 export interface ClaimedVolume {
   readonly volume: PersistentVolume;
   readonly claim: PersistentVolumeClaim;
-  /** the pod's own setting */
+  /** the `readOnly` field of the pod's volume */
   readonly readonly: boolean;
 }
 
-/** The record beside the mount, for a restarted kubelet. The names are those of Kubernetes. */
+/**
+ * The content of a file beside the mount, from which a restarted kubelet learns how to unmount the volume. The field
+ * names are those of Kubernetes.
+ */
 interface VolumeData {
   readonly driverName: string;
   readonly volumeHandle: string;
@@ -215,7 +218,7 @@ export class CsiVolumes {
     };
   }
 
-  /** Records the volume before it is mounted, so that every kubelet can unmount it. */
+  /** Records the volume before it is mounted, so that a restarted kubelet can unmount it. */
   async #stage(pod: Pod, podDir: string, mounting: Mounting): Promise<void> {
     const { wanted, socket, stagingPath, targetPath } = mounting;
     const { source } = wanted;
