@@ -23,7 +23,7 @@ export interface KubeApiserverOptions {
   /** the folder for its files */
   readonly folder: string;
   readonly etcdServers: readonly string[];
-  /** the folder with `client.crt`, its certificate for a store with TLS */
+  /** the folder with `client.crt`, the API server's client certificate for a store with TLS */
   readonly etcdCertificates?: CertificateFolder;
   readonly flags?: readonly string[];
 }

@@ -17,11 +17,11 @@ async function pemOfKey(key: webcrypto.CryptoKey): Promise<string> {
 }
 
 export interface CertificateTerms {
-  /** names in addition to loopback */
+  /** subject alternative names in addition to the loopback ones */
   readonly names?: readonly string[];
-  /** the days from now; by default from yesterday to tomorrow */
+  /** the validity period in days relative to now; by default from yesterday to tomorrow */
   readonly days?: readonly [from: number, to: number];
-  /** by default for clients and servers */
+  /** the extended key usages; by default client and server authentication */
   readonly usages?: readonly string[];
 }
 
@@ -66,7 +66,8 @@ export class TestCa {
   }
 
   /**
-   * Issues a certificate. `subject` is a string such as `O=system:masters,CN=admin`, or a name that needs another form.
+   * Issues a certificate. `subject` is a string such as `O=system:masters,CN=admin`, or a structured name for subjects
+   * that such a string cannot express.
    */
   async issue(subject: string | x509.JsonName, terms: CertificateTerms = {}): Promise<KeyPair> {
     const { names = [], days, usages = [x509.ExtendedKeyUsage.clientAuth, x509.ExtendedKeyUsage.serverAuth] } = terms;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { LoggedProcess } from './logged-process.ts';
 import { freePorts } from './ports.ts';
 
-/** A tmpfs if there is one, because these tests do not check durability. */
+/** The folder for data: a tmpfs if there is one, because these tests do not check durability. */
 const scratch = existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
 const ready = /ready to serve client requests|serving client traffic/;
 
@@ -27,7 +27,7 @@ export interface EtcdProcessesOptions {
   readonly program: string;
   readonly count?: number;
   readonly flags?: readonly string[];
-  /** flags for TLS, with which URLs begin with https */
+  /** etcd's TLS flags; if they are given, all URLs use https */
   readonly tls?: readonly string[];
   /** a single member's existing data, with its name and peer URL; `stop` keeps that data */
   readonly existing?: Omit<MemberSpec, 'url'>;

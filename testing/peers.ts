@@ -29,5 +29,8 @@ export function skipUnlessInstalled(...names: readonly string[]): false | string
   return absent.length > 0 && `${absent.join(' and ')} not installed`;
 }
 
-/** The releases of etcdctl to test: the system's own, and in etcdctl-releases.peers.test.ts the others. */
+/**
+ * The etcdctl programs to test: by default the system's own. etcdctl-releases.peers.test.ts selects other releases
+ * through KUORUM_ETCDCTL.
+ */
 export const etcdctlReleases = (): readonly string[] => (process.env['KUORUM_ETCDCTL'] ?? 'etcdctl').split(',');

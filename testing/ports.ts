@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
  * Chooses ports below those that clusters choose for themselves (cluster/processes/reserve-ports.ts), in blocks of a
  * hundred:
  *
- *     10 000 · front   10 010 · replica 1 (API server, store, peers)   …   10 050 · replica 5   10 060 to 10 099 · single ports
+ *     10 000 · balancer   10 010 · replica 1 (API server, store, peers)   …   10 050 · replica 5   10 060 to 10 099 · single ports
  *
  * Concurrent test files use different blocks.
  */

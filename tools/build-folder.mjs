@@ -53,7 +53,7 @@ export function replaceFiles(folder, files, isKept) {
 function isAbandoned(lock) {
   try {
     if (Date.now() - statSync(lock).mtimeMs > staleMs) return true;
-    // a lock file that was just created is still empty. That gives pid 0, for which this check succeeds
+    // a lock file that was just created is still empty. That reads as pid 0, so the lock counts as held
     process.kill(Number(readFileSync(lock, 'utf8')), 0);
     return false;
   } catch (error) {

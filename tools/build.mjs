@@ -1,6 +1,6 @@
 // Bundles the `kuorum` command into dist/kuorum.cjs: one file loads several times faster than a thousand. dist/help.cjs
-// is the small part that prints help texts. Does nothing when nothing changed since the last build. `node
-// tools/build.mjs [--force]`
+// is the small part that prints help texts. Does nothing if no source has changed since the last build. Run:
+// `node tools/build.mjs [--force]`
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';

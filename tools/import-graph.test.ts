@@ -33,6 +33,6 @@ void t.test('folderCycles compares sibling folders, including type imports', (t)
   const back = of('api/y/2.ts', "import { x } from '../x/other/3.ts';");
   t.strictSame([...folderCycles([...there, ...back])], [['api', [['x', 'y']]]]);
   const up = of('api/y/2.ts', "import { x } from '../x.ts';");
-  t.strictSame([...folderCycles([...there, ...up])], [['api', []]], 'a file beside the folders is not part of a cycle');
+  t.strictSame([...folderCycles([...there, ...up])], [['api', []]], 'a file in the parent folder does not count');
   t.end();
 });

@@ -37,8 +37,8 @@ export function importsOf(file: string, text = readFileSync(file, 'utf8')): Impo
 export type Graph = ReadonlyMap<string, ReadonlySet<string>>;
 
 /**
- * Groups of nodes that reach each other (Tarjan's strongly connected components), each sorted: a ⇄ b → c gives [[a,
- * b]].
+ * Returns the groups of nodes that reach each other (Tarjan's strongly connected components), each sorted. For example,
+ * `a ⇄ b → c` gives `[[a, b]]`.
  */
 export function cyclesOf(graph: Graph): string[][] {
   const order = new Map<string, number>();
@@ -78,7 +78,10 @@ export function fileCycles(imports: readonly Import[]): string[][] {
   return cyclesOf(graph);
 }
 
-/** Import cycles between sibling folders, by parent folder: `a/x/1.ts` and `a/y/2.ts` concern x and y in a. */
+/**
+ * Import cycles between sibling folders, by parent folder: an import of `a/y/2.ts` by `a/x/1.ts` is an edge from x to y
+ * under a.
+ */
 export function folderCycles(imports: readonly Import[]): Map<string, string[][]> {
   const graphs = new Map<string, Map<string, Set<string>>>();
   for (const { file, target } of imports) {

@@ -151,7 +151,10 @@ ${refusals.join('\n')}
 `;
 }
 
-/** Writes the files, and returns their paths. Throws if the type table lacks the kind, or if it has a record. */
+/**
+ * Writes the files, and returns their paths. Throws if the type table lacks the kind, or if the kind already has a
+ * record.
+ */
 export function addKind(apiVersion: string, kind: string, root = '.'): string[] {
   const { group, version } = parseGroupVersion(apiVersion);
   const info = resourceForKind(group, version, kind);

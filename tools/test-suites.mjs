@@ -2,7 +2,7 @@
 // CI runs all but `peers`, whose tests need programs that it does not install.
 // `quick` must end within five minutes on two cores, and tests one realistic use of every feature.
 
-/** End-to-end tests are long, except these. */
+/** End-to-end tests belong to the suite `long`, except these. */
 export const quickEndToEnd = [
   'chaos/short.e2e',
   'e2e/api/streams',
@@ -17,7 +17,10 @@ export const quickEndToEnd = [
   'e2e/security/security',
 ];
 
-/** Other tests are quick, except these files and folders: random runs, hostile peers, and variants of a quick test. */
+/**
+ * All other tests belong to `quick`, except these files and folders: random runs, hostile peers, and variants of a
+ * quick test.
+ */
 export const longUnits = [
   'apiserver/admission/webhook/connections',
   'apiserver/authentication/client-certificates',
@@ -75,7 +78,7 @@ export const longUnits = [
   'wire/grpc/frames/grpc-server',
 ];
 
-/** Other systems skip these files. They unpack images with GNU tar, or read the mounts from /proc. */
+/** These files run only on Linux. They unpack images with GNU tar, or read the mounts from /proc. */
 export const linuxOnly = [
   'cli/images/image-actions',
   'cluster/balancer/sockets/pull-socket',

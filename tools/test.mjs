@@ -2,8 +2,9 @@
 //
 //     node tools/test.mjs [--suite NAME] [--jobs N] [--repeat N] [--like-macos] [path ...]
 //
-// test-suites.mjs defines the suites. Without `--suite`, a folder stands for its quick and its long tests. Many files
-// mostly wait for a cluster, an election or a timeout, so another file starts as long as a CPU is idle.
+// test-suites.mjs defines the suites. Without `--suite`, a folder argument selects the quick and the long tests in that
+// folder. Many files mostly wait for a cluster, an election or a timeout, so another file starts as long as a CPU is
+// idle.
 import { spawn } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';

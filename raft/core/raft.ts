@@ -13,7 +13,8 @@ const maxLeaderChanges = 64;
 /**
  * The whole state of a member. The functions in the neighbouring files operate on it. Not part of the public API.
  *
- * Invariants: `term` never goes back; `vote` is given once a term; a leader is leader of `term`.
+ * Invariants: `term` never decreases; a member votes at most once per term; in the leader role, the member leads
+ * `term`.
  */
 export class Raft {
   readonly config: RaftConfig;
@@ -44,7 +45,7 @@ export class Raft {
   uncommittedBytes = 0;
   /** the followers must hear of new entries or a new commit index with the next Ready */
   broadcastPending = false;
-  /** with `lazyCommit`: the next broadcast will carry a new commit index */
+  /** with `lazyCommit`: true if the followers have not been sent the newest commit index yet */
   commitUntold = false;
   /** the last entry that a follower proposed; the follower waits for its commit */
   forwardedIndex: LogIndex = 0;

@@ -42,7 +42,7 @@ type Acceptance = 'accepted' | 'dropped';
  * The same calls give the same results: time and randomness enter only through `tick` and `config.random`.
  */
 export class RawNode implements RawNodeApi {
-  /** for checkers */
+  /** a live view of the core's state, for the invariant checkers */
   readonly inspection: Inspection;
   readonly #raft: Raft;
   #refusal: Refusal | undefined;
@@ -92,7 +92,7 @@ export class RawNode implements RawNodeApi {
       return;
     }
     this.#raft.closedLeader = '';
-    // without pre-vote, each attempt takes a new term and so disturbs a leader
+    // retry early only with pre-vote: without it, each campaign increments the term and would depose a leader
     if (config.preVote) timer.allowRetries();
     maybeCampaign(this.#raft, 'election timeout');
   }
@@ -206,8 +206,9 @@ export class RawNode implements RawNodeApi {
     return {
       softState: softStateChanged ? softState : undefined,
       hardState: sameHardState(hardState, before) ? undefined : hardState,
-      // A change of only the commit index needs no fsync, because a restarted member learns the index again. The
-      // exception is the commit of a configuration change: the members that know of it may have been removed by then.
+      // A change of only the commit index needs no fsync, because a restarted member learns the index again. The commit
+      // of a configuration change needs one, because all other members that know of it may have been removed before the
+      // restart.
       mustSync:
         entries.length > 0 ||
         snapshot !== undefined ||

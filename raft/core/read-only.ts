@@ -9,7 +9,7 @@ export interface ReadRequest {
   readonly index: LogIndex;
 }
 
-/** The leader drops further reads, and their drivers ask again. */
+/** The limit of unconfirmed reads. The leader drops further reads, and the members that requested them retry. */
 export const maxPendingReads = 4096;
 
 /**

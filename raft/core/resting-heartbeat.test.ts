@@ -61,11 +61,11 @@ void t.test('heartbeatAhead: an idle leader sends its heartbeat early, and a bus
   t.ok(sendsAhead());
   group.settle();
   t.notOk(sendsAhead(), 'the last one was just sent');
-  t.strictSame(heartbeatTicks(group, 20), [10, 20], 'the heartbeat interval restarts from there');
+  t.strictSame(heartbeatTicks(group, 20), [10, 20], 'the early heartbeat restarts the interval');
   group.cut.add('1>3').add('3>1');
   node.propose(Uint8Array.of(1));
   group.settle();
-  t.notOk(sendsAhead(), 'a follower lacks an entry: its ticks send heartbeats');
+  t.notOk(sendsAhead(), 'no early heartbeat while a follower lacks an entry');
   t.end();
 });
 

@@ -47,7 +47,7 @@ export function hearLeader(raft: Raft, leader: NodeId): void {
 
 /**
  * Keeps term and vote, because a pre-vote is not binding (thesis, section 9.6).
- * A candidate also keeps the votes that it has.
+ * A candidate that becomes a pre-candidate also keeps the votes that it has received in this term.
  */
 export function becomePreCandidate(raft: Raft, reason: string): void {
   assert(raft.role !== 'leader', 'a leader cannot become pre-candidate');
@@ -77,7 +77,8 @@ export function becomeLeader(raft: Raft): void {
     own.becomeReplicate();
     own.recentActive = true;
   }
-  // The log's tail may contain a configuration change, so the leader applies all of it before it proposes another.
+  // The log's tail may contain a configuration change, so the leader applies the whole tail before proposing another
+  // change.
   raft.pendingConfIndex = raft.log.lastIndex;
   const appended = appendAsLeader(raft, [{ type: 'normal', data: emptyData }]);
   assert(appended, 'the empty entry of a new term is free of bounds');

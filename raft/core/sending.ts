@@ -3,7 +3,10 @@ import type { Progress } from './progress/progress.ts';
 import type { Raft } from './raft.ts';
 import type { NodeId } from './types.ts';
 
-/** Sends an append, even without entries, or a snapshot. Does nothing while the peer is paused. */
+/**
+ * Sends an append (even an empty one), or a snapshot if the entries that the peer needs are compacted. Does nothing
+ * while the peer is paused.
+ */
 export function sendAppend(raft: Raft, to: NodeId): void {
   maybeSendAppend(raft, to, true);
 }
@@ -14,7 +17,7 @@ export function maybeSendAppend(raft: Raft, to: NodeId, evenIfEmpty: boolean): b
   if (!progress || progress.isPaused) return false;
   const index = progress.next - 1;
   const logTerm = raft.log.termAt(index);
-  // An empty append still fits when the window is full. Its response tells if the messages in flight were lost.
+  // An empty append still fits when the window is full. The response shows whether the appends in flight were lost.
   const windowFull = progress.state === 'replicate' && progress.inflights.full;
   const entries = windowFull ? [] : raft.log.entriesFrom(progress.next, raft.config.maxSizePerMessageBytes);
   if (logTerm === undefined || entries === undefined) return maybeSendSnapshot(raft, to, progress);

@@ -1,13 +1,14 @@
 /** A leader steps down when a majority has received none of its appends for this many election timeouts. */
 const stalledTimeouts = 2;
 /**
- * It then does not campaign for this many election timeouts, times the number of its recent stalls. With slow disks,
- * the others need longer to elect a leader.
+ * After stepping down, it does not campaign for this many election timeouts, times the number of its recent stalls. The
+ * pause is long because members with slow disks need longer to elect a leader.
  */
 const abstainedTimeouts = 5;
 /**
- * The links may just be slow.
- * So each further stall within `rememberedTimeouts` doubles the wait, at most this many times.
+ * A stall may only mean that the links are slow.
+ * So each stall doubles the time that the leader waits before it steps down again, at most this many times. The wait is
+ * reset after `rememberedTimeouts` election timeouts without a stall.
  */
 const doublingsMax = 4;
 const rememberedTimeouts = 60;

@@ -95,7 +95,7 @@ function admitHigherTerm(raft: Raft, message: Message): boolean {
   if (isPreVote || message.type === 'vote') {
     if (raft.holdsLease && !overridesLeases(message)) {
       // We still hear the leader, so no candidate may disturb it (section 6, last part).
-      // The sender of a pre-vote gets a response at once.
+      // A pre-vote is rejected explicitly, and a vote request is ignored.
       if (isPreVote) rejectVote(raft, message);
       return false;
     }
@@ -117,7 +117,7 @@ function answerLowerTerm(raft: Raft, message: Message): void {
     rejectVote(raft, message);
   } else if (message.type === 'app' || message.type === 'heartbeat') {
     // Tell the outdated leader our term, so that it steps down. If leases make the others ignore our vote requests,
-    // this response is the only way for it to learn the term.
+    // this response is the only way for that leader to learn our term.
     if (raft.config.preVote || raft.config.checkQuorum) {
       raft.outbox.send({ type: 'app-resp', to: message.from, term: raft.term, index: 0 });
     }

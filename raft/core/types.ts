@@ -38,7 +38,7 @@ export interface ConfState {
   readonly voters: readonly NodeId[];
   readonly votersOutgoing: readonly NodeId[];
   readonly learners: readonly NodeId[];
-  /** become learners when the joint configuration ends */
+  /** the outgoing voters that become learners when the joint configuration ends */
   readonly learnersNext: readonly NodeId[];
   readonly autoLeave: boolean;
 }
@@ -55,7 +55,7 @@ export interface ConfChangeSingle {
 }
 
 /**
- * etcd's ConfChangeV2. `data` is opaque context (the member's URLs). An empty `changes` leaves a joint configuration.
+ * etcd's ConfChangeV2. `data` is opaque context (the member's URLs). An empty `changes` ends a joint configuration.
  */
 export interface ConfChange {
   readonly transition: 'auto' | 'joint-implicit' | 'joint-explicit';
@@ -161,7 +161,7 @@ export interface LogStorage {
   lastIndex(): LogIndex;
   /** throws LogCompactedError below firstIndex-1, LogUnavailableError above lastIndex */
   term(index: LogIndex): Term;
-  /** [low, high), at most about maxBytes, at least one */
+  /** returns the entries [low, high), limited to about `maxBytes`, but always at least one entry */
   entries(low: LogIndex, high: LogIndex, maxBytes: number): readonly Entry[];
   /** the newest snapshot that can be offered to a follower; undefined while one is being made */
   snapshot(): SnapshotMeta | undefined;
@@ -217,7 +217,7 @@ export type Refusal =
   | 'not-member'
   /** leadership is being handed over */
   | 'transferring'
-  /** `maxUncommittedBytes` */
+  /** the uncommitted entries would exceed `maxUncommittedBytes` */
   | 'too-much-uncommitted'
   /** an earlier configuration change is not applied yet */
   | 'change-pending'
@@ -226,7 +226,7 @@ export type Refusal =
   /** leadership can be handed to voters only */
   | 'not-a-voter'
   | 'too-many-reads'
-  /** a leader cannot forget itself */
+  /** `forgetLeader` was called on the leader itself */
   | 'refused-to-forget';
 
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
@@ -250,7 +250,7 @@ export interface RaftStatus {
   /** entries up to here are on our own disk; if it stays behind `lastIndex`, the disk is slow or stuck */
   readonly durable: LogIndex;
   readonly confState: ConfState;
-  /** a leader's view of the others; empty elsewhere */
+  /** the leader's view of the other members; empty unless this member leads */
   readonly progress: Readonly<Record<NodeId, ProgressStatus>>;
   readonly leadTransferee: NodeId;
 }
@@ -309,7 +309,7 @@ export interface RawNodeApi {
   reportUnreachable(peer: NodeId): void;
   reportSnapshot(peer: NodeId, outcome: 'finished' | 'failed'): void;
   hasReady(): boolean;
-  /** Takes the next work. You may take several before the first is durable. */
+  /** Returns the next Ready. You may take further ones before its writes are durable. */
   ready(): Ready;
   /**
    * The entries of a Ready are durable in our own log (and readable through LogStorage); index and term are those of

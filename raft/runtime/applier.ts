@@ -9,7 +9,7 @@ const batchBytesMax = 4 * 1024 * 1024;
 export interface ApplierHost {
   readonly raw: Pick<RawNodeApi, 'applied' | 'applyConfChange'>;
   readonly machine: StateMachine;
-  /** after each batch */
+  /** called after each batch */
   onApplied(): void;
   onFailed(error: Error): void;
 }

@@ -15,7 +15,7 @@ export const raftFaultPoints = [
   /** around the replacement of the state machine's content */
   'raftBeforeApplySnap',
   'raftAfterApplySnap',
-  /** before an image is sent to a follower that is too far behind */
+  /** before a snapshot is sent to a follower that is too far behind */
   'raftBeforeSendSnap',
   /** after old segments of the log are deleted */
   'raftAfterWALRelease',
@@ -23,5 +23,8 @@ export const raftFaultPoints = [
 
 export type RaftFaultPoint = (typeof raftFaultPoints)[number];
 
-/** The member awaits it at the point, and handles a rejection like an error of the disk or the network. */
+/**
+ * A hook that the member awaits at each fault point. The member handles a rejection like an error of the disk or the
+ * network.
+ */
 export type ReachFaultPoint<P extends string = RaftFaultPoint> = (point: P) => Promise<void> | undefined;

@@ -11,7 +11,7 @@ export interface MessageGateHost {
   readonly machine: Pick<StateMachine, 'admitsConfChange'>;
   readonly window: LogWindow;
   readonly applied: () => LogIndex;
-  /** this process was suspended and has not handled all messages of that time yet */
+  /** true if this process has just resumed, and may still have unhandled messages from the suspension */
   readonly hasJustSlept: () => boolean;
 }
 
@@ -38,8 +38,8 @@ export class MessageGate {
   }
 
   /**
-   * A follower with a stuck state machine must not fill its memory, or its disk with a log that is too long to
-   * read. The leader sends refused entries again later.
+   * A follower with a stuck state machine must stop accepting entries. They would fill its memory, and make its log on
+   * disk too large to load. The leader sends refused entries again later.
    */
   #hasRoomFor({ entries = [] }: Message): boolean {
     const { window, applied } = this.#host;

@@ -85,7 +85,7 @@ void t.test('a leader with a hanging disk commits through the others', async (t)
   const follower = group.follower();
   leader.member.propose(Buffer.from('by the others'));
   await eventually('follower applied', () => follower.machine.values.includes('by the others') || undefined);
-  t.notOk(leader.machine.values.includes('by the others'), 'the leader applies only what is durable here');
+  t.notOk(leader.machine.values.includes('by the others'), 'the leader applies only entries on its own disk');
   disk.letGo();
   await group.agreeOn('by the others');
 });
@@ -181,7 +181,7 @@ void t.test('writes and reads survive lost messages', async (t) => {
   t.strictSame(
     written.filter((value) => !values.includes(value)),
     [],
-    'all that was acknowledged is there',
+    'no acknowledged write is lost',
   );
   t.ok(once(values.filter((value) => written.includes(value))));
 });

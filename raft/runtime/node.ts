@@ -32,7 +32,7 @@ const restingShare = 1 / 3;
 /** How many ticks the shared wake-up (see ticker.ts) may be late before the leader's own timer sends the heartbeat. */
 const beatSpareTicks = 2;
 
-/** Replacements for parts of this machine, for tests, simulation and fault injection. */
+/** Replacements for the clock, disk, network and other parts, for tests, simulation and fault injection. */
 export interface RaftNodeHooks extends Partial<RaftPlatform> {
   readonly dropMessage?: DropMessage;
   readonly diskFault?: DiskFault;
@@ -45,8 +45,8 @@ export interface RaftNodeHooks extends Partial<RaftPlatform> {
 
 /**
  * Starts a member: locks its data directory, reads the log, brings the state machine up to date, and listens for peers.
- * Rejects with a DataDirLockedError, WrongDataDirError, CorruptFileError or DiskError that says what to do, or if
- * it cannot listen on the peer URL; then nothing stays open.
+ * Rejects with a DataDirLockedError, WrongDataDirError, CorruptFileError or DiskError that says what to do, or if it
+ * cannot listen on the peer URL. After a rejection, nothing stays open.
  */
 export async function openRaftNode(options: RaftNodeOptions, hooks: RaftNodeHooks = {}): Promise<RaftMember> {
   const { clock, random, disk, startTransport } = { ...systemPlatform, ...hooks };

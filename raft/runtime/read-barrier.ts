@@ -4,7 +4,7 @@ import { RaftUnavailableError } from './types.ts';
 /** The limit of waiting reads; further ones are refused. */
 const waitersMax = 100_000;
 
-/** Callers that arrived within the same millisecond. They share a promise, because reads often come in bursts. */
+/** Reads that arrived within the same millisecond. They share a promise, because reads often come in bursts. */
 interface Waiter {
   readonly deadlineMs: number;
   readonly promise: Promise<LogIndex>;
@@ -77,8 +77,8 @@ export class ReadBarrier {
   }
 
   /**
-   * Sends the current round's ReadIndex request. It is also used to repeat the request, which a
-   * new leader does not know.
+   * Sends the current round's ReadIndex request. Also call it after a change of leader, because the new leader has not
+   * seen the request.
    */
   ask(): void {
     const round = this.#round;

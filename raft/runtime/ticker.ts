@@ -3,9 +3,10 @@ import type { Clock } from '../../base/clock.ts';
 /** Ticks per heartbeat: enough for random election timeouts to differ, and for early campaigns to start soon. */
 export const ticksPerHeartbeat = 4;
 /**
- * The longest time that the timer sleeps (a "rest"), as a fraction of `pauseMs`. We notice that the process was paused
- * only because the timer fires late. A pause that goes unnoticed adds at most one rest and one heartbeat interval to a
- * follower's election timer. Even with the time since the last heartbeat, that is less than an election timeout.
+ * The longest time that the timer sleeps (called a "rest"), as a fraction of `pauseMs`. We notice that the process was
+ * paused only because the timer fires late. A pause that goes unnoticed adds at most one rest and one heartbeat
+ * interval to a follower's election timer. Even with the time since the last heartbeat, that is less than an election
+ * timeout.
  */
 const restShareMax = 1 / 2;
 
@@ -67,7 +68,7 @@ export class Ticker {
   #firesMs = Infinity;
   #cancel = (): void => {};
   readonly #stopBeat: () => void = () => {};
-  /** the latest time of the next beat */
+  /** the next beat fires at this time at the latest */
   #nextBeatMs = Infinity;
   #wokeMs = -Infinity;
   #lateMaxMs = 0;
@@ -106,12 +107,15 @@ export class Ticker {
     this.#rest();
   }
 
-  /** Call it after an event: a tick may now have an effect before the timer fires. */
+  /**
+   * Makes the timer fire earlier if a tick is now needed sooner. Call it after each event that may have changed the
+   * core.
+   */
   look(): void {
     if (!this.#isRunning && !this.#stopped && this.#wantedMs() < this.#timerMs) this.#rest();
   }
 
-  /** How early a timer may fire and still count, because setting another timer would wake the process again. */
+  /** A timer that fires up to this much too early counts as on time, because a second timer would cost a wake-up. */
   get #earlyMs(): number {
     return this.#options.tickMs / 4;
   }

@@ -16,7 +16,7 @@ export interface HuntLimits {
 }
 
 export interface Hunt {
-  /** the number of seeds that ran, including the one with the violation */
+  /** the number of seeds that ran, including the one that found the bug */
   readonly seeds: number;
   readonly simMs: number;
   /** includes the start of the process, but not the build */

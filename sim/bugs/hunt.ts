@@ -1,5 +1,5 @@
 /**
- * Checks that the simulator finds every deliberate bug, and counts the seeds that it takes.
+ * Checks that the simulator finds every deliberate bug, and counts how many seeds each bug takes.
  *
  *     npm run sim:bugs -- [--bug <name or pattern>]… [--simulation cluster|core] [--max-seeds N] [--seconds S] [--missing] [--write]
  *

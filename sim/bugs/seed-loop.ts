@@ -33,7 +33,7 @@ function guarded(run: () => SeedOutcome): SeedOutcome {
   try {
     return run();
   } catch (error) {
-    // the bug made the simulation itself fail
+    // the bug made the simulation itself throw
     const text = error instanceof Error ? (error.stack ?? error.message) : messageOf(error);
     return { simMs: 0, violation: { kind: 'broken', text } };
   }

@@ -8,8 +8,8 @@ const restartAfterMs = 1000;
 const supervisedEveryMs = 500;
 
 /**
- * Applies faults to a cluster. Several faults may hit the same part, so it counts them, and the part works again only
- * when the last one ends.
+ * Applies faults to a cluster. Several faults may hit the same member or link, so it counts them, and the member or
+ * link recovers only when the last one ends.
  */
 export class FaultEnv {
   readonly sim: Simulator;
@@ -181,7 +181,7 @@ export class FaultEnv {
     return () => set(undefined);
   }
 
-  /** Changes the members, one change at a time. */
+  /** Runs a membership change, unless another one is still running. */
   membership(change: () => Promise<void>): void {
     if (this.membershipBusy) return;
     this.membershipBusy = true;
@@ -241,7 +241,7 @@ export class FaultEnv {
     });
   }
 
-  /** Applies the worst values of all current faults. */
+  /** Sets each fault parameter of the peer links to its worst value among the active faults. */
   #setPeerFaults(): void {
     const worst: Record<string, number> = {};
     for (const faults of this.#peerFaults) {

@@ -54,8 +54,8 @@ const trapped: readonly DiskOperation[] = ['sync', 'sync', 'sync', 'sync', 'name
 const lateRestartMs = 500;
 
 /**
- * Power fails during or right after the `count`th operation of the disk. The trap waits for that, however long it
- * takes. The fault's end only restarts the member.
+ * Power fails during or right after the `count`th operation of the disk. The trap stays armed until that operation,
+ * even after the fault's planned end. Ending the fault only restarts the member if it has crashed.
  */
 function crashAtTrap(env: FaultEnv, member: SimMember, strength: number, countMax: number): () => void {
   const operation = trapped[Math.floor(strength * trapped.length)]!;

@@ -38,7 +38,7 @@ const pick = <T>(random: Random, from: readonly T[]): T => from[random.below(fro
 export const progressBoundMs = (electionMs: number, slowestSyncMs: number): number =>
   10 * electionMs + 5000 + 20 * slowestSyncMs;
 
-/** Returns the voters that may fail, mostly with the leader among them, and the majority that remains. */
+/** Splits the voters into a minority that may fail, which usually includes the leader, and a majority. */
 function divide({ sim, env }: LivenessParts, random: Random): { minority: SimMember[]; majority: SimMember[] } {
   const leader = env.leader(0);
   const voters = leader?.status?.confState.voters ?? [];
@@ -51,7 +51,7 @@ function divide({ sim, env }: LivenessParts, random: Random): { minority: SimMem
 }
 
 /**
- * Gives each disk a different speed and takes a minority out for as long as the check lasts. Each member of the
+ * Gives each disk a random speed, and makes a minority of members unavailable for the whole check. Each member of the
  * majority must answer reads and writes within the bound, in each of two rounds. Returns false at a violation.
  */
 export function checkLastingFaults(parts: LivenessParts, { electionMs, segmentBytes }: RunConfig): boolean {

@@ -38,7 +38,7 @@ export async function listMembers(env: FaultEnv, attempt: number): Promise<Membe
   }
 }
 
-/** Repeats a request until its effect shows. Undefined if that does not happen in time. */
+/** Repeats a request until its effect is visible. Undefined if that does not happen in time. */
 async function ask(
   env: FaultEnv,
   method: string,
@@ -113,7 +113,8 @@ export function addMember(env: FaultEnv): (() => void) | undefined {
 }
 
 /**
- * Chooses the member to remove. A member that may never come back goes first, because otherwise too few would remain.
+ * Chooses the member to remove. It prefers a member with a damaged disk: that one may never restart, so removing a
+ * healthy member instead could leave too few for a quorum.
  */
 function victim(env: FaultEnv, pick: number): SimMember | undefined {
   const [rotten] = env.rotten;

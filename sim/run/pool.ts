@@ -22,7 +22,7 @@ export const runJob = ({ seed, options }: Job): Promise<RunResult> =>
     });
   });
 
-/** `elsewhereCpuUs` is the CPU time that another process used since its last result. */
+/** `elsewhereCpuUs` is the CPU time that the worker process has used since its previous result. */
 export type OnResult = (result: RunResult, elsewhereCpuUs: number) => void;
 
 /** Runs the parent's jobs until the channel to it closes. */

@@ -30,7 +30,7 @@ export class Progress {
     this.#next = options.from;
   }
 
-  /** `elsewhereCpuUs` is the CPU time that another process used for it. */
+  /** `elsewhereCpuUs` is the CPU time that a worker process used for this seed. */
   add(result: RunResult, elsewhereCpuUs: number): void {
     this.#seeds++;
     this.#simMs += result.simMs;
@@ -51,7 +51,7 @@ export class Progress {
     );
   }
 
-  /** Returns a line with the CPU time, which other processes hardly affect. */
+  /** Returns a line with the CPU time, which depends less on the machine's load than the elapsed time does. */
   cpuLine(): string {
     const cpuS = this.#cpuS();
     return `${Math.round(this.#simMs / 1000 / cpuS)} simulated seconds a second of CPU time (${cpuS.toFixed(1)} s)`;
@@ -95,7 +95,7 @@ export class Progress {
     renameSync(`${file}.new`, file);
   }
 
-  /** Includes the start of each process and V8's compilation. */
+  /** Returns the CPU seconds of all processes, including their startup and V8's compilation. */
   #cpuS(): number {
     const { user, system } = process.cpuUsage();
     return (user + system + this.#elsewhereCpuUs) / 1e6;

@@ -60,7 +60,7 @@ export class Recorder {
   begin(client: number, member: string, session: number, request: Request): (outcome: Outcome) => void {
     const call = this.time();
     const id = ++this.#ids;
-    // the order is that of the calls; an operation without a response stays unchanged
+    // operations are recorded in the order of their calls; the outcome stays 'unknown' unless a response arrives
     const place = this.operations.length;
     const note = (outcome: Outcome): void => {
       const end = outcome.status === 'unknown' ? undefined : this.time();

@@ -7,7 +7,7 @@ import type { Weights } from './requests.ts';
 import { drawSchedule, faultGroups, faultNames, faultPlans, limitConcurrentOutages } from './schedule.ts';
 import type { FaultGroup, FaultName, PlannedFault } from './schedule.ts';
 
-/** The configuration of a run, drawn from the seed. A smaller one may reproduce the same failure. */
+/** The configuration of a run, drawn from the seed. shrink.ts searches for a smaller one that fails in the same way. */
 export interface RunConfig {
   readonly seed: number;
   readonly members: number;
@@ -47,7 +47,7 @@ export const defaultSeconds = 60;
 /** The share of a run's time in which faults happen. */
 const safetyShare = 0.75;
 const firstFaultMs = 1500;
-/** The share of seeds in which a majority works most of the time. */
+/** The share of seeds whose faults are limited so that a majority stays available most of the time. */
 const sparingShare = 0.8;
 const smallSegmentsShare = 0.7;
 

@@ -37,8 +37,8 @@ export interface RunResult {
 }
 
 /**
- * The longest history that gets a full linearizability search. Revisions already order nearly all operations, and a
- * search takes half as long as the run itself, so only one seed in ten searches a long history.
+ * The maximum number of operations for which a full linearizability search runs. Revisions already order nearly all
+ * operations, and a search takes half as long as the run itself, so only one seed in ten searches a long history.
  */
 const searchOperationsMax = (seed: number): number => (seed % 10 === 0 ? 2_000 : 150);
 const answerMaxUnits = 30_000_000;
@@ -115,7 +115,9 @@ class Run {
     this.#runLivenessPhase();
   }
 
-  /** Runs an action. An error from the product becomes a violation, and does not end the simulator. */
+  /**
+   * Runs an action. An exception from the code under test is recorded as a violation, and does not crash the simulator.
+   */
   guarded(action: () => void): void {
     try {
       action();

@@ -29,7 +29,7 @@ void t.test('a repeated seed has the same steps', async (t) => {
     t.strictSame(
       resultsOf(traced.output).map(({ fingerprint }) => fingerprint),
       resultsOf(plain.output).map(({ fingerprint }) => fingerprint),
-      'also in a process of its own',
+      'worker processes give the same fingerprints',
     );
   }
 });

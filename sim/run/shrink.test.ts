@@ -59,7 +59,7 @@ void t.test('a replay command repeats its run', (t) => {
     const parsed = parseOptions(command.split(' ').slice(4));
     t.equal(parsed.from, seed, command);
     t.ok(parsed.trace && parsed.seeds === 1, 'a trace of one seed');
-    t.strictSame(drawConfig(parsed.from, parsed.run), drawConfig(seed, options), 'and the same configuration');
+    t.strictSame(drawConfig(parsed.from, parsed.run), drawConfig(seed, options), 'it has the same configuration');
   }
   t.end();
 });
@@ -78,7 +78,7 @@ void t.test('the error for an invalid option names it', (t) => {
 });
 
 void t.test('the seed decides the configuration, and schedules cover every fault', (t) => {
-  t.strictSame(drawConfig(7), drawConfig(7), 'the same twice');
+  t.strictSame(drawConfig(7), drawConfig(7), 'the same seed gives the same configuration');
   t.strictNotSame(drawConfig(7).schedule, drawConfig(8).schedule, 'another seed, another schedule');
   const seen = new Set<string>();
   for (let at = 0; at < 200; at++) {

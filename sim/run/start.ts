@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { bundleSim } from './bundle.ts';
 
-// A simulation allocates mostly short-lived objects. With more room for them, it runs a tenth faster
+// A simulation allocates mostly short-lived objects. With a larger young generation, it runs 10% faster
 const flags = ['--enable-source-maps', '--max-semi-space-size=64'];
 const file = await bundleSim();
 const child = spawn(process.execPath, [...flags, file, ...process.argv.slice(2)], { stdio: 'inherit' });

@@ -10,7 +10,7 @@ export function addAll(to: Counts, from: Counts): void {
 const addTo = <K>(counts: Map<K, number>, name: K, by: number): void =>
   void counts.set(name, (counts.get(name) ?? 0) + by);
 
-/** Counts the events of one run. The summary groups names with a colon. */
+/** Counts the events of one run. The summary groups names that start with `fault`, `operation` or `outcome`. */
 export class RunStats {
   readonly #counts = new Map<string, number>();
   readonly #operations = new Map<Request['kind'], number>();

@@ -87,7 +87,7 @@ export class WatcherClient {
 
   /**
    * True if the client has seen all events up to `revision`. As in etcd, a stream sends no progress
-   * while one of its watches begins at a future revision. Such a stream does not count.
+   * while one of its watches begins at a future revision. For such a stream, it returns true without a check.
    */
   isCurrent(revision: number): boolean {
     const watched = [...this.#byId.values()];
@@ -109,7 +109,10 @@ export class WatcherClient {
     });
   }
 
-  /** Returns where a watch begins: now, in the past, or at a future revision, as after a read at another member. */
+  /**
+   * Returns where a watch begins: now, in the past, or at a future revision, like a client that has just read from a
+   * member that is further ahead.
+   */
   #start(revision: number): number {
     const drawn = this.#random.next();
     if (drawn < 0.4 || (drawn >= 0.9 && this.#steady)) return 0;

@@ -21,14 +21,15 @@ const callTimeoutMs = 10_000;
 const keepAliveTimeoutMs = 5_000;
 const pauseAfterFailureMs = 100;
 /**
- * The interval of the instants at which clients send requests simultaneously, because concurrent requests reveal bugs.
+ * Clients sometimes wait for the next multiple of this interval and then send simultaneously, because concurrent
+ * requests reveal bugs.
  */
 const meetEveryMs = 1000;
 const meetChance = 0.3;
-/** The chance that a write at one member follows a read at another, and may overtake it. */
+/** The chance that a client writes through one member while its read at another member is still in flight. */
 const overtakenChance = 0.06;
 const overtakenMs = 100;
-/** The first pause between probes. */
+/** The pause before the first probe. */
 const probeFirstMs = 100;
 const probeEveryMs = 2500;
 
@@ -239,7 +240,7 @@ export class WorkloadClient {
     const { thinkMs } = this.#options;
     const draw = this.#random.next();
     if (draw < meetChance) return meetEveryMs - (this.#parts.sim.nowMs % meetEveryMs);
-    // sometimes a burst
+    // sometimes do not pause, which makes a burst of requests
     return draw < meetChance + 0.2 ? 0 : thinkMs * 2 * this.#random.next();
   }
 

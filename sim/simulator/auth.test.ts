@@ -150,7 +150,7 @@ for (let seed = 1; seed <= seeds; seed++) {
       void workload(sim, told, () => sim.nowMs > faultsForMs + 5000).then(() => (end.reached = true));
       t.ok(
         sim.runUntil(() => end.reached, limitMs),
-        'it continues after the faults',
+        'the workload finishes after the faults',
       );
       t.strictSame([told.problems, sim.failures], [[], []]);
       t.ok(told.granted >= roundsMin && told.permitted > 0 && told.denied > 0, JSON.stringify(told));

@@ -24,7 +24,7 @@ void t.test('events happen in time order, and ties in the order in which they we
   t.end();
 });
 
-void t.test('step stops before a later event, and sets the time', (t) => {
+void t.test('step does not run an event after the time limit, and advances the time to the limit', (t) => {
   const queue = new EventQueue();
   queue.plan(100, undefined, () => {});
   t.notOk(queue.step(99));

@@ -59,7 +59,7 @@ export class ProcessLifetime {
 /** Virtual time: a binary heap of future events, and a faster list for immediate ones. Times are whole microseconds. */
 export class EventQueue {
   #heap: SimEvent[] = [];
-  /** The events from `nowHead` to `nowTail` wait. The array is reused. */
+  /** The immediate events. Those from `#nowHead` to `#nowTail` have not run yet; the array is reused. */
   readonly #now: SimEvent[] = [];
   #nowHead = 0;
   #nowTail = 0;

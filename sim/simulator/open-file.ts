@@ -97,7 +97,7 @@ export class OpenFile implements DiskFile {
     if (failure !== undefined) throw failure;
   }
 
-  /** Writes bytes that no caller changes later. */
+  /** Writes `bytes` without copying them, so the caller must not change them later. */
   #write(bytes: Uint8Array, position: number): [written: number, error?: unknown] {
     let written: number;
     try {

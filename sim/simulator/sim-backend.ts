@@ -7,7 +7,7 @@ const bytesOf = (name: string): Uint8Array => new Uint8Array(Buffer.from(name, '
 const entriesPerBatch = 256;
 
 type Content = Map<string, Uint8Array>;
-/** Alternating names and their previous values. */
+/** A flat list for undoing a write: key, previous value, key, previous value, ... */
 type Undo = (string | Uint8Array | undefined)[];
 
 async function* sortedEntries(content: Content, range: EntryRange = {}): AsyncIterable<readonly BackendEntry[]> {
@@ -30,7 +30,7 @@ async function* sortedEntries(content: Content, range: EntryRange = {}): AsyncIt
 export class BackendStore {
   readonly #disk: SimDisk;
   #content: Content = new Map();
-  /** true if a snapshot reads the content, which must then stay unchanged */
+  /** true if a snapshot shares the content, which must therefore not be modified in place */
   #shared = false;
   /** how to undo each unsynced write */
   #unsynced: Undo[] = [];

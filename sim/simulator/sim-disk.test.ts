@@ -33,7 +33,7 @@ void t.test('names become durable with their directory, in order', async (t) => 
   await run(files.rename('/d/a', '/d/c'));
   t.equal(await run(names(files)), 'b c');
   disk.lose('lost');
-  t.equal(await run(names(files)), 'a', 'the rest was not synced');
+  t.equal(await run(names(files)), 'a', 'directory changes after the sync are lost');
   await run(create(files, '/d/b', '3'));
   await run(files.unlink('/d/a'));
   await run(files.syncDir('/d'));
@@ -53,7 +53,7 @@ void t.test('the first unsynced directory changes may survive', async (t) => {
     disk.lose(undefined);
     outcomes.add(await run(names(files)));
   }
-  t.strictSame([...outcomes].sort(), ['', 'a', 'b'], 'never both, and never the later without the earlier');
+  t.strictSame([...outcomes].sort(), ['', 'a', 'b'], 'the creation and the rename survive in order, if at all');
 });
 
 void t.test('a trap fires once, during or right after its disk operation', async (t) => {
@@ -96,7 +96,7 @@ void t.test('each fault of the disk ends when it is reset', async (t) => {
   await t.rejects(run(file.datasync()), { code: 'EIO' });
   disk.setErrors({});
   await run(file.datasync());
-  t.equal((await run(files.readFile('/d/a'))).length, 4, 'processes still see it');
+  t.equal((await run(files.readFile('/d/a'))).length, 4, 'reads still return the unsynced data');
   disk.setShortWrites(1);
   const { bytesWritten } = await run(file.writev([new Uint8Array(5000)], 0));
   t.ok(bytesWritten > 0 && bytesWritten < 5000 && bytesWritten % 512 === 0, `${bytesWritten} bytes`);

@@ -75,7 +75,7 @@ void t.test('a successful sync does not cover the writes of a failed one', (t) =
     const file = new SimFile();
     file.write(0, b('a'.repeat(512)));
     file.syncFailed(file.made, seededRandom(seed));
-    t.equal(file.size, 512, 'processes still see it');
+    t.equal(file.size, 512, 'reads still see the unsynced data');
     file.write(512, b('tail'));
     file.synced(file.made);
     file.lose('lost', seededRandom(seed));
@@ -102,7 +102,7 @@ void t.test('a synced write does not cover earlier ones, except in its page', (t
   kept.write(6, b('!'));
   kept.synced(kept.made);
   kept.lose('lost', seededRandom(1));
-  t.equal(text(kept).slice(0, 7), 'before!', 'it waits for a sync of the whole file');
+  t.equal(text(kept).slice(0, 7), 'before!', 'a sync of the whole file covers the earlier write');
   const together = make(6);
   together.lose('lost', seededRandom(1));
   t.equal(text(together), 'beforealone');

@@ -174,7 +174,7 @@ function survive(durable: Extent, changes: readonly Change[], fate: UnsyncedFate
 
 /**
  * Keeps the first changes, and a part of the next one.
- * Old data is overwritten in whole sectors, so there the part ends at a sector.
+ * If that write overwrites existing data, the kept part ends at a sector boundary, because disks write whole sectors.
  */
 function tear(durable: Extent, changes: readonly Change[], random: Random): void {
   const whole = random.below(changes.length + 1);

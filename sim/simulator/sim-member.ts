@@ -34,7 +34,7 @@ const simPasswords: PasswordHasher = {
 
 /** The default size of the log's segments. It is small, so that new ones begin often. */
 export const smallSegmentBytes = 4 * 1024;
-/** The chance that a machine without power disappears from the network silently. */
+/** The chance that a machine that loses power disappears from the network without resetting its connections. */
 const silentChance = 0.5;
 
 /** One machine and its process. */
@@ -93,7 +93,7 @@ export class ClusterMember implements SimMember {
     this.disk.started();
     const process = new ProcessLifetime(this.#sim.queue);
     this.#process = process;
-    // the start is a separate event, so that its immediate consequences are complete before the next one
+    // the start is a separate event, so that its promise callbacks have all run before the next event
     this.#sim.queue.plan(0, process, () => {
       openMember(this.options, this.#platform(process)).then(
         (etcd) => this.#opened(process, etcd),
@@ -161,7 +161,7 @@ export class ClusterMember implements SimMember {
     this.life = 'down';
   }
 
-  /** Called if the process ends itself because it cannot continue. */
+  /** Called if the process exits because of a fatal error. */
   #failed(process: ProcessLifetime, error: Error): void {
     if (this.#process !== process) return;
     this.#sim.note(this.name, () => `ends itself: ${error.message}`);

@@ -23,7 +23,7 @@ export class SimNetwork implements SimNetworkControl {
   /** machines without power, which do not even refuse connections */
   readonly #dark = new Set<Place>();
   readonly #places = new Map<string, Place>();
-  /** the faults of single links, which are independent of the general ones */
+  /** the faults of single links, which override those of all peer links */
   readonly #linkFaults = new Map<SimPath, LinkFaults>();
   #peerFaults = healthyLink;
   #clientFaults = healthyLink;

@@ -103,7 +103,8 @@ export class SimTransport implements PeerTransport {
   }
 
   /**
-   * Copies the entries' array, as the wire does, because it belongs to the core. The entries themselves never change.
+   * Copies a message, as a real network does. The array of entries must be copied, because the sender's core owns it.
+   * The entries themselves are immutable, and can be shared.
    */
   #copied(message: Message): Message {
     if (this.network.encode) return decodeMessages(encodeMessages([message]))[0]!;

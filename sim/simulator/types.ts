@@ -96,7 +96,10 @@ export interface Simulator {
 }
 
 export interface SimFailure {
-  /** 'invariant' is one of Raft's. 'member-failed' means that a member ended itself without a fault that allows this */
+  /**
+   * 'invariant': a Raft invariant is violated. 'member-failed': a member exited with an error although no injected
+   * fault explains it
+   */
   readonly kind: 'invariant' | 'member-failed' | 'unhandled' | 'check' | 'liveness';
   readonly timeMs: number;
   readonly place?: Place;
@@ -104,7 +107,8 @@ export interface SimFailure {
 }
 
 /**
- * A 'starting' member opens its files. A 'failed' one ended itself with `error`, and must be crashed or started again.
+ * A 'starting' member is opening its files. A 'failed' one has exited with `error`, and must be crashed or started
+ * again.
  */
 export type MemberLife = 'down' | 'starting' | 'running' | 'stopping' | 'failed';
 
@@ -171,11 +175,14 @@ export interface CrashOptions {
   readonly unsynced?: UnsyncedFate;
 }
 
-/** The unsynced data that remains: nothing, everything, the first part up to any byte, or any of its blocks. */
+/**
+ * The unsynced data that survives a power failure: nothing, everything, the first part up to any byte, or any of its
+ * blocks.
+ */
 export type UnsyncedFate = 'lost' | 'kept' | 'torn' | 'scattered';
 
 export interface SimClockControl {
-  /** makes the whole clock faster by parts per million; 0 heals */
+  /** speeds up both the monotonic and the wall clock by parts per million; 0 ends the fault */
   setDrift(ppm: number): void;
   /** changes only the wall clock */
   jump(byMs: number): void;
@@ -185,7 +192,7 @@ export interface SimClockControl {
 export type DiskOperation = 'read' | 'write' | 'sync' | 'name';
 
 export interface SimDiskControl {
-  /** multiplies the latency of each operation; 1 heals */
+  /** multiplies the latency of each operation; 1 ends the fault */
   setSlowness(factor: number): void;
   /** makes the syncs of the next `forMs` take at least `latencyMs` */
   slowSyncs(latencyMs: number, forMs: number): void;
@@ -194,8 +201,8 @@ export interface SimDiskControl {
   /** while true, writes fail with ENOSPC */
   setFull(full: boolean): void;
   /**
-   * sets the chance that an operation fails; 0 heals.
-   * A member may end itself after such errors, so that counts as expected
+   * sets the chance that an operation fails; 0 ends the fault.
+   * A member may exit after a disk error, so such an exit is not a violation
    */
   setErrors(chances: { readonly write?: number; readonly sync?: number; readonly read?: number }): void;
   /** sets the chance that a write is incomplete */
@@ -209,7 +216,7 @@ export interface SimDiskControl {
   flipBit(match?: RegExp): string | undefined;
   /** the files, for checks and tests */
   files(): readonly { readonly path: string; readonly size: number }[];
-  /** true if, since its last start, the member had a fault after which it may end itself */
+  /** true if, since its last start, the member had a fault after which it is allowed to exit with an error */
   readonly mayFail: boolean;
 }
 
@@ -239,7 +246,7 @@ export interface LinkFaults {
 export interface SimNetworkControl {
   /** sets the faults of all links between members */
   setPeerFaults(faults: Partial<LinkFaults>): void;
-  /** sets the faults of one direction; undefined means the general ones */
+  /** sets the faults of one direction of a link; undefined restores those set by `setPeerFaults` */
   setLinkFaults(from: Place, to: Place, faults: Partial<LinkFaults> | undefined): void;
   /** sets the faults of all links between clients and members */
   setClientFaults(faults: Partial<LinkFaults>): void;

@@ -21,7 +21,7 @@ class WalHarness {
   readonly #clock: MachineClock;
   #life = new ProcessLifetime(this.#queue);
   #entries: Entry[] = [];
-  /** acknowledged */
+  /** the index of the last acknowledged entry */
   durable = 0;
   crashes = 0;
 
@@ -51,7 +51,7 @@ class WalHarness {
 
   #problem: string | undefined;
 
-  /** `power`: unsynced data is lost too */
+  /** ends the process; if `power` is true, unsynced data is lost too */
   crash(power: boolean): void {
     this.#life.end();
     this.crashes++;

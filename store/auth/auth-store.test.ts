@@ -136,7 +136,7 @@ void t.test('users have the rights of their roles, and root has all', (t) => {
   const store = populated();
   const ask = (user: string, use: 'read' | 'write', key: string, end = '', revision = store.revision) =>
     kindOf(() => store.checkRange({ user, revision }, use, keyBytes(key), end === '' ? undefined : keyBytes(end)));
-  t.equal(ask('', 'write', 'x', '', 0), 'done', 'while not enabled');
+  t.equal(ask('', 'write', 'x', '', 0), 'done', 'anything is allowed while authentication is disabled');
   store.enable();
   t.equal(ask('', 'read', 'a', '', 0), 'user-empty');
   t.equal(ask('x', 'read', 'a'), 'permission-denied', 'an unknown user');
@@ -175,7 +175,7 @@ void t.test('a repeated grant replaces the permission for that range, not one wi
 void t.test('administrators are users with the role root', (t) => {
   const store = populated();
   const ask = (user: string): string => kindOf(() => store.checkAdmin({ user, revision: 1 }));
-  t.equal(ask(''), 'done', 'while not enabled');
+  t.equal(ask(''), 'done', 'anyone is an administrator while authentication is disabled');
   store.enable();
   t.strictSame(['', 'x', 'u', 'root'].map(ask), ['user-empty', 'user-not-found', 'permission-denied', 'done']);
   store.userGrantRole('u', 'root');
@@ -204,7 +204,7 @@ void t.test('names are in the order of their bytes, not of UTF-16', (t) => {
   t.end();
 });
 
-void t.test('the role root shows all rights', (t) => {
+void t.test('the role root is reported with all permissions', (t) => {
   const store = new AuthStore();
   store.roleAdd('root');
   t.strictSame(store.rolePermissions('root'), [{ permType: 2, key: noBytes, rangeEnd: new Uint8Array(1) }]);

@@ -1,6 +1,6 @@
 import { intervalOf, KeyIntervals } from '../mvcc/key-intervals.ts';
 
-/** The union of a user's ranges. So a user with [a,d) and [d,f) may read [a,f). */
+/** The union of a user's permitted key ranges. For example, a user with [a,d) and [d,f) may read [a,f). */
 export class PermittedRanges {
   readonly #ranges: KeyIntervals;
 

@@ -27,7 +27,7 @@ for (const [name, make] of Object.entries(implementations)) {
   });
 }
 
-void t.test('level: refusals, and recovery from a crash during a replacement', async (t) => {
+void t.test('level: refuses databases that it cannot use, and recovers from a crash during `replace`', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'kuorum-backend-'));
   t.teardown(() => rm(directory, { recursive: true, force: true }));
   const store = join(directory, 'store');
@@ -136,7 +136,7 @@ void t.test(
       log = now;
     }
     t.ok(closed.length >= 3, `${closed.length} logs were closed`);
-    t.strictSame(synced, closed, 'with nothing written between the sync and the closing');
+    t.strictSame(synced, closed, 'nothing is written to a log between its sync and its close');
     t.equal((await dump(backend)).split(' ').length, 40);
   },
 );

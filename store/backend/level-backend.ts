@@ -32,9 +32,9 @@ const formatVersion = 1;
 const formatKey = new TextEncoder().encode('!format');
 
 const writeBufferBytes = 16 * 1024 * 1024;
-/** we close LevelDB's current log at this size, before LevelDB does it */
+/** we close LevelDB's current log at this size, before LevelDB would close it unsynced; see `#write` */
 const logBytesMax = writeBufferBytes / 2;
-/** at least the memory that LevelDB needs for an entry besides key and value */
+/** an upper bound of LevelDB's memory overhead per entry, besides key and value */
 const entryOverheadBytes = 128;
 /** sorts before all keys */
 const noKey = new Uint8Array(1);
@@ -177,7 +177,7 @@ export class LevelBackend implements Backend {
   }
 
   static async open(directory: string, log: Log = silentLog): Promise<LevelBackend> {
-    // Like etcd, only the owner may read the data. This usually also creates the data directory.
+    // As in etcd, only the owner may read the data. This usually also creates the data directory.
     await makeFolder(directory, 0o700);
     const named = await readFile(join(directory, 'current'), 'utf8').catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return undefined;
@@ -234,7 +234,8 @@ export class LevelBackend implements Backend {
 
   /**
    * LevelDB's own synced write covers only the current log. The previous one may still be
-   * unsynced if it is not a table yet. So we sync all log files ourselves, which does not block writes either.
+   * unsynced if it is not a table yet. So we sync all log files ourselves, which has the added benefit of not blocking
+   * writes.
    */
   async sync(): Promise<void> {
     const location = join(this.#directory, this.#name);

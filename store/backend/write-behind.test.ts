@@ -37,7 +37,7 @@ void t.test('writes in order, with the index in the batch that it describes (etc
   await writer.flush();
   t.strictSame(backend.batches, ['a b c index']);
   t.strictSame(await backend.get(b('index')), b('7'));
-  t.strictSame(seen.durable, [], 'written is not durable');
+  t.strictSame(seen.durable, [], 'a write is not reported as durable before a sync');
   await writer.stop();
   t.strictSame(seen.durable, [7]);
   t.equal(writer.durableIndex, 7);

@@ -15,7 +15,7 @@ export interface WriteBehindOptions {
   readonly onFailed: (error: Error) => void;
   readonly durableIndex: number;
   readonly clock?: Clock;
-  /** `commit` returns a promise above this size; default 32 MiB */
+  /** above this many unwritten bytes, `commit` returns a promise to wait for; default 32 MiB */
   readonly bufferBytesMax?: number;
   /** default 5000 */
   readonly syncEveryMs?: number;
@@ -29,9 +29,9 @@ interface Group {
   latest: Map<string, WriteOp>;
   bytes: number;
   index: number;
-  /** the number of its last commit */
+  /** the sequence number of the last commit in this batch */
   commit: number;
-  /** accepts no more changes */
+  /** true if the batch accepts no more changes */
   closed: boolean;
 }
 
@@ -45,8 +45,8 @@ const gatherBytes = 256 * 1024;
 const emptyGroup = (): Group => ({ ops: [], latest: new Map(), bytes: 0, index: 0, commit: 0, closed: false });
 
 /**
- * Writes changes to the backend after they happened in memory, in order and in batches that end at whole indexes. A
- * crash loses unwritten changes; they are replayed from the log, from the durable index on.
+ * Writes changes to the backend after they happened in memory, in order and in batches that never split the changes of
+ * one log index. A crash loses unwritten changes; they are replayed from the log, from the durable index on.
  */
 export class WriteBehind {
   readonly writeDurations = new DurationHistogram();

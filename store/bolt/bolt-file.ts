@@ -65,7 +65,10 @@ export class BoltFile {
     return this.#buckets().map(({ key }) => Buffer.from(key).toString());
   }
 
-  /** Yields a bucket's entries in order; none if the bucket does not exist. Each one is valid until the next. */
+  /**
+   * Yields a bucket's entries in order; none if the bucket does not exist. Each entry is valid only until the next one
+   * is yielded.
+   */
   *entries(bucket: string): Generator<BoltEntry, void, undefined> {
     const found = this.#buckets().find(({ key }) => Buffer.from(key).toString() === bucket);
     if (found !== undefined) for (const leaf of this.#bucketLeaves(found)) yield* leaf;

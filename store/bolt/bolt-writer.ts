@@ -97,8 +97,9 @@ async function* writeTrees<T>(
 }
 
 /**
- * Reads all entries once to compute the layout, because the head of the file names its last pages. `writeBolt` then
- * reads them again. So we can stream a database of any size, with a few pages in memory and no temporary file.
+ * Reads all entries once to compute the layout, because the meta pages at the start of the file refer to its last
+ * pages. `writeBolt` then reads them again. So we can stream a database of any size, with a few pages in memory and no
+ * temporary file.
  */
 export async function planBolt(unsorted: readonly BoltBucket[]): Promise<BoltPlan> {
   const buckets = [...unsorted].sort((a, b) => Buffer.compare(Buffer.from(a.name), Buffer.from(b.name)));

@@ -62,7 +62,7 @@ void t.test('a chunk keeps arbitrary names sorted, before and after a split', (t
     t.equal(upper.start, sorted[at]);
     t.ok(
       asked.every((name) => upper.lowerBound(name) === Math.max(0, bound(name) - at)),
-      `seed ${seed}: after it`,
+      `seed ${seed}: lookups after the split`,
     );
     filled.chunk.remove(0);
     t.strictSame(filled.names(), sorted.slice(1, at));

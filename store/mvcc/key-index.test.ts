@@ -68,7 +68,7 @@ void t.test('an old revision is found by jumps between segments', (t) => {
       if (log.modRevision(found) !== revision) t.fail(`at ${revision} there is ${log.modRevision(found)}`);
     }
   });
-  t.ok(ms < 3000, '300 of them take some milliseconds, not seconds');
+  t.ok(ms < 3000, '300 lookups take milliseconds, not seconds');
   t.end();
 });
 

@@ -149,7 +149,7 @@ export class KeyIndex implements PositionTracker {
     return next !== undefined && next.start <= end;
   }
 
-  /** the record of a key that follows `position` */
+  /** the key's next newer record after the one at `position` */
   #after(id: KeyId, position: Position): Position {
     const log = this.#log;
     const oldestInSegment = log.leapBack(position);

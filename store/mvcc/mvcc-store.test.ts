@@ -190,7 +190,11 @@ void t.test('txn: one revision, whose reads see earlier writes', (t) => {
     result.responses.map((r) => r.responseRange?.header.revision),
     [2, undefined, 3, 3, undefined, undefined],
   );
-  t.match(result.responses[5]?.responseTxn, { succeeded: true, header: { revision: 0 } }, 'nested: decided beforehand');
+  t.match(
+    result.responses[5]?.responseTxn,
+    { succeeded: true, header: { revision: 0 } },
+    'nested comparisons see the state before the transaction',
+  );
   t.equal(result.responses[5]?.responseTxn?.responses[0]?.responseRange?.kvs.length, 1);
   t.strictSame(
     store.commitAt(3)?.events.map((e) => [e.type, keyName(e.kv.key), e.kv.sub]),
@@ -241,7 +245,7 @@ void t.test('compact does not change later reads', (t) => {
     t.strictSame(
       Array.from({ length: 9 - at }, (_, i) => all(store, at + i)),
       before,
-      `at ${at}, after it`,
+      `at ${at}, after the clean-up`,
     );
     t.equal(
       kindOf(() => all(store, at - 1)),
@@ -284,7 +288,7 @@ void t.test('compact at a deletion keeps its event for watchers that begin there
   t.match(reload(store, kept).commitAt(5)?.events, [{ type: 1, kv: { modRevision: 5 }, prevKv: undefined }]);
   store.compact(6);
   settle(store);
-  t.notOk(kept.records.has('5/0'), 'until the next compaction');
+  t.notOk(kept.records.has('5/0'), 'the next compaction drops the tombstone');
   t.end();
 });
 

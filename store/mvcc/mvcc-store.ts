@@ -252,7 +252,10 @@ export class MvccStore {
     return this.#history.changesAt(revision) ?? [];
   }
 
-  /** Hashes all data up to `revision` (0 is the current one). Members with the same compaction have equal hashes. */
+  /**
+   * Hashes all data up to `revision` (0 is the current one). Members with the same compaction revision have equal
+   * hashes.
+   */
   hash(revision = 0): StoreHash {
     checkRevision(this.#base, revision);
     while (this.#sweepPending) this.compactStep(10_000);
@@ -287,7 +290,7 @@ export class MvccStore {
     for (const { id, ttl, renewals } of meta.leases) this.#leases.set(id, { id, ttl, renewals, keys: new Set() });
   }
 
-  /** The record is copied. */
+  /** Adds a copy of a saved record. */
   loadRecord(record: LoadedRecord): void {
     const { key, createRevision, modRevision, version, value, lease, sub } = record;
     const name = keyName(key);

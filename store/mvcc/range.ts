@@ -31,7 +31,7 @@ function orderOf(r: RangeRequest): Order | undefined {
   return order && r.sortOrder === sortOrder.descend ? (a, b) => order(b, a) : order;
 }
 
-/** Sorting by key needs no sort, because the index is in that order. */
+/** True for descending key order. That needs no sort, because the index is already ordered by key. */
 const isBackwards = (r: RangeRequest): boolean =>
   (r.sortTarget ?? sortTarget.key) === sortTarget.key && r.sortOrder === sortOrder.descend;
 

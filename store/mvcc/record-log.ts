@@ -10,7 +10,7 @@ import type { StoredValue } from './types.ts';
  */
 export type Position = number;
 export const noPosition: Position = -1;
-/** replaces the link to the previous record in a dropped record */
+/** marks a record as dropped; it is stored in place of the link to the previous record */
 const droppedMark = -2;
 
 const slotBits = 12;
@@ -18,7 +18,7 @@ const slotMask = (1 << slotBits) - 1;
 /** positions stay below 2^31, so V8 stores them without extra memory */
 const segmentsMax = 1 << (31 - slotBits);
 
-/** The first segment of a log is small, and each may be twice as large as the one before. */
+/** The size limits of segments. A log's first segment is small, and each next one may be twice as large. */
 export interface SegmentLimits {
   readonly slotsMin: number;
   /** at most 4096 */

@@ -135,7 +135,7 @@ export class RecordSegment {
     return this.#words[slot * wordsPerSlot + firstAt]!;
   }
 
-  /** the 32-bit integer that `append` got */
+  /** the link to the previous record, as passed to `append` or `setPrevious` */
   previous(slot: number): number {
     return this.#words[slot * wordsPerSlot + previousAt]! | 0;
   }

@@ -105,7 +105,7 @@ export interface Compare {
   readonly value?: Uint8Array | undefined;
   readonly lease?: bigint | undefined;
 }
-/** has one of these fields; without any it does nothing */
+/** An operation in a transaction. At most one field is set; with none, the operation does nothing. */
 export interface RequestOp {
   readonly requestRange?: RangeRequest | undefined;
   readonly requestPut?: PutRequest | undefined;

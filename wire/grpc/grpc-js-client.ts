@@ -9,7 +9,7 @@ import type { ClientTls } from './tls.ts';
 import { unixPathOf } from './unix-path.ts';
 
 const channelOptions = {
-  'grpc.enable_http_proxy': 0, // the library would follow `http_proxy`
+  'grpc.enable_http_proxy': 0, // otherwise grpc-js would use the proxy in `http_proxy`
   'grpc.enable_channelz': 0,
   'grpc.enable_retries': 0,
   'grpc.service_config_disable_resolution': 1,

@@ -18,7 +18,7 @@ type AnyCall = grpc.ServerUnaryCall<unknown, unknown> | grpc.ServerDuplexStream<
 
 const toBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 
-/** Our codes have the same numbers, but other names. */
+/** Converts our status code to grpc-js's enum, which has the same numbers under other names. */
 const statusCode = (code: GrpcCode): grpc.status => grpc.status[grpc.status[code] as keyof typeof grpc.status];
 
 function statusOf(error: unknown): { code: grpc.status; details: string } {

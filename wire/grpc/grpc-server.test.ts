@@ -269,7 +269,7 @@ each('a request above the bound is refused with ResourceExhausted; the next one 
 });
 
 each(
-  'mutual TLS: the certificate names the caller; without one there is no connection; ALPN chooses',
+  'mutual TLS: the certificate names the caller; a client without one is refused; ALPN selects the protocol',
   async (t, kind) => {
     const authority = await TestCa.make('CN=test CA');
     const own = await authority.tlsFor('server');
@@ -308,7 +308,7 @@ each(
     t.equal(
       protocol,
       kind === 'lean' ? 'h2' : 'http/1.1',
-      'a client that offers both gets the protocol that also serves plain HTTP',
+      'a client that offers h2 and http/1.1 gets the protocol over which this server serves plain HTTP',
     );
   },
 );

@@ -19,7 +19,7 @@ export class Http1 {
   constructor(handler: HttpHandler) {
     const options = { headersTimeout: headersTimeoutMs, requestTimeout: requestTimeoutMs };
     this.#server = createServer(options, (request, response) => void serve(handler, request, response));
-    // Node.js enforces the timeouts, and tracks connections, only for a server that listens
+    // Node.js enforces the timeouts, and tracks connections, only after the 'listening' event, so emit it
     this.#server.emit('listening');
   }
 

@@ -240,8 +240,8 @@ class InProcessCalls {
 }
 
 /**
- * Gives callers in the server's process access to its methods. `serve` replaces the function that serves remote
- * clients.
+ * Gives callers in the server's process access to its methods. Call its `serve` in place of the function passed to the
+ * constructor: it starts the same server, and records the methods.
  */
 export class InProcessPort {
   readonly #serve: (options: GrpcServerOptions) => Promise<GrpcServer>;

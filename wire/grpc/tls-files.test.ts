@@ -137,10 +137,10 @@ for (const [name, serve] of [
       const own = await authority.tlsFor('client');
       const third = await authority.tlsFor('third');
       files.write('tls.crt', third.cert);
-      await eventually('the log tells', async () => (await shown(port, own)) === 'first' && errors.length === 1);
+      await eventually('an error is logged', async () => (await shown(port, own)) === 'first' && errors.length === 1);
       t.match(errors[0], /keeping the previous ones.*the key is not that of the certificate/);
       files.write('tls.crt', 'no certificate');
-      await eventually('the log tells', async () => (await shown(port, own)) === 'first' && errors.length === 2);
+      await eventually('an error is logged', async () => (await shown(port, own)) === 'first' && errors.length === 2);
       files.pair(third);
       await eventually('the whole pair is used', async () => (await shown(port, own)) === 'third');
     },

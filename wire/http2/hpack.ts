@@ -49,12 +49,15 @@ export class HpackDecoder {
   #block: Uint8Array = new Uint8Array(0);
   #at = 0;
 
-  /** A list larger than `listBytesMax` (measured as in SETTINGS_MAX_HEADER_LIST_SIZE) ends the connection. */
+  /** A header list larger than `listBytesMax` (measured as in SETTINGS_MAX_HEADER_LIST_SIZE) ends the connection. */
   constructor(listBytesMax: number) {
     this.#listBytesMax = listBytesMax;
   }
 
-  /** Throws ConnectionError for an invalid block, because we cannot decode any later one then. */
+  /**
+   * Throws ConnectionError for an invalid block, because the dynamic table is then unknown, and no later block can be
+   * decoded.
+   */
   decode(block: Uint8Array): HeaderFields {
     this.#block = block;
     this.#at = 0;

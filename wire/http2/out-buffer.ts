@@ -1,7 +1,7 @@
 import { frameHeaderBytes, frameType } from './frame.ts';
 
 const chunkBytes = 64 * 1024;
-/** larger pieces are not copied */
+/** pieces up to this size are copied into the buffer; larger ones are written by reference */
 const copyBytesMax = 8 * 1024;
 /** below this size, a loop is faster than `set` */
 const setBytesMin = 24;

@@ -21,7 +21,7 @@ export interface ProtoFiles {
   declaring(symbol: string): ProtoFile | undefined;
 }
 
-/** our own option for 64-bit fields has no meaning for others */
+/** matches our option for 64-bit fields, which is removed because it means nothing to other programs */
 const ourOptions = / \[jstype = JS_NUMBER\]/g;
 
 interface MessageDescriptor {

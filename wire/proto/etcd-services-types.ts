@@ -67,7 +67,7 @@ export interface ServerReflectionRequest {
   allExtensionNumbersOfType: string | undefined;
   listServices: string | undefined;
 }
-/** has one of these answers besides the request */
+/** echoes the request, and has exactly one of the response fields */
 export interface ServerReflectionResponse {
   validHost: string;
   originalRequest: ServerReflectionRequest | undefined;

@@ -81,7 +81,7 @@ function integer(field: protobuf.Field, token: string): number | bigint | undefi
   if (range === undefined || value === undefined || value < range[0] || value > range[1]) return undefined;
   if (field.type.endsWith('32')) return Number(value);
   if (field.options?.['jstype'] !== 'JS_NUMBER') return value;
-  // clamp to the safe integer range, because larger values only mean "no limit"
+  // clamp to the safe integer range, because clients send larger values only to mean "no limit"
   return Number(value > safeMax ? safeMax : value < -safeMax ? -safeMax : value);
 }
 

@@ -43,8 +43,8 @@ void t.test('encode and decode agree with protobufjs', (t) => {
   for (const [name, message] of Object.entries(cases)) {
     const bytes = all.encode(message as never);
     const seen = peer.decode(bytes);
-    t.strictSame(all.encode(all.decode(bytes) as never), bytes, `${name}: again the same bytes`);
-    t.strictSame(all.decode(peer.encode(seen).finish()), all.decode(bytes), `${name}: what protobufjs writes`);
+    t.strictSame(all.encode(all.decode(bytes) as never), bytes, `${name}: re-encoding gives the same bytes`);
+    t.strictSame(all.decode(peer.encode(seen).finish()), all.decode(bytes), `${name}: as encoded by protobufjs`);
     for (const [field, value] of Object.entries(message)) {
       if (typeof value === 'object' || value === undefined) continue;
       const expected = `${value as string | number | bigint}`;

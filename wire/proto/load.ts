@@ -257,7 +257,7 @@ class Proto implements LoadedProto {
     this.#texts = texts;
   }
 
-  /** Parsing a schema takes 10 ms or more, and a program may load schemas that it never uses. */
+  /** Parses on first use, because parsing takes 10 ms or more, and a program may load schemas that it never uses. */
   get #parsed(): protobuf.Root {
     return (this.#root ??= parse(this.#texts));
   }

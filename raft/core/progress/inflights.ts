@@ -1,6 +1,9 @@
 import type { LogIndex } from '../types.ts';
 
-/** The appends a follower has not acknowledged: a sliding window bounded by count and by bytes (0: no byte bound). */
+/**
+ * The appends a follower has not acknowledged: a sliding window bounded by count and by bytes. A byte limit of 0 means
+ * no limit.
+ */
 export class Inflights {
   readonly #maxMessages: number;
   readonly #maxBytes: number;
@@ -16,7 +19,10 @@ export class Inflights {
     return this.#sent.length;
   }
 
-  /** The byte bound may be exceeded by the one message that reaches it, so that a large entry can pass at all. */
+  /**
+   * The byte bound may be exceeded by the one message that reaches it, so that an entry larger than the bound can still
+   * be sent.
+   */
   get full(): boolean {
     return this.#sent.length >= this.#maxMessages || (this.#maxBytes > 0 && this.#bytes >= this.#maxBytes);
   }

@@ -9,7 +9,7 @@ void t.test('Inflights is limited by count and bytes, and freed up to the acknow
   window.add(5, 60);
   t.notOk(window.full);
   window.add(7, 60);
-  t.ok(window.full, 'by bytes: the message that reaches the bound still passes');
+  t.ok(window.full, 'the window is full after a message reaches the byte limit');
   window.freeTo(4);
   t.equal(window.count, 2);
   window.freeTo(6);
@@ -80,7 +80,7 @@ void t.test('maybeDecreaseTo follows the hint, and ignores old answers', (t) => 
   t.end();
 });
 
-void t.test('the probe continues after a snapshot, or at the match if it failed', (t) => {
+void t.test('probing resumes after the snapshot’s index, or after `match` if the snapshot failed', (t) => {
   for (const [outcome, next] of [
     ['finished', 21],
     ['failed', 4],

@@ -16,12 +16,12 @@ export class Progress {
   state: ProgressState = 'probe';
   /** true if the member has responded since the leader's last quorum check */
   recentActive = false;
-  /** true if it responded in the period before that */
+  /** true if the member responded between the last two quorum checks */
   #wasActive = false;
   /** the ticks for which the member has lacked entries with no sign that appends reach it */
   starvedTicks = 0;
   isLearner: boolean;
-  /** the snapshot on its way, in state 'snapshot' */
+  /** in state 'snapshot': the index of the snapshot that is being sent */
   pendingSnapshot: LogIndex = 0;
   readonly inflights: Inflights;
   /** no append is sent until the last append or a heartbeat is answered */

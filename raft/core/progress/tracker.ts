@@ -25,7 +25,8 @@ export class Tracker {
   }
 
   /**
-   * Keeps the progress of members that stay. New members start at the end of the log and count as active for one round.
+   * Keeps the progress of members that stay. A new member is first probed at the end of the leader's log, and counts as
+   * active until the next quorum check.
    */
   switchTo(configuration: Configuration, lastIndex: LogIndex): void {
     this.configuration = configuration;

@@ -24,7 +24,7 @@ void t.test('majorityIndex is the largest index that a majority has', (t) => {
   t.equal(
     majorityIndex(new Set(), () => 0),
     Number.MAX_SAFE_INTEGER,
-    'nobody: agrees to all',
+    'no voters: the largest possible index',
   );
   t.end();
 });

@@ -7,7 +7,7 @@ export type VoteResult = 'won' | 'lost' | 'pending';
  *
  *     acknowledged 9 7 4 2 0 -> 4: three of five hold it
  *
- * An empty set agrees to everything, which makes it neutral in a joint configuration.
+ * For an empty set it returns the largest possible index, so an empty half never limits a joint configuration.
  */
 export function majorityIndex(voters: ReadonlySet<NodeId>, acked: (id: NodeId) => LogIndex): LogIndex {
   if (voters.size === 0) return Number.MAX_SAFE_INTEGER;

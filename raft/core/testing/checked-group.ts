@@ -4,7 +4,7 @@ import type { LogIndex, Message, NodeId } from '../types.ts';
 import { RaftInvariants } from './invariants.ts';
 import { defaultMemberConfig, TestMember, type MemberConfig } from './member.ts';
 
-/** Further messages are lost, as in a real network. */
+/** The network drops messages beyond this number, as a congested one would. */
 const maxMessagesInFlight = 400;
 /** The maximum drift of a clock, as a fraction of true time. */
 const clockDriftMax = 0.1;
@@ -55,7 +55,7 @@ export class CheckedGroup {
     return this.members.get(id)!;
   }
 
-  /** Takes a Ready. Its messages are sent at once, and its write waits. */
+  /** Takes a Ready. Its messages are sent at once, and its disk write is queued. */
   takeReady(id: NodeId): void {
     const member = this.member(id);
     if (!member.node.hasReady()) return;

@@ -5,12 +5,12 @@ import { areMembers, membersOf, type Members, textOfMembers } from './members.ts
 import { type EntryRecord, isContentOf, MemberShadow } from './member-shadow.ts';
 import { ReadChecks } from './read-checks.ts';
 
-/** Votes of older terms are forgotten. */
+/** The checker remembers the votes of this many recent terms. */
 const termsOfVotesMax = 256;
 
 /**
- * Checks Raft's invariants (figure 3 of the paper) after each step of a member. It only compares changes,
- * each once, so that `observe` can be called hundreds of thousands of times a second.
+ * Checks Raft's invariants (figure 3 of the paper) after each step of a member. It examines only the changes since the
+ * previous step, so that `observe` can be called hundreds of thousands of times a second.
  *
  * Log matching is checked by an equivalent local statement: an entry, identified by index and term, has one content and
  * one predecessor on all members. By induction, two logs that share an entry then share all earlier ones.
@@ -54,7 +54,7 @@ export class RaftInvariants {
     if (member.term === 0) this.#checkKeepsVote(view);
     this.#checkGoesForward(member, view);
     this.#syncLog(member, view);
-    // a restarted member does not yet know the changes that its state machine has applied
+    // skip a member that has just restarted: its core has not yet learned the applied configuration changes
     if (view.applied !== member.applied && member.term > 0) this.#checkConfiguration(member, view);
     if (view.role === 'candidate' && (member.role !== 'candidate' || member.term !== view.term))
       this.#checkCandidate(view);

@@ -11,7 +11,7 @@ interface Case {
   readonly size: number;
   readonly spare?: number;
   readonly config?: Partial<MemberConfig>;
-  /** leaders change often */
+  /** adds events that change the leader often */
   readonly eager?: true;
   readonly asyncApply?: true;
   /** clocks drift only a little, and partitions are long */

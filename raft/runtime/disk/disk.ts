@@ -43,14 +43,14 @@ export interface Disk {
 }
 
 /**
- * Uses the file descriptor for each entry's writes, because a FileHandle's methods take several times as long to start.
+ * Writes log entries through the raw file descriptor, because a FileHandle's methods have several times the overhead.
  */
 class SystemFile implements DiskFile {
   readonly writevSynced: DiskFile['writevSynced'];
   readonly #handle: FileHandle;
   readonly #synced: FileHandle | undefined;
 
-  /** `synced` is the same file opened with O_DSYNC, so one call writes and syncs */
+  /** `synced` is the same file opened with O_DSYNC, so that a single system call both writes and syncs */
   constructor(handle: FileHandle, synced: FileHandle | undefined) {
     this.#handle = handle;
     this.#synced = synced;

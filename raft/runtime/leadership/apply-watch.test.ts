@@ -24,12 +24,12 @@ void t.test('a leader hands over if its state machine hangs for some election ti
     applying.applied++;
     pass(4000);
   }
-  t.strictSame(handed, [], 'slow is not stuck');
+  t.strictSame(handed, [], 'a slow state machine does not count as stuck');
   pass(2000);
   t.match(handed, [/^b: the state machine has taken nothing for 5\d{3} ms$/]);
   pass(4000);
   t.equal(handed.length, 1);
   pass(2000);
-  t.equal(handed.length, 2, 'tried again after the same time');
+  t.equal(handed.length, 2, 'the hand-over is retried after the same delay');
   t.end();
 });

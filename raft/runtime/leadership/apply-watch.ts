@@ -4,15 +4,15 @@ import type { LeadershipHost } from './leadership-host.ts';
 type ApplyWatchHost = Pick<LeadershipHost, 'raw' | 'clock' | 'options' | 'applying'>;
 
 /**
- * How many election timeouts the state machine may be stuck. A full state machine buffer under load
- * causes shorter delays.
+ * A leader hands over after its state machine has been stuck for this many election timeouts. The limit is above the
+ * delays that a full write buffer causes under load.
  */
 const stuckElections = 5;
 
 /**
  * If a leader's state machine is stuck, for example because its disk is, the leader still sends
- * heartbeats. So no other leader is elected, and all proposals wait. After some election timeouts it hands
- * over leadership.
+ * heartbeats. So no other leader is elected, and all proposals wait. This class hands over leadership after
+ * `stuckElections` election timeouts.
  */
 export class ApplyWatch {
   readonly #host: ApplyWatchHost;

@@ -5,8 +5,8 @@ type Host = Pick<LeadershipHost, 'raw' | 'wal' | 'clock' | 'log' | 'options'>;
 
 /**
  * If we handed leadership to a member and got it back, that member may have a worse problem, such as a link
- * that loses large packets. For this many election timeouts, we choose that member again only if our disk is
- * stuck for longer than usual.
+ * that loses large packets. For this many election timeouts, we choose that member again only after our disk has been
+ * stuck for `stuckTimeoutsForSameSuccessor` election timeouts.
  */
 const rememberedTimeouts = 60;
 const stuckTimeoutsForSameSuccessor = 4;
@@ -21,7 +21,7 @@ export class DiskWatch {
   readonly #host: Host;
   readonly #handOver: (to: NodeId, reason: string) => void;
   #notBeforeMs = 0;
-  /** when a majority began to have more entries on disk */
+  /** since when a majority has had more entries on disk than this member */
   #behindSinceMs: number | undefined;
   #hasWarned = false;
   /** the last member that was asked to take over */

@@ -5,7 +5,7 @@ import { idleHeartbeatMs } from '../ticker.ts';
 
 /** We log a warning after this many missed heartbeats in a row. */
 const lateHeartbeats = 4;
-/** The longest gap of an idle leader that is not reported, as a multiple of its usual interval. */
+/** The longest gap between an idle leader's heartbeats that causes no warning, as a multiple of their interval. */
 const restingShareMax = 1.5;
 
 /**

@@ -5,7 +5,7 @@ import type { LeaderRecord } from '../types.ts';
 
 const recentMax = 16;
 
-/** The known prefixes of a reason. Metrics use only the prefix, and users also see the text after the colon. */
+/** The known kinds of reasons. A reason reads `<kind>: <details>`; metrics use only the kind. */
 const kinds: ReadonlySet<string> = new Set([
   'start of the group',
   'the only member',

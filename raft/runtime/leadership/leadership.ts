@@ -7,8 +7,8 @@ import type { NodeStatus } from '../types.ts';
 import type { LeadershipHost } from './leadership-host.ts';
 
 /**
- * Steps of the core's early countdown per heartbeat.
- * With 100 ms, the first member campaigns 5 ms after a connection closes.
+ * The number of `tickEarly` calls per heartbeat interval.
+ * With an interval of 100 ms, the first member campaigns 5 ms after the leader's connection closes.
  */
 const earlyStepsPerHeartbeat = 20;
 
@@ -67,7 +67,7 @@ export class Leadership {
       this.#onFirstCommit();
   }
 
-  /** Adds finer steps between the core's ticks while an early election is planned. */
+  /** Calls `tickEarly` between the regular ticks while the core counts down to an early election. */
   countFiner(): void {
     const { raw, clock, options, enter } = this.#host;
     if (this.#stopEarly !== undefined || !raw.isElectingEarly) return;

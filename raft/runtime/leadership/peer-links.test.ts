@@ -11,7 +11,7 @@ void t.test('a leader knows how long a peer has been silent', (t) => {
   tick(100, false);
   t.equal(links.silentTicks('b'), undefined, 'followers do not hear each other');
   tick(5);
-  t.equal(links.silentTicks('b'), undefined, 'it may be about to answer');
+  t.equal(links.silentTicks('b'), undefined, 'just after an election, the peer may still be about to answer');
   links.heard('b');
   tick(10);
   t.equal(links.silentTicks('b'), 10);

@@ -34,7 +34,10 @@ export class PeerLinks {
     else this.#leadsSince ??= this.#ticks;
   }
 
-  /** The ticks since the peer's last message. Only a leader hears from all peers, so it is undefined on others. */
+  /**
+   * The ticks since the peer's last message. Undefined unless this member leads, because only a leader hears from all
+   * peers.
+   */
   silentTicks(peer: NodeId): number | undefined {
     if (this.#leadsSince === undefined || this.#ticks - this.#leadsSince < settledTicks) return undefined;
     return this.#ticks - (this.#heardAt.get(peer) ?? this.#leadsSince);

@@ -6,13 +6,16 @@ import type { LogWindow } from './log-window.ts';
 import type { RaftNodeOptions } from '../types.ts';
 import type { Wal } from '../wal/wal.ts';
 
-/** The log is cut when it takes more memory than this, even if it has few entries. */
+/** The log is compacted when it takes more memory than this, even if it has few entries. */
 const logBytesMax = 64 * 1024 * 1024;
 /** the memory limit while a follower receives a snapshot and will need the entries after it */
 const neededBytesMax = 512 * 1024 * 1024;
 /** Followers rarely lag by more than this period, so entries expire after one to two periods. */
 const freshMs = 20_000;
-/** The log keeps this many bytes regardless of their age. It drops expired entries when it has twice as much. */
+/**
+ * The log keeps its newest entries up to this size, even if they have expired. It drops expired entries only once it is
+ * twice this size.
+ */
 const oldBytesMax = 2 * 1024 * 1024;
 
 export interface CutterParts {
@@ -66,7 +69,7 @@ export class LogCutter {
     this.#cut(index, expired);
   }
 
-  /** Returns the index up to which entries have expired; 0 within a period. */
+  /** Ends the current period if it is over, and returns the index up to which entries have expired; otherwise 0. */
   #maybeEndPeriod(index: LogIndex): LogIndex {
     const ms = this.#parts.clock.monotonicMs();
     const ended = this.#period;

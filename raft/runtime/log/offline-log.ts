@@ -36,7 +36,7 @@ export const readOnlyDisk: Disk = {
     return {
       read: (...of) => handle.read(...of),
       close: () => handle.close(),
-      // opening a log writes its end again to make it durable
+      // report success, because opening a log rewrites its tail to make it durable
       writev: (buffers) => Promise.resolve({ bytesWritten: buffers.reduce((sum, { length }) => sum + length, 0) }),
       appendFile: nothing,
       truncate: nothing,
@@ -84,7 +84,8 @@ async function lastWritten(dataDir: string): Promise<number> {
 }
 
 /**
- * Reads the log in `dataDir` without changing it. Throws CorruptFileError or WrongDataDirError, or if there is no log.
+ * Reads the log in `dataDir` without changing it. Throws CorruptFileError or WrongDataDirError for an unusable log, and
+ * also throws if there is no log.
  */
 export async function readOfflineLog(dataDir: string, metadata: WalMetadata, log: Log): Promise<OfflineLog> {
   const writtenAtMs = await lastWritten(dataDir);

@@ -26,8 +26,8 @@ export interface Recovered {
 /** The start of a new log. A joining member's log is empty until the leader sends a snapshot. */
 function initialLog(options: RaftNodeOptions): { mark: SnapshotMark; hardState: HardState } {
   if (options.initialState === 'existing') return bootAt(0, emptyConfState);
-  // The log starts after an entry 1 that no member has. This forces the leader to send a snapshot to any member that
-  // joins later, which is necessary because only a snapshot contains the initial configuration.
+  // The log starts at index 2, as if entry 1 had been compacted. This forces the leader to send a snapshot to any
+  // member that joins later, which is necessary because only a snapshot contains the initial configuration.
   return bootAt(1, { ...emptyConfState, voters: options.initialMembers.map(({ id }) => id).sort() });
 }
 

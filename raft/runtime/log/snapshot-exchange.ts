@@ -7,7 +7,7 @@ import type { SnapshotStore } from './snapshot-store.ts';
 import type { PeerTransport } from '../platform.ts';
 import type { StateMachine } from '../types.ts';
 
-/** The limit of snapshots sent at the same time; other followers wait. */
+/** The maximum number of snapshots sent at the same time; other followers wait. */
 const sendsMax = 2;
 /** How long after a snapshot its follower can still fetch the entries that follow it (as in etcd). */
 const followUpMs = 30_000;

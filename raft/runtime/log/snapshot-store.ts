@@ -56,7 +56,10 @@ export class SnapshotStore {
     return join(this.#dir, `${hex16(index)}.snap`);
   }
 
-  /** Stores an image; it is durable when the promise resolves. Passes on errors of `chunks` and then leaves no file. */
+  /**
+   * Stores an image; it is durable when the promise resolves. If reading `chunks` fails, it rethrows the error and
+   * leaves no file behind.
+   */
   async save(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<string> {
     const file = this.file(meta.index);
     const temporary = `${file}.${++this.#writers}.tmp`;

@@ -18,7 +18,7 @@ void t.test('AddressBook contains listed members and callers, but not this membe
   t.equal(book.called('b', ['http://b2']), true, 'a caller has a new URL: both are tried');
   t.strictSame(shown(book), ['b=http://b+http://b2', 'c=http://c']);
   book.list([at('b', 'http://b2'), at('c', 'http://c')]);
-  t.strictSame(shown(book), ['b=http://b2', 'c=http://c'], 'the list has caught up');
+  t.strictSame(shown(book), ['b=http://b2', 'c=http://c'], 'the member list now has the new URL');
   t.end();
 });
 

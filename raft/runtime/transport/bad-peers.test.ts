@@ -91,7 +91,7 @@ void t.test('impossible messages of a peer are refused with the reason, and neve
     t.equal(code, grpc.status.FAILED_PRECONDITION, name);
     t.match(details, /^member b refuses a message of member a: .*same version\?$/, name);
     t.match(details, says, name);
-    t.match(warnings.pop(), { peer: 'a', error: says }, `${name}: told here too`);
+    t.match(warnings.pop(), { peer: 'a', error: says }, `${name}: the receiver logs the reason too`);
   }
   t.strictSame(messages, []);
   await speak(url, identityMetadata(stranger, 'b', 'urgent'), [encodeMessages([good])], true);

@@ -82,7 +82,7 @@ function snapshotOf(wire: Partial<SnapshotMeta>): SnapshotMeta {
 
 /**
  * Checks each field, because the core does not.
- * Their order is that of `wholeMessage`, so that V8 uses one shape for all messages.
+ * The fields are in the same order as in `wholeMessage`, so that V8 uses one shape for all messages.
  */
 function fromWire(wire: unknown): Message {
   if (!Array.isArray(wire)) throw new RangeError('a peer sent something else than a message');

@@ -22,7 +22,7 @@ const acceptTimeoutMs = 2_000;
  * one accepts it within this time.
  */
 const verdictMs = 200;
-/** A stream that lasted this long reconnects at once; after shorter ones, the delay grows. */
+/** If a stream breaks after lasting this long, we reconnect at once. If it breaks sooner, we back off. */
 const stableMs = 500;
 
 export interface LaneOptions {

@@ -2,7 +2,9 @@ import type { CallContext, MessageCodec } from '../../../wire/grpc/server.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { Message, MessageType, NodeId } from '../../core/types.ts';
 
-/** A member sends only on streams that it opens. The response is one empty message, which means "accepted". */
+/**
+ * A member sends only on streams that it opens. The peer responds with one empty message when it accepts the stream.
+ */
 export const messagesPath = '/kuorum.raft.v1.Peer/Messages';
 export const snapshotPath = '/kuorum.raft.v1.Peer/Snapshot';
 

@@ -97,7 +97,7 @@ void t.test('unknown callers get answers', async (t) => {
   const b = await start(t, 'b');
   const a = await start(t, 'a', { listenUrls: [url], own: { id: 'a', clusterId: 'c', urls: [url] } });
   a.transport.setPeers([b.peer()]);
-  await eventually('both ways', () => (a.transport.isUp('b') && b.transport.isUp('a')) || undefined);
+  await eventually('both are connected', () => (a.transport.isUp('b') && b.transport.isUp('a')) || undefined);
   b.transport.send(heartbeat('b', 'a', 7));
   await eventually('an answer', () => a.seen.messages.find(({ commit }) => commit === 7));
   b.transport.setPeers([{ id: 'x', urls: ['http://127.0.0.1:9'] }]);
@@ -132,7 +132,7 @@ void t.test(
       Array.from({ length: 100 }, (_, i) => i),
     );
     await b.transport.close();
-    await eventually('told', () => a.seen.closed.includes('b') || undefined);
+    await eventually('the close is reported', () => a.seen.closed.includes('b') || undefined);
     a.transport.send(heartbeat('a', 'b'));
     t.ok(a.seen.unreachable.includes('b'), 'a message to a peer that is down is dropped and reported');
     const again = await start(t, 'b', { listenUrls });
@@ -270,7 +270,7 @@ void t.test(
     t.equal(calm, 2, 'enough rounds ran without a stall of this process');
     between.close();
     cut();
-    await eventually('told', () => a.seen.closed.length > 0 || undefined);
+    await eventually('the close is reported', () => a.seen.closed.length > 0 || undefined);
   },
 );
 

@@ -87,7 +87,7 @@ export interface ReadRecord {
 
 export type RecordFault = 'short' | 'bad header' | 'bad checksum';
 
-/** Returns the record at `at`, or its fault. */
+/** Returns the record at `at`, or the reason why it is invalid. */
 export function readRecord(bytes: Buffer, at: number, salt: number): ReadRecord | RecordFault {
   if (at + recordHeaderBytes > bytes.length) return 'short';
   if (bytes.readUInt16LE(at) !== recordMagic || bytes[at + 3] !== headerCheck(bytes, at)) return 'bad header';

@@ -28,7 +28,7 @@ export class WalReplay {
   #base: LogIndex;
 
   /**
-   * `firstIndex` is the first index of the oldest segment. Earlier entries were cut off, and a mark in
+   * `firstIndex` is the first index of the oldest segment. Earlier entries were compacted, and a mark in
    * the log must confirm that
    */
   constructor(expected: WalMetadata, firstIndex: LogIndex) {
@@ -72,7 +72,8 @@ export class WalReplay {
 
   #takeMark(mark: SnapshotMark | undefined): string | undefined {
     if (mark === undefined) return 'a malformed snapshot mark';
-    // Each segment repeats the current mark. A repeated reset must not void the entries after the first one.
+    // Each segment repeats the current mark. A repeated reset mark must not discard the entries written since the
+    // original.
     if (this.#mark?.kind === mark.kind && this.#mark.index === mark.index) return undefined;
     this.#mark = mark;
     if (mark.kind === 'reset') {

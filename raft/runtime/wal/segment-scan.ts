@@ -13,7 +13,8 @@ const sectorBytes = 512;
 
 /**
  * Passes every record of a segment to `take`; returns the end of the valid part. Zeros after it are unused space. It
- * refuses a bad record in a segment that is not the last, or before data that was synced later; see `refuseUnlessTorn`.
+ * throws for a bad record if the segment is not the last one, or if a later write follows the record; see
+ * `refuseUnlessTorn`.
  */
 export function scanSegment(
   file: string,
@@ -53,8 +54,8 @@ export const faultText: Readonly<Record<RecordFault, string>> = {
 /**
  * A record is torn when a crash interrupted the write that carried it: then the file ends inside it, or a sector of it
  * was never written (reads as zeros). Later records of the same unsynced write may follow it, because disks reorder
- * writes. A record of a later write may not, because that write began after this one was synced and acknowledged. Zeros
- * may also be real data: if a single flipped bit explains the fault, it is not a torn write.
+ * writes. A record of a later write cannot follow a torn one, because a write begins only after the previous one was
+ * synced. Zeros may also be real data: if a single flipped bit explains the fault, it is not a torn write.
  */
 function refuseUnlessTorn(file: string, bytes: Buffer, at: number, salt: number, fault: RecordFault): void {
   const next = nextRecord(bytes, at + 1, salt);

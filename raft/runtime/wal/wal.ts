@@ -117,7 +117,7 @@ export class Wal {
     return this.#head.mark;
   }
 
-  /** the age of the current write and sync; 0 if there is none */
+  /** how long the current write and sync has been running; 0 if there is none */
   get busyMs(): number {
     return this.#groupStartedMs === undefined ? 0 : this.#options.clock.monotonicMs() - this.#groupStartedMs;
   }
@@ -171,7 +171,7 @@ export class Wal {
     await this.#handle.close().catch(() => {});
   }
 
-  /** Ends like a crash: queued writes are lost, and nothing more is acknowledged. */
+  /** Simulates a crash: queued writes are lost, and nothing more is acknowledged. */
   async abandon(): Promise<void> {
     this.#ended = true;
     this.#queue = [];
@@ -225,8 +225,8 @@ export class Wal {
   }
 
   /**
-   * Returns the combined write and sync, if it can be used. It cannot if faults are injected, because those happen
-   * between write and sync, or if earlier data is not synced yet.
+   * Returns the function that writes and syncs in one call. Returns undefined if earlier data is not synced yet, or if
+   * faults are injected, because those must happen between the write and the sync.
    */
   #syncedWrite(): DiskFile['writevSynced'] {
     const { fsync, diskFault, faultPoint } = this.#options;

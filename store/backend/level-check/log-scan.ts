@@ -18,7 +18,7 @@ export interface LogScan {
   readonly atEnd: boolean;
 }
 
-/** Returns the end of the record at `at`, or a message with its fault. */
+/** Returns the end of the record at `at`, or a message that describes its damage. */
 function recordEnd(bytes: Buffer, at: number, blockEnd: number): number | string {
   if (at + headerBytes > bytes.length) return 'a record is cut off';
   const length = bytes.readUInt16LE(at + 4);

@@ -1,4 +1,4 @@
-/** Returns undefined if the number continues after the end. */
+/** Returns undefined if the buffer ends in the middle of the varint. */
 export function readVarint(bytes: Buffer, at: number): { value: number; end: number } | undefined {
   let value = 0;
   for (let i = 0; i < 8 && at + i < bytes.length; i++) {

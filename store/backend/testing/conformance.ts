@@ -42,6 +42,6 @@ export async function runConformanceSuite(t: Test, backend: Backend): Promise<vo
   await backend.replace(from([put('n', '1')], [put('m', '2')]));
   t.equal(await dump(backend), 'm=2 n=1');
   await backend.write([put('o', '3')]);
-  t.equal(await dump(backend), 'm=2 n=1 o=3', 'and it continues from there');
+  t.equal(await dump(backend), 'm=2 n=1 o=3', 'writes work after a replacement');
   t.ok((await backend.sizeBytes()) > 0);
 }

@@ -19,7 +19,7 @@ export interface AuthorizerOptions {
 
 export type Caller = Pick<CallContext, 'metadata' | 'peerCommonName'>;
 
-/** marks calls through the JSON gateway, whose certificate is not the caller's */
+/** the metadata field that marks calls through the JSON gateway; their certificate does not identify the caller */
 const gatewayField = 'grpcgateway-accept';
 const bearer = 'Bearer ';
 
@@ -81,7 +81,10 @@ export class Authorizer {
     return act();
   }
 
-  /** Like `ask`, for reads of keys. Repeats the check if users or roles have changed. */
+  /**
+   * Like `ask`, for reads of keys. It also throws 'auth-old-revision' if users or roles have changed since the caller
+   * was authenticated.
+   */
   async read<T>(call: Caller, check: (access: Access) => void, act: () => T): Promise<T> {
     return this.ask(
       call,

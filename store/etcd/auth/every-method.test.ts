@@ -77,7 +77,7 @@ const rows: readonly Row[] = [
   ['Auth/RoleGrantPermission', { name: 'u', perm: { key, permType: 2 } }, empty, denied],
   ['Auth/RoleRevokePermission', { role: 'u', key }, empty, denied],
 ];
-/** methods that not every member serves */
+/** methods that are tested only if our protos define them */
 const elsewhere: readonly Row[] = [['KV/RangeStream', { key }, empty, denied]];
 
 void t.test('rights for each method with authentication (CVE-2023-32082, CVE-2026-33343)', async (t) => {
@@ -113,7 +113,7 @@ void t.test('rights for each method with authentication (CVE-2023-32082, CVE-202
     const [method] = row;
     if (method === 'Auth/Authenticate') continue; // takes no token
     const want = method === 'Watch/Watch' ? reason('Unauthenticated desc = etcdserver: invalid auth token') : badToken;
-    await told(want, row, { token: 'abcdefghijklmnop.1' }, 'with a token of nobody');
+    await told(want, row, { token: 'abcdefghijklmnop.1' }, 'with an unknown token');
   }
   t.equal(cluster.running[0]!.describe().revision, revision, 'nothing was changed');
 

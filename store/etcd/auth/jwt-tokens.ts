@@ -18,7 +18,7 @@ const rememberedMax = 10_000;
 const rsaBitsMin = 2048;
 const ttlMsDefault = 300_000;
 const signMethods = /^(?:(?:HS|RS|PS|ES)(?:256|384|512)|EdDSA)$/;
-/** kinds of keys by the first letters of a method */
+/** the key type for the first two letters of a sign method, such as RS256 */
 const keyTypes: Readonly<Record<string, string>> = { RS: 'rsa', PS: 'rsa', ES: 'ec', Ed: 'ed25519' };
 
 export interface JwtOptions {

@@ -11,7 +11,7 @@ import { Passwords, type PasswordHasher, bcryptCost } from './passwords.ts';
 
 const authDefaults = { token: 'simple', tokenTtlMs: 300_000, bcryptCost: bcryptCost.default } as const;
 
-/** Like etcd, logs an out-of-range cost and uses the default instead. */
+/** Like etcd, logs an out-of-range bcrypt cost and uses the default instead. */
 function costOf({ bcryptCost: wanted = bcryptCost.default }: AuthOptions, log: Log): number {
   if (wanted >= bcryptCost.min && wanted <= bcryptCost.max) return wanted;
   log.warn({ given: wanted, ...bcryptCost }, 'the bcrypt cost is out of range; using the default');

@@ -58,7 +58,7 @@ void t.test(
       [hash, hash, hash],
     );
     await clients[0]!.call('KV/Put', { key: bytes('after'), value: bytes('1') });
-    t.equal((await rangeAt(clients[2]!)).header?.revision, 28, 'it continues from there');
+    t.equal((await rangeAt(clients[2]!)).header?.revision, 28, 'revisions continue from the backup');
     const watch = clients[1]!.watch();
     watch.send({ createRequest: { key: zero, rangeEnd: zero, startRevision: 22 } });
     t.match(await watch.next(), { created: true });

@@ -11,7 +11,7 @@ import type { LooseCommand } from '../state-machine/command.ts';
  * answered. So after a kill, some acknowledged changes are only in the log.
  *
  *     frame:   | length u56, padding u8 | record | padding … |      little-endian; a length of 0 ends what was written
- *     record:  type 2 is an entry, 4 begins the checksum anew, which continues over the data of all records
+ *     record:  type 2 is an entry; type 4 sets the running checksum, which covers the data of all records
  *
  * https://github.com/etcd-io/etcd/tree/main/server/storage/wal
  */

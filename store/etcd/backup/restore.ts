@@ -40,7 +40,7 @@ export interface RestoreOptions {
   readonly skipHashCheck?: boolean;
   /**
    * added to the revision, and earlier revisions are compacted.
-   * So clients that saw newer revisions than the backup's notice it and start again
+   * Clients that saw revisions newer than the backup's then get a compaction error, and read everything again
    */
   readonly bumpRevision?: number;
   /** distinguishes this cluster from others that are restored from the same file */
@@ -134,7 +134,7 @@ async function requireEmptyDir(dataDir: string): Promise<void> {
   if (found.length > 0) throw new Error(`data-dir ${JSON.stringify(dataDir)} exists, and is not empty`);
 }
 
-/** Different changes from a log give another hash, and so another cluster. */
+/** Mixes the changes from etcd's log into the backup's hash, so that different changes give another cluster ID. */
 function hashWith(sha256: string, changes: readonly LooseCommand[]): string {
   const hash = createHash('sha256').update(sha256);
   for (const command of changes) hash.update(commandCodec.encode(command));

@@ -44,7 +44,7 @@ function redirect(request: HttpRequest): HttpAnswer | undefined {
   return plain(307, '', { location: `${clean.replaceAll('\\', '%5C')}${query ? `?${query}` : ''}` });
 }
 
-/** Plain HTTP for monitoring alone: `--listen-metrics-urls`. */
+/** Serves only the health and metrics endpoints, as on `--listen-metrics-urls`. */
 export const monitoringEndpoints =
   (context: MemberContext): HttpHandler =>
   (request) => {

@@ -15,7 +15,7 @@ const logTimeoutMs = 5000;
 
 /**
  * Waits for pending log writes.
- * Reads here do not need the log, but etcd's do, so its checks detect a stuck log.
+ * etcd's health checks detect a stuck log, because its reads wait for the log. Our reads do not, so we wait here.
  */
 async function logWritten({ node, clock }: MemberContext): Promise<void> {
   const deadlineMs = clock.monotonicMs() + logTimeoutMs;

@@ -27,8 +27,8 @@ const refusal = (host: string): HttpAnswer => ({
 });
 
 /**
- * Protects `handler` like etcd: web pages whose host name points to this machine (DNS rebinding) get
- * no response, and pages of other origins need --cors.
+ * Protects `handler` like etcd: it refuses unencrypted requests whose Host is not in --host-whitelist, to prevent DNS
+ * rebinding. It sends CORS headers only to the origins in --cors.
  */
 export function withPolicy({ hosts, origins }: HttpPolicy, handler: HttpHandler): HttpHandler {
   const named = anybody(hosts) ? undefined : new Set(hosts);

@@ -35,7 +35,7 @@ export class JoinTracker {
     this.ready = new Promise((resolve) => (this.#resolveReady = resolve));
   }
 
-  /** stays true when the member is removed */
+  /** true once the member has arrived; it stays true even if the member is removed later */
   get isDone(): boolean {
     return this.#isDone;
   }

@@ -28,7 +28,7 @@ const heartbeatSecondsMax = 60;
  * Tracks lease expiry. Time is not part of the replicated state: the leader counts from the grant or the last
  * renewal, and only the leader proposes to revoke expired leases. A new leader resets all TTLs. So a lease
  * may last longer than requested, but never shorter.
- * And a renewal need not be in the log, if it is clearly ordered before or after the revocation:
+ * A renewal need not be in the log if it is clearly ordered before or after the revocation:
  *
  *     keep-alive ──▶ a quorum confirms our leadership ──▶ all earlier entries are applied: does the lease still exist?
  *

@@ -97,7 +97,7 @@ void t.test('a leader with a slow disk does not retry requests that are in its l
   await turn();
   clock.advance(1600);
   clock.advance(400);
-  t.equal(proposed.length, 1, 'it is slow, not lost');
+  t.equal(proposed.length, 1, 'the request is slow, but not lost');
   node.leads = { role: 'leader', term: 4 };
   clock.advance(250);
   t.equal(proposed.length, 2, 'proposed again in a new term, because it may be lost');

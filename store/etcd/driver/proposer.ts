@@ -87,7 +87,7 @@ export class Proposer {
     });
   }
 
-  /** the number of commands whose callers got an error without a known outcome */
+  /** the number of commands that this member gave up on, so that their callers got an error instead of an outcome */
   get failedCommands(): number {
     return this.#failed;
   }

@@ -10,8 +10,9 @@ const attemptMs = 2000;
 const retryableKinds: ReadonlySet<RaftUnavailableError['kind']> = new Set(['no-leader', 'leader-changed', 'timeout']);
 
 /**
- * Provides linearizable read points. It waits for a new leader up to the request timeout.
- * Reads that arrive together share one barrier in the Raft node.
+ * Makes reads linearizable: it delays a read until this member has applied all earlier commits (the "read point").
+ * Without a leader, it waits for one up to the request timeout. Reads that arrive together share one barrier in the
+ * Raft node.
  */
 export class ReadBarrier {
   readonly #node: RaftNode;

@@ -169,7 +169,7 @@ void t.test('a slow reader uses little memory, and misses no event', async (t) =
   const before = externalBytes();
   for (let i = 0; i < 200; i++) await post('kv/put', { key: base64('slow'), value });
   const held = externalBytes() - before;
-  t.ok(held < 60_000_000, `${held} bytes more, for 10 MB of values and as much again in JSON`);
+  t.ok(held < 60_000_000, `memory grew by ${held} bytes for 10 MB of values`);
   const versions: string[] = [];
   while (versions.length < 200) {
     const { result } = await conversation.next();

@@ -124,7 +124,7 @@ async function* single(message: unknown): AsyncIterable<unknown> {
   yield message;
 }
 
-/** Calls `onFault` if the first message is invalid; the method has not started then. */
+/** Yields the requests, and calls `onFault` if the very first one is invalid, before the method has seen any. */
 async function* watched(requests: AsyncIterable<unknown>, onFault: () => void): AsyncIterable<unknown> {
   let count = 0;
   try {

@@ -75,7 +75,7 @@ void t.test('a failed compaction is retried soon, and a compaction by another cl
   await pass(40);
   state.fails = undefined;
   await pass(3);
-  t.equal(state.compacted.length, 1, 'three minutes later');
+  t.equal(state.compacted.length, 1, 'the compaction is retried within three minutes');
   state.fails = new MvccError('compacted');
   await pass(60);
   state.fails = undefined;

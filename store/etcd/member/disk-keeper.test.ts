@@ -45,7 +45,7 @@ void t.test('startDiskReclaimer rewrites wasteful files, but not repeatedly with
   t.equal(await pass(10_000), 1);
   t.equal(await pass(3_600_000), 1, 'not repeated if disk usage did not drop');
   disk += 200 * mib;
-  t.equal(await pass(600_000), 2, 'it grew again');
+  t.equal(await pass(600_000), 2, 'repeated after the files have grown again');
   stop();
   disk += 900 * mib;
   t.equal(await pass(3_600_000), 2);

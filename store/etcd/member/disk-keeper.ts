@@ -3,7 +3,7 @@ import type { MemberContext } from '../driver/member-context.ts';
 const mebibyte = 1024 * 1024;
 const checkEveryMs = 10_000;
 const againAfterMs = 5 * 60_000;
-/** LevelDB normally keeps this much unneeded data */
+/** the amount of obsolete data that is normal for LevelDB, and not worth a rewrite */
 const spareBytes = 128 * mebibyte;
 const spareFactor = 2;
 
@@ -12,8 +12,8 @@ export const isWasteful = (diskBytes: number, inUseBytes: number): boolean =>
   diskBytes > spareFactor * inUseBytes + spareBytes;
 
 /**
- * Reclaims disk space after compactions, in the background. LevelDB does that itself where new writes overlap
- * old ones; this handles the rest.
+ * Reclaims disk space after compactions, in the background. LevelDB reclaims space by itself only in key ranges that
+ * get new writes; this covers the other ranges.
  */
 export function startDiskReclaimer({ clock, machine, log, diskBytes }: MemberContext): () => void {
   let lastMs = -Infinity;
@@ -36,8 +36,7 @@ export function startDiskReclaimer({ clock, machine, log, diskBytes }: MemberCon
   return clock.every(checkEveryMs, () => {
     const { sizeBytes, compactPending } = machine.state.mvcc;
     if (busy || compactPending || machine.stopped || clock.monotonicMs() - lastMs < againAfterMs) return;
-    // require that the files have grown since the last rewrite, because another rewrite would not
-    // free what that one left
+    // require that the files have grown since the last rewrite, because rewriting the same files would free nothing
     if (leftBytes === 0) leftBytes = diskBytes();
     const grown = lastMs === -Infinity || diskBytes() > leftBytes + spareBytes;
     if (grown && isWasteful(diskBytes(), sizeBytes)) void tidy();

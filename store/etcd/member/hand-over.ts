@@ -15,8 +15,8 @@ export interface HandOverOptions {
 
 /**
  * Before a leader stops, it tells the best follower to take over, which avoids an election timeout. It keeps running
- * until its own clients have their responses, but for at most half an election timeout. If the whole group stops, there
- * is no member to take over.
+ * until its own clients have their responses, but for at most half an election timeout. If the transfer fails, for
+ * example because all members are stopping, it just stops.
  */
 export async function handOverBeforeStop(node: RaftNode, options: HandOverOptions): Promise<void> {
   const { clock, log, electionMs, pendingCommands } = options;

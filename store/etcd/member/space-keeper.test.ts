@@ -30,7 +30,7 @@ void t.test('NOSPACE is raised above the quota, and cleared when there is space'
   const refusal = { code: 8, details: 'etcdserver: mvcc: database space exceeded' };
   await t.rejects(put('k'), refusal);
   t.equal(await alarms(client), 1);
-  await t.rejects(client.call('KV/Put', { key: bytes('small'), value: bytes('1') }), refusal, 'even a small one');
+  await t.rejects(client.call('KV/Put', { key: bytes('small'), value: bytes('1') }), refusal, 'even a small put');
   await t.rejects(client.call('Lease/LeaseGrant', { TTL: 100 }), refusal);
   const status = await client.call<{ errors: string[] }>('Maintenance/Status', {});
   t.match(status.errors, [/^memberID:\d+ alarm:NOSPACE$/]);

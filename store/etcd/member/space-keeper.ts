@@ -3,7 +3,10 @@ import { idToBigint } from '../options/member-ids.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
 const checkEveryMs = 1000;
-/** a fraction of the quota. If the alarm were cleared right at the quota, it would return with the next write */
+/**
+ * the alarm is cleared below this fraction of the quota. If the alarm were cleared right at the quota, it would return
+ * with the next write
+ */
 const clearBelow = 0.9;
 const deactivate = 2;
 

@@ -38,8 +38,8 @@ export interface EtcdMemberOptions {
   /** name → peer URLs */
   readonly initialCluster: Readonly<Record<string, readonly string[]>>;
   /**
-   * 'vacant' is like 'existing', but `initialCluster` may name more members than exist. The member finds
-   * itself by its peer URLs
+   * 'vacant' is like 'existing', but `initialCluster` may name more members than exist. The member identifies its own
+   * entry by its peer URLs
    */
   readonly initialClusterState?: 'new' | 'existing' | 'vacant';
   /**
@@ -76,7 +76,8 @@ export interface EtcdMemberOptions {
   /** without it, history stays until a client compacts */
   readonly autoCompaction?: AutoCompaction | undefined;
   /**
-   * comparisons of the members' data. With `initial`, a member compares before it serves clients. Default: all of them
+   * when members compare their data. With `initial`, a member also compares before it serves clients. By default, all
+   * these checks are enabled
    */
   readonly corruptionCheck?: CorruptionCheckTimes & { readonly initial: boolean };
   /** limits of a client's connection */
@@ -90,7 +91,7 @@ export interface EtcdMemberOptions {
   readonly listenClientHttpUrls?: readonly string[];
   /** additional URLs for /metrics and health endpoints; default none */
   readonly listenMetricsUrls?: readonly string[];
-  /** plain HTTP */
+  /** the allowed hosts and origins of plain HTTP requests */
   readonly httpPolicy?: HttpPolicy;
   /** writes the log without fsync, so a crash loses acknowledged data */
   readonly unsafeNoFsync?: boolean;

@@ -2,6 +2,6 @@ export interface MemberRecord {
   readonly name: string;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
-  /** absent for voters */
+  /** true for a learner; absent for a voter */
   readonly learner?: boolean;
 }

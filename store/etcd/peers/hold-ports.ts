@@ -6,14 +6,15 @@ import { addressOf } from '../../../base/net/host-port.ts';
 export type HoldPorts = (urls: readonly string[]) => Promise<() => void>;
 
 /**
- * A new member holds its peer ports while it asks the others about itself. A proxy in front of a closed port accepts
- * connections but does not respond, so members that start together would treat each other as slow, and wait.
+ * A new member listens on its peer ports while it asks its peers whether it may start. If the ports were closed, a
+ * proxy in front of them would accept connections but not respond. Members that start together would then treat each
+ * other as slow, and wait.
  */
 export const holdPorts: HoldPorts = async (urls) => {
   const servers = urls
     .filter((url) => url.startsWith('http'))
     .map((url) => createServer((socket) => socket.destroy()).listen(addressOf(url)));
-  // the real listener reports a port that cannot be bound
+  // ignore bind errors here, because the real listener reports them later
   await Promise.allSettled(servers.map((server) => once(server, 'listening')));
   return () => servers.forEach((server) => server.close());
 };

@@ -63,7 +63,7 @@ class Folders {
     await this.#join(place);
   }
 
-  /** `place` continues alone, and the others join it. */
+  /** Makes the member at `place` a cluster of one, and lets the others join it. */
   async recover(place: number): Promise<void> {
     const { memberId } = this.#identities[place]!;
     for (const id of this.#members.keys()) if (id !== memberId) applyChange(this.#state, { kind: 'remove', id });
@@ -84,7 +84,7 @@ class Folders {
     await this.startAll();
   }
 
-  /** The error of a start with this data and another cluster's flags. */
+  /** Starts the member with its own data but another cluster's flags, and returns the error message. */
   refusal(place: number): Promise<string> {
     const other = { initialClusterToken: 'another' };
     return this.#start(place, other).then(

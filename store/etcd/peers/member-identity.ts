@@ -29,7 +29,7 @@ import type { Identity } from '../state-machine/identity.ts';
 /** The identity with which a member starts. */
 export interface MemberIdentity extends Bootstrap {
   readonly initialState: 'new' | 'existing';
-  /** see `Identity`; joining members also get it */
+  /** see `Identity`; a joining member gets it from its peers */
   readonly restoredFor: string | undefined;
 }
 
@@ -50,8 +50,8 @@ const joinAttempts = 10;
 const joinPauseMs = 300;
 
 /**
- * The number of attempts to ask a slow peer. It may know that this member must not start, so waiting matters
- * more than a quick start.
+ * The number of attempts to ask a slow peer. The peer may know that this member was removed or has lost its data, so
+ * its answer is worth a slower start.
  */
 const slowAttempts = 5;
 

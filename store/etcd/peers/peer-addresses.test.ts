@@ -47,7 +47,7 @@ void t.test('names are resolved only if the URLs differ, and unknown names are r
   };
   const patient = addressesAt(clock);
   t.strictSame(await patient.addresses.spelledAs(['http://gone:1'], [['http://db1:1']]), ['http://gone:1']);
-  t.equal(patient.asked.filter((host) => host === 'gone').length, 31, 'each second for half a minute');
+  t.equal(patient.asked.filter((host) => host === 'gone').length, 31, 'retried each second for half a minute');
 });
 
 void t.test('advertised URLs agree with equal ones in --initial-cluster', async (t) => {

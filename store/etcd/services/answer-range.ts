@@ -9,7 +9,7 @@ import { type MemberContext, headerOf, withHeader } from '../driver/member-conte
 const codec = etcd.codec<RangeResponse>('etcdserverpb.RangeResponse');
 export const rangeAnswerCodec = orEncoded<Loose<RangeResponse>>(codec);
 
-/** ranges with at most this many keys are answered at once */
+/** ranges with at most this many keys are answered in one step, without slicing */
 const firstSliceKeys = 250;
 /** the approximate amount that we read and encode in a few milliseconds */
 const sliceBytes = 2 * 1024 * 1024;

@@ -41,7 +41,7 @@ void t.test('tokens and permissions are valid on all members', async (t) => {
   }
   await client(0).call('Auth/UserRevokeRole', { name: 'u', role: 'u' }, root);
   for (const i of [0, 1, 2]) {
-    t.equal(await refusal(client(i).call('KV/Range', { key: bytes('mine/a') }, u)), denied, 'a read sees it at once');
+    t.equal(await refusal(client(i).call('KV/Range', { key: bytes('mine/a') }, u)), denied, 'revoked at once');
   }
   const described = await cluster.settled();
   t.equal(new Set(described.map((d) => `${d.hash} ${JSON.stringify(d.auth)}`)).size, 1);
@@ -107,7 +107,7 @@ void t.test('CVE-2021-28235: no password is logged', async (t) => {
   const contents = await Promise.all(files.map((file) => readFile(join(file.parentPath, file.name), 'latin1')));
   t.ok(
     contents.some((content) => content.includes('root')),
-    'the user is there',
+    'the files contain the user’s name',
   );
   for (const word of words)
     t.notOk(

@@ -17,7 +17,7 @@ const clusterVersion = `${major}.${minor}`;
  * that etcd would accept, with the reason. All other answers are etcd's.
  */
 export async function downgrade(context: MemberContext, request: DowngradeRequest): Promise<Loose<DowngradeResponse>> {
-  // etcd also accepts a cancellation without a downgrade
+  // like etcd, accept a cancellation even if no downgrade is in progress
   if (request.action === action.cancel) return { version: clusterVersion };
   if (request.action !== action.validate && request.action !== action.enable) {
     throw new GrpcError(grpcCode.unknown, 'etcdserver: unknown method');

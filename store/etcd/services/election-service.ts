@@ -17,7 +17,7 @@ import { streaming, unary } from './service.ts';
 import { enter, leaseOf, nextEvent, oldestUnder, prefixOf, waitForTurn, whileHeld } from './waiting-line.ts';
 import type { WatchHub } from '../driver/watch-hub.ts';
 
-/** the messages of etcd's client library, which has no codes for these errors */
+/** makes an error as etcd's client library does: these errors have a message, but no gRPC code */
 const electionError = (text: string): GrpcError => new GrpcError(grpcCode.unknown, text);
 const notLeader = 'election: not leader';
 const noLeader = 'election: no leader';
@@ -115,7 +115,7 @@ async function firstProclamation(
   return event && { revision: event.kv.modRevision, kv: event.kv };
 }
 
-/** Sends later values of the key of `from` until the key is deleted. */
+/** Sends each new value of the leader's key after the proclamation `from`, until that key is deleted. */
 function follow(
   hub: WatchHub,
   from: Proclamation,

@@ -25,7 +25,7 @@ const goneTtl = -1;
 
 /**
  * The maximum number of renewals that one stream handles at the same time. All leases of a client use one stream, and
- * concurrent renewals share a leadership confirmation. The limit leaves room for writes.
+ * concurrent renewals share a leadership confirmation. The limit keeps renewals from crowding out writes.
  */
 const renewalsMax = 64;
 

@@ -197,9 +197,9 @@ void t.test('with authentication, locking a name needs permission to write keys 
   const ask = (path: string, request: object, fields: Fields): Promise<string> =>
     answerOf(cluster.clientUrl(0), path, request, fields);
   for (const [path, mine, others, allowed] of rows) {
-    t.match(await ask(path, mine, u), allowed, `${path} with the right`);
+    t.match(await ask(path, mine, u), allowed, `${path} with the permission`);
     t.equal(await ask(path, others, u), 'PERMISSION_DENIED: etcdserver: permission denied', `${path} without it`);
-    t.equal(await ask(path, mine, {}), 'INVALID_ARGUMENT: etcdserver: user name is empty', `${path} without a name`);
+    t.equal(await ask(path, mine, {}), 'INVALID_ARGUMENT: etcdserver: user name is empty', `${path} without a user`);
   }
 });
 

@@ -18,7 +18,7 @@ export interface ClusterView {
 
 const quorumOf = (count: number): number => Math.floor(count / 2) + 1;
 
-/** members get their name when they first run */
+/** counts the members that have ever run: a member gets its name only when it first starts */
 const started = (members: readonly (readonly [string, MemberRecord])[]): number =>
   members.filter(([, { name }]) => name !== '').length;
 
@@ -43,7 +43,7 @@ function faultOfRemoving(view: ClusterView, voters: Voters, { id }: MemberChange
   if (view.members.get(id)?.learner === true) return undefined;
   const others = voters.filter(([voter]) => voter !== id);
   if (others.length === 0 || started(others) < quorumOf(others.length)) return 'not-enough-started';
-  // removing a member that is down loses nothing
+  // removing a member that is down does not reduce the number of healthy members
   if (id !== view.id && view.connectedMs(id) === undefined) return undefined;
   const active = voters.filter(([voter]) => healthy(view, voter)).length;
   return active - 1 < 1 + Math.floor((voters.length - 1) / 2) ? 'unhealthy-cluster' : undefined;

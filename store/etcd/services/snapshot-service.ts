@@ -64,7 +64,7 @@ async function sendSnapshot(context: MemberContext, stream: Stream): Promise<voi
   }
 }
 
-/** Like in etcd, learners answer it too. */
+/** As in etcd, learners serve snapshots too. */
 export const snapshotMethods = (context: MemberContext): Method[] => [
   streaming('/etcdserverpb.Maintenance/Snapshot', (stream: Stream) => sendSnapshot(context, stream)),
 ];

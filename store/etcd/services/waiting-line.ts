@@ -7,8 +7,8 @@ import type { LocalCalls } from './local-calls.ts';
 import type { WatchHub, WatchOptions } from '../driver/watch-hub.ts';
 
 /**
- * The common part of locks and elections. It uses the keys of etcd's client library: each waiting client has a key
- * under its prefix, bound to a lease, and the oldest key holds the lock.
+ * A place in the queue of a lock or an election. The queue has the same keys as in etcd's client library: each waiting
+ * client has a key under its prefix, bound to a lease, and the oldest key holds the lock.
  *
  *     lock "a", leases 1f and 2c            a/1f   created at 7   holds
  *                                           a/2c   created at 9   waits until nothing older than 9 is left
@@ -27,7 +27,9 @@ const compareEqual = 0;
 const compareCreate = 1;
 const sort = { ascend: 1, descend: 2, byCreateRevision: 2 } as const;
 
-/** The range [prefix, prefix + 1). The prefix ends with a slash, so its last byte can be incremented. */
+/**
+ * Returns the range of all keys with this prefix. The prefix ends with a slash, so its last byte can be incremented.
+ */
 function underPrefix(prefix: Uint8Array): { key: Uint8Array; rangeEnd: Uint8Array } {
   const rangeEnd = prefix.slice();
   rangeEnd[rangeEnd.length - 1]! += 1;

@@ -212,7 +212,7 @@ class WatchCall implements WatchOutlet {
     }
   }
 
-  /** Rejects if the member has no leader for too long, so that clients that need one use another member. */
+  /** Rejects if the member has no leader for too long, so that clients that need a leader switch to another member. */
   #leaderLost(): { promise: Promise<never>; stop: () => void } {
     const { clock, limits, node } = this.#context;
     if (!needsLeader(this.#stream)) return { promise: new Promise(() => {}), stop: () => {} };
@@ -235,7 +235,7 @@ class WatchCall implements WatchOutlet {
   }
 }
 
-/** etcd's client parses the code from this text. */
+/** Returns the cancel reason of a refused watch. etcd's client parses the gRPC code from this text. */
 function watchRefusal({ kind }: AuthError): string {
   const { message } = etcdError(kind);
   const name = refusalCodes[kind];

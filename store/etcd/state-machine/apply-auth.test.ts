@@ -143,11 +143,11 @@ void t.test('authentication succeeds only if nothing changed since the password 
   t.equal(authenticate('cert'), 'etcdserver: authentication failed, invalid user ID or password');
   t.equal(apply({ auth: { disable: {} } }, 'root'), 'done');
   t.equal(authenticate('u'), 'etcdserver: authentication is not enabled');
-  t.strictSame(events, [{ kind: 'forget', user: 'u' }, { kind: 'disabled' }], 'no other token');
+  t.strictSame(events, [{ kind: 'forget', user: 'u' }, { kind: 'disabled' }], 'no further token is issued');
   await machine.stop();
 });
 
-void t.test('a wrong password is refused, and changes nothing', async (t) => {
+void t.test('a malformed password hash is refused, and changes nothing', async (t) => {
   const { machine, apply } = await open();
   const refused = 'auth: authentication failed, password was given for no password user';
   t.equal(apply({ auth: { userAdd: { name: 'x', hashedPassword: 'not base64!' } } }), refused);

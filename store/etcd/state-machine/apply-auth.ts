@@ -60,7 +60,7 @@ const changes: Changes = {
 };
 const names = Object.keys(changes) as Change[];
 
-/** Applies a command, or throws an AuthError without any change. */
+/** Applies a command. If the command is refused, it throws an AuthError and leaves the state unchanged. */
 export function applyAuth(context: ApplyContext, command: AuthCommand): object {
   const { state, observer } = context;
   const header = { revision: state.mvcc.revision };

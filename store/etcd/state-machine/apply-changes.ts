@@ -34,7 +34,7 @@ export async function applyChanges(backend: Backend, commands: readonly LooseCom
       const whole = commandCodec.decode(commandCodec.encode(command));
       applyCommand({ state, observer: noObserver, term: 0, index: 0 }, whole);
     } catch {
-      // the client got an error, and the store has not changed
+      // a refused command leaves the store unchanged, so skip it
     }
     if (ops.length > before) changes++;
   }

@@ -33,7 +33,7 @@ export function applyEntry(state: StoreState, { type, index, term, data }: Entry
     try {
       applyCommand({ state, observer: noObserver, term, index }, commandCodec.decode(bytes));
     } catch {
-      // the client got an error, and the store has not changed
+      // a refused command leaves the store unchanged, so skip it
     }
   }
 }

@@ -93,7 +93,8 @@ const appliers: Appliers = {
 const names = Object.keys(appliers) as (keyof Command)[];
 
 /**
- * Applies a command. The result depends only on state, term and command. Throws the client's error without any change.
+ * Applies a command. The result depends only on state, term and command. If the command is refused, it throws the error
+ * for the client and leaves the state unchanged.
  */
 export function applyCommand(context: ApplyContext, command: SignedCommand): object {
   if (context.state.auth.enabled) checkAccess(context.state, command);

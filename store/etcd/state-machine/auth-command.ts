@@ -10,7 +10,7 @@ import type {
   RoleRequest,
 } from '../../../wire/proto/etcd-auth-types.ts';
 
-/** They contain no plaintext passwords, only bcrypt hashes in `hashedPassword`. */
+/** The commands contain no plaintext passwords, only bcrypt hashes in `hashedPassword`. */
 export const authCommandProto = `
 syntax = "proto3";
 package kuorum;

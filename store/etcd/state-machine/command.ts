@@ -105,5 +105,5 @@ export type LooseCommand = Loose<SignedCommand>;
 export const entryCodec = etcd.codec<Entry>('kuorum.Entry');
 export const commandCodec = etcd.codec<SignedCommand>('kuorum.Command');
 
-/** The identity of an entry: see `Entry`. */
+/** The numbers that identify an entry and its proposal within a session; see `Entry`. */
 export type EntryIdentity = Pick<Entry, 'sequence' | 'proposal'>;

@@ -33,7 +33,7 @@ void t.test(
       await t.rejects(startEtcdMember(one!), { name: 'DataVersionError', message });
       await t.rejects(startEtcdMember({ ...one!, forceNewCluster: true }), { message });
       await t.rejects(readSurvivor(dataDir, silentLog), { message });
-      t.hasStrict(JSON.parse(readFileSync(file, 'utf8')), { kuorum: '9.9.9' }, 'it stays as it was');
+      t.hasStrict(JSON.parse(readFileSync(file, 'utf8')), { kuorum: '9.9.9' }, 'the file is unchanged');
     }
 
     for (const older of [JSON.stringify({ kuorum: '0.0.9', format: { log: 1, store: 1 } }), undefined]) {

@@ -38,7 +38,7 @@ function parse(file: string, text: string): DataVersion {
   try {
     found = JSON.parse(text) as Partial<DataVersion> | null;
   } catch {
-    // reported below
+    // the check below reports an unreadable file
   }
   const { log, store } = found?.format ?? {};
   if (typeof found?.kuorum === 'string' && Number.isInteger(log) && Number.isInteger(store))

@@ -1,6 +1,9 @@
 /** the maximum number of a session's entries in flight; also limits how far later ones may overtake an entry */
 export const sessionWindow = 4096;
-/** the maximum number of remembered sessions. Each run of a member is one; the least recently used are dropped first */
+/**
+ * the maximum number of remembered sessions. Each run of a member is one session; the least recently used are dropped
+ * first
+ */
 const sessionsMax = 64;
 
 interface Session {

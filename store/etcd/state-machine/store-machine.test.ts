@@ -124,7 +124,7 @@ void t.test('an entry that was proposed twice is applied once', async (t) => {
   await machine.stop();
   const again = await open(backend);
   void again.machine.apply([{ index: 3, term: 3, data }]);
-  t.equal(again.machine.state.mvcc.revision, 2, 'nor after a restart');
+  t.equal(again.machine.state.mvcc.revision, 2, 'the duplicate is not applied after a restart either');
   await again.machine.stop();
 });
 

@@ -43,7 +43,7 @@ export type Outcome = { readonly result: object } | { readonly error: unknown };
 export interface MachineListener {
   /** an entry of `session` was applied, with an outcome for each command */
   applied(session: bigint, entry: EntryIdentity, outcomes: readonly Outcome[]): void;
-  /** the log has another copy of an entry of `session` */
+  /** a duplicate of an already applied entry of `session` was skipped */
   repeated(session: bigint, entry: EntryIdentity): void;
   /** a batch of entries is applied, so new revisions are readable */
   batchDone(): void;
@@ -87,7 +87,7 @@ export class StoreMachine implements StateMachine {
   #state: StoreState;
   readonly #sessionsChanged = new Set<string>();
   #compacting = false;
-  /** true while a snapshot replaces the backend, which must not receive changes of the old state then */
+  /** true while a snapshot replaces the backend; meanwhile, changes of the old state must not be written */
   #restoring = false;
   #stopped = false;
   #bytesAtNoSpace = 0;
@@ -161,7 +161,7 @@ export class StoreMachine implements StateMachine {
     return this.#state;
   }
 
-  /** The store's size when NOSPACE was raised last; 0 if this process has not seen that. */
+  /** The store's size when NOSPACE was last raised; 0 if it has not been raised since this process started. */
   get bytesAtNoSpace(): number {
     return this.#bytesAtNoSpace;
   }

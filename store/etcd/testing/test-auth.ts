@@ -7,7 +7,7 @@ import { type TestClient, bytes } from './test-client.ts';
 
 export type Fields = Record<string, string>;
 
-/** `prefix` [p, p+1) */
+/** Returns the range of all keys with this prefix. */
 export const prefixOf = (prefix: string): { key: Uint8Array; rangeEnd: Uint8Array } => {
   const end = bytes(prefix);
   end[end.length - 1]!++;

@@ -34,7 +34,7 @@ export async function reserveOptions(
   return { options, remove: () => rm(directory, { recursive: true, force: true }) };
 }
 
-/** busy machines are slow */
+/** a long timeout, because busy machines are slow */
 const timeoutMs = 60_000;
 
 export class TestCluster {

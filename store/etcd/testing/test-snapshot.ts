@@ -5,7 +5,7 @@ import { systemClock } from '../../../base/clock.ts';
 import type { SnapshotResponse } from '../../../wire/proto/etcd-types.ts';
 import { etcd } from '../state-machine/command.ts';
 
-/** busy machines are slow */
+/** a long timeout, because busy machines are slow */
 const timeoutMs = 60_000;
 const path = '/etcdserverpb.Maintenance/Snapshot';
 

@@ -36,7 +36,7 @@ class UniquePositions {
   }
 }
 
-/** In the order of the writes. */
+/** Returns all anchors, in the order of their writes. */
 export function findAnchors(mvcc: MvccStore, writes: readonly Write[]): readonly Anchor[] {
   const revisions = new UniquePositions();
   for (let revision = Math.max(1, mvcc.compactRevision) + 1; revision <= mvcc.revision; revision++) {

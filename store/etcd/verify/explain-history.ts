@@ -14,8 +14,8 @@ import type { Write } from './write-effects.ts';
  *     store   41 a=1         (the comparison failed)            42 c is gone    43 a=3
  *
  * The store has all data at each revision since its compaction. So we can replay each command on the revision before
- * it, and must get exactly the store's next revision. The log must start at the only revision from which the replay
- * matches up to the end.
+ * it, and must get exactly the store's next revision. The log starts at the one revision from which the replay matches
+ * the store up to the end.
  */
 export interface Explanation {
   /** the number of writes that are older than the store's history */
@@ -40,7 +40,7 @@ const doubtsAccepted = 64;
 const anchorsTried = 16;
 /** the maximum number of no-op writes before an anchor */
 const idleWritesMax = 256;
-/** how many later writes we try to find the one that created a revision */
+/** how many later writes we examine when we search for the write that created a revision */
 const laterWrites = 16;
 /** the maximum number of replayed commands in all attempts, so that a hopeless search ends */
 const stepsMax = 500_000;
@@ -94,7 +94,7 @@ export class HistoryExplainer {
     return best ?? this.#withoutAnchors(doubtsMax);
   }
 
-  /** Searches without anchors, because all values may be deleted, or repeat values from before the log. */
+  /** Searches without anchors, because there may be none: all values may be deleted, or equal older values. */
   #withoutAnchors(doubtsMax: number): Explanation | undefined {
     for (const place of this.#allStarts()) {
       const found = this.#from(place, doubtsMax);

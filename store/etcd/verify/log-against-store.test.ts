@@ -218,7 +218,7 @@ void t.test('log against store: random writes pass wherever the log is truncated
     else if (isSure) wrong.push(`seed ${seed}, cut ${cut}: damage is called sound`);
   }
   t.strictSame(wrong, []);
-  t.ok(found > damaged * 0.9, `${found} of ${damaged}: others are left open, as few entries are left`);
+  t.ok(found > damaged * 0.9, `${found} of ${damaged}: the rest had too few entries to compare`);
 });
 
 void t.test(
@@ -247,6 +247,6 @@ void t.test(
       }
     }
     t.strictSame(wrong, []);
-    t.ok(damage.told > damage.missed, `damage is still told: ${JSON.stringify(damage)}`);
+    t.ok(damage.told > damage.missed, `damage is still reported: ${JSON.stringify(damage)}`);
   },
 );

@@ -24,7 +24,10 @@ function sweep(mvcc: MvccStore): void {
   while (mvcc.compactPending) mvcc.compactStep(10_000);
 }
 
-/** True if the log has all entries from the start. Even with a snapshot mark, they may all still be there. */
+/**
+ * True if the log has all entries from the start. That can be so even after a snapshot, because the log keeps entries
+ * for slow followers.
+ */
 const isComplete = ({ mark }: OfflineLog, { joined, restoredFor }: Identity): boolean =>
   mark.kind !== 'reset' && mark.logStart.index <= 1 && joined === undefined && restoredFor === undefined;
 

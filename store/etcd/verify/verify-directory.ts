@@ -29,7 +29,7 @@ export interface VerifyReport {
 
 export type DirectoryKind = 'member' | 'raft' | 'store';
 
-/** The part of a member that is in the directory; undefined if there is none. */
+/** Returns whether the directory holds a whole member, only its log or only its store; otherwise undefined. */
 export function kindOfDirectory(directory: string): DirectoryKind | undefined {
   if (existsSync(join(directory, 'store')) || existsSync(join(directory, 'raft'))) return 'member';
   if (existsSync(join(directory, 'wal'))) return 'raft';

@@ -80,7 +80,7 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
     return this.#assembler;
   }
 
-  /** True if no content has arrived. */
+  /** True if no part of the request body has arrived. */
   get isFresh(): boolean {
     return this.#assembler === undefined;
   }

@@ -158,7 +158,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     }
   }
 
-  /** Runs a call whose request is one message in one frame, as in most calls. */
+  /** The fast path: runs a unary call whose request is one message in one frame. Returns false for other calls. */
   #runWhole(call: Call, data: Buffer): boolean {
     const mayBeWhole =
       !call.plain &&

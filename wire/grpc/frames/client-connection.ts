@@ -254,7 +254,7 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
     if (this.#isClosing && this.#calls.size === 0) this.#socket.end();
   }
 
-  /** Called if the server finishes its current calls and takes no new ones. */
+  /** Handles a GOAWAY: the server finishes its current calls and accepts no new ones. */
   #goAway(lastStreamId: number): void {
     this.#isClosing = true;
     const unseen = [...this.#calls.values()].filter(({ id }) => id > lastStreamId);

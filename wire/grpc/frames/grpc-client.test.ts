@@ -199,9 +199,9 @@ void t.test('serverStream: the server waits for a slow reader, and notices when 
   const first = await settled();
   t.ok(first * part.length < 32 * 1024 * 1024, `${first} messages wait`);
   for (let i = 0; i < first; i++) await messages.next();
-  await eventually('it continues', () => sent > first);
+  await eventually('the server continues', () => sent > first);
   await messages.return();
-  await eventually('it stops', () => stopped);
+  await eventually('the handler stops', () => stopped);
 
   const abort = new AbortController();
   const others = client.serverStream(endless, Buffer.of(), { signal: abort.signal });
@@ -290,15 +290,15 @@ void t.test(
     server.on('stream', (stream) => void waiting.push(stream));
     const client = clientOf(t, await listening(t, server));
     const first = client.unary(echo, Buffer.of(1), timeoutMs);
-    await eventually('the first', () => waiting.length === 1);
+    await eventually('the first call arrives', () => waiting.length === 1);
     const others = [2, 3, 4].map((n) => client.unary(echo, Buffer.of(n), timeoutMs));
-    await eventually('all', () => waiting.length === 4);
+    await eventually('all calls arrive', () => waiting.length === 4);
     t.ok(connections >= 2, `${connections} connections`);
     const before = connections;
     for (const { session } of waiting) session?.goaway(0, 2 ** 31 - 1);
     await eventually('the client has received GOAWAY', async () => {
       const call = client.unary(echo, Buffer.of(5), timeoutMs);
-      await eventually('another', () => waiting.length > 4);
+      await eventually('another call arrives', () => waiting.length > 4);
       for (const stream of waiting.splice(4)) echoByNode(stream);
       await call;
       return connections > before;

@@ -276,13 +276,13 @@ void t.test('random bytes and broken frames never harm the server (2,000 seeded 
 });
 
 void t.test('h2spec passes', { skip: skipUnlessInstalled('h2spec') }, async (t) => {
-  // Wait for the request body, because an earlier response could not report a wrong content-length.
+  // Wait for the request body, because after responding we could no longer report a wrong content-length.
   // Some cases never end their body, so limit the wait.
   const http: HttpHandler = async (request) => {
     await Promise.race([wholeBody(request, 1 << 20), sleep(1000)]);
     return plainText(200, 'an answer of some bytes');
   };
-  // one case opens one call more than the limit; with the default of 100,000, a busy machine would not recover in time
+  // one h2spec case exceeds the limit of calls, which takes too long on a busy machine with the default of 100,000
   const { port } = await serve(t, { http, limits: { maxConcurrentCalls: 100 } });
   const args = ['-h', '127.0.0.1', '-p', String(port), '-o', '30'];
   const { stdout } = await promisify(execFile)(findPeer('h2spec')!, args, { maxBuffer: 1e7 }).catch(

@@ -38,7 +38,7 @@ export class KeepAlive {
       this.#pingedAtMs = nowMs;
       this.#connection.ping();
     } else if (answerMs > 0 && nowMs - this.#pingedAtMs > answerMs) {
-      // after a pause of this process, the response may have arrived unread
+      // check again after pending input is read, because the response may have arrived during a pause
       systemClock.soon(() => {
         if (this.#waits) this.#onLost();
       });

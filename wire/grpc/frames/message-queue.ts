@@ -5,7 +5,8 @@ const highBytes = 256 * 1024;
 
 /**
  * The messages of a stream that wait for their reader.
- * The flow-control window bounds their size, or `hasRoom` and `drained` do, if the writer respects them.
+ * The queue has no limit of its own. The writer must be limited by a flow-control window, or must respect `hasRoom` and
+ * `drained`.
  */
 export class MessageQueue<T> implements AsyncIterable<T>, AsyncIterator<T, undefined> {
   readonly #onTaken: () => void;

@@ -110,13 +110,13 @@ for (const [name, open] of Object.entries({ 'HTTP/1.1': overHttp1, 'HTTP/2': ove
     exchange.end();
     t.equal(await exchange.status, 200);
     let seen = -1;
-    await eventually('it stops', async () => {
+    await eventually('the handler pauses', async () => {
       const before = made;
       await new Promise((resolve) => setTimeout(resolve, 100));
       seen = made;
       return before === made && made > 0;
     });
-    t.ok(seen < 1000, `${seen} parts of 64 KiB were made for somebody who reads nothing`);
+    t.ok(seen < 1000, `${seen} parts of 64 KiB were made for a client that reads nothing`);
     exchange.destroy();
     await eventually('the handler is aborted', () => ended && signal?.aborted === true);
   });
@@ -174,6 +174,6 @@ void t.test('an interrupted body does not count as complete', async (t) => {
     await eventually('the handler is called', () => started === i + 1);
     exchange.destroy();
   }
-  await eventually('both are seen', () => outcomes.length === 2);
+  await eventually('both handlers have ended', () => outcomes.length === 2);
   t.strictSame(outcomes, ['broken off', 'broken off']);
 });

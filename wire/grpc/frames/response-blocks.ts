@@ -15,9 +15,9 @@ const headersAtNewest = Buffer.of(0x88, 0x80 | 62);
 const headersAtSecond = Buffer.of(0x88, 0x80 | 63);
 
 /**
- * Makes the header blocks of responses. All successful responses have the same two blocks. They enter the client's
- * table once, and then take two bytes and one byte. All other blocks are literals, which do not change the table. Send
- * the blocks in the order in which this class returned them.
+ * Makes the header blocks of responses. All successful responses have the same two blocks. They are added to the
+ * client's HPACK table once; after that, the headers take two bytes and the trailers one. All other blocks are
+ * literals, which do not change the table. Send the blocks in the order in which this class returned them.
  */
 export class ResponseBlocks {
   #headersKnown = false;
