@@ -23,7 +23,7 @@ const isZero = (value: CelValue): boolean => {
   return zeros.some((zero) => celEqual(zero, value));
 };
 
-/** `optional.of(x)`, `.orValue(x)`; `a.?b`, `a[?b]` and `optMap` are syntax. */
+/** Functions such as `optional.of` and `.orValue`. `a.?b`, `a[?b]` and `optMap` are syntax, and not defined here. */
 export const optionals: Library = {
   functions: [
     ['`optional.of`(V): optional<V>', (value) => CelOptional.of(value)],

@@ -130,7 +130,7 @@ void t.test('strict check: one of three is down', async (t) => {
 void t.test('two simultaneous changes through different members both succeed', async (t) => {
   const { cluster, client } = await start(t, 3);
   const urls = ['http://127.0.0.1:1', 'http://127.0.0.1:2'];
-  // the new voters never start; with four or five members, the quorum is still three
+  // the added voter never starts; the three running members are still a majority of four
   const add = (i: number): Promise<string> =>
     refusal(client(i).call('Cluster/MemberAdd', { peerURLs: [urls[i - 1]], isLearner: false }));
   const answers = await Promise.all([
