@@ -79,7 +79,7 @@ const cases: readonly Case[] = [
     { code: 422 },
   ],
   [
-    'a group that begins like a known one',
+    'an API group with the same first label as a known one',
     'POST',
     '/apis/rbac.authorization.k8s.io/v1/clusterroles',
     { body: { apiVersion: 'rbac.example.com/v1', kind: 'ClusterRole', metadata: { name: 'x' } } },
@@ -93,7 +93,7 @@ const cases: readonly Case[] = [
     { code: 422 },
   ],
   [
-    'a null where an ingress names a group',
+    'a null apiGroup in an Ingress backend',
     'POST',
     '/apis/networking.k8s.io/v1/namespaces/default/ingresses',
     {
@@ -105,7 +105,7 @@ const cases: readonly Case[] = [
     { kind: 'Ingress' },
   ],
   [
-    'a time limit of a million digits',
+    'a timeout parameter of a million digits',
     'GET',
     `/livez?timeout=${oneNumber}`,
     {},
@@ -127,8 +127,8 @@ const cases: readonly Case[] = [
     { body: `{"spec":{"nonResourceAttributes":{"verb":"get"}},"x":{${repeatedKeys},${repeatedKeys}}}` },
     { kind: 'SelfSubjectAccessReview' },
   ],
-  ['a pod whose files are all the same', 'POST', dryRun, podWith(files(() => 'a')), { kind: 'Pod' }],
-  ['a pod of many files', 'POST', dryRun, podWith(files((i) => `a${i}`)), { kind: 'Pod' }],
+  ['a volume with 50,000 equal paths', 'POST', dryRun, podWith(files(() => 'a')), { kind: 'Pod' }],
+  ['a volume with 50,000 paths', 'POST', dryRun, podWith(files((i) => `a${i}`)), { kind: 'Pod' }],
   [
     'a pod whose ports are all the same',
     'POST',

@@ -119,7 +119,7 @@ void t.test('deletion', async (t) => {
     body: { metadata: { name: 'p' }, spec: { containers: [{ name: 'c', image: 'i' }] } },
   });
 
-  await t.test('a bound pod waits for its kubelet', async (t) => {
+  await t.test('a bound pod stays after DELETE, until it is deleted with a grace period of 0', async (t) => {
     const binding = { metadata: { name: 'p' }, target: { kind: 'Node', name: 'n' } };
     t.equal((await admin.request('POST', `${pods}/p/binding`, { body: binding })).status, 201);
     const again = await admin.request('POST', `${pods}/p/binding`, { body: binding });
@@ -199,10 +199,10 @@ void t.test('bad requests', async (t) => {
   const cases: [string, string, string, number, RegExp][] = [
     ['an unknown kind', 'GET', '/api/v1/namespaces/default/foos', 404, /could not find the requested resource/],
     ['a path that is not encoded', 'GET', '/api/v1/namespaces/%zz/pods', 400, /BadRequest/],
-    ['a method that is not there', 'PUT', configMaps, 405, /MethodNotAllowed/],
-    ['a subresource that is not there', 'GET', `${configMaps}/x/status`, 404, /could not find the requested resource/],
+    ['an unsupported method', 'PUT', configMaps, 405, /MethodNotAllowed/],
+    ['an unknown subresource', 'GET', `${configMaps}/x/status`, 404, /could not find the requested resource/],
     [
-      'the log of a pod that is not there',
+      'the log of a pod that does not exist',
       'GET',
       '/api/v1/namespaces/default/pods/x/log',
       404,
@@ -218,7 +218,7 @@ void t.test('bad requests', async (t) => {
   }
 });
 
-void t.test('a review is never a table', async (t) => {
+void t.test('an access review that is requested as a Table gets 406', async (t) => {
   const server = await startTestServer({ etcdClient: new MemoryEtcd().client() });
   t.teardown(() => server.stop());
   const { admin } = server;

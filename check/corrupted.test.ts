@@ -40,7 +40,7 @@ const changedAt = (watch: Watch, i: number, response: Partial<WatchResponse>): W
  */
 const watchChanges: Readonly<Record<string, (watch: Watch, place: number) => Watch>> = {
   'a response left out': (watch, place) => ({ ...watch, responses: watch.responses.filter((_, i) => i !== place) }),
-  'a response twice': (watch, place) => ({
+  'a duplicated response': (watch, place) => ({
     ...watch,
     responses: watch.responses.flatMap((one, i) => (i === place ? [one, one] : [one])),
   }),
@@ -50,7 +50,7 @@ const watchChanges: Readonly<Record<string, (watch: Watch, place: number) => Wat
       events: [{ ...first, kv: { ...first.kv, value: 'other', version: first.kv.version + 1 } }, ...rest],
     });
   },
-  'two responses exchanged': (watch, place) => {
+  'two responses swapped': (watch, place) => {
     const next = withEvents(watch).find((i) => i > place)!;
     return changedAt(changedAt(watch, place, watch.responses[next]!), next, watch.responses[place]!);
   },

@@ -34,19 +34,19 @@ interface Case {
 }
 
 const cases: Readonly<Record<string, Case>> = {
-  'a lease that lives as long as it was kept alive': { operations: [keepAlive(1000)], end: endAt(3000) },
-  'a lease that ends before the time of its last renewal is over': {
+  'a lease that ends one TTL after its last renewal': { operations: [keepAlive(1000)], end: endAt(3000) },
+  'a lease that ends less than one TTL after its last renewal': {
     operations: [keepAlive(1000)],
     end: endAt(2999),
     says: /lease 7 ended in revision 3, before the time that it was kept alive for/,
   },
-  'a lease that was revoked meanwhile': { operations: [keepAlive(1000), revoke(1500, 3)], end: endAt(1501) },
+  'a lease that ends early by revocation': { operations: [keepAlive(1000), revoke(1500, 3)], end: endAt(1501) },
   'a renewal that succeeds while the lease ends': {
     operations: [keepAlive(2009)],
     end: endAt(2010),
     says: /lease 7 ended in revision 3, before the time that it was kept alive for/,
   },
-  'a renewal after its end': {
+  'a renewal after the lease has ended': {
     operations: [keepAlive(2020)],
     end: endAt(2015),
     says: /lease 7 had ended in revision 3 when it was kept alive/,

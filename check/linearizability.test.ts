@@ -36,13 +36,19 @@ const r = (key: Key, read: number, call: number, end?: number): Timed<RegisterOp
 
 const cases: Readonly<Record<string, { operations: Timed<RegisterOp>[]; verdict: 'ok' | 'violation' }>> = {
   'nothing at all': { operations: [], verdict: 'ok' },
-  'a read during a write may see either': {
+  'a read during a write may see the old or the new value': {
     operations: [w('x', 1, 0, 10), r('x', 0, 2, 4), r('x', 1, 5, 7)],
     verdict: 'ok',
   },
-  'a read may not go back': { operations: [w('x', 1, 0, 10), r('x', 1, 2, 4), r('x', 0, 5, 7)], verdict: 'violation' },
+  'a read may not return an older value than an earlier read': {
+    operations: [w('x', 1, 0, 10), r('x', 1, 2, 4), r('x', 0, 5, 7)],
+    verdict: 'violation',
+  },
   'stale read': { operations: [w('x', 1, 0, 1), w('x', 2, 2, 3), r('x', 1, 4, 5)], verdict: 'violation' },
-  'operations that touch in time are concurrent': { operations: [w('x', 1, 0, 5), r('x', 0, 5, 6)], verdict: 'ok' },
+  'an operation that starts at the instant another ends is concurrent with it': {
+    operations: [w('x', 1, 0, 5), r('x', 0, 5, 6)],
+    verdict: 'ok',
+  },
   'an unanswered write may take effect late': {
     operations: [w('x', 1, 0), r('x', 0, 5, 6), r('x', 1, 7, 8)],
     verdict: 'ok',
@@ -56,7 +62,7 @@ const cases: Readonly<Record<string, { operations: Timed<RegisterOp>[]; verdict:
     operations: [r('x', 1, 1, 2), w('x', 1, 3)],
     verdict: 'violation',
   },
-  'two registers that swap (Herlihy and Wing)': {
+  'a stale read of one of two registers (Herlihy and Wing)': {
     operations: [w('x', 1, 0, 3), w('y', 1, 1, 2), r('y', 1, 4, 5), r('x', 0, 4, 5)],
     verdict: 'violation',
   },

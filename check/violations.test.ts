@@ -211,7 +211,7 @@ const operationCases: Readonly<Record<string, Case>> = {
       story.revisions.pop();
     },
   },
-  'lease ends before its time': {
+  'lease ends before its TTL is over': {
     checker: 'Linearizable',
     says: /ended lease 7 before it can have run out/,
     corrupt: (story) => (operation(story, 9).outcome = { status: 'failed' }),
@@ -263,7 +263,7 @@ const operationCases: Readonly<Record<string, Case>> = {
     more: [{ kind: 'lease-grant', lease: '9', ttlSeconds: 1 }],
     corrupt: (story) => (operation(story, 21).outcome = { status: 'error', error: 'lease-exists' }),
   },
-  'a key that exists is not found by ignore_value (the search)': {
+  'a put with ignore_value does not find an existing key (caught by the linearizability search)': {
     checker: 'Linearizable',
     says: /no order of the operations explains the answers.*should not be refused/s,
     more: [{ kind: 'range', key: 'a' }],
@@ -311,7 +311,7 @@ const operationCases: Readonly<Record<string, Case>> = {
       ],
     },
   },
-  'a lock is granted to no client': {
+  'a lock is granted although its key does not exist': {
     checker: 'Exclusive',
     says: /m1 gave lock l to l\/1 at revision 3, and its key does not exist/,
     corrupt: () => {},
@@ -323,7 +323,7 @@ const operationCases: Readonly<Record<string, Case>> = {
     corrupt: () => {},
     ends: { members: [member('m1', 11, 'aa'), member('m2', 11, 'bb'), member('m3', 11, 'aa')] },
   },
-  'a member stays behind': {
+  'a member never catches up': {
     checker: 'Converged',
     says: /did not come to the same revision: m1.* m3: revision 9/,
     corrupt: () => {},
@@ -361,7 +361,7 @@ const watchCases: Readonly<Record<string, Case>> = {
     says: /outside of what was asked for: put a=1/,
     corrupt: (story) => Object.assign(story.watches[0]!.request, { key: 'b' }),
   },
-  'a put on a watch without puts': {
+  'a put event on a watch that filters out puts': {
     checker: 'Filter',
     says: /outside of what was asked for: put c=5/,
     corrupt: (story) => eventResponses(story, 2)[1]!.events.push(events(story, 8)[0]!),
@@ -407,7 +407,7 @@ const watchCases: Readonly<Record<string, Case>> = {
     says: /progress went back from revision 11 to 9/,
     corrupt: (story) => story.watches[0]!.responses.push({ time: 1001, kind: 'progress', revision: 9 }),
   },
-  'progress behind an event': {
+  'progress at a lower revision than an earlier event': {
     checker: 'Bookmarkable',
     says: /progress at revision 2 after an event of revision 3/,
     corrupt: (story) => story.watches[0]!.responses.splice(3, 0, { time: 35, kind: 'progress', revision: 2 }),
@@ -496,12 +496,12 @@ const watchCases: Readonly<Record<string, Case>> = {
       story.operations.pop();
     },
   },
-  'event before its write was asked for': {
+  'event before its write was requested': {
     checker: 'Genuine',
     says: /put b=2 at 3 came at 12, before its write \(#2\) was asked for at 20/,
     corrupt: (story) => (eventResponses(story, 1)[1]!.time = 12),
   },
-  'cancelled for a compaction that removed nothing it needs': {
+  'watch cancelled for a compaction that removed none of its events': {
     checker: 'CompactCancel',
     says: /cancelled for a compaction to 5, though it needs revisions from 12 on/,
     corrupt: (story) =>
@@ -522,7 +522,7 @@ for (const [subject, cases] of Object.entries({ operations: operationCases, watc
       t.strictSame(
         checkHistory({ ...good, unitsPerSecond: 10 }).violations,
         [],
-        `${name}: the story without it is right`,
+        `${name}: the uncorrupted history has no violation`,
       );
       const story = buildStory(more);
       corrupt(story);

@@ -75,7 +75,7 @@ void t.test('FieldSet operations keep a node’s membership separate from its de
   t.end();
 });
 
-void t.test('FieldsV1 of other servers is readable', (t) => {
+void t.test('FieldsV1 that other servers wrote can be parsed', (t) => {
   const read = readFieldSet({
     'f:b': {},
     'x:unknown': 1,

@@ -18,7 +18,7 @@ void t.test('mergeObjects keeps the right side’s order for common items', (t) 
   const cases: [title: string, left: string[], right: string[], merged: string[]][] = [
     ['left-only items stay near their neighbors', ['a', 'b', 'c', 'd'], ['d', 'b', 'x'], ['a', 'c', 'd', 'b', 'x']],
     ['nothing shared', ['a', 'b'], ['x', 'y'], ['a', 'b', 'x', 'y']],
-    ['one more in front', ['b'], ['a', 'b'], ['a', 'b']],
+    ['the right side adds an item at the front', ['b'], ['a', 'b'], ['a', 'b']],
     ['the same', ['a', 'b'], ['a', 'b'], ['a', 'b']],
     ['reversed', ['a', 'b', 'c'], ['c', 'b', 'a'], ['c', 'b', 'a']],
   ];

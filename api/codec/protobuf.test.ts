@@ -34,7 +34,7 @@ void t.test('objects are encoded byte for byte like in k8s.io/api', (t) => {
   t.end();
 });
 
-void t.test('bytes of k8s.io/api decode to Go’s JSON', (t) => {
+void t.test('protobuf from k8s.io/api decodes to the same JSON as in Go', (t) => {
   for (const { json, hex, input } of vectors) {
     // Go reads a required list without items as nil
     const decoded = decodeObject(fromHex(hex));

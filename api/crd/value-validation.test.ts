@@ -22,7 +22,7 @@ const rows: [title: string, value: unknown, schema: SchemaProps, expected: strin
   ],
   ['null in a nullable field', { a: null }, object({ a: { type: 'string', nullable: true } }), []],
   [
-    'null is in no enum',
+    'null matches no enum value',
     { a: null },
     object({ a: { type: 'string', nullable: true, enum: ['x'] } }),
     ['a: Unsupported value: null: supported values: "x"'],
@@ -46,7 +46,7 @@ const rows: [title: string, value: unknown, schema: SchemaProps, expected: strin
     ['a: Invalid value: "b": a.b in body is a forbidden property'],
   ],
   ['an unknown format is ignored', { a: 'x' }, object({ a: { type: 'string', format: 'colour' } }), []],
-  ['characters are counted, not their bytes', { a: '😀😀' }, object({ a: { type: 'string', maxLength: 2 } }), []],
+  ['maxLength counts characters, not bytes', { a: '😀😀' }, object({ a: { type: 'string', maxLength: 2 } }), []],
 ];
 
 void t.test('validateValue returns the same errors as kube-openapi', (t) => {

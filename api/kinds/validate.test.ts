@@ -77,7 +77,7 @@ void t.test('validation reports invalid metadata on create and update', (t) => {
 void t.test('validation reports invalid endpoints, leases, events, nodes and namespaces', (t) => {
   const cases: [name: string, gvk: GroupVersionKind, object: Json, errors: string[]][] = [
     [
-      'slice without address',
+      'an EndpointSlice endpoint without an address',
       gvkOf('EndpointSlice', 'discovery.k8s.io'),
       completeObject(gvkOf('EndpointSlice', 'discovery.k8s.io'), {
         addressType: 'IPv4',
@@ -86,7 +86,7 @@ void t.test('validation reports invalid endpoints, leases, events, nodes and nam
       ['endpoints[0].addresses: Required value: must contain at least 1 address'],
     ],
     [
-      'slice of the wrong family',
+      'an EndpointSlice address of the wrong IP family',
       gvkOf('EndpointSlice', 'discovery.k8s.io'),
       completeObject(gvkOf('EndpointSlice', 'discovery.k8s.io'), {
         addressType: 'IPv4',
@@ -123,7 +123,7 @@ void t.test('validation reports invalid endpoints, leases, events, nodes and nam
       ],
     ],
     [
-      'namespace with a namespace',
+      'a Namespace with metadata.namespace set',
       gvkOf('Namespace'),
       completeObject(gvkOf('Namespace'), {}, { name: 'n', namespace: 'm' }),
       ['metadata.namespace: Forbidden: not allowed on this type'],

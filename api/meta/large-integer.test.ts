@@ -23,7 +23,7 @@ void t.test('integers of built-in kinds are numbers that fit an int64, except in
   t.end();
 });
 
-void t.test('goJson escapes like Go, and leaves a backslash before b alone', (t) => {
+void t.test('goJson escapes like Go, and does not mistake a backslash followed by b for a backspace', (t) => {
   t.equal(goJson(['<\b', 'C:\\bin']), String.raw`["\u003c\u0008","C:\\bin"]`);
   t.end();
 });

@@ -17,18 +17,18 @@ void t.test('name checks accept only valid names', (t) => {
   const fine = (messages: string[]): boolean => messages.length === 0;
   const cases: [name: string, is: boolean, should: boolean][] = [
     ['label', fine(isDns1123Label('a-1')), true],
-    ['label of 64', fine(isDns1123Label('a'.repeat(64))), false],
+    ['label of 64 characters', fine(isDns1123Label('a'.repeat(64))), false],
     ['label with upper case', fine(isDns1123Label('A')), false],
     ['subdomain', fine(isDns1123Subdomain('a.b-c.d')), true],
     ['subdomain with empty part', fine(isDns1123Subdomain('a..b')), false],
-    ['subdomain of 254', fine(isDns1123Subdomain(`${'a.'.repeat(126)}aa`)), false],
+    ['subdomain of 254 characters', fine(isDns1123Subdomain(`${'a.'.repeat(126)}aa`)), false],
     ['generated name', fine(nameIsDnsSubdomain('abc-', true)), true],
     ['qualified name', fine(isQualifiedName('example.com/My_name.x')), true],
     ['two slashes', fine(isQualifiedName('a/b/c')), false],
     ['empty label value', fine(isLabelValue('')), true],
     ['port name', fine(isPortName('http-2')), true],
     ['port name without letter', fine(isPortName('80')), false],
-    ['port name of 16', fine(isPortName('abcdefghijklmnop')), false],
+    ['port name of 16 characters', fine(isPortName('abcdefghijklmnop')), false],
   ];
   for (const [name, is, should] of cases) t.equal(is, should, name);
   t.strictSame(isDns1123Label('a.b'), ['must not contain dots']);

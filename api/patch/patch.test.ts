@@ -127,15 +127,23 @@ void t.test('applyJsonPatch applies valid patches, and refuses invalid ones with
     return undefined;
   };
   const cases: [name: string, patch: unknown, code: number][] = [
-    ['no list', {}, 400],
+    ['a patch that is not a list', {}, 400],
     ['failed test', [{ op: 'test', path: '/b/c', value: 'x' }], 422],
     ['remove of a missing path', [{ op: 'remove', path: '/x' }], 422],
     ['add below a missing parent', [{ op: 'add', path: '/x/y', value: 1 }], 422],
     ['unknown operation', [{ op: 'bogus', path: '/a' }], 422],
-    ['no operation', [null], 422],
-    ['prototype', [{ op: 'add', path: '/__proto__/x', value: 1 }], 422],
-    ['too many', Array.from({ length: operationsMax + 1 }, () => ({ op: 'test', path: '/b/c', value: 'd' })), 413],
-    ['copies that grow', Array.from({ length: 60 }, () => ({ op: 'copy', from: '/a', path: '/a/-' })), 422],
+    ['null instead of an operation', [null], 422],
+    ['a path through __proto__', [{ op: 'add', path: '/__proto__/x', value: 1 }], 422],
+    [
+      'too many operations',
+      Array.from({ length: operationsMax + 1 }, () => ({ op: 'test', path: '/b/c', value: 'd' })),
+      413,
+    ],
+    [
+      'copies that keep doubling the document',
+      Array.from({ length: 60 }, () => ({ op: 'copy', from: '/a', path: '/a/-' })),
+      422,
+    ],
   ];
   for (const [name, patch, code] of cases) t.equal(codeOf(patch), code, name);
   t.strictSame(document, { a: [1, 2], b: { c: 'd' } }, 'the input document is not mutated');

@@ -34,7 +34,7 @@ void t.test('podRequests is the peak over the pod’s life', (t) => {
       },
       { cpu: 4000 },
     ],
-    ['overhead comes on top', { containers: [container('a', { cpu: '1' })], overhead: { cpu: '250m' } }, { cpu: 1250 }],
+    ['pod overhead is added', { containers: [container('a', { cpu: '1' })], overhead: { cpu: '250m' } }, { cpu: 1250 }],
   ];
   for (const [name, spec, expected] of cases) t.strictSame(podRequests(pod(spec)), expected, name);
   t.strictSame(podRequests(pod({ containers: [container('a')] }), assumedRequests), { cpu: 100, memory: 209715200 });
@@ -89,7 +89,11 @@ void t.test('nodeMatchesPod combines nodeSelector and required affinity', (t) =>
     ['NotIn', affinity(expression('zone', 'NotIn', 'a')), false],
     ['an empty term', affinity({}), false],
     ['by name', affinity({ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['n1'] }] }), true],
-    ['both must hold', { nodeSelector: { zone: 'b' }, ...affinity(expression('zone', 'Exists')) }, false],
+    [
+      'nodeSelector and affinity must both match',
+      { nodeSelector: { zone: 'b' }, ...affinity(expression('zone', 'Exists')) },
+      false,
+    ],
   ];
   for (const [name, spec, suits] of cases) t.equal(nodeMatchesPod(node, pod(spec)), suits, name);
   t.end();

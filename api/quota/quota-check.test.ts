@@ -33,7 +33,7 @@ const refused: [title: string, quota: ResourceQuota, write: QuotaWrite, refusal:
     'exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1',
   ],
   [
-    'all names that are exceeded, and only these',
+    'the error lists exactly the resources that exceed the quota',
     quota(
       { 'requests.cpu': '150m', 'limits.cpu': '1', memory: '15Mi' },
       { 'requests.cpu': '100m', 'limits.cpu': '0', memory: '10Mi' },
@@ -63,7 +63,7 @@ const refused: [title: string, quota: ResourceQuota, write: QuotaWrite, refusal:
     'exceeded quota: q, requested: services.loadbalancers=1,services.nodeports=2, used: services.loadbalancers=0,services.nodeports=0, limited: services.loadbalancers=0,services.nodeports=1',
   ],
   [
-    'storage of a class',
+    'a storage quota for one StorageClass',
     quota(
       { 'gold.storageclass.storage.k8s.io/requests.storage': '1Gi' },
       { 'gold.storageclass.storage.k8s.io/requests.storage': '0' },
@@ -74,7 +74,7 @@ const refused: [title: string, quota: ResourceQuota, write: QuotaWrite, refusal:
     'exceeded quota: q, requested: gold.storageclass.storage.k8s.io/requests.storage=2Gi, used: gold.storageclass.storage.k8s.io/requests.storage=0, limited: gold.storageclass.storage.k8s.io/requests.storage=1Gi',
   ],
   [
-    'objects of any kind',
+    'an object count quota (count/deployments.apps)',
     quota({ 'count/deployments.apps': '0' }, { 'count/deployments.apps': '0' }),
     write('apps/deployments', {}),
     'exceeded quota: q, requested: count/deployments.apps=1, used: count/deployments.apps=0, limited: count/deployments.apps=0',

@@ -2,7 +2,7 @@ import t from 'tap';
 import { fakeContext } from '../testing/fake-context.ts';
 import { requestHeaders } from './proxy.ts';
 
-void t.test('requestHeaders keeps the headers for the other server', (t) => {
+void t.test('requestHeaders drops hop-by-hop, credential and identity headers, and forwards the rest', (t) => {
   const headers = {
     accept: 'application/json',
     'x-forwarded-for': '10.0.0.1',

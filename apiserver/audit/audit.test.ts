@@ -73,7 +73,11 @@ const bad: readonly [string, object, RegExp][] = [
   ['no level', policyOf([{}]), /rules\[0\]\.level: Required value/],
   ['an unknown level', policyOf([{ level: 'All' }]), /rules\[0\]\.level: Unsupported value: "All"/],
   ['an unknown stage', policyOf([{ level: 'None', omitStages: ['Start'] }]), /allowed stages are RequestReceived,/],
-  ['a star in the middle', policyOf([{ level: 'None', nonResourceURLs: ['/a*b'] }]), /must be the final character/],
+  [
+    'a * in the middle of a URL',
+    policyOf([{ level: 'None', nonResourceURLs: ['/a*b'] }]),
+    /must be the final character/,
+  ],
   [
     'a rule for both resources and non-resource URLs',
     policyOf([{ level: 'None', nonResourceURLs: ['/a'], namespaces: ['x'] }]),

@@ -44,7 +44,7 @@ const good: { name: string; request: FakeRequest; user: User }[] = [
     user: { name: 'bob', uid: '2', groups: ['system:authenticated'] },
   },
   {
-    name: 'a bad token beside a good certificate',
+    name: 'an invalid token together with a valid certificate',
     request: {
       headers: { authorization: 'Bearer no' },
       clientCertificate: certificate({ CN: 'n' }),

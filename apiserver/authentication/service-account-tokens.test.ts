@@ -79,7 +79,7 @@ void t.test('invalid tokens identify no user', async (t) => {
     return `${body}.${sign('sha256', Buffer.from(body), privateKey).toString('base64url')}`;
   };
   const cases: [string, string][] = [
-    ['no token at all', 'secret'],
+    ['a string that is not a JWT', 'secret'],
     ['claims changed', `${header}.${claims.slice(0, -4)}AAAA.${signature}`],
     ['another account', `${header}.${encoded({ ...read(claims), sub: 'system:serviceaccount:n:other' })}.${signature}`],
     ['no signature', `${encoded({ alg: 'none' })}.${claims}.`],
@@ -90,15 +90,15 @@ void t.test('invalid tokens identify no user', async (t) => {
     ['HS256 with the public key as DER', keyed('HS256', publicKey.export({ type: 'spki', format: 'der' }))],
     ['RS256 in the header, but an HMAC signature', keyed('RS256', publicKey.export({ type: 'spki', format: 'pem' }))],
     ['the id of another key', headed({ kid: 'x' })],
-    ['an id that is a path', forged({ kid: '../../dev/null' })],
-    ['an id of __proto__', forged({ kid: '__proto__' })],
-    ['an id that is not a string', forged({ kid: [read(header)] })],
+    ['a key id that is a path', forged({ kid: '../../dev/null' })],
+    ['the key id __proto__', forged({ kid: '__proto__' })],
+    ['a key id that is not a string', forged({ kid: [read(header)] })],
     [
       'a key embedded in the header',
       forged({ kid: undefined, jwk: publicKey.export({ format: 'jwk' }), jku: 'https://x' }),
     ],
-    ['two tokens in one', `${good}.${signature}`],
-    ['signed by another', tokenOf(await other.mint({}, 'n', 's'))],
+    ['a second signature appended', `${good}.${signature}`],
+    ['signed with another key', tokenOf(await other.mint({}, 'n', 's'))],
     ['for another audience', elsewhere],
   ];
   for (const [name, token] of cases) t.equal(await tokens.authenticateToken(token), undefined, name);
@@ -184,7 +184,7 @@ void t.test('mint refuses impossible requests', async (t) => {
 const minted = async (tokens: ServiceAccountTokens, spec: object = {}): Promise<string> =>
   tokenOf(await tokens.mint({ spec }, 'n', 's'));
 
-void t.test('a deleted pod keeps its token for a minute', async (t) => {
+void t.test('a pod’s token stays valid for a minute after its deletionTimestamp', async (t) => {
   const { tokens, store, clock } = await setup(ec);
   const token = await minted(tokens, { boundObjectRef: { kind: 'Pod', apiVersion: 'v1', name: 'p' } });
   const deletionTimestamp = new Date(start).toISOString();
@@ -215,7 +215,7 @@ void t.test('the maximum lifetime shortens tokens, with a warning', async (t) =>
   t.strictSame(warnings, ['requested expiration of 7200 seconds shortened to 3600 seconds']);
 });
 
-void t.test('the first issuer signs, and tokens of the listed ones are valid', async (t) => {
+void t.test('a token is valid only while its issuer is in the list of issuers', async (t) => {
   const { store } = await setup(ec);
   const of = (...issuers: string[]): ServiceAccountTokens =>
     new ServiceAccountTokens({ store, nowMs: () => start, signingKey: ec, issuers, audiences: ['api'] });

@@ -23,14 +23,14 @@ void t.test('a token review returns only the token’s own audiences', async (t)
   const others = await tokenFor('vault', 'x');
   const cases: [name: string, token: string, asked: string[], told: string[] | undefined][] = [
     ['no audience requested', own, [], ['api']],
-    ['for this server only', own, ['vault'], undefined],
-    ['for others only', others, [], undefined],
-    ['for one of two', others, ['vault', 'y'], ['vault']],
-    ['for both', others, ['x', 'vault'], ['x', 'vault']],
-    ['for neither', others, ['y'], undefined],
+    ['a token for this server, reviewed for another audience', own, ['vault'], undefined],
+    ['a token for other audiences, reviewed for this server', others, [], undefined],
+    ['the token has one of two requested audiences', others, ['vault', 'y'], ['vault']],
+    ['the token has both requested audiences', others, ['x', 'vault'], ['x', 'vault']],
+    ['the token lacks the requested audience', others, ['y'], undefined],
     ['a static token', 'static', [], ['api']],
-    ['a static token, and another service', 'static', ['vault'], undefined],
-    ['a static token, among others', 'static', ['vault', 'api'], ['api']],
+    ['a static token, reviewed for another audience', 'static', ['vault'], undefined],
+    ['a static token, reviewed for this server and another audience', 'static', ['vault', 'api'], ['api']],
   ];
   for (const [name, token, audiences, told] of cases) {
     const body = { spec: { token, audiences } };

@@ -67,12 +67,12 @@ const cases: [string, User, RequestInfo, boolean][] = [
     can('create', 'endpointslices', { group: 'discovery.k8s.io', ...inDefault }),
     true,
   ],
-  ['the manager creates no roles', manager, can('create', 'clusterroles', { group: rbac }), false],
+  ['the manager may not create roles', manager, can('create', 'clusterroles', { group: rbac }), false],
   ['the scheduler binds', scheduler, can('create', 'pods', { ...inDefault, subresource: 'binding', name: 'p' }), true],
-  ['the scheduler creates no pods', scheduler, can('create', 'pods', inDefault), false],
+  ['the scheduler may not create pods', scheduler, can('create', 'pods', inDefault), false],
   ['a node writes its own status', node, can('patch', 'nodes', { name: 'n1', subresource: 'status' }), true],
-  ['a node reads no other node', node, can('get', 'nodes', { name: 'n2' }), false],
-  ['a node deletes no node', node, can('delete', 'nodes', { name: 'n1' }), false],
+  ['a node may not read another Node', node, can('get', 'nodes', { name: 'n2' }), false],
+  ['a node may not delete its own Node', node, can('delete', 'nodes', { name: 'n1' }), false],
   [
     'a node may renew its lease',
     node,
@@ -85,7 +85,7 @@ const cases: [string, User, RequestInfo, boolean][] = [
     can('update', 'leases', { group: 'coordination.k8s.io', namespace: 'kube-node-lease', name: 'n2' }),
     false,
   ],
-  ['a node deletes no services', node, can('delete', 'services', { ...inDefault, name: 's' }), false],
+  ['a node may not delete Services', node, can('delete', 'services', { ...inDefault, name: 's' }), false],
   ['a node’s name without the group system:nodes', user('system:node:n1'), can('get', 'nodes', { name: 'n1' }), false],
 ];
 
@@ -151,14 +151,14 @@ void t.test('stored roles and bindings determine access', async (t) => {
   const account = user('system:serviceaccount:web:s');
   const stored: [string, User, RequestInfo, boolean, string][] = [
     [
-      'in its namespace',
+      'a RoleBinding grants access in its namespace',
       user('jane'),
       can('get', 'pods', inDefault),
       true,
       'RBAC: allowed by RoleBinding "b/default" of Role "r" to User "jane"',
     ],
-    ['not in another', user('jane'), can('get', 'pods', { namespace: 'web' }), false, ''],
-    ['not with another verb', user('jane'), can('list', 'pods', inDefault), false, ''],
+    ['no access in another namespace', user('jane'), can('get', 'pods', { namespace: 'web' }), false, ''],
+    ['no access with another verb', user('jane'), can('list', 'pods', inDefault), false, ''],
     [
       'a rule for a resource does not cover its subresources',
       user('jane'),
@@ -167,20 +167,20 @@ void t.test('stored roles and bindings determine access', async (t) => {
       '',
     ],
     [
-      'a subresource of any resource',
+      'a rule can cover one subresource of every resource',
       user('jane'),
       can('get', 'things', { ...inDefault, subresource: 'scale' }),
       true,
       'RBAC: allowed by RoleBinding "b/default" of Role "r" to User "jane"',
     ],
     [
-      'a named object',
+      'a rule with resourceNames covers the named object',
       user('jane'),
       can('update', 'configmaps', { ...inDefault, name: 'one' }),
       true,
       'RBAC: allowed by RoleBinding "b/default" of Role "r" to User "jane"',
     ],
-    ['no other object', user('jane'), can('update', 'configmaps', { ...inDefault, name: 'two' }), false, ''],
+    ['no access to other names', user('jane'), can('update', 'configmaps', { ...inDefault, name: 'two' }), false, ''],
     [
       'a bound service account gets the rules of an aggregated role',
       account,
@@ -189,7 +189,7 @@ void t.test('stored roles and bindings determine access', async (t) => {
       'RBAC: allowed by RoleBinding "v/web" of ClusterRole "view" to ServiceAccount "s/web"',
     ],
     [
-      'a role that is not there',
+      'a binding to a role that does not exist',
       user('joe'),
       can('get', 'pods', inDefault),
       false,

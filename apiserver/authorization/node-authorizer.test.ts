@@ -45,12 +45,12 @@ const cluster = { namespace: '' };
 
 const allowed: [title: string, info: RequestInfo][] = [
   ['a secret that is mounted', can('get', 'secrets', { name: 'mounted' })],
-  ['a watch of it', can('watch', 'secrets', { name: 'mounted' })],
+  ['a watch of a mounted secret', can('watch', 'secrets', { name: 'mounted' })],
   ['a pull secret', can('get', 'secrets', { name: 'pull' })],
-  ['a ConfigMap of variables', can('get', 'configmaps', { name: 'settings' })],
+  ['a ConfigMap that supplies env variables', can('get', 'configmaps', { name: 'settings' })],
   ['a claim', can('get', 'persistentvolumeclaims', { name: 'data' })],
-  ['its volume', can('get', 'persistentvolumes', { ...cluster, name: 'pv' })],
-  ['the secret of its volume', can('get', 'secrets', { namespace: 'storage', name: 'key' })],
+  ['the claim’s volume', can('get', 'persistentvolumes', { ...cluster, name: 'pv' })],
+  ['the secret of the claim’s volume', can('get', 'secrets', { namespace: 'storage', name: 'key' })],
   ['an attachment', can('get', 'volumeattachments', { ...cluster, group: 'storage.k8s.io', name: 'va' })],
   ['a token', can('create', 'serviceaccounts', { name: 'app', subresource: 'token' })],
   ['its pods', can('list', 'pods', { ...cluster, fieldSelector: 'spec.nodeName=n1' })],
@@ -62,7 +62,7 @@ const allowed: [title: string, info: RequestInfo][] = [
 const nothing = "no relationship found between node 'n1' and this object";
 const refused: [title: string, info: RequestInfo, reason: string][] = [
   ['a secret of another node', can('get', 'secrets', { name: 'theirs' }), nothing],
-  ['a secret of the same name elsewhere', can('get', 'secrets', { namespace: 'x', name: 'mounted' }), nothing],
+  ['a same-named secret in another namespace', can('get', 'secrets', { namespace: 'x', name: 'mounted' }), nothing],
   ['a secret of a mirror pod', can('get', 'secrets', { name: 'stolen' }), nothing],
   ['all secrets', can('list', 'secrets'), 'No Object name found'],
   ['all secrets of all namespaces', can('list', 'secrets', cluster), 'can only read namespaced object of this type'],
@@ -73,7 +73,7 @@ const refused: [title: string, info: RequestInfo, reason: string][] = [
     can('create', 'serviceaccounts', { name: 'admin', subresource: 'token' }),
     nothing,
   ],
-  ['a pod elsewhere', can('get', 'pods', { name: 'other' }), nothing],
+  ['a pod on another node', can('get', 'pods', { name: 'other' }), nothing],
   ['all pods', can('list', 'pods', cluster), 'can only list/watch pods with spec.nodeName field selector'],
   [
     'pods of another node',
@@ -102,7 +102,7 @@ const refused: [title: string, info: RequestInfo, reason: string][] = [
     'can only access node lease with the same name as the requesting node',
   ],
   [
-    'slices of all nodes',
+    'ResourceSlices of all nodes',
     can('list', 'resourceslices', { ...cluster, group: 'resource.k8s.io' }),
     'can only list/watch/deletecollection resourceslices with nodeName field selector',
   ],

@@ -192,7 +192,7 @@ void t.test('tokens of an OpenID issuer', async (t) => {
     for (const [path, answer] of answers) outside.answers.set(path, answer);
   });
 
-  await t.test('a token may omit its key id, and be a minute early', async (t) => {
+  await t.test('a token may omit its key id, and its nbf may be up to a minute in the future', async (t) => {
     const other = generateKeyPairSync('rsa', { modulusLength: 2048 });
     const keys = [
       { ...(await exportJWK(other.publicKey)), alg: 'RS256' },
@@ -298,7 +298,7 @@ void t.test('a bootstrap token is accepted only with a matching, valid Secret', 
     ['an invalid expiration', { ...good, expiration: 'soon' }],
     ['not enabled for authentication', { ...good, 'usage-bootstrap-authentication': 'false' }],
     ['another id', { ...good, 'token-id': 'bbbbbb' }],
-    ['a group of administrators', { ...good, 'auth-extra-groups': 'system:masters' }],
+    ['system:masters as an extra group', { ...good, 'auth-extra-groups': 'system:masters' }],
     ['another type', good, 'Opaque'],
   ];
   for (const [what, data, type] of bad) {
@@ -345,8 +345,10 @@ void t.test('a webhook token’s audiences are the requested ones that the webho
         ['a', 'b'],
       ],
       'none of them': [['elsewhere'], ['api'], undefined],
+      // a response without audiences counts as confirming only this server's audience
       'says nothing: this server': [undefined, ['vault', 'api'], ['api']],
       'says nothing, and another is meant': [undefined, ['vault'], undefined],
+      // a request without audiences asks for this server's audience
       'nobody asked about: this server': [['api'], [], ['api']],
       'nobody asked about, and for another': [['vault'], [], undefined],
     };

@@ -119,7 +119,7 @@ void t.test('several versions', async (t) => {
     t.strictSame(specOf(await admin.request('GET', `${path('v1')}/one`)), { image: 'new' });
   });
 
-  await t.test('watches deliver their own version', async (t) => {
+  await t.test('a watch delivers objects in the API version that it requested', async (t) => {
     const { json } = await admin.request('GET', path('v2'));
     const abort = new AbortController();
     const query = `watch=true&resourceVersion=${json.metadata?.resourceVersion}`;
@@ -170,7 +170,7 @@ void t.test('several versions', async (t) => {
     webhook.answer = undefined;
   });
 
-  await t.test('the strategy None changes only the version’s name', async (t) => {
+  await t.test('the conversion strategy None changes only apiVersion', async (t) => {
     const name = `${definitionsPath}/crontabs.stable.example.com`;
     const versions = [
       { ...v1, schema: schema('both') },
@@ -184,7 +184,7 @@ void t.test('several versions', async (t) => {
     t.hasStrict(json, { apiVersion: 'stable.example.com/v2', spec: { both: 'b' } });
   });
 
-  await t.test('a manager keeps its fields in a version that is no longer served', async (t) => {
+  await t.test('a field manager keeps the fields that it applied in a version that is no longer served', async (t) => {
     const apply = (version: string, manager: string, spec: object): ReturnType<typeof admin.request> =>
       admin.request('PATCH', `${path(version)}/applied?fieldManager=${manager}`, {
         body: { apiVersion: `stable.example.com/${version}`, kind: 'CronTab', metadata: { name: 'applied' }, spec },

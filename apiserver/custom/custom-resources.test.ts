@@ -342,7 +342,7 @@ void t.test('responses for custom resources', async (t) => {
     t.strictSame((await apply('new', '  text: a')).json['status'], { seen: -1 });
   });
 
-  await t.test('a PUT of a missing object is not found, also without a version', async (t) => {
+  await t.test('a PUT of a missing object gets 404, even without a resourceVersion', async (t) => {
     t.equal((await admin.request('PUT', `${path}/absent`, { body: cronTab('absent', {}) })).status, 404);
   });
 

@@ -29,7 +29,7 @@ const json = async (path: string): Promise<object> => JSON.parse((await ask(path
 const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 const aggregatedBeta = 'application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList';
 
-void t.test('each path returns its plain document', async (t) => {
+void t.test('each path returns its unaggregated discovery document', async (t) => {
   t.strictSame(await json('/api'), {
     kind: 'APIVersions',
     versions: ['v1'],
@@ -155,8 +155,8 @@ const formats: [string, string | undefined, boolean, string | undefined][] = [
   ['aggregated on a path that has no aggregated form', `${aggregated},application/json`, false, 'plain'],
   ['protobuf first', 'application/vnd.kubernetes.protobuf,application/json', true, 'plain'],
   ['protobuf only', 'application/vnd.kubernetes.protobuf', true, undefined],
-  ['the better of two qualities', `application/json;q=0.5,${aggregated};q=0.9`, true, 'v2'],
-  ['refused by quality', 'application/json;q=0', true, undefined],
+  ['the type with the higher q value', `application/json;q=0.5,${aggregated};q=0.9`, true, 'v2'],
+  ['a type excluded by q=0', 'application/json;q=0', true, undefined],
 ];
 
 void t.test('negotiate chooses the preferred format that we support', (t) => {

@@ -36,7 +36,7 @@ void t.test('ClusterAddresses.refusalAt refuses addresses where no real pod runs
     ['a simulated pod', '10.244.1.7', /^pod x\/web is simulated: /],
     ['a simulated pod outside its node’s range', '172.30.0.1', /^pod x\/odd is simulated: /],
     ['an address of a simulated node', '10.244.1.8', /of node fake, whose pods are simulated$/],
-    ['the same with IPv6', 'fd00:1::5', /of node fake, whose pods are simulated$/],
+    ['an IPv6 address of a simulated node', 'fd00:1::5', /of node fake, whose pods are simulated$/],
     ['an unassigned address in the pod range', '10.244.3.1', /^10\.244\.3\.1 is an address for pods, and no pod/],
     ['a pod that no runtime has reported', '10.0.0.1', /^pod x\/kwok is not known to run: /],
     ['an address of a real node', '10.244.2.200', undefined],

@@ -47,11 +47,11 @@ void t.test('calls are retried as long as the server responds with Retry-After',
   });
   const client = new WebhookClient(new Egress());
   const cases: Record<string, [answers: [number, string?][], calls: number, code: number]> = {
-    'too many requests, then an error of the server': [[[429, '0'], [503, '0'], [200]], 3, 200],
-    'a date': [[[503, 'Thu, 01 Jan 2026 00:00:00 GMT']], 1, 503],
+    '429, then 503, then success': [[[429, '0'], [503, '0'], [200]], 3, 200],
+    'Retry-After as a date is not retried': [[[503, 'Thu, 01 Jan 2026 00:00:00 GMT']], 1, 503],
     'an error without Retry-After': [[[500]], 1, 500],
-    'a refusal with Retry-After': [[[404, '0']], 1, 404],
-    'more than ten times': [Array.from({ length: 20 }, () => [503, '0']), 11, 503],
+    'a 404 with Retry-After is not retried': [[[404, '0']], 1, 404],
+    'retries stop after ten': [Array.from({ length: 20 }, () => [503, '0']), 11, 503],
   };
   for (const [name, [script, calls, code]] of Object.entries(cases)) {
     answers.splice(0, answers.length, ...script);

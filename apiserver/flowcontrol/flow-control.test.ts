@@ -28,13 +28,13 @@ void t.test('the first matching schema classifies a request', (t) => {
     ['an administrator', 'admin', ['system:masters', authenticated], pods, 'exempt'],
     ['a probe', 'system:anonymous', ['system:unauthenticated'], { path: '/readyz', verb: 'get' }, 'probes'],
     [
-      'a node and its own Node',
+      'a node that patches its own status',
       'system:node:a',
       ['system:nodes'],
       { resource: 'nodes', subresource: 'status', verb: 'patch', name: 'a' },
       'system-node-high',
     ],
-    ['a node otherwise', 'system:node:a', ['system:nodes'], pods, 'system-nodes'],
+    ['any other request of a node', 'system:node:a', ['system:nodes'], pods, 'system-nodes'],
     ['the scheduler', 'system:kube-scheduler', [authenticated], pods, 'kube-scheduler'],
     [
       'an account of kube-system',
@@ -50,8 +50,8 @@ void t.test('the first matching schema classifies a request', (t) => {
       pods,
       'service-accounts',
     ],
-    ['anybody', 'jane', [authenticated], pods, 'global-default'],
-    ['in no group at all', 'jane', [], pods, ''],
+    ['any authenticated user', 'jane', [authenticated], pods, 'global-default'],
+    ['a user without groups', 'jane', [], pods, ''],
   ];
   for (const [who, name, groups, info, schema] of cases) {
     t.equal(schemaFor(ordered, { name, groups }, requestInfo(info))?.metadata?.name ?? '', schema, who);
@@ -183,7 +183,7 @@ void t.test('PriorityLevel', async (t) => {
     t.ok(order.indexOf('modest') < 10, `the other one is served among the first: ${order.indexOf('modest')}`);
   });
 
-  await t.test('a request wider than the level is served alone', (t) => {
+  await t.test('a request that needs more seats than the level has is served alone', (t) => {
     const own = level(2);
     const release = own.tryStart(10);
     t.ok(release);

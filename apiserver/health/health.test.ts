@@ -53,26 +53,26 @@ const cases: { name: string; path: string; code: number; body: string }[] = [
   },
   { name: 'one check', path: '/readyz/etcd', code: 200, body: 'ok' },
   {
-    name: 'one bad check',
+    name: 'the path of a single failing check',
     path: '/readyz/poststarthook/rbac/bootstrap-roles',
     code: 500,
     body: 'internal server error: not finished\n',
   },
   {
-    name: 'a check of another path',
+    name: 'a readyz check is not found under /livez',
     path: '/livez/poststarthook/rbac/bootstrap-roles',
     code: 404,
     body: '404 page not found\n',
   },
   {
-    name: 'healthz has them all',
+    name: 'a readyz check is also served under /healthz',
     path: '/healthz/poststarthook/rbac/bootstrap-roles',
     code: 500,
     body: 'internal server error: not finished\n',
   },
 ];
 
-void t.test('health answers like kube-apiserver', async (t) => {
+void t.test('the health endpoints respond like those of kube-apiserver', async (t) => {
   const routes = routesOf(good, bad);
   for (const { name, path, code, body } of cases) {
     const reply = await ask(routes, path);

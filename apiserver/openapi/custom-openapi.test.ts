@@ -30,7 +30,7 @@ void t.test('constraints that OpenAPI v2 cannot express are dropped', (t) => {
     ['nullable', { ...string, nullable: true }, {}],
     ['a nullable list', { type: 'array', nullable: true, items: string }, {}],
     ['unknown fields', { type: 'object', properties: { a: string }, ...preserve }, preserve],
-    ['a list of anything', { type: 'array', items: string, ...preserve }, preserve],
+    ['a list that preserves unknown fields', { type: 'array', items: string, ...preserve }, preserve],
     ['alternatives', { ...string, anyOf: [{ pattern: 'a' }] }, string],
     [
       'a nullable field is not required',

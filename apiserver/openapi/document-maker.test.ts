@@ -11,7 +11,7 @@ const described = (hash: string): readonly DescribedResource[] => [
   { info: { ...info, custom: { ...custom, schema: undefined } }, schema: hash },
 ];
 
-void t.test('the thread gets each schema once, and its document equals one from the main thread', (t) => {
+void t.test('DocumentMaker asks for each schema once, and builds the same document as documentV3', (t) => {
   const maker = new DocumentMaker();
   t.strictSame(maker.run({ form: 'v3', resources: described('a') }), { missing: ['a'] });
   maker.run({ keep: 'a', json: JSON.stringify(schema) });

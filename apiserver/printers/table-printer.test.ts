@@ -185,7 +185,7 @@ const otherCases: Case[] = [
     cells: ['x', '1/3', 3, 1, '2m', 'a,b', 'i:1,j', 'app=a'],
   },
   {
-    name: 'a replica set with expressions',
+    name: 'a replica set whose selector has matchExpressions',
     of: ['apps', 'v1', 'replicasets'],
     object: {
       metadata: meta,
@@ -296,7 +296,7 @@ const otherCases: Case[] = [
     cells: ['x', '', '2m'],
   },
   {
-    name: 'a role shows when it was made',
+    name: 'a role shows its creation time',
     of: ['rbac.authorization.k8s.io', 'v1', 'roles'],
     object: { metadata: meta },
     cells: ['x', creationTimestamp],

@@ -68,7 +68,7 @@ void t.test('an older version of Kubernetes has fewer resources', async (t) => {
 });
 
 void t.test(
-  'pod groups are served if their feature and their version are enabled, and pods belong to them',
+  'PodGroups need both their feature gate and their API version; a pod’s schedulingGroup needs only the gate',
   async (t) => {
     const path = '/apis/scheduling.k8s.io/v1beta1/namespaces/default/podgroups';
     const pod = {

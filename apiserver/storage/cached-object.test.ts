@@ -26,13 +26,13 @@ void t.test('a stored object is shown with its revision, however it was stored',
     'with an empty metadata': pod({ metadata: {} }),
     'without metadata': { apiVersion: 'v1', kind: 'Pod' },
     'without a kind': { metadata: { name: 'a' } },
-    'of an odd kind': pod({ kind: 'P"o\\d', apiVersion: '"metadata":{' }),
+    'with quotes in kind and apiVersion': pod({ kind: 'P"o\\d', apiVersion: '"metadata":{' }),
   };
   for (const [name, object] of Object.entries(objects)) {
     const { resourceVersion: _, ...metadata } = object.metadata ?? {};
     const forms = {
-      'in our form': encodeForStore(object),
-      'in another order': encoder.encode(JSON.stringify({ ...object, metadata })),
+      'as encodeForStore writes it': encodeForStore(object),
+      'as plain JSON.stringify writes it': encoder.encode(JSON.stringify({ ...object, metadata })),
       'with a trailing newline': encoder.encode(`${JSON.stringify({ ...object, metadata }, undefined, 1)}\n`),
     };
     for (const [form, value] of Object.entries(forms)) {

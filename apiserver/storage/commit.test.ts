@@ -99,7 +99,7 @@ void t.test('an update happens once, whatever others do to the object while its 
 });
 
 for (const happens of [true, false]) {
-  void t.test(`a lost deletion that ${happens ? 'happened' : 'did not happen'} is done once`, async (t) => {
+  void t.test(`a delete takes effect once if its ${happens ? 'response' : 'request'} is lost`, async (t) => {
     const etcd = new MemoryEtcd();
     const other = await storeLosing(t, etcd, async () => {}, 0);
     await other.create(key, object);

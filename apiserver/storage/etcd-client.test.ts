@@ -58,7 +58,7 @@ function conformance(name: string, connect: () => Promise<{ client: EtcdClient; 
       t.equal(kvs[0]?.createRevision, first.revision);
     });
 
-    await t.test('an empty write compares versions, and returns the current ones without values', async (t) => {
+    await t.test('a write without operations checks its guards, and returns the keys without values', async (t) => {
       const { revision } = await put('/q/a', '1');
       const compare = (modRevision: number) =>
         client.write({

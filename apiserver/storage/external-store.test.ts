@@ -91,7 +91,7 @@ void t.test('PageReader fits its pages to the size of the values', async (t) => 
   t.strictSame(await lengths('small'), [64, 512, 2_000, 424]);
 });
 
-void t.test('we trust progress requests in the same releases as Kubernetes', async (t) => {
+void t.test('watch progress requests are trusted in the same etcd releases as in Kubernetes', async (t) => {
   const versions = ['', '3.3.27', '3.4.25', '3.4.30', '3.4.31', '3.5.8', '3.5.12', '3.5.13', '3.6.0', '4.0.0'];
   t.strictSame(versions.filter(progressIsOrderedIn), ['3.4.31', '3.5.13', '3.6.0', '4.0.0']);
 });

@@ -43,13 +43,13 @@ const rows: readonly Row[] = [
   ['a job takes the labels of its template', 'POST', jobs, { metadata: { name: 'a' }, spec: { template: pod } }],
   ['replace', 'PUT', `${configMaps}/known`, { metadata: { name: 'known' }, data: { b: '2' } }],
   ['replace another', 'PUT', `${configMaps}/known`, { metadata: { name: 'other' } }],
-  ['replace an old version', 'PUT', `${configMaps}/known`, { metadata: { name: 'known', resourceVersion: '1' } }],
+  ['PUT with a stale version', 'PUT', `${configMaps}/known`, { metadata: { name: 'known', resourceVersion: '1' } }],
   ['patch', 'PATCH', `${configMaps}/known`, { data: { a: null, b: '2' } }, merge],
   ['patch the name', 'PATCH', `${configMaps}/known`, { metadata: { name: 'other' } }, merge],
   ['patch a missing object', 'PATCH', `${configMaps}/unknown`, { data: {} }, merge],
   ['a patch of no known type', 'PATCH', `${configMaps}/unknown`, {}, 'application/patch'],
   ['apply', 'PATCH', `${configMaps}/known?fieldManager=me`, configMap('known', { b: '2' }), apply],
-  ['apply a conflict', 'PATCH', `${configMaps}/known?fieldManager=me`, configMap('known', { a: '2' }), apply],
+  ['apply with a conflict', 'PATCH', `${configMaps}/known?fieldManager=me`, configMap('known', { a: '2' }), apply],
   ['apply a new object', 'PATCH', `${configMaps}/new?fieldManager=me`, configMap('new', { a: '2' }), apply],
 ];
 
@@ -92,7 +92,7 @@ function answerOf({ status, headers, text }: RestAnswer): object {
   return { status, warning: headers.get('warning'), text: text.replaceAll(own, '…') };
 }
 
-void t.test('bodies get the same response from the other thread', async (t) => {
+void t.test('a body gets the same response whether the main or the compute thread handles it', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const { admin } = server;

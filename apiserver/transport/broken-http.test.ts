@@ -60,8 +60,8 @@ const http1: Readonly<Record<string, readonly [text: string, outcome: RegExp]>> 
     'GET /api/v1/%zz HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n',
     /^HTTP\/1\.1 400 /,
   ],
-  'headers without end': [`${head}a: ${'x'.repeat(1_100_000)}`, /^HTTP\/1\.1 431 /],
-  'headers of 100 KB, as a long selector makes them': [
+  'headers above the size limit': [`${head}a: ${'x'.repeat(1_100_000)}`, /^HTTP\/1\.1 431 /],
+  'headers of 100 KB, such as a long selector produces': [
     `${head}a: ${'x'.repeat(100_000)}\r\nConnection: close\r\n\r\n`,
     /^HTTP\/1\.1 200 /,
   ],

@@ -70,10 +70,10 @@ void t.test('slow clients', async (t) => {
   const cases: Record<string, readonly [connect: () => Socket, first: string, more: string]> = {
     'no handshake': [() => connectTcp(server.port, '127.0.0.1'), '', ''],
     'no request': [() => tls('http/1.1'), '', ''],
-    'headers without end, HTTP/1.1': [() => tls('http/1.1'), 'GET / HTTP/1.1\r\n', 'a: b\r\n'],
+    'endless headers, HTTP/1.1': [() => tls('http/1.1'), 'GET / HTTP/1.1\r\n', 'a: b\r\n'],
     'nothing after a request, HTTP/1.1': [() => tls('http/1.1'), 'GET / HTTP/1.1\r\nhost: x\r\n\r\n', ''],
     'no preface': [() => tls('h2'), '', ''],
-    'headers without end, HTTP/2': [() => tls('h2'), preface + http2Headers, http2Header],
+    'endless headers, HTTP/2': [() => tls('h2'), preface + http2Headers, http2Header],
     'nothing but pings': [() => tls('h2'), preface, '\0\0\x08\x06\0\0\0\0\x0012345678'],
   };
   for (const [name, [connect, first, more]] of Object.entries(cases)) {

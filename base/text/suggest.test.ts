@@ -1,7 +1,7 @@
 import t from 'tap';
 import { closest, didYouMean } from './suggest.ts';
 
-void t.test('closest finds typos of a few letters, and nothing for another word', (t) => {
+void t.test('closest corrects typos of a few letters, and suggests nothing for an unrelated word', (t) => {
   const known = ['replicas', 'port', 'data-dir', 'listen-client-urls'];
   t.equal(closest('repilcas', known), 'replicas');
   t.equal(closest('Replica', known), 'replicas');

@@ -27,7 +27,7 @@ void t.test('tasks with different periods share the process’ wake-ups', async 
   t.equal(runs.length, count, 'stopped tasks no longer run');
 });
 
-void t.test('tasks with longer periods run at the same instants, regardless of their start', (t) => {
+void t.test('the runs of a periodic task are aligned to shared instants, whenever it was added', (t) => {
   let nowMs = 0;
   const cases = [
     { askedAtMs: 0, periodMs: 1000, firstAtMs: 1000 },
@@ -65,7 +65,7 @@ void t.test('a task may cancel itself and others, and an exception does not stop
   t.equal(calls.length, 2);
 });
 
-void t.test('wallOrigin is exact despite a pause between two readings', (t) => {
+void t.test('wallOrigin is exact even if the process pauses between reading the two clocks', (t) => {
   let ms = 0;
   const heldUpMs = [300, 0, 40, 0, 0, 0];
   const monotonicMs = (): number => ms;

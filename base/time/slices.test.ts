@@ -20,7 +20,7 @@ void t.test('work in slices yields to the event loop after each slice', async (t
   t.strictSame(turnsAfter, [0, 1, 1, 2, 2, 3]);
 });
 
-void t.test('OnePerTurn begins each task in its own turn', async (t) => {
+void t.test('OnePerTurn starts each task in its own event loop iteration', async (t) => {
   const turns: (() => void)[] = [];
   const works = new OnePerTurn({ soon: (begin) => void turns.push(begin) });
   const begun: string[] = [];
@@ -34,7 +34,7 @@ void t.test('OnePerTurn begins each task in its own turn', async (t) => {
   await all;
 });
 
-void t.test('SharedTurns begins as many tasks in a turn as fit, in order', async (t) => {
+void t.test('SharedTurns starts as many tasks as fit in one event loop iteration, in order', async (t) => {
   let nowMs = 0;
   const soon: (() => void)[] = [];
   const turns = new SharedTurns({ monotonicMs: () => nowMs, soon: (action) => void soon.push(action) });

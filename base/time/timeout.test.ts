@@ -27,7 +27,7 @@ void t.test('after a stall, input that has arrived is handled before timers and 
   }
 });
 
-void t.test('a timeout does not count stalled steps, up to a limit', async (t) => {
+void t.test('a timeout is extended while the process is stalled, up to a limit', async (t) => {
   const endOf = (lateMsOf: (step: number) => number) => {
     let nowMs = 0;
     let endMs = 0;

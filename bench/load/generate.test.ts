@@ -55,7 +55,7 @@ void t.test('latency is measured at a lower rate if the server cannot sustain th
   t.end();
 });
 
-void t.test('a measurement reports when the generator never waits', async (t) => {
+void t.test('a measurement reports the generator as the bottleneck if it is never idle', async (t) => {
   const limitOf = async (work: () => Promise<unknown>): Promise<boolean> => {
     const open = () => ({ call: numbered(work), close() {} });
     const subject = { usage: () => Promise.resolve({}) };

@@ -43,7 +43,7 @@ async function startApi(t: Test, answer: (request: string, body: string) => Answ
 
 const refusal: Answer = [403, { kind: 'Status', message: 'no' }];
 
-void t.test('a user who may not delete namespaces writes nothing', async (t) => {
+void t.test('the benchmark writes nothing if its user may not delete namespaces', async (t) => {
   const api = await startApi(t, (_, body) =>
     body.includes('"delete"') ? [201, { status: { allowed: false } }] : undefined,
   );
@@ -51,7 +51,7 @@ void t.test('a user who may not delete namespaces writes nothing', async (t) => 
   t.strictSame([...new Set(api.requests)], ['POST selfsubjectaccessreviews']);
 });
 
-void t.test('a small quota or a protected namespace gets no load', async (t) => {
+void t.test('no load is sent if the quota is too small or the namespace cannot be deleted', async (t) => {
   const quota: Answer = [
     200,
     { metadata: {}, items: [{ metadata: { name: 'q' }, spec: { hard: { 'count/configmaps': '1k' } } }] },

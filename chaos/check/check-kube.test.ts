@@ -93,12 +93,12 @@ const seeded: Readonly<Record<string, [change: Partial<KubeHistory>, told: RegEx
     /shows write 2, but write 3 had been acknowledged/,
   ],
   'a read from the future': [{ reads: [read(11, 4, 130)] }, /shows write 4, which had not begun/],
-  'a refused write that is there': [{ reads: [read(80, 6, 150)] }, /shows write 6, which was never done/],
+  'a read that shows a refused write': [{ reads: [read(80, 6, 150)] }, /shows write 6, which was never done/],
   'lists that go back in time': [
     { reads: [read(46, 4, 130, true), read(60, 4, 129, true)] },
     /a list is of version 129, but an earlier one was of version 130/,
   ],
-  'a version that does not grow': [
+  'a write that does not increase the resourceVersion': [
     { writes: [write(1, 'create', 10, 100), write(2, 'update', 20, 100)], watches: [], reads: [] },
     /a: write 2 has version 100, write 1 before it 100/,
   ],
@@ -128,7 +128,7 @@ const seeded: Readonly<Record<string, [change: Partial<KubeHistory>, told: RegEx
     watched([...events, event('MODIFIED', 6, 145)]),
     /told of write 6 of a, which was never done/,
   ],
-  'a watch with another version than the answer': [
+  'a watch event whose version differs from the write’s response': [
     watched([{ ...events[0]!, resourceVersion: 99 }, ...events.slice(1)]),
     /write 1 of a has version 99, its answer said 100/,
   ],

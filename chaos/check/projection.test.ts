@@ -100,7 +100,7 @@ void t.test('the projected history of a store with other writers is correct', (t
 });
 
 const wrong: Readonly<Record<string, (history: History) => History>> = {
-  'an acknowledged write that no revision holds': (h) => ({ ...h, revisions: h.revisions!.slice(0, 2), watches: [] }),
+  'an acknowledged write without a revision': (h) => ({ ...h, revisions: h.revisions!.slice(0, 2), watches: [] }),
   'a read of an old value': (h) => ({
     ...h,
     operations: [

@@ -10,7 +10,10 @@ const cases: Readonly<Record<string, [details: string, outcome: object]>> = {
   'no answer in time: unknown': ['Deadline exceeded after 2.001s', { status: 'unknown' }],
   'a leader that changed: unknown': ['etcdserver: leader changed', { status: 'unknown' }],
   'an overloaded server: not done': ['etcdserver: too many requests', { status: 'failed' }],
-  'no such lease: an answer': ['etcdserver: requested lease not found', { status: 'error', error: 'lease-not-found' }],
+  'no such lease: a definite error': [
+    'etcdserver: requested lease not found',
+    { status: 'error', error: 'lease-not-found' },
+  ],
   'a compacted revision: not done': ['etcdserver: mvcc: required revision has been compacted', { status: 'failed' }],
 };
 for (const [name, [details, outcome]] of Object.entries(cases)) {

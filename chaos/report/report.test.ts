@@ -29,7 +29,7 @@ void t.test('availabilityOf counts the time without acknowledged writes', (t) =>
   t.end();
 });
 
-void t.test('tooLong reports an outage that no fault explains', (t) => {
+void t.test('tooLong reports an outage of more than a minute', (t) => {
   const done = [1, 2, 70, 71, 131].map((s) => ({ startMs: s * 1000, endMs: s * 1000, ok: true, write: true }));
   t.strictSame(tooLong('etcd', availabilityOf(done, 132_000)), [
     'no write to the etcd API was acknowledged from 2.0 s to 70.0 s',

@@ -20,7 +20,7 @@ void t.test('planFaults draws the same faults for the same seed, and others for 
 
 for (const name of builtInScenarios.keys()) {
   void t.test(
-    `planFaults of ${name}: its own fault comes first, and each comes once before any comes again`,
+    `planFaults of ${name}: the scenario’s own fault comes first, and no fault repeats before all have run`,
     async (t) => {
       const scenario = readScenario(name);
       const { faults, gapMs } = scenario;
@@ -39,7 +39,7 @@ for (const name of builtInScenarios.keys()) {
   );
 }
 
-void t.test('planFaults keeps the order of a list, and ends with it', async (t) => {
+void t.test('planFaults plans listed faults in their order, and none after the last', async (t) => {
   const scenario = parseScenario('faults: [{fault: pause, duration: 1s}, {fault: kill, duration: 3s}]', 'my.yaml', '.');
   t.strictSame(
     first(5, scenario, 1).map(({ fault, gapMs, durationMs }) => [fault, gapMs, durationMs]),

@@ -70,7 +70,7 @@ void t.test(
   },
 );
 
-void t.test('answers apply from their step on, and later files come first', async (t) => {
+void t.test('canned answers apply from their step on, and later files take precedence', async (t) => {
   const folder = t.testdir({
     'answers.yaml':
       '\ufeffexec:\r\n- {command: size, stdout: 1}\r\nports:\r\n- {port: 80, pod: db-*, path: /a/*, body: x}',
@@ -92,7 +92,7 @@ void t.test('answers apply from their step on, and later files come first', asyn
     t.equal(answerToRequest(answers, 1, { ...request, ...other }), undefined);
 });
 
-void t.test('a mistake in answers is refused with file and line', async (t) => {
+void t.test('a mistake in answers.yaml is reported with file and line', async (t) => {
   const mistakes = {
     'exec:\n- {stdot: x}': /answers\.yaml:2: .*"stdot" is unknown/,
     'ports:\n- {path: /}': /answers\.yaml:2: an answer needs a port/,

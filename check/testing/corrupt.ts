@@ -27,13 +27,13 @@ export const wrongAnswers: Readonly<Record<string, Change>> = {
       : undefined,
   'a count one too high': ({ response }) =>
     response.kind === 'range' ? answered({ ...response, count: response.count + 1 }) : undefined,
-  'one more deleted': ({ response }) =>
+  'a deleted count one too high': ({ response }) =>
     response.kind === 'delete' ? answered({ ...response, deleted: response.deleted + 1 }) : undefined,
   'a wrong previous value': ({ response }) =>
     response.kind === 'put' && response.prevKv !== undefined
       ? answered({ ...response, prevKv: altered(response.prevKv) })
       : undefined,
-  'the other branch': ({ response }) =>
+  'a transaction that reports the wrong branch': ({ response }) =>
     response.kind === 'txn' ? answered({ ...response, succeeded: !response.succeeded }) : undefined,
   'a write reported as failed': ({ response }) => (response.kind === 'put' ? { status: 'failed' } : undefined),
 };

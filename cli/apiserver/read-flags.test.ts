@@ -58,7 +58,7 @@ const refusals: readonly [string, readonly string[], RegExp][] = [
   ['an invalid number', [store, '--secure-port=https'], /invalid argument "https" for "--secure-port"/],
   ['an invalid boolean', [store, '--anonymous-auth=maybe'], /invalid argument "maybe" for "--anonymous-auth"/],
   [
-    'an old TLS',
+    'an unsupported TLS version',
     [store, '--tls-min-version=VersionTLS10'],
     /--tls-min-version must be one of VersionTLS12, VersionTLS13/,
   ],
@@ -85,7 +85,7 @@ const refusals: readonly [string, readonly string[], RegExp][] = [
   ['an issuer twice', [store, '--service-account-issuer=a', '--service-account-issuer=a'], /is already specified/],
   ['an invalid port range', [store, '--service-node-port-range=5-1'], /for "--service-node-port-range" flag/],
   [
-    'an invalid directive',
+    'an invalid HSTS directive',
     [store, '--strict-transport-security-directives=forever'],
     /allowed values: max-age=expireTime/,
   ],
@@ -98,13 +98,13 @@ const refusals: readonly [string, readonly string[], RegExp][] = [
     /^enable-admission-plugins plugin "Nonsense" is unknown$/,
   ],
   [
-    'a plugin that is on and off',
+    'a plugin that is both enabled and disabled',
     [store, '--enable-admission-plugins=Priority', '--disable-admission-plugins=Priority'],
     /^\[Priority\] in enable-admission-plugins and disable-admission-plugins overlapped$/,
   ],
 ];
 
-void t.test('mistakes on the command line are reported by flag', (t) => {
+void t.test('errors about the command line name the flag', (t) => {
   for (const [what, args, words] of refusals) {
     t.throws(() => serverSettings(readApiserverFlags(args)), { message: words, exitCode: 1 }, what);
   }

@@ -57,7 +57,7 @@ void t.test('backUp saves and verifies a backup, keeps the newest few, and leave
   t.strictSame(found, [...files.slice(2), `${files[0]}.${process.pid}-abcd.part`, 'mine.db'].sort());
 });
 
-void t.test('after a clock error a new backup is kept, and backups with a future time are reported', async (t) => {
+void t.test('a backup dated in the future is reported, and does not displace a new backup', async (t) => {
   const cluster = await oneMember(t);
   const to = join(directory, 'ahead');
   mkdirSync(to);

@@ -46,7 +46,7 @@ void t.test('invalid values are refused before the cluster’s files exist', asy
   t.strictSame(await check({ 'kube-apiserver': { 'service-account-issuer': 'https://a', 'event-ttl': '5m' } }), []);
 });
 
-void t.test('a cluster accepts a scheduler configuration file, but not fields that it sets itself', (t) => {
+void t.test('a scheduler configuration file is accepted, unless it has fields that the cluster sets', (t) => {
   const head = 'apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n';
   const folder = t.testdir({ 'good.yaml': head, 'bad.yaml': `${head}leaderElection: { leaderElect: false }\n` });
   const flags = (name: string): ComponentFlags => ({ 'kube-scheduler': { config: join(folder, name) } });

@@ -49,8 +49,12 @@ const refusals: readonly [string, readonly string[], RegExp][] = [
   ['an unsupported feature gate', ['--feature-gates=LeaseCheckpoint=true'], /LeaseCheckpoint=true is not supported/],
   ['an unknown feature gate', ['--feature-gates=Foo=true'], /unrecognized feature gate: Foo/],
   ['both names of a flag', ['--corrupt-check-time=5m', '--experimental-corrupt-check-time=5m'], /Use only --corrupt-/],
-  ['a slow heartbeat', ['--heartbeat-interval=300'], /--election-timeout\[1000ms\] should be at least as 5 times/],
-  ['a long election', ['--election-timeout=60000'], /is too long, and should be set less than 50000ms/],
+  [
+    'a heartbeat too slow for the timeout',
+    ['--heartbeat-interval=300'],
+    /--election-timeout\[1000ms\] should be at least as 5 times/,
+  ],
+  ['an excessive election timeout', ['--election-timeout=60000'], /is too long, and should be set less than 50000ms/],
   ['a host name in a listen URL', ['--listen-peer-urls=http://example.com:1'], /expected IP in URL for binding/],
   [
     'a listen URL without an advertise URL',

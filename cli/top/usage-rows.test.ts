@@ -36,7 +36,7 @@ void t.test('usageRows sums containers, drops pods that are gone, and falls back
   t.end();
 });
 
-void t.test('sparkLine shows the highest value of each part', (t) => {
+void t.test('each bar of sparkLine shows the highest of the values that it covers', (t) => {
   t.equal(sparkLine([null, null, 0, 0, 1, 8, 4, 4], 4), ' ▁█▅');
   t.equal(sparkLine([0, 0], 2), '▁▁');
   t.end();

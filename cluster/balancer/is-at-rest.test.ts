@@ -5,7 +5,11 @@ const resting = { failures: 0, silences: 0, connections: [{ isWaiting: false }],
 const cases = [
   { name: 'a quiet watch', backend: resting, expected: true },
   { name: 'no connection', backend: { ...resting, connections: [] }, expected: true },
-  { name: 'a client that waits', backend: { ...resting, connections: [{ isWaiting: true }] }, expected: false },
+  {
+    name: 'a client awaiting a response',
+    backend: { ...resting, connections: [{ isWaiting: true }] },
+    expected: false,
+  },
   { name: 'a ping without an answer', backend: { ...resting, silences: 1 }, expected: false },
   { name: 'not ready', backend: { ...resting, failures: 1 }, expected: false },
   { name: 'a process that is paused, gone or unknown', backend: { ...resting, runs: () => false }, expected: false },

@@ -147,7 +147,7 @@ void t.test('a copy of a connected machine is refused and reported, and a restar
 });
 
 void t.test(
-  'a recovered machine tells a removed machine how long ago it recovered, and can be overruled',
+  'a machine that a recovery removed learns how long ago that was, and can overrule the recovery',
   async (t) => {
     const { a, b, machines, start } = await threeLinks(t);
     for (const link of [a, b]) link.stop();
@@ -169,7 +169,7 @@ void t.test(
   },
 );
 
-void t.test('a worker cannot change the table of others', async (t) => {
+void t.test('a worker cannot change other machines’ copies of the machine table', async (t) => {
   const { a, b, table, machines } = await threeLinks(t);
   b.adopt({ ...table, version: 9, machines: machines.slice(0, 2) });
   b.learn([{ key: machines[1]!.key, hosts: [], port: 1, stamp: 7 }]);

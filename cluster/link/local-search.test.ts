@@ -16,7 +16,7 @@ void t.test('a search goes to the broadcast address of each outside IPv4 network
   t.end();
 });
 
-void t.test('a link echoes only its own key', async (t) => {
+void t.test('a machine answers only searches for its own key', async (t) => {
   const free = createSocket('udp4').bind(0, '127.0.0.1');
   await once(free, 'listening');
   const linkPort = free.address().port - 1;

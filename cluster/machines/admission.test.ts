@@ -39,7 +39,7 @@ void t.test('wrong, used and expired tokens get no offer (kubernetes#86936)', as
   t.strictSame(
     { replicas, nodes },
     { replicas: [], nodes: [3] },
-    'the same key may continue, in the role of the invitation',
+    'the machine that used the token may retry, but only in the role that it was invited for',
   );
 });
 

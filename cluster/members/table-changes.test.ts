@@ -26,7 +26,7 @@ void t.test('a second replica stays a learner until a third has joined (k3s#3723
   t.end();
 });
 
-void t.test('a newcomer gets the lowest free numbers, and keeps them if it joins again', (t) => {
+void t.test('a new machine gets the lowest free replica and node numbers, and keeps them if it rejoins', (t) => {
   const newcomer = { name: 'n', key: 'n', isReplica: true, nodeCount: 2 };
   const table = withMachine(withoutMachine(tableOf('A B C'), 'b'), newcomer, network);
   t.strictSame(table.machines.at(-1), {
@@ -59,7 +59,7 @@ void t.test('refusals name the cause and the fix', (t) => {
   t.end();
 });
 
-void t.test('a recovery keeps the workers, and no other replica', (t) => {
+void t.test('a recovery keeps this machine and the workers, and removes other machines with replicas', (t) => {
   const { machines, removed } = withOnlyOwnReplicas({ ...tableOf('A B C d -w'), own: 'd' }, 0);
   t.strictSame(
     [machines.map(({ name, isLearner }) => [name, isLearner]), removed],

@@ -97,7 +97,7 @@ const refusals: readonly [string, readonly (readonly [string, Given | string])[]
     /A quorum of the 5 voters survives.*Start these members/,
   ],
   [
-    'a quorum is left, and one is of another cluster',
+    'a quorum is left, and one survivor belongs to another cluster',
     [
       ['a', { ...usual, members: 'abc', last: [9, 9], cluster: 'dd' }],
       ['b', { ...usual, members: 'abc', last: [6, 2] }],
@@ -105,9 +105,13 @@ const refusals: readonly [string, readonly (readonly [string, Given | string])[]
     ],
     /A quorum of the 3 voters survives.*\na belongs to cluster dd, not to cc: replace it/,
   ],
-  ['it is the only voter already', [['a', { ...usual, members: 'a', last: [6, 2] }]], /of the 1 voter survives/],
   [
-    'they are of two clusters',
+    'the survivor is already the only voter',
+    [['a', { ...usual, members: 'a', last: [6, 2] }]],
+    /of the 1 voter survives/,
+  ],
+  [
+    'the survivors belong to two clusters',
     [
       ['a', { ...five, last: [6, 2] }],
       ['b', { ...five, last: [6, 2], cluster: 'dd' }],

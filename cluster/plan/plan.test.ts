@@ -202,7 +202,7 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
       ...inApi,
     ],
   ],
-  'a smaller fleet': [
+  'a reduction from 70 to 60 nodes': [
     { stored: sized(3, 70), processes: run([...except('node-1'), 'nodes']) },
     [
       'drain node-61 to node-70',

@@ -17,7 +17,7 @@ import type { CloudProvider, ProviderContext, ProviderFactory, Route } from './p
 const context: ProviderContext = { clusterName: 'test', log: silentLog, services: () => [], warn: () => {} };
 const node1: Node = { metadata: { name: 'node-1' } };
 
-void t.test('the provider in the docs conforms, and is quoted correctly', async (t) => {
+void t.test('the docs quote the example provider exactly, and it passes the provider checks', async (t) => {
   const page = readFileSync('docs/guides/cloud-providers.md', 'utf8');
   const shown = /```ts\n(import .*?)```/s.exec(page)?.[1] ?? '';
   const source = readFileSync('controllers/cloud/example/my-provider.ts', 'utf8');
@@ -26,7 +26,7 @@ void t.test('the provider in the docs conforms, and is quoted correctly', async 
   for (const { title, run } of providerChecks(myProvider(context), { node: node1 })) await t.resolves(run(), title);
 });
 
-void t.test('a provider that does not delete its load balancers does not conform', async (t) => {
+void t.test('a provider that does not delete its load balancers fails the provider checks', async (t) => {
   const good = myProvider(context);
   const bad = { ...good, loadBalancers: good.loadBalancers && { ...good.loadBalancers, delete: async () => {} } };
   const results = await Promise.allSettled(providerChecks(bad).map(({ run }) => run()));

@@ -107,9 +107,9 @@ void t.test('an object is collected if its owner never existed, and stays if it 
   const both = [ownedBy('no-such-uid', 'x'), ownedBy(owner.metadata?.uid ?? '', 'owner')];
   create(configMaps, { metadata: { name: 'half', ownerReferences: both } });
   const names = (): string[] => list(configMaps).map((map: ConfigMap) => map.metadata?.name ?? '');
-  await eventually('lost is gone', () => !names().includes('lost'));
+  await eventually('the object "lost" is gone', () => !names().includes('lost'));
   const half = (): KubeObject => store.get(configMaps, 'default', 'half');
-  await eventually('half has one owner', () => half().metadata?.ownerReferences?.length === 1);
+  await eventually('the object "half" has one owner', () => half().metadata?.ownerReferences?.length === 1);
   test.ok(names().includes('kept'));
   store.delete(configMaps, 'default', 'owner', undefined);
   await eventually('all gone', () => !names().includes('kept') && !names().includes('half'));

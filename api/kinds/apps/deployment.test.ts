@@ -36,7 +36,7 @@ void t.test('Deployment validation checks the selector, the strategy and the cou
       ['spec.strategy.rollingUpdate.maxUnavailable: Invalid value: "150%": must not be greater than 100%'],
     ],
     [
-      'recreate with parameters',
+      'the Recreate strategy with rollingUpdate parameters',
       spec({ a: 'b' }, { matchLabels: { a: 'b' } }, { strategy: { type: 'Recreate', rollingUpdate: { maxSurge: 1 } } }),
       ["spec.strategy.rollingUpdate: Forbidden: may not be specified when strategy `type` is 'Recreate'"],
     ],

@@ -72,7 +72,7 @@ void t.test('a signer issues a certificate once, for the requested key and with 
   );
 });
 
-void t.test('a signer that uses v1 issues a certificate for the older form of a key', async (t) => {
+void t.test('a signer that uses v1 issues a certificate for a key in the older field pkixPublicKey', async (t) => {
   const server = await startTestServer({ runtimeConfig: served });
   t.teardown(() => server.stop());
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });

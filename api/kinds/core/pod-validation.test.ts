@@ -73,7 +73,7 @@ void t.test('validation of a new pod reports each invalid field', (t) => {
       ['spec.containers[0].livenessProbe.successThreshold: Invalid value: 2: must be 1'],
     ],
     [
-      'env without source',
+      'an env variable with an empty valueFrom',
       container({ env: [{ name: 'A', valueFrom: {} }] }),
       [
         'spec.containers[0].env[0].valueFrom: Invalid value: "": must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef`, `secretKeyRef` or `fileKeyRef`',

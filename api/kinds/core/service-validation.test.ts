@@ -25,12 +25,12 @@ void t.test('Service validation checks ports, addresses and types', (t) => {
       ['spec.type: Unsupported value: "X": supported values: "ClusterIP", "ExternalName", "LoadBalancer", "NodePort"'],
     ],
     [
-      'node port of a ClusterIP',
+      'a nodePort on a ClusterIP Service',
       spec({ ports: [{ port: 1, nodePort: 30000 }] }),
       ["spec.ports[0].nodePort: Forbidden: may not be used when `type` is 'ClusterIP'"],
     ],
     [
-      'two v4 addresses',
+      'two IPv4 cluster IPs',
       spec({ clusterIPs: ['10.0.0.1', '10.0.0.2'] }),
       ['spec.clusterIPs: Invalid value: ["10.0.0.1","10.0.0.2"]: may specify no more than one IP for each IP family'],
     ],

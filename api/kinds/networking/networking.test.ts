@@ -16,7 +16,7 @@ const ingresses: [title: string, object: KubeObject, errors: string[]][] = [
   ['a default backend is enough', { spec: { defaultBackend: backend } }, []],
   ['a rule is enough', rule({ path: '/', pathType: 'Prefix', backend }, '*.example.com'), []],
   [
-    'nothing to serve',
+    'neither a default backend nor rules',
     { spec: {} },
     ['spec: Invalid value: null: either `defaultBackend` or `rules` must be specified'],
   ],
@@ -41,7 +41,7 @@ const ingresses: [title: string, object: KubeObject, errors: string[]][] = [
     ],
   ],
   [
-    'an address as host',
+    'an IP address as the host',
     rule({ path: '/', pathType: 'Prefix', backend }, '10.1.2.3'),
     ['spec.rules[0].host: Invalid value: "10.1.2.3": must be a DNS name, not an IP address'],
   ],
@@ -51,7 +51,7 @@ const ingresses: [title: string, object: KubeObject, errors: string[]][] = [
     ['spec.defaultBackend: Required value: port name or number is required'],
   ],
   [
-    'two backends in one',
+    'a backend with both a resource and a service',
     { spec: { defaultBackend: { ...backend, resource: { kind: 'A', name: 'b' } } } },
     ['spec.defaultBackend: Invalid value: "": cannot set both resource and service backends'],
   ],

@@ -53,15 +53,15 @@ const cases: { name: string; kind: string; object: KubeObject; errors: string[] 
       'aggregationRule.clusterRoleSelectors: Required value: at least one clusterRoleSelector required if aggregationRule is non-nil',
     ],
   },
-  { name: 'a good binding', kind: 'RoleBinding', object: named({ roleRef, subjects: [user] }), errors: [] },
+  { name: 'a valid binding', kind: 'RoleBinding', object: named({ roleRef, subjects: [user] }), errors: [] },
   {
-    name: 'a cluster binding of a namespaced role',
+    name: 'a ClusterRoleBinding that refers to a Role',
     kind: 'ClusterRoleBinding',
     object: cluster({ roleRef: { ...roleRef, kind: 'Role' } }),
     errors: ['roleRef.kind: Unsupported value: "Role": supported values: "ClusterRole"'],
   },
   {
-    name: 'a service account without a namespace, cluster-wide',
+    name: 'a ClusterRoleBinding to a service account without a namespace',
     kind: 'ClusterRoleBinding',
     object: cluster({ roleRef, subjects: [{ kind: 'ServiceAccount', name: 's' }] }),
     errors: ['subjects[0].namespace: Required value'],

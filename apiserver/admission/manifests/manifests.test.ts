@@ -66,8 +66,12 @@ void t.test('errors in a manifest name the file and the object', (t) => {
     ['an unknown field', good.replace('spec:', 'spec:\n  other: 1'), /unknown field "spec\.other"/],
     ['a parameter', good.replace('spec:', 'spec:\n  paramKind: {apiVersion: v1, kind: ConfigMap}'), /paramKind/],
     ['another kind', 'apiVersion: v1\nkind: Pod\nmetadata: {name: a}', /Pod a: only ValidatingAdmissionPolicy and/],
-    ['a name twice', `${good}---${good}`, /a\.static\.k8s\.io is there twice/],
-    ['a binding alone', binding('a.static.k8s.io'), /there is no policy a\.static\.k8s\.io in these files/],
+    ['a duplicate name', `${good}---${good}`, /a\.static\.k8s\.io is there twice/],
+    [
+      'a binding without its policy',
+      binding('a.static.k8s.io'),
+      /there is no policy a\.static\.k8s\.io in these files/,
+    ],
   ];
   for (const [what, text, words] of cases) t.throws(() => read(text), words, what);
   const hook = (config: string): string =>

@@ -45,8 +45,8 @@ const forToken = { subresource: 'token' };
 
 const allowed: [title: string, resource: string, object: object, parts?: Parts][] = [
   ['a mirror pod of its own', 'pods', mirror()],
-  ['its own node, with labels of kubelets', 'nodes', node({ 'kubernetes.io/hostname': 'n1', a: 'b' })],
-  ['its own status', 'nodes', node({}, {}), { old: node(), subresource: 'status' }],
+  ['its own Node, with labels that kubelets may set', 'nodes', node({ 'kubernetes.io/hostname': 'n1', a: 'b' })],
+  ['the status of its own Node', 'nodes', node({}, {}), { old: node(), subresource: 'status' }],
   ['eviction of a pod of its own', 'pods', { metadata: { name: 'mine' } }, { subresource: 'eviction' }],
   ['a token for a pod of its own', 'serviceaccounts', token('mine'), forToken],
   [
@@ -56,7 +56,7 @@ const allowed: [title: string, resource: string, object: object, parts?: Parts][
     forToken,
   ],
   ['the status of a pod of its own', 'pods', pod('mine', 'n1'), { old: pod('mine', 'n1'), subresource: 'status' }],
-  ['anything by others', 'pods', pod('x', 'n2'), { user: { name: 'u', groups: [] } }],
+  ['a request from a user that is not a node', 'pods', pod('x', 'n2'), { user: { name: 'u', groups: [] } }],
 ];
 
 const refused: [title: string, resource: string, object: object, parts: Parts, why: string][] = [
@@ -68,7 +68,7 @@ const refused: [title: string, resource: string, object: object, parts: Parts, w
     'pods "p" is forbidden: pod does not have "kubernetes.io/config.mirror" annotation, node "n1" can only create mirror pods',
   ],
   [
-    'a mirror pod elsewhere',
+    'a mirror pod on another node',
     'pods',
     mirror({ nodeName: 'n2' }),
     {},
@@ -103,7 +103,7 @@ const refused: [title: string, resource: string, object: object, parts: Parts, w
     'pods "other" is forbidden: node "n1" can only update pod status for pods with spec.nodeName set to itself',
   ],
   [
-    'labels through the status',
+    'a change of pod labels through the status subresource',
     'pods',
     mirror({}, { labels: { a: 'b' } }),
     { old: mirror(), subresource: 'status' },
@@ -124,21 +124,21 @@ const refused: [title: string, resource: string, object: object, parts: Parts, w
     'nodes "n2" is forbidden: node "n1" is not allowed to modify node "n2"',
   ],
   [
-    'labels that are for administrators',
+    'a new Node with labels that only administrators may set',
     'nodes',
     node({ 'node-restriction.kubernetes.io/a': 'b', 'node-role.kubernetes.io/x': '' }),
     {},
     'nodes "n1" is forbidden: node "n1" is not allowed to set the following labels: node-restriction.kubernetes.io/a, node-role.kubernetes.io/x',
   ],
   [
-    'a change of such labels',
+    'an update of Node labels that only administrators may set',
     'nodes',
     node({ 'x.node-restriction.kubernetes.io/a': 'b' }),
     { old: node() },
     'nodes "n1" is forbidden: is not allowed to modify labels: x.node-restriction.kubernetes.io/a',
   ],
   [
-    'its taints',
+    'a change of its own Node’s taints',
     'nodes',
     node(),
     { old: node({}, { taints: [{ key: 'a', effect: 'NoSchedule' }] }) },
@@ -159,7 +159,7 @@ const refused: [title: string, resource: string, object: object, parts: Parts, w
     'serviceaccounts "default" is forbidden: node requested token not bound to a pod',
   ],
   [
-    'a token for a pod elsewhere',
+    'a token for a pod on another node',
     'serviceaccounts',
     token('other'),
     forToken,

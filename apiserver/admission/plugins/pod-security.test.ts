@@ -80,7 +80,7 @@ const refused: [title: string, level: string, spec: object, why: string][] = [
     'forbidden AppArmor profile (pod must not set AppArmor profile type to "Unconfined"), seccompProfile (pod must not set securityContext.seccompProfile.type to "Unconfined")',
   ],
   [
-    'hosts of probes',
+    'a probe with a host field',
     'baseline',
     { containers: [{ name: 'c', image: 'i', livenessProbe: { httpGet: { host: 'h' } } }] },
     'probe or lifecycle host (container "c" uses probe or lifecycle host "h")',
@@ -93,7 +93,7 @@ const refused: [title: string, level: string, spec: object, why: string][] = [
   ],
   ['fields that the restricted level requires', 'restricted', {}, restricted],
   [
-    'volumes of other kinds',
+    'volume types that the restricted level forbids',
     'restricted',
     {
       ...containers(safe),

@@ -85,19 +85,19 @@ const variable = { name: 'a', env: [{ name: 'E', valueFrom: { secretKeyRef: { na
 
 const refused: [title: string, object: object, account: object, message: string][] = [
   [
-    'an account that is not there',
+    'a service account that does not exist',
     pod({ serviceAccountName: 'who' }),
     {},
     'pods "p" is forbidden: error looking up service account default/who: serviceaccount "who" not found',
   ],
   [
-    'secrets of a mirror pod',
+    'a mirror pod that references a secret',
     pod(secretVolume, mirror),
     {},
     'pods "p" is forbidden: a mirror pod may not reference secrets',
   ],
   [
-    'the account of a mirror pod',
+    'a mirror pod that references a service account',
     pod({ serviceAccountName: 'default' }, mirror),
     {},
     'pods "p" is forbidden: a mirror pod may not reference service accounts',
@@ -109,7 +109,7 @@ const refused: [title: string, object: object, account: object, message: string]
     'pods "p" is forbidden: volume with secret.secretName="s" is not allowed because service account default does not reference that secret',
   ],
   [
-    'a variable of a secret that the account does not name',
+    'an env variable from a secret that the service account does not list',
     pod({ containers: [variable] }),
     enforced,
     'pods "p" is forbidden: container a with envVar E referencing secret.secretName="s" is not allowed because service account default does not reference that secret',

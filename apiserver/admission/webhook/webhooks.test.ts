@@ -232,7 +232,7 @@ void t.test('mutating webhooks', async (t) => {
     await removeAll(setup);
   });
 
-  await t.test('for one version of a custom resource also get objects of the others, in that version', async (t) => {
+  await t.test('for one version of a custom resource also get its other versions, converted', async (t) => {
     const { admin } = setup.server;
     const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
     const version = (name: string, storage: boolean): object => ({ name, storage, served: true, schema });

@@ -67,7 +67,7 @@ void t.test('server-side apply', async (t) => {
     });
     const again = await apply(admin, `${deployments}/new`, deployment('new'));
     t.equal(again.status, 200);
-    t.equal(again.json.metadata?.resourceVersion, made.json.metadata?.resourceVersion, 'the same again is not a write');
+    t.equal(again.json.metadata?.resourceVersion, made.json.metadata?.resourceVersion, 'reapplying writes nothing');
   });
 
   await t.test('treats swapping one empty selector for another as a change', async (t) => {
@@ -84,7 +84,7 @@ void t.test('server-side apply', async (t) => {
     t.strictSame(
       (await apply(admin, path, policy({ podSelector: {} }))).json,
       changed.json,
-      'the same again is not a write',
+      'reapplying writes nothing',
     );
   });
 
@@ -205,7 +205,7 @@ void t.test('server-side apply', async (t) => {
     t.hasStrict((await admin.request('GET', path)).json, { data: { a: '1' } });
   });
 
-  await t.test('an old version is a conflict', async (t) => {
+  await t.test('reports a conflict for a stale resourceVersion', async (t) => {
     const path = `${configMaps}/versioned`;
     const config = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'versioned' }, data: { a: '1' } };
     await apply(admin, path, config);

@@ -82,7 +82,7 @@ void t.test('PUT recreates a deleted object, even if the watch cache still has t
   t.equal((await server.admin.request('PUT', `${leases}/l`, { body })).status, 201);
 });
 
-void t.test('events share a lease, and each write restarts their lifetime', async (t) => {
+void t.test('Events share an etcd lease, and each write restarts their TTL', async (t) => {
   const client = new MemoryEtcd().client();
   const granted: number[] = [];
   const leaseGrant = async (ttlSeconds: number): Promise<string> => {

@@ -94,7 +94,7 @@ void t.test('watch', async (t) => {
     t.equal(headers.get('content-encoding'), 'gzip', 'the client has read it compressed');
   });
 
-  await t.test('a selector turns changes into ADDED and DELETED', async (t) => {
+  await t.test('with a selector sends ADDED or DELETED when an object starts or stops matching', async (t) => {
     const { json } = await admin.request('GET', path);
     const coming = frames(admin, `labelSelector=app%3Dy&resourceVersion=${json.metadata?.resourceVersion}`, 3);
     await sleep(50);

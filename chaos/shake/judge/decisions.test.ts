@@ -31,13 +31,16 @@ void t.test('isStepOver decides when a step that is compared with the reference 
     state: () => 'right',
   };
   const cases: Record<string, [Partial<StepFacts>, number]> = {
-    'a right state': [{}, 300],
+    'the expected state': [{}, 300],
     'an operator that reacts slowly': [{ reactionMs: 9000 }, 4000],
     'an operator without its watches': [{ isUp: false }, 4000],
-    'a wrong state': [{ state: () => 'wrong', awaitsRetry: true }, 4000],
-    'a right state in a repetition': [{ purpose: 'confirm' }, 300],
-    'a wrong state in a repetition': [{ purpose: 'confirm', state: () => 'wrong' }, 20_000],
-    'the same after a failed write': [{ purpose: 'confirm', state: () => 'wrong', awaitsRetry: true }, 65_000],
+    'an unexpected state': [{ state: () => 'wrong', awaitsRetry: true }, 4000],
+    'the expected state in a confirmation run': [{ purpose: 'confirm' }, 300],
+    'an unexpected state in a confirmation run': [{ purpose: 'confirm', state: () => 'wrong' }, 20_000],
+    'an unexpected state in a confirmation run, while a retry is pending': [
+      { purpose: 'confirm', state: () => 'wrong', awaitsRetry: true },
+      65_000,
+    ],
     'damage that waiting cannot undo': [{ purpose: 'confirm', state: () => 'damaged' }, 1500],
     'a wait for late changes': [{ purpose: 'observe' }, 20_000],
   };
@@ -53,9 +56,9 @@ void t.test('isFaultOver decides when a lasting fault ends', async (t) => {
   const usual = { reactionMs: 100, isUp: true, keepsDown: false, changes: 0 };
   const cases: Record<string, [Partial<FaultFacts>, number]> = {
     'an operator that runs': [{}, 600],
-    'one that is still starting': [{ isUp: false }, Infinity],
-    'one that is down': [{ isUp: false, keepsDown: true }, 150],
-    'one that never stops writing': [{ changes: 101 }, 0],
+    'an operator that is still starting': [{ isUp: false }, Infinity],
+    'an operator that the fault keeps down': [{ isUp: false, keepsDown: true }, 150],
+    'an operator that never stops writing': [{ changes: 101 }, 0],
   };
   for (const [name, [facts, wantedMs]] of Object.entries(cases))
     t.equal(
@@ -78,8 +81,8 @@ void t.test('isCleanStepOver decides when a step of a reference run ends', async
     'a healthy state': [{}, 4000],
     "the operator's start": [{ step: 0 }, 1500],
     'an operator that sends no requests': [{ hasStarted: false }, Infinity],
-    'one that has polled': [{ isWatching: false, hasPolled: true }, 4000],
-    'one that has not polled yet': [{ isWatching: false }, 20_000],
+    'an operator without watches that has polled': [{ isWatching: false, hasPolled: true }, 4000],
+    'an operator without watches that has not polled yet': [{ isWatching: false }, 20_000],
     'an unhealthy state': [{ isHealthy: () => false }, 20_000],
     'missing permissions': [{ isHealthy: () => false, isForbidden: true }, 4000],
   };
@@ -99,10 +102,10 @@ const mismatch = { step: 1, differences: [] };
 void t.test('firstVerdicts judges each fault of a shared run', async (t) => {
   const cases: Record<string, [typeof crash, injected: number[], Run['mismatch'], string]> = {
     'all pass': [crash, [0, 1, 2], undefined, 'passed, passed, passed'],
-    'no write comes': [crash, [], undefined, 'not reached, not reached, not reached'],
-    'a write is missing after a fault': [crash, [1], undefined, 'not reached, passed, undecided'],
-    'a mismatch after two faults': [crash, [0, 1], mismatch, 'undecided, suspect, undecided'],
-    'the same with restarts': [old, [0, 1], mismatch, 'passed, suspect, undecided'],
+    'no write that triggers a fault occurs': [crash, [], undefined, 'not reached, not reached, not reached'],
+    'only the second fault’s write occurs': [crash, [1], undefined, 'not reached, passed, undecided'],
+    'a mismatch after two crashes': [crash, [0, 1], mismatch, 'undecided, suspect, undecided'],
+    'a mismatch after two restarts with old state': [old, [0, 1], mismatch, 'passed, suspect, undecided'],
     'a mismatch before any fault': [crash, [], mismatch, 'suspect, undecided, undecided'],
   };
   for (const [name, [faultOf, injected, found, wanted]] of Object.entries(cases))
@@ -129,11 +132,14 @@ const planOf = (fault: Fault, index: number): Plan => ({
   subject: `${index}`,
 });
 
-void t.test('nextTurn joins the best plan with others of its type in other steps', async (t) => {
-  const shared = (...faults: Fault[]): string[] => nextTurn(faults.map(planOf), []).map(({ id }) => id);
-  t.strictSame(shared(down(2, 3), down(3), down(1, 2), down(1)), ['3', '0']);
-  t.strictSame(shared(old(2), down(3), old(2), old(1), old(3)), ['3', '0', '2']);
-});
+void t.test(
+  'nextTurn runs the top-ranked plan together with plans of the same fault type in other steps',
+  async (t) => {
+    const shared = (...faults: Fault[]): string[] => nextTurn(faults.map(planOf), []).map(({ id }) => id);
+    t.strictSame(shared(down(2, 3), down(3), down(1, 2), down(1)), ['3', '0']);
+    t.strictSame(shared(old(2), down(3), old(2), old(1), old(3)), ['3', '0', '2']);
+  },
+);
 
 void t.test('nextTurn rotates through the types, and runs each plan once', async (t) => {
   const plans = [old, crash, down].flatMap((faultOf) => Array.from({ length: 30 }, () => faultOf(1))).map(planOf);
@@ -160,8 +166,8 @@ void t.test('nextTurn changes the order of plans after a run has shown a symptom
   t.equal(next([planOf(crash(1), 1), missed], true), '1', 'a new symptom raises the priority of its fault type');
   t.equal(next([planOf(crash(1), 1), planOf(down(1), 2)]), '1');
   t.equal(next([planOf(crash(1), 1), planOf(down(1), 2)], false), '2', 'a known symptom lowers it');
-  t.equal(next([planOf(down(1), 1), near(down(1), 2)], true), '2', 'other faults at its subject run sooner');
-  t.equal(next([near(crash(1), 1), planOf(crash(1), 2)], true), '2', 'the same fault there runs later');
+  t.equal(next([planOf(down(1), 1), near(down(1), 2)], true), '2', 'other faults with the same subject run sooner');
+  t.equal(next([near(crash(1), 1), planOf(crash(1), 2)], true), '2', 'the same fault with that subject runs later');
 });
 
 const manifest = { apiVersion: 'example.test/v1', kind: 'Shop', metadata: { name: 'a' } };
@@ -176,11 +182,11 @@ void t.test('missedGoals names the custom resources of the steps that are never 
       ['Shop a has status.conditions[Ready].status "False": "why"'],
     ],
     'ready once': [[ready('False'), ready('True'), ready('False')], []],
-    'a phase': [[shop({ phase: 'Initializing' })], ['Shop a has status.phase "Initializing"']],
+    'a phase that is not ready': [[shop({ phase: 'Initializing' })], ['Shop a has status.phase "Initializing"']],
     'an inconclusive status': [[shop({ phase: 'Running' })], []],
     'an ignored field': [[ready('False')], [], 'Shop status.conditions'],
     'an ignored object': [[ready('False')], [], 'Shop/a'],
-    'an object of the operator': [[[{ ...ready('False')[0], metadata: { name: 'b' } }]], []],
+    'an object that no step applies': [[[{ ...ready('False')[0], metadata: { name: 'b' } }]], []],
   };
   for (const [name, [states, wanted, ignored = '']] of Object.entries(cases))
     t.strictSame(missedGoals([step], states, parseIgnored([ignored], '')), wanted, name);

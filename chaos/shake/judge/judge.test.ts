@@ -30,15 +30,15 @@ const deletion: OperatorAction = { ...namedOf(secret('')), step: 1, what: 'delet
 
 type Case = [first: KubeObject[], second: KubeObject[], got: KubeObject[], texts: string[], acts?: OperatorAction[]];
 const cases: Record<string, Case> = {
-  'a random value': [[secret('x')], [secret('y')], [secret('z')], []],
-  'a random value that is absent': [
+  'a value that differs between clean runs is not compared': [[secret('x')], [secret('y')], [secret('z')], []],
+  'a value that differs between clean runs must still be present': [
     [secret('x')],
     [secret('y')],
     [object('Secret', 'a')],
     ['Secret a has data.password absent instead of a secret value'],
   ],
   'a missing object': [[secret('x')], [secret('x')], [], ['Secret a is never made']],
-  'a generated name in another object': [
+  'a reference to a generated name may differ': [
     [generated('aaaaa'), shop({ job: 'job-aaaaa' })],
     [generated('aaaaa'), shop({ job: 'job-aaaaa' })],
     [generated('ccccc'), shop({ job: 'job-ccccc' })],
@@ -50,21 +50,21 @@ const cases: Record<string, Case> = {
     [object('Job', 'run-77'), object('Job', 'run-88')],
     ['Job run-* exists 2 times instead of 1'],
   ],
-  'times, and the order of a list': [
+  'timestamps and the order of a list may differ': [
     [shop({ at: 1_798_257_739, names: ['a', 'b'] })],
     [shop({ at: 1_798_257_739, names: ['a', 'b'] })],
     [shop({ at: 1_798_257_800, names: ['b', 'a'] })],
     [],
   ],
   'an ignored field': [[shop({ tries: { all: 1 } })], [shop({ tries: { all: 1 } })], [shop({ tries: { all: 2 } })], []],
-  'a deletion that is repaired': [
+  'deleting a needed object is reported, even if it is recreated': [
     [secret('x')],
     [secret('x')],
     [secret('x')],
     ['Secret a is deleted, although it is still needed'],
     [deletion],
   ],
-  'the deletion of a surplus object': [[], [], [], [], [deletion]],
+  'deleting an object that is not needed is accepted': [[], [], [], [], [deletion]],
 };
 
 for (const [name, [first, second, got, texts, acts = []]] of Object.entries(cases)) {
@@ -79,7 +79,7 @@ for (const [name, [first, second, got, texts, acts = []]] of Object.entries(case
   });
 }
 
-void t.test('differencesOf does not expect a missed step’s object that a later step has superseded', async (t) => {
+void t.test('differencesOf: a missed step’s object may be absent once a later step supersedes it', async (t) => {
   const old = object('Job', 'migrate-1');
   const current = object('Job', 'migrate-2');
   const clean = runOf([old, secret('x')]);
@@ -113,25 +113,32 @@ void t.test('unhealthy names pods that are not ready, and objects that are stuck
   ]);
 });
 
-void t.test('plansOf has only faults that are possible for this client', async (t) => {
-  const types = (isConditional: boolean, electsLeader: boolean, allowsOld: boolean): string[] => {
-    const write: Write = {
-      ...namedOf(shop({})),
-      step: 1,
-      verb: 'patch',
-      resource: 'shops',
-      subresource: '',
-      isConditional,
-      paths: [],
+void t.test(
+  'plansOf plans conflict, old-state and second-leader faults only if they can affect the operator',
+  async (t) => {
+    const types = (isConditional: boolean, electsLeader: boolean, allowsOld: boolean): string[] => {
+      const write: Write = {
+        ...namedOf(shop({})),
+        step: 1,
+        verb: 'patch',
+        resource: 'shops',
+        subresource: '',
+        isConditional,
+        paths: [],
+      };
+      const run = runOf([], {
+        writes: [write],
+        electsLeader,
+        watched: [{ resource: 'shops', kind: 'Shop', allowsOld }],
+      });
+      const plans = plansOf([run, run], [{ name: '01-apply.yaml', action: 'apply', objects: [] }], noNaming);
+      return [...new Set(plans.map(({ fault }) => fault.type))].sort();
     };
-    const run = runOf([], { writes: [write], electsLeader, watched: [{ resource: 'shops', kind: 'Shop', allowsOld }] });
-    const plans = plansOf([run, run], [{ name: '01-apply.yaml', action: 'apply', objects: [] }], noNaming);
-    return [...new Set(plans.map(({ fault }) => fault.type))].sort();
-  };
-  const always = ['crash', 'down', 'lost', 'missed', 'refused', 'stale', 'throttled'];
-  t.strictSame(types(false, false, false), always);
-  t.strictSame(types(true, true, true), [...always, 'conflict', 'old-state', 'second-leader'].sort());
-});
+    const always = ['crash', 'down', 'lost', 'missed', 'refused', 'stale', 'throttled'];
+    t.strictSame(types(false, false, false), always);
+    t.strictSame(types(true, true, true), [...always, 'conflict', 'old-state', 'second-leader'].sort());
+  },
+);
 
 void t.test('a plan names the field that its write changes', async (t) => {
   const patch = { ...namedOf(shop({})), step: 1, verb: 'patch', resource: 'shops', subresource: '' };
@@ -160,20 +167,23 @@ void t.test('describeUncomparedFields names the fields that differ between clean
   ]);
 });
 
-void t.test('plansOf prefers old state from a step that deleted an object that the last step needs', async (t) => {
-  const claim = object('PersistentVolumeClaim', 'data');
-  const watched = ['Shop', 'Pod'].map((kind) => ({ resource: kind.toLowerCase(), kind, allowsOld: true }));
-  const best = (deletingStep: number, ...states: [turns: number, objects: KubeObject[]][]): string | undefined => {
-    const [start] = runOf([]).steps;
-    const outcomes = states.map(([turns, objects]) => ({ ...start!, objects, turns: { Shop: turns, Pod: 1 } }));
-    const acts: OperatorAction[] = [{ ...namedOf(claim), step: deletingStep, what: 'deleted' }];
-    const run = runOf([], { steps: [start, ...outcomes], acts, watched });
-    const objects = [{ apiVersion: 'example.test/v1', kind: 'Shop', metadata: { name: 'a' } }];
-    const steps = states.map(() => ({ name: '', action: 'apply' as const, objects }));
-    return plansOf([run, run], steps, noNaming).find(({ fault }) => fault.type === 'old-state')?.id;
-  };
-  const whole = [shop({}), claim];
-  t.equal(best(2, [2, whole], [2, []], [2, whole]), 'old-state:3:shop:2.1', 'delete and create again');
-  t.equal(best(2, [2, whole], [1, [shop({})]], [1, whole]), 'old-state:3:shop:2', 'scale down and up');
-  t.equal(best(2, [2, whole], [1, whole]), 'old-state:2:shop:1', 'replace');
-});
+void t.test(
+  'plansOf ranks first the old state that made the operator delete an object that it needs again',
+  async (t) => {
+    const claim = object('PersistentVolumeClaim', 'data');
+    const watched = ['Shop', 'Pod'].map((kind) => ({ resource: kind.toLowerCase(), kind, allowsOld: true }));
+    const best = (deletingStep: number, ...states: [turns: number, objects: KubeObject[]][]): string | undefined => {
+      const [start] = runOf([]).steps;
+      const outcomes = states.map(([turns, objects]) => ({ ...start!, objects, turns: { Shop: turns, Pod: 1 } }));
+      const acts: OperatorAction[] = [{ ...namedOf(claim), step: deletingStep, what: 'deleted' }];
+      const run = runOf([], { steps: [start, ...outcomes], acts, watched });
+      const objects = [{ apiVersion: 'example.test/v1', kind: 'Shop', metadata: { name: 'a' } }];
+      const steps = states.map(() => ({ name: '', action: 'apply' as const, objects }));
+      return plansOf([run, run], steps, noNaming).find(({ fault }) => fault.type === 'old-state')?.id;
+    };
+    const whole = [shop({}), claim];
+    t.equal(best(2, [2, whole], [2, []], [2, whole]), 'old-state:3:shop:2.1', 'delete and create again');
+    t.equal(best(2, [2, whole], [1, [shop({})]], [1, whole]), 'old-state:3:shop:2', 'scale down and up');
+    t.equal(best(2, [2, whole], [1, whole]), 'old-state:2:shop:1', 'replace');
+  },
+);

@@ -11,9 +11,9 @@ const service = (type: string, ports: ServicePort[], ingress: object[] = []): Se
 });
 
 const cases: readonly (readonly [what: string, service: Service, urls: string[]])[] = [
-  ['a ClusterIP has a name', service('ClusterIP', [{ port: 80 }]), ['http://web.shop.localhost:6444']],
+  ['a ClusterIP gets a .localhost URL', service('ClusterIP', [{ port: 80 }]), ['http://web.shop.localhost:6444']],
   [
-    'other ports have names, too',
+    'each further port gets its own host name',
     service('ClusterIP', [
       { name: 'metrics', port: 90 },
       { name: 'http', port: 80 },

@@ -31,13 +31,23 @@ const cases: Case[] = [
   { name: 'a Service', to: '10.96.0.10', nodes: nodes('simulated', 'real'), route: { nodes: ['node-2'] } },
   { name: 'the API address', to: '10.95.0.1', nodes: nodes('real'), route: { nodes: ['node-1'] } },
   { name: 'a simulated pod', to: '10.244.1.7', nodes: nodes('simulated', 'real'), route: /node-1 are simulated/ },
-  { name: 'a Service of simulated pods', to: '10.96.0.10', nodes: nodes('simulated'), route: /no node has it/ },
+  {
+    name: 'a Service, with only simulated nodes',
+    to: '10.96.0.10',
+    nodes: nodes('simulated'),
+    route: /no node has it/,
+  },
   { name: 'a real node by IPv6', to: 'fd00:10:95::3', nodes: nodes('real', 'real'), route: { nodes: ['node-2'] } },
-  { name: 'its pod by IPv6', to: 'fd00:10:244:2::7', nodes: nodes('real', 'real'), route: { nodes: ['node-2'] } },
+  {
+    name: 'a pod of a real node by IPv6',
+    to: 'fd00:10:244:2::7',
+    nodes: nodes('real', 'real'),
+    route: { nodes: ['node-2'] },
+  },
   { name: 'a Service by IPv6', to: 'fd00:10:96::a', nodes: nodes('simulated', 'real'), route: { nodes: ['node-2'] } },
   { name: 'a simulated pod by IPv6', to: 'fd00:10:244:1::7', nodes: nodes('simulated'), route: /node-1 are simulated/ },
   {
-    name: 'a simulated pod as IPv6',
+    name: 'a simulated pod by its IPv4-mapped IPv6 address',
     to: '::ffff:10.244.1.7',
     nodes: nodes('simulated'),
     route: /node-1 are simulated/,
@@ -45,8 +55,8 @@ const cases: Case[] = [
   { name: 'a pod address that no node has', to: '10.244.9.7', nodes: nodes('real'), route: /no node has it/ },
   { name: 'a pod of containerd', to: '10.244.1.7', nodes: nodes('external'), route: 'machine' },
   { name: 'this machine', to: '127.0.0.1', nodes: nodes('real'), route: 'machine' },
-  { name: 'elsewhere', to: '203.0.113.5', nodes: nodes('real'), route: 'machine' },
-  { name: 'elsewhere by IPv6', to: '2001:db8::5', nodes: nodes('real'), route: 'machine' },
+  { name: 'an outside address', to: '203.0.113.5', nodes: nodes('real'), route: 'machine' },
+  { name: 'an outside IPv6 address', to: '2001:db8::5', nodes: nodes('real'), route: 'machine' },
 ];
 for (const { name, to, nodes, route } of cases) {
   void t.test(`routeTo: ${name}`, (t) => {

@@ -9,24 +9,29 @@ interface Case {
   readonly programs: readonly string[];
 }
 const cases: Case[] = [
-  { name: 'both', installed: ['slirp4netns', 'pasta'], isRoot: false, programs: ['slirp4netns', 'pasta'] },
+  {
+    name: 'slirp4netns and pasta',
+    installed: ['slirp4netns', 'pasta'],
+    isRoot: false,
+    programs: ['slirp4netns', 'pasta'],
+  },
   { name: 'pasta alone', installed: ['pasta'], isRoot: false, programs: ['pasta'] },
   { name: 'pasta alone, as root', installed: ['pasta'], isRoot: true, programs: [] },
   {
-    name: 'both, with IPv6: pasta can ping',
+    name: 'both programs, with IPv6: pasta is first because it can ping',
     installed: ['slirp4netns', 'pasta'],
     isRoot: false,
     hasIpv6: true,
     programs: ['pasta', 'slirp4netns'],
   },
   {
-    name: 'both, with IPv6, as root',
+    name: 'both programs, with IPv6, as root',
     installed: ['slirp4netns', 'pasta'],
     isRoot: true,
     hasIpv6: true,
     programs: ['slirp4netns'],
   },
-  { name: 'none of them', installed: [], isRoot: false, programs: [] },
+  { name: 'neither program', installed: [], isRoot: false, programs: [] },
 ];
 for (const { name, installed, isRoot, hasIpv6 = false, programs } of cases) {
   void t.test(`planUplink: ${name}`, (t) => {

@@ -4,10 +4,10 @@ import { ReplicaWitness } from './replica-witness.ts';
 const cases = [
   { name: 'an earlier process of this replica', holder: 'replica-1_a', gone: true },
   { name: 'a replica that sent a message recently', holder: 'replica-2_a', isUp: true, silentMs: 300, gone: false },
-  { name: 'a replica that only the leader of the store could hear', holder: 'replica-2_a', isUp: true, gone: false },
+  { name: 'a connected replica, as seen by a follower of the store', holder: 'replica-2_a', isUp: true, gone: false },
   { name: 'a replica that has been silent for long', holder: 'replica-2_a', isUp: true, silentMs: 3500, gone: true },
   { name: 'a replica whose process has ended', holder: 'replica-2_a', hasEnded: true, gone: true },
-  { name: 'a replica that is cut off and runs', holder: 'replica-2_a', silentMs: 900, gone: false },
+  { name: 'a replica that is disconnected but still running', holder: 'replica-2_a', silentMs: 900, gone: false },
   { name: 'a holder that is not a replica', holder: 'my-laptop_a', hasEnded: true, gone: false },
   { name: 'a holder name without a run suffix', holder: 'replica-2', hasEnded: true, gone: false },
 ];

@@ -42,7 +42,7 @@ void t.test('planRestore writes only differences', (t) => {
       { 'secrets/x': a },
       ['-secrets/x', '+secrets/x {"metadata":{"uid":"a"}}'],
     ],
-    'being deleted, with a finalizer': [
+    'a terminating object with a finalizer': [
       { 'secrets/x': object('a', {}, { deletionTimestamp, finalizers: ['example.com/wait'] }) },
       { 'secrets/x': a },
       ['-secrets/x', '+secrets/x {"metadata":{"uid":"a"}}'],

@@ -64,7 +64,7 @@ const cases: Readonly<Record<string, [Machine, RegExp]>> = {
     /install crun`[^`]*$/,
   ],
   'AppArmor that refuses crun': [{ trial: refusal, settings: appArmor }, /apparmor_parser.* If that fails, .*userns=0/],
-  'a machine that gives no reason': [{ trial: refusal }, /with `sudo`$/],
+  'a refusal with no known cause': [{ trial: refusal }, /with `sudo`$/],
   'root in a container': [{ trial: refusal, isRoot: true }, /`--privileged`$/],
   'a kernel without overlayfs': [
     { trial: { layersError: 'unknown type' } },
@@ -82,7 +82,7 @@ const cases: Readonly<Record<string, [Machine, RegExp]>> = {
     { trial: { refusedRules: [nftRefuses] } },
     /^NetworkPolicies .*no fib.*install iptables`$/,
   ],
-  'one that accepts iptables': [
+  'a kernel that refuses nft but accepts iptables': [
     { also: ['iptables'], trial: { refusedRules: [nftRefuses] } },
     /^Services use iptables/,
   ],

@@ -14,7 +14,10 @@ const refusals: Readonly<Record<string, [string, RegExp]>> = {
     /^c\.yaml:2: unknown key "nodes\.number"; known here: count, groups, runtime, offline, /,
   ],
   'an even number of replicas': ['replicas: 4', /^c\.yaml:1: replicas must be one of 1, 3, 5, 7 .*, not 4$/],
-  'a word for a number': ['\n\nport: http', /^c\.yaml:3: port must be a whole number from 1024 to 65000, not "http"$/],
+  'a word instead of a number': [
+    '\n\nport: http',
+    /^c\.yaml:3: port must be a whole number from 1024 to 65000, not "http"$/,
+  ],
   'a number without unit for a duration': [
     'timeouts:\n  heartbeat: 100',
     /^c\.yaml:2: timeouts\.heartbeat must be a duration such as 100ms/,
@@ -44,7 +47,7 @@ const refusals: Readonly<Record<string, [string, RegExp]>> = {
   'IPv4 in the form of IPv6': ['network: {podCidr: "::ffff:10.1.0.0/112"}', /network\.podCidr must be an IPv4 range/],
   'an invalid shared port': ['network: {sharedPorts: [5432, 70000]}', /sharedPorts must be a list of TCP ports/],
   'the nameserver’s port among the shared ones': ['network: {sharedPorts: 53}', /sharedPorts cannot have 53/],
-  'a scalar for a group': ['nodes: 3', /^c\.yaml:1: nodes must be a map with keys such as count$/],
+  'a scalar instead of a map': ['nodes: 3', /^c\.yaml:1: nodes must be a map with keys such as count$/],
   'a list as the whole file': ['- a\n- b', /expected keys with values/],
   'broken YAML': ['replicas: [3\nport: 1', /^c\.yaml:2: /],
   'a key given twice': ['port: 7000\nport: 8000', /^c\.yaml:2: Map keys must be unique/],

@@ -15,11 +15,11 @@ function described(source: string) {
 }
 
 const edits: [title: string, before: string, now: string, changed: object][] = [
-  ['a flag stays while the file keeps its key', 'nodes: {count: 1}', 'nodes: {count: 1}', {}],
-  ['a changed key replaces a flag', 'nodes: {count: 1}', 'nodes: {count: 3}', { 'nodes.count': 3 }],
-  ['a new key counts, even with the default', '', 'nodes: {count: 2}', { 'nodes.count': 2 }],
+  ['a flag’s value stays while its key in the file is unchanged', 'nodes: {count: 1}', 'nodes: {count: 1}', {}],
+  ['a changed key overrides a flag’s value', 'nodes: {count: 1}', 'nodes: {count: 3}', { 'nodes.count': 3 }],
+  ['a new key overrides a flag, even with the default value', '', 'nodes: {count: 2}', { 'nodes.count': 2 }],
   ['a deleted key gets its default', 'timeouts: {lease: 9s}', '', { 'timeouts.lease': 5000 }],
-  ['another key leaves a flag alone', '', 'store: {snapshotCount: 50}', { 'store.snapshotCount': 50 }],
+  ['adding an unrelated key keeps a flag’s value', '', 'store: {snapshotCount: 50}', { 'store.snapshotCount': 50 }],
   ['another spelling is not a change', 'nodes: {count: 1}', '\uFEFFNodes:\r\n\r\n  Count: "1"\r\n', {}],
 ];
 for (const [title, before, now, changed] of edits) {

@@ -15,10 +15,10 @@ void t.test('the cluster folders that rm left behind are deleted', async (t) => 
   t.notOk(existsSync(join(place, 'node-1')));
 });
 
-void t.test('folders with anything else are left alone', async (t) => {
+void t.test('a folder that holds anything but a cluster’s leftovers is left alone', async (t) => {
   const others: Readonly<Record<string, readonly string[]>> = {
-    'other folders beside': ['node-1/kubelet/pods', 'src'],
-    'other files in a node': ['node-1/kubelet', 'node-1/src'],
+    'an unrelated folder beside the nodes': ['node-1/kubelet/pods', 'src'],
+    'an unrelated folder inside a node': ['node-1/kubelet', 'node-1/src'],
     'nodes of another program': ['node-1/data'],
     'an empty folder': ['.'],
   };

@@ -29,8 +29,8 @@ const flags = { name: 'm1', initialCluster: { m1: [url] }, initialAdvertisePeerU
 
 void t.test('memberFolderFault refuses folders with other data and suggests the right one', (t) => {
   const accepted = {
-    'a folder that is not there': join(root, 'new'),
-    'an empty one': folder('empty'),
+    'a folder that does not exist': join(root, 'new'),
+    'an empty folder': folder('empty'),
     'certificates and settings beside the data': folder(
       'beside',
       'pki/ca.crt',
@@ -46,12 +46,12 @@ void t.test('memberFolderFault refuses folders with other data and suggests the 
   };
   for (const [name, dir] of Object.entries(accepted)) t.equal(memberFolderFault(dir, flags), undefined, name);
   const refused: readonly [string, string, RegExp][] = [
-    ['a part: log', join(single, 'raft'), /is part of the data in .*m1\. Use that folder/],
-    ['a part: segments', join(single, 'raft', 'wal'), /is part of the data in .*m1\. Use/],
-    ['a part: store', join(single, 'store'), /is part of the data in .*m1\. Use/],
-    ['a part: database', join(single, 'store', 'db-1'), /is part of the data in .*m1\. Use/],
+    ['a member’s raft folder', join(single, 'raft'), /is part of the data in .*m1\. Use that folder/],
+    ['a member’s WAL folder', join(single, 'raft', 'wal'), /is part of the data in .*m1\. Use/],
+    ['a member’s store folder', join(single, 'store'), /is part of the data in .*m1\. Use/],
+    ['a member’s database folder', join(single, 'store', 'db-1'), /is part of the data in .*m1\. Use/],
     ['a cluster', nested, /Start it with `kuorum up --data-dir .*cluster`/],
-    ['one level too high', folder('.', 'kept.bin'), /contains one\. Use .*m1 or .*an etcd's$/],
+    ['the parent of members’ folders', folder('.', 'kept.bin'), /contains one\. Use .*m1 or .*an etcd's$/],
     ['another program', folder('postgres', 'PG_VERSION', 'base/1'), /contains other files \(PG_VERSION, base\)/],
     ['another program with a raft folder', folder('consul', 'raft/raft.db', 'serf/x'), /contains other files/],
   ];

@@ -5,7 +5,7 @@ import { parseClusterConfig } from '../config/cluster-config.ts';
 import { prefersOci } from './node-network.ts';
 import { autoRuntimeOf, loadState, saveState } from './state.ts';
 
-void t.test('a new cluster prefers real containers; in an older one, auto keeps its old meaning', (t) => {
+void t.test('runtime auto prefers OCI in a new cluster, and containerd in one from an older version', (t) => {
   const dataDir = t.testdir();
   const config = { ...parseClusterConfig('', 'c'), dataDir };
   t.ok(prefersOci(saveState(config)));
@@ -29,7 +29,7 @@ void t.test('a new cluster prefers real containers; in an older one, auto keeps 
   t.notOk(prefersOci(saveState(old.config)), 'also after the next start');
   t.ok(
     prefersOci(saveState({ ...old.config, nodes: { ...old.config.nodes, runtime: 'oci' } })),
-    'until it is switched',
+    'the old cluster uses the OCI runtime once that is set explicitly',
   );
   t.end();
 });

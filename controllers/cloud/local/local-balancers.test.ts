@@ -111,7 +111,7 @@ void t.test('a port that cannot be opened gets a higher one, and an event names 
   ]);
 });
 
-void t.test('a new balancer opens the ports again, and another implementation’s address stays', async (t) => {
+void t.test('ports reopen after a balancer restart, and an address from another provider is kept', async (t) => {
   const balancer = fakeBalancer();
   const { balancers } = start(balancer);
   await balancers.ensure(service('web', [{ port: 80 }]), []);
@@ -122,7 +122,7 @@ void t.test('a new balancer opens the ports again, and another implementation’
   t.strictSame(balancer.listening(), ['127.25.43.51:80', 'localhost:80']);
 });
 
-void t.test('the local provider conforms', async (t) => {
+void t.test('the local provider passes the provider checks', async (t) => {
   const { provider } = start(fakeBalancer());
   const node = { metadata: { name: 'node-1' }, status: { addresses: [{ type: 'InternalIP', address: '10.95.0.2' }] } };
   for (const { title, run } of providerChecks(provider, { node })) await t.resolves(run(), title);

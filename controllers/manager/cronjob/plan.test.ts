@@ -33,11 +33,11 @@ void t.test('planStart starts a Job for the last due time, unless its deadline h
       undefined,
       3570,
     ],
-    ['several missed: the last one', cronJob({ schedule: '*/10 * * * *' }), '10:30:00', 570],
+    ['several missed runs: only the last starts', cronJob({ schedule: '*/10 * * * *' }), '10:30:00', 570],
     ['beyond the deadline', cronJob({ schedule: '15 * * * *', startingDeadlineSeconds: 60 }), undefined, 2670],
     ['within the deadline', cronJob({ schedule: '15 * * * *', startingDeadlineSeconds: 1000 }), '10:15:00', 2670],
     [
-      'far too many missed',
+      'too many missed runs cause a warning',
       cronJob({ schedule: '* * * * *' }, { lastScheduleTime: '2025-06-02T10:30:00Z' }),
       '10:30:00',
       30,
@@ -58,7 +58,13 @@ void t.test('planStart starts a Job for the last due time, unless its deadline h
     ['no schedule', cronJob({ schedule: 'soon' }), undefined, undefined, 'UnparseableSchedule'],
     ['never due', cronJob({ schedule: '0 0 31 2 *' }), undefined, undefined, 'InvalidSchedule'],
     ['30 February', cronJob({ schedule: '0 0 30 2 *' }), undefined, undefined, 'InvalidSchedule'],
-    ['no such month has 31 days', cronJob({ schedule: '0 0 31 4,6,9,11 *' }), undefined, undefined, 'InvalidSchedule'],
+    [
+      'day 31 of months with 30 days',
+      cronJob({ schedule: '0 0 31 4,6,9,11 *' }),
+      undefined,
+      undefined,
+      'InvalidSchedule',
+    ],
     ['never due and suspended', cronJob({ schedule: '0 0 30 2 *', suspend: true }), undefined, undefined],
   ];
   for (const [name, of, due, waitSeconds, reason] of cases) {
@@ -70,7 +76,7 @@ void t.test('planStart starts a Job for the last due time, unless its deadline h
   test.end();
 });
 
-void t.test('observedStatus follows the Jobs', (test) => {
+void t.test('observedStatus drops finished and deleted Jobs, and records the last success', (test) => {
   const active = ['ended', 'gone', 'new', 'runs'].map((name) => ({ name, uid: name }));
   const jobs = [job('ended', 'Complete', 5), job('runs'), job('stranger'), job('older', 'Complete', 1)];
   const { status, notes } = observedStatus(cronJob({}, { active }), jobs, (uid) => uid === 'gone');

@@ -95,7 +95,7 @@ void t.test('certificateSeconds is at least ten minutes, and at most the configu
   t.end();
 });
 
-void t.test('approvalPermissionsOf finds renewals before first certificates', (t) => {
+void t.test('approvalPermissionsOf lists selfnodeclient before nodeclient for a node’s own renewal', (t) => {
   const names = (of: CertificateSigningRequest): string[] =>
     approvalPermissionsOf(of, asked()).map((own) => own.subresource);
   t.strictSame(names(request([], {}, { username: 'system:node:n' })), ['selfnodeclient', 'nodeclient']);

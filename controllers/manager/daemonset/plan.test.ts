@@ -53,7 +53,7 @@ void t.test('planDaemons creates and deletes pods so that each selected node has
     ['a pod for each node', view(''), '+a +b +c'],
     ['only on nodes without a pod', view('a c'), '+b'],
     ['no replacement while the old pod terminates', view('a bd c'), ''],
-    ['nodes that are selected', view('', [node('a'), node('b', [], { disk: 'ssd' })], selects), '+b'],
+    ['only on selected nodes', view('', [node('a'), node('b', [], { disk: 'ssd' })], selects), '+b'],
     ['a node that lost its label loses the pod', view('a', [node('a')], selects), '-a'],
     [
       'NoSchedule blocks new pods only',
@@ -72,17 +72,21 @@ void t.test('planDaemons creates and deletes pods so that each selected node has
       '+a',
     ],
     ['on a deleted node, a pending pod is deleted and a running one is left alone', view('ap b c zp zpd z'), '-zp'],
-    ['a failed pod goes', view('af b c'), '-af'],
-    ['the younger of two goes', view('a ax b c'), '-ax'],
+    ['a failed pod is deleted', view('af b c'), '-af'],
+    ['the younger of two pods on a node is deleted', view('a ax b c'), '-ax'],
     ['an update: one node at a time', view('ao bo co'), '-ao'],
-    ['it waits for the new one', view('ax bo co'), ''],
+    ['an update waits until the new pod is ready', view('ax bo co'), ''],
     ['an unready old pod is deleted at once', view('ax bo cox'), '-cox'],
     ['maxUnavailable allows several at once', view('ao bo co', three, rolling({ maxUnavailable: '50%' })), '-ao -bo'],
     ['OnDelete replaces no pods', view('ao bo co', three, { updateStrategy: { type: 'OnDelete' } }), ''],
-    ['surge: the new one comes first', view('ao bo co', three, surge), '+a'],
+    ['surge: the new pod is created first', view('ao bo co', three, surge), '+a'],
     ['surge: waits until the new pod is ready', view('ao ax bo co', three, surge), ''],
     ['surge: a tainted node loses its old pod', view('ao b c', [taintedA, node('b'), node('c')], surge), '-ao'],
-    ['surge: that pod stays while others are down', view('ao b cx', [taintedA, node('b'), node('c')], surge), ''],
+    [
+      'surge: a tainted node keeps its old pod while other pods are unready',
+      view('ao b cx', [taintedA, node('b'), node('c')], surge),
+      '',
+    ],
     [
       'surge: an unready old pod on a tainted node is deleted at once',
       view('aox b cx', [taintedA, node('b'), node('c')], surge),
@@ -90,7 +94,11 @@ void t.test('planDaemons creates and deletes pods so that each selected node has
     ],
     ['a pending pod that a taint blocks is deleted', view('ap b c', [taintedA, node('b'), node('c')]), '-ap'],
     ['of two pods, the ready one stays', view('aox a b c'), '-aox'],
-    ['surge: then the old one goes, and the next node has its turn', view('ao a bo co', three, surge), '+b -ao'],
+    [
+      'surge: once the new pod is ready, the old one is deleted and the next node gets a new pod',
+      view('ao a bo co', three, surge),
+      '+b -ao',
+    ],
   ];
   for (const [name, of, expected] of cases) {
     const plan = planDaemons(of);

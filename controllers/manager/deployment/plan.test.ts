@@ -72,11 +72,11 @@ void t.test('planNewSet grows within maxSurge and shrinks to the wanted size', (
   const cases: [string, Deployment, number, number, number | undefined][] = [
     ['a fresh Deployment', deployment(10), 0, 0, 10],
     ['scales up by maxSurge', deployment(10, 3, 0), 0, 10, 3],
-    ['no room', deployment(10, 3, 0), 3, 10, undefined],
+    ['maxSurge is used up', deployment(10, 3, 0), 3, 10, undefined],
     ['removed old pods allow more new ones', deployment(10, 3, 0), 3, 8, 5],
     ['not beyond the wanted number', deployment(10, 5, 0), 8, 2, 10],
     ['complete', deployment(10), 10, 0, undefined],
-    ['too large', deployment(10), 12, 0, 10],
+    ['a new set above the wanted size shrinks', deployment(10), 12, 0, 10],
     ['Recreate scales up at once', deployment(10, 0, 0, 'Recreate'), 0, 0, 10],
   ];
   for (const [name, d, current, old, expected] of cases) {
@@ -112,7 +112,7 @@ void t.test('planOldSets removes broken pods first and keeps the minimum availab
       { a: 8 },
     ],
     ['no old pods', deployment(10), set('z', 10), [set('a', 0)], {}],
-    ['more than wanted', deployment(5, 2, 0), set('z', 5), [set('a', 2)], { a: 0 }],
+    ['old pods beyond the wanted number are removed', deployment(5, 2, 0), set('z', 5), [set('a', 2)], { a: 0 }],
   ];
   for (const [name, d, newSet, old, expected] of cases) {
     const changed = planOldSets(d, newSet, old).filter((r) => r.replicas !== r.set.spec?.replicas);
@@ -157,12 +157,30 @@ void t.test('planScale divides a new replica count among the ReplicaSets', (test
   const at = (max: number, desired: number): SetFacts => ({ max, desired });
   const cases: [string, Deployment, ReplicaSet | undefined, ReplicaSet[], Record<string, number>][] = [
     ['the only active set gets all replicas', deployment(10), set('z', 0), [set('a', 5)], { a: 10 }],
-    ['none active: the new one', deployment(10), set('z', 0), [set('a', 0)], { z: 10 }],
-    ['none active, no new one: the newest', deployment(10), undefined, [set('a', 0), set('b', 0)], { b: 10 }],
-    ['saturated: old ones go', deployment(10), set('z', 10, { desired: 10 }), [set('a', 5)], { a: 0 }],
-    ['in proportion', deployment(15, 3, 2), set('z', 5, at(13, 10)), [set('a', 8, at(13, 10))], { a: 11, z: 7 }],
+    ['no active set: the new set gets all replicas', deployment(10), set('z', 0), [set('a', 0)], { z: 10 }],
     [
-      'down in proportion, the older set loses the remainder',
+      'no active set and no new set: the newest old set gets all replicas',
+      deployment(10),
+      undefined,
+      [set('a', 0), set('b', 0)],
+      { b: 10 },
+    ],
+    [
+      'the new set has all replicas: old sets scale to 0',
+      deployment(10),
+      set('z', 10, { desired: 10 }),
+      [set('a', 5)],
+      { a: 0 },
+    ],
+    [
+      'scales up in proportion',
+      deployment(15, 3, 2),
+      set('z', 5, at(13, 10)),
+      [set('a', 8, at(13, 10))],
+      { a: 11, z: 7 },
+    ],
+    [
+      'scales down in proportion, and the older set loses the remainder',
       deployment(5, 0, 0),
       set('z', 5, at(10, 10)),
       [set('a', 5, at(10, 10))],
@@ -230,7 +248,7 @@ void t.test('newSetAnnotations sets a ReplicaSet’s revision, and records its e
   test.end();
 });
 
-void t.test('templateHash is stable, depends on the collision count, and does not affect comparisons', (test) => {
+void t.test('templateHash is stable and depends on the collision count; sameTemplate ignores its label', (test) => {
   const template = { metadata: { labels: { app: 'a' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
   const reordered = { spec: { containers: [{ image: 'i', name: 'c' }] }, metadata: { labels: { app: 'a' } } };
   test.equal(templateHash(template), templateHash(reordered));
@@ -269,7 +287,7 @@ void t.test('rolloutStatus reports the progress of a rollout', (test) => {
   const counts = { updatedReplicas: 3, replicas: 3, readyReplicas: 1, availableReplicas: 1 };
   const cases: [string, Deployment, ReplicaSet, string, string][] = [
     ['complete', d([before]), set('z', 3), 'True', 'NewReplicaSetAvailable'],
-    ['a step forward', d([before]), set('z', 3, { available: 1 }), 'True', 'ReplicaSetUpdated'],
+    ['the rollout has progressed', d([before]), set('z', 3, { available: 1 }), 'True', 'ReplicaSetUpdated'],
     ['past its deadline', d([before], counts), set('z', 3, { available: 1 }), 'False', 'ProgressDeadlineExceeded'],
     [
       'scaled after it was complete',

@@ -56,8 +56,8 @@ void t.test('evictionOf returns when a pod must leave because its device is tain
   const broken = [sliceOf([taint()])];
   const cases: [string, ResourceSlice[], ResourceClaim, DeviceTaintRule[], afterSeconds: number | undefined][] = [
     ['a healthy device', healthy, claimOf(), [], undefined],
-    ['the driver taints it', broken, claimOf(), [], 0],
-    ['a rule taints it', healthy, claimOf(), [ruleOf('NoExecute')], 0],
+    ['the driver taints the device', broken, claimOf(), [], 0],
+    ['a rule taints the device', healthy, claimOf(), [ruleOf('NoExecute')], 0],
     ['a rule for another device', healthy, claimOf(), [ruleOf('NoExecute', 'gpu-2')], undefined],
     ['another effect', healthy, claimOf(), [ruleOf('NoSchedule')], undefined],
     ['tolerated', broken, claimOf([exists()]), [], undefined],

@@ -29,9 +29,16 @@ void t.test('planBudget computes how many pods a budget allows to be evicted', (
     ['minAvailable as a percentage of the desired replicas', view({ minAvailable: '50%' }, 'a b c'), 4, 2, 3, 1],
     ['maxUnavailable: missing pods are unavailable', view({ maxUnavailable: 1 }, 'a b c'), 4, 3, 3, 0],
     ['terminating pods are not healthy', view({ maxUnavailable: 1 }, 'a b c d ed'), 4, 3, 3, 0],
-    ['all are there', view({ maxUnavailable: 1 }, 'a b c e'), 4, 3, 4, 1],
+    ['all desired pods are healthy', view({ maxUnavailable: 1 }, 'a b c e'), 4, 3, 4, 1],
     ['no pods, no evictions', view({ minAvailable: 0 }, ''), 0, 0, 0, 0],
-    ['a granted eviction counts', view({ minAvailable: 1 }, 'a b', evicted('2026-01-01T23:59:00Z')), 2, 1, 1, 0],
+    [
+      'a pod with a granted eviction is not healthy',
+      view({ minAvailable: 1 }, 'a b', evicted('2026-01-01T23:59:00Z')),
+      2,
+      1,
+      1,
+      0,
+    ],
     ['a granted eviction expires', view({ minAvailable: 1 }, 'a b', evicted('2026-01-01T23:57:00Z')), 2, 1, 2, 1],
   ];
   for (const [name, of, expected, desired, healthy, allowed] of cases) {

@@ -74,14 +74,14 @@ void t.test('planSlices: conditions of endpoints', (test) => {
       { ready: false, serving: true, terminating: true },
     ],
     [
-      'published although not ready',
+      'an unready pod with publishNotReadyAddresses',
       service({ publishNotReadyAddresses: true }),
       pod(1, { ready: false }),
       { ready: true, serving: false },
     ],
     ['finished', service(), pod(1, { phase: 'Succeeded' }), undefined],
     ['without an address', service(), pod(1, { ip: '' }), undefined],
-    ['of another family', service(), pod(1, { ip: 'fd00::1' }), undefined],
+    ['an address of another IP family', service(), pod(1, { ip: 'fd00::1' }), undefined],
   ];
   for (const [name, s, p, conditions] of cases) {
     const [slice] = plan(s, [p]).create;
