@@ -3,7 +3,7 @@ import t from 'tap';
 // @ts-expect-error the build's scripts have no types
 import { linuxOnly, longUnits, quickEndToEnd, suiteOf } from './test-suites.mjs';
 
-void t.test('a new end-to-end test is long, and a new unit test is quick', async (t) => {
+void t.test('suiteOf puts new end-to-end tests in the long suite, and new unit tests in quick', async (t) => {
   const suites = {
     'e2e/cli/up.test.ts': 'quick',
     'e2e/cli/upgrade.test.ts': 'long',

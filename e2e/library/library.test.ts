@@ -89,7 +89,7 @@ void t.test('startCluster starts a cluster with manifests from a folder, and lea
   await t.rejects(cluster.apply(web), { message: 'the cluster has ended' });
 });
 
-void t.test('without controllers, only the API server works, and accepts pods at once', async (t) => {
+void t.test('with controllers: false, only the API server runs, and it accepts pods at once', async (t) => {
   const flags = { 'kube-apiserver': { 'runtime-config': 'batch/v1=false' } };
   const cluster = await startCluster({ controllers: false, flags });
   t.teardown(() => cluster.stop());

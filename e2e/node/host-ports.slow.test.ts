@@ -115,9 +115,9 @@ else {
     await cluster.run('kill', 'front');
     t.notOk(await answers(nodePort));
     await cluster.run('start', 'front');
-    await eventually('the next balancer opens the ports again', () => answers(nodePort));
+    await eventually('the restarted balancer reopens the NodePort', () => answers(nodePort));
 
-    await eventually('and those of load balancers', () => answers(port, second));
+    await eventually('the restarted balancer reopens the load balancer’s port', () => answers(port, second));
 
     await kubectl('delete service first');
     t.notOk(await answers(port, first), 'a port closes before its Service is gone');

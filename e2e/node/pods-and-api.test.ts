@@ -96,7 +96,7 @@ else {
       metadata: { name: 'hook' },
       webhooks: [{ ...webhook, clientConfig: { service, caBundle } }],
     });
-    await eventually('a webhook in a pod decides', async () => {
+    await eventually('a webhook in a pod denies the request', async () => {
       const body = { metadata: { generateName: 'a-' } };
       const { text } = await rest.request('POST', `${namespace}/secrets?dryRun=All`, { body });
       return text.includes('denied the request: the pod says no');

@@ -49,7 +49,13 @@ void t.test('an answer that is too long for UDP keeps the records that fit, and 
     { name: 'all fits', count: 2, query: query(), answers: 2, isCut: false },
     { name: 'without EDNS', count: 20, query: query(), answers: 8, isCut: true },
     { name: 'with EDNS', count: 40, query: query([opt]), answers: 23, isCut: true },
-    { name: 'additional records may be missing', count: 14, query: query([opt]), answers: 14, isCut: false },
+    {
+      name: 'dropping only additional records is not truncation',
+      count: 14,
+      query: query([opt]),
+      answers: 14,
+      isCut: false,
+    },
   ];
   for (const { name, count, query, answers, isCut } of cases) {
     const short = truncateForUdp(withShortNames(answerOf(count)), query);

@@ -46,7 +46,7 @@ const cases: { name: string; pod: Pod; atS: number; phase: string; state: object
       nextS: 10,
     },
     {
-      name: 'the second waits for 10 s',
+      name: 'the second restart waits for 10 s',
       pod: crashing,
       atS: 12,
       phase: 'Running',
@@ -55,7 +55,7 @@ const cases: { name: string; pod: Pod; atS: number; phase: string; state: object
       nextS: 20,
     },
     {
-      name: 'the third for 20 s',
+      name: 'the third restart waits for 20 s',
       pod: crashing,
       atS: 30,
       phase: 'Running',

@@ -270,7 +270,7 @@ void t.test('load explains why a file is not an image archive', async (t) => {
   t.strictSame(await readdir(join(root, 'store', 'incoming')), []);
 });
 
-void t.test('pull keeps an image from a file, unless it is forced', async (t) => {
+void t.test('only a forced pull replaces an image that was loaded from a file', async (t) => {
   const root = t.testdir();
   const registry = await startRegistry();
   t.teardown(() => registry.close());

@@ -82,7 +82,7 @@ void t.test('a pod becomes Running and Ready in well under a second', async (t) 
   );
 });
 
-void t.test('a pod that is deleted ends its containers, reports it, and is gone', async (t) => {
+void t.test('the kubelet stops a deleted pod’s containers, reports their exit, and removes the pod', async (t) => {
   const { create, client, get, phase, dataDir, server } = await startNode(t);
   create('a', {}, { 'kuorum.dev/simulate': 'term=0 stop-after=300ms' });
   await eventually('the pod runs', () => phase('a') === 'Running');
@@ -174,7 +174,7 @@ void t.test('init containers run one after the other, before the containers', as
   ]);
 });
 
-void t.test('probes, hooks and scripts of the annotation decide readiness', async (t) => {
+void t.test('the simulate annotation controls the results of probes and image pulls', async (t) => {
   const { create, phase, condition, get, reasons, events } = await startNode(t);
   const probed = {
     readinessProbe: { httpGet: { port: 80 }, periodSeconds: 1 },

@@ -49,11 +49,11 @@ const realPods: Readonly<Record<string, [Pod, Registry]>> = {
   'all images are here': [podWith('a:1'), { present: ['a:1'] }],
   'a registry answers, even with an error': [podWith('a:1'), { answers: true }],
   'a large image is being pulled': [podWith('a:1'), { answers: true, isLarge: true }],
-  'its policy is never to pull': [
+  'its imagePullPolicy is Never': [
     { spec: { containers: [{ name: 'c', image: 'a:1', imagePullPolicy: 'Never' }] } },
     {},
   ],
-  'a Job waits for its success': [
+  'it belongs to a Job': [
     {
       ...podWith('a:1'),
       metadata: { ownerReferences: [{ apiVersion: 'batch/v1', kind: 'Job', name: 'j', uid: 'j', controller: true }] },
@@ -61,7 +61,7 @@ const realPods: Readonly<Record<string, [Pod, Registry]>> = {
     {},
   ],
   'its image has no valid name': [podWith('A B'), {}],
-  'its image would be built in, but does not exist': [podWith('kuorum.dev/other'), {}],
+  'its image is under kuorum.dev/, but is not a built-in image': [podWith('kuorum.dev/other'), {}],
 };
 for (const [name, [pod, registry]] of Object.entries(realPods)) {
   void t.test(`reasonFor lets a pod run for real where ${name}`, async (t) => {

@@ -37,7 +37,7 @@ void t.test('outermost removes folders inside others', (t) => {
   t.end();
 });
 
-void t.test('allPathsOf finds a folder in bind mounts of the folders around it', (t) => {
+void t.test('allPathsOf also finds a folder through bind mounts of its ancestors', (t) => {
   const binds = `${mountinfo}40 32 254:0 / /distro ro - ext4 /dev/vda rw
 41 32 254:0 /home /srv/homes rw - ext4 /dev/vda rw
 42 32 254:0 /usr /srv/usr rw - ext4 /dev/vda rw`;

@@ -11,8 +11,8 @@ const cases: Readonly<Record<string, [string[], object | undefined]>> = {
     ],
   ],
   'a user by number': [['joe', '1002'], [{ first: 200_000, count: 65_536 }]],
-  'a user without any': [['eve', '1003'], undefined],
-  'a user with too few': [['max', '1004'], undefined],
+  'a user without ids': [['eve', '1003'], undefined],
+  'a user with too few ids': [['max', '1004'], undefined],
 };
 for (const [name, [names, wanted]] of Object.entries(cases)) {
   void t.test(`subordinateIds of ${name}`, (t) => {

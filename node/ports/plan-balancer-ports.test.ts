@@ -2,7 +2,7 @@ import t from 'tap';
 import { movedPortReason } from '../../api/extensions/moved-port.ts';
 import { planBalancerPorts } from './plan-balancer-ports.ts';
 
-void t.test('ports of local load balancers open as their status says', (t) => {
+void t.test('a local load balancer opens the address and ports that its status reports', (t) => {
   const service = (name: string, ip: string) => ({
     metadata: { name, namespace: 'n' },
     spec: { type: 'LoadBalancer', clusterIP: '10.96.0.5', ports: [{ port: 80 }, { port: 30_000, protocol: 'UDP' }] },

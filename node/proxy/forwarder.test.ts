@@ -3,15 +3,15 @@ import { play, namespacesMissing as skip } from './testing/play-in-namespaces.ts
 
 const expected = {
   'each endpoint answers': 'a,b',
-  'the node is a client, too': 'a,b',
+  'the node itself reaches the Service': 'a,b',
   'a node port': 'a',
   'other ports are refused': 'ECONNREFUSED',
   'internalTrafficPolicy: Local': 'a',
   'ClientIP affinity: number of endpoints': '1',
-  'a UDP flow': 'a',
-  'follows its endpoint': 'b',
-  'without endpoints it is refused': 'ECONNREFUSED',
-  'and so are connections': 'ECONNREFUSED',
+  'a UDP flow reaches the endpoint': 'a',
+  'a UDP flow moves to the new endpoint': 'b',
+  'a Service without endpoints refuses UDP': 'ECONNREFUSED',
+  'a Service without endpoints refuses TCP': 'ECONNREFUSED',
 };
 
 void t.test('Services answer without nftables', { skip, timeout: 300_000 }, async (t) => {

@@ -2,7 +2,7 @@ import t from 'tap';
 import { routesToListener, originalDestination } from './outward-encoding.ts';
 
 const cases = [
-  { name: 'as the firewall writes it', port: 443, localPort: 61_627, remoteAddress: '192.0.2.1' },
+  { name: 'port 443, as the firewall encodes it', port: 443, localPort: 61_627, remoteAddress: '192.0.2.1' },
   { name: 'the lowest port', port: 1, localPort: 61_441, remoteAddress: '192.0.2.0' },
   { name: 'the highest port', port: 65_535, localPort: 61_695, remoteAddress: '192.0.2.255' },
   {
@@ -13,7 +13,7 @@ const cases = [
   },
 ];
 const casesV6 = [
-  { name: 'as the firewall writes it', port: 443, localPort: 61_627, remoteAddress: '2001:db8::1' },
+  { name: 'port 443, as the firewall encodes it', port: 443, localPort: 61_627, remoteAddress: '2001:db8::1' },
   { name: 'the lowest port', port: 1, localPort: 61_441, remoteAddress: '2001:db8::' },
   { name: 'the highest port', port: 65_535, localPort: 61_695, remoteAddress: '2001:db8::ff' },
   { name: 'the port of a listener', port: 61_441, localPort: 61_441, remoteAddress: 'fd00:10:244:1::5' },

@@ -4,7 +4,7 @@ import { parseDurationMs, simulationOf } from '../../api/pods/simulation.ts';
 import { ownCommandOf, simulatedProcess } from './simulated-process.ts';
 
 const cases: [name: string, argv: string[], exit: { code: number; afterMs: number } | undefined, lines?: string[]][] = [
-  ['the image decides', [], undefined],
+  ['no command, so the image’s default', [], undefined],
   ['a server', ['nginx', '-g', 'daemon off;'], undefined],
   ['true', ['/bin/true'], { code: 0, afterMs: 0 }],
   ['false', ['false'], { code: 1, afterMs: 0 }],
@@ -18,7 +18,7 @@ const cases: [name: string, argv: string[], exit: { code: number; afterMs: numbe
   ['a loop', ['sh', '-c', 'while true; do sleep 1; done'], undefined],
   ['exec of a server', ['sh', '-c', 'touch x; exec httpd -f'], undefined],
   ['a pipe is not understood', ['sh', '-c', 'yes | head'], undefined],
-  ['nothing after exit', ['sh', '-c', 'exit 300; echo never'], { code: 44, afterMs: 0 }],
+  ['commands after exit are ignored', ['sh', '-c', 'exit 300; echo never'], { code: 44, afterMs: 0 }],
 ];
 for (const [name, argv, exit, lines = []] of cases) {
   void t.test(`simulatedProcess guesses the exit of: ${name}`, (t) => {
@@ -33,7 +33,7 @@ for (const [name, argv, exit, lines = []] of cases) {
 }
 
 const completing: [name: string, argv: string[], exit: { code: number; afterMs: number } | undefined][] = [
-  ['the image decides', [], { code: 0, afterMs: 1000 }],
+  ['no command, so the image’s default', [], { code: 0, afterMs: 1000 }],
   ['an unknown program', ['app', 'migrate-database'], { code: 0, afterMs: 1000 }],
   ['arguments of an unknown entry point', ['create', '--host=web'], { code: 0, afterMs: 1000 }],
   ['an unknown script', ['sh', '/scripts/init.sh'], { code: 0, afterMs: 1000 }],
@@ -44,7 +44,7 @@ const completing: [name: string, argv: string[], exit: { code: number; afterMs: 
   ['a shell within a shell', ['sh', '-c', 'sh -c "exit 4"; exit 5'], { code: 5, afterMs: 0 }],
   ['sleep for ever', ['sleep', 'infinity'], undefined],
   ['an endless loop', ['sh', '-c', 'while true; do date; sleep 5; done'], undefined],
-  ['a file that is followed', ['tail', '-f', '/dev/null'], undefined],
+  ['tail -f', ['tail', '-f', '/dev/null'], undefined],
   ['pause', ownCommandOf('registry.k8s.io/pause:3.10'), undefined],
 ];
 for (const [name, argv, exit] of completing) {

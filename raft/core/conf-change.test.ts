@@ -29,14 +29,14 @@ const voters = (...ids: string[]): ConfState => ({
 
 void t.test('configuration changes lead to the expected configuration, or are refused', (t) => {
   const cases: { name: string; from: ConfState; steps: string[]; to: string | RegExp }[] = [
-    { name: 'add one', from: voters('1'), steps: ['auto +2'], to: '(1 2)' },
-    { name: 'add it again', from: voters('1', '2'), steps: ['auto +2'], to: '(1 2)' },
-    { name: 'remove one', from: voters('1', '2'), steps: ['auto -2'], to: '(1)' },
-    { name: 'remove one that is not there', from: voters('1'), steps: ['auto -2'], to: '(1)' },
-    { name: 'remove the last', from: voters('1'), steps: ['auto -1'], to: /removed all voters/ },
+    { name: 'add a voter', from: voters('1'), steps: ['auto +2'], to: '(1 2)' },
+    { name: 'add an existing voter', from: voters('1', '2'), steps: ['auto +2'], to: '(1 2)' },
+    { name: 'remove a voter', from: voters('1', '2'), steps: ['auto -2'], to: '(1)' },
+    { name: 'remove an unknown member', from: voters('1'), steps: ['auto -2'], to: '(1)' },
+    { name: 'remove the last voter', from: voters('1'), steps: ['auto -1'], to: /removed all voters/ },
     { name: 'learner', from: voters('1'), steps: ['auto ~2'], to: '(1) learners (2)' },
     { name: 'promote', from: voters('1'), steps: ['auto ~2', 'auto +2'], to: '(1 2)' },
-    { name: 'demote at once', from: voters('1', '2'), steps: ['auto ~2'], to: '(1) learners (2)' },
+    { name: 'demote in a simple change', from: voters('1', '2'), steps: ['auto ~2'], to: '(1) learners (2)' },
     {
       name: 'demote in a joint configuration',
       from: voters('1', '2'),
@@ -56,16 +56,21 @@ void t.test('configuration changes lead to the expected configuration, or are re
       steps: ['auto +2 +3'],
       to: '(1 2 3)&&(1) auto-leave',
     },
-    { name: 'implicit with one', from: voters('1'), steps: ['joint-implicit +2'], to: '(1 2)&&(1) auto-leave' },
+    {
+      name: 'joint-implicit with one change',
+      from: voters('1'),
+      steps: ['joint-implicit +2'],
+      to: '(1 2)&&(1) auto-leave',
+    },
     { name: 'explicit', from: voters('1'), steps: ['joint-explicit +2'], to: '(1 2)&&(1)' },
     { name: 'replace the only voter', from: voters('1'), steps: ['joint-explicit +2 -1', 'auto'], to: '(2)' },
     {
-      name: 'joint within joint',
+      name: 'a joint change while already joint',
       from: voters('1'),
       steps: ['joint-explicit +2', 'joint-explicit +3'],
       to: /already joint/,
     },
-    { name: 'simple within joint', from: voters('1'), steps: ['joint-explicit +2', 'auto +3'], to: /is joint/ },
+    { name: 'a simple change while joint', from: voters('1'), steps: ['joint-explicit +2', 'auto +3'], to: /is joint/ },
     { name: 'leave a configuration that is not joint', from: voters('1'), steps: ['auto'], to: /not joint/ },
     { name: 'update leaves the membership unchanged', from: voters('1'), steps: ['auto =1'], to: '(1)' },
   ];

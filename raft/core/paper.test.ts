@@ -232,7 +232,7 @@ void t.test('5.3: a follower commits only entries that match the leader’s', (t
     ['an empty append, and the follower has later entries', 1, [], 9, 1],
     ['a new entry, the leader is ahead', 1, [entry(2, 3)], 9, 2],
     ['a known entry, and the follower has later entries', 1, [entry(2, 2)], 9, 2],
-    ['less is committed than was sent', 1, [entry(2, 3), entry(3, 3)], 2, 2],
+    ['the leader’s commit index is below the last sent entry', 1, [entry(2, 3), entry(3, 3)], 2, 2],
   ];
   for (const [name, index, entries, commit, expected] of cases) {
     const subject = new Subject({ log: [1, 2, 2] });
@@ -259,7 +259,7 @@ void t.test('5.4.1: a candidate with an older log gets no vote', (t) => {
   t.end();
 });
 
-void t.test('5.4.2: a leader counts only entries of its term', (t) => {
+void t.test('5.4.2: a leader commits by counting replicas only for entries of its own term', (t) => {
   const cases: [acknowledged: number, commit: number][] = [
     [1, 0],
     [2, 0],

@@ -69,7 +69,7 @@ void t.test('heartbeatAhead: an idle leader sends its heartbeat early, and a bus
   t.end();
 });
 
-void t.test('heartbeatAhead never ends a leader’s term, and an isolated leader steps down in time', (t) => {
+void t.test('heartbeatAhead neither makes an isolated leader step down nor keeps it from doing so', (t) => {
   const group = settled();
   const { node } = group.member('1');
   for (const id of ['2', '3']) group.cut.add(`1>${id}`).add(`${id}>1`);

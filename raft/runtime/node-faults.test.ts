@@ -101,7 +101,7 @@ void t.test(
       return new Promise((resolve) => (release = resolve));
     };
     const late = await group.open(id);
-    await eventually('the restore to begin', () => entered || undefined);
+    await eventually('the restore begins', () => entered || undefined);
     t.strictSame((await readdir(join(late.dataDir, 'snap'))).length, 1);
     group.duringRestore = undefined;
     // the machine's state is lost with the process

@@ -67,7 +67,7 @@ function start(options: Partial<TickerOptions>) {
   return { clock, seen, ticker };
 }
 
-void t.test('ticks follow the clock, even if most do nothing', (t) => {
+void t.test('the tick count keeps up with the clock, even if the timer skips idle ticks', (t) => {
   for (const rest of [1, 3, 4, 8, 40]) {
     const { clock, seen } = start({ ticksAtRest: () => rest });
     clock.pass(10_000);

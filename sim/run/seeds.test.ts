@@ -16,7 +16,7 @@ void t.test('seeds run without a violation, and faults have effects', async (t) 
   for (const name of consequences) t.ok((counts[name] ?? 0) > 0, `${name}: ${counts[name]}`);
 });
 
-void t.test('a repeated seed has the same steps', async (t) => {
+void t.test('running a seed twice gives the same trace', async (t) => {
   for (const seed of ['3', '8']) {
     const argv = ['--seed', seed, '--seconds', '10', '--trace'];
     const first = await sim(...argv);

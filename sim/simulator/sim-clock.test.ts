@@ -59,7 +59,7 @@ void t.test('every() fires once after a pause, and never after its cancellation'
   t.end();
 });
 
-void t.test('soon() keeps the order, also with slow turns', (t) => {
+void t.test('soon() runs callbacks in order, even if event loop turns are slow', (t) => {
   const { queue, clock, runTo } = machine(1000);
   const seen: number[] = [];
   for (let i = 0; i < 5; i++) clock.soon(() => void seen.push(i));

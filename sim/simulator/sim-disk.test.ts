@@ -24,7 +24,7 @@ async function create(files: Disk, path: string, content: string): Promise<void>
   await file.close();
 }
 
-void t.test('names become durable with their directory, in order', async (t) => {
+void t.test('file creations and renames become durable when their directory is synced', async (t) => {
   const { disk, files, run } = machine();
   await run(files.mkdir('/d'));
   await run(create(files, '/d/a', '1'));

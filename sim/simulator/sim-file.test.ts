@@ -58,7 +58,7 @@ void t.test('scattered blocks survive independently, and holes read as zeros', (
   t.end();
 });
 
-void t.test('a sync covers only earlier writes', (t) => {
+void t.test('a sync makes only earlier writes durable', (t) => {
   const file = new SimFile();
   file.write(0, b('one'));
   const mark = file.made;
@@ -69,7 +69,7 @@ void t.test('a sync covers only earlier writes', (t) => {
   t.end();
 });
 
-void t.test('a successful sync does not cover the writes of a failed one', (t) => {
+void t.test('a successful sync does not make the writes of a failed sync durable', (t) => {
   let gone = 0;
   for (let seed = 0; seed < 40; seed++) {
     const file = new SimFile();
@@ -86,7 +86,7 @@ void t.test('a successful sync does not cover the writes of a failed one', (t) =
   t.end();
 });
 
-void t.test('a synced write does not cover earlier ones, except in its page', (t) => {
+void t.test('a synced write makes earlier writes durable only if they are in its page', (t) => {
   const make = (at: number): SimFile => {
     const file = new SimFile();
     file.write(0, b('before'));

@@ -47,7 +47,7 @@ const operations: readonly [name: string, op: RequestOp, allowed: boolean][] = [
   ['reads a write-only key', range('w'), false],
   ['puts a writable key', put('w'), true],
   ['puts a read-only key', put('r'), false],
-  ['puts, and reads what was there', put('w', { prevKv: true }), false],
+  ['puts a write-only key with prevKv', put('w', { prevKv: true }), false],
   ['puts a read-write key with prevKv', put('rw', { prevKv: true }), true],
   ['puts with a lease whose keys it may write', put('w', { lease: 1n }), true],
   ['puts with a lease that holds a key it may not write', put('w', { lease: 2n }), false],
@@ -55,7 +55,7 @@ const operations: readonly [name: string, op: RequestOp, allowed: boolean][] = [
   ['puts with a lease that is not there', put('w', { lease: 9n }), true],
   ['deletes a writable key', remove('w'), true],
   ['deletes a read-only key', remove('r'), false],
-  ['deletes, and reads what was there', remove('w', { prevKv: true }), false],
+  ['deletes a write-only key with prevKv', remove('w', { prevKv: true }), false],
   ['deletes a read-write key with prevKv', remove('rw', { prevKv: true }), true],
   ['deletes a range', remove('w', { rangeEnd: b('x') }), false],
 ];

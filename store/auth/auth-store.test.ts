@@ -37,7 +37,7 @@ const kindOf = (action: () => void): AuthErrorKind | 'done' => {
 type Case = readonly [name: string, enabled: boolean, action: (store: AuthStore) => void, kind: AuthErrorKind | 'done'];
 const cases: readonly Case[] = [
   ['a user without a name', false, (s) => s.userAdd({ name: '', password: secret, noPassword: false }), 'user-empty'],
-  ['a user twice', false, (s) => s.userAdd({ name: 'u', password: secret, noPassword: true }), 'user-exists'],
+  ['adding a user twice', false, (s) => s.userAdd({ name: 'u', password: secret, noPassword: true }), 'user-exists'],
   ['deleting root while enabled', true, (s) => s.userDelete('root'), 'invalid-auth-management'],
   ['deleting root while not enabled', false, (s) => s.userDelete('root'), 'done'],
   ['deleting an unknown user', true, (s) => s.userDelete('x'), 'user-not-found'],
@@ -55,7 +55,7 @@ const cases: readonly Case[] = [
   ['revoking a role from an unknown user', true, (s) => s.userRevokeRole('x', 'r'), 'user-not-found'],
   ['revoking a role that was not granted', true, (s) => s.userRevokeRole('root', 'r'), 'role-not-granted'],
   ['a role without a name', true, (s) => s.roleAdd(''), 'role-empty'],
-  ['a role twice', true, (s) => s.roleAdd('r'), 'role-exists'],
+  ['adding a role twice', true, (s) => s.roleAdd('r'), 'role-exists'],
   ['deleting the role root while enabled', true, (s) => s.roleDelete('root'), 'invalid-auth-management'],
   ['deleting a role that is not there', true, (s) => s.roleDelete('y'), 'role-not-found'],
   ['granting nothing', true, (s) => s.roleGrantPermission('y', undefined), 'permission-not-given'],
@@ -75,8 +75,13 @@ const cases: readonly Case[] = [
   ],
   ['granting an open-ended range', true, (s) => s.roleGrantPermission('r', permission(0, 'b', '\0')), 'done'],
   ['revoking from an unknown role', true, (s) => s.roleRevokePermission('y', range('a')), 'role-not-found'],
-  ['revoking what was not granted', true, (s) => s.roleRevokePermission('r', range('a')), 'permission-not-granted'],
-  ['revoking what was granted', true, (s) => s.roleRevokePermission('r', range('a', 'c')), 'done'],
+  [
+    'revoking a range that was not granted',
+    true,
+    (s) => s.roleRevokePermission('r', range('a')),
+    'permission-not-granted',
+  ],
+  ['revoking a granted range', true, (s) => s.roleRevokePermission('r', range('a', 'c')), 'done'],
   ['getting an unknown user', true, (s) => s.userRoles('x'), 'user-not-found'],
   ['getting an unknown role', true, (s) => s.rolePermissions('y'), 'role-not-found'],
 ];

@@ -13,15 +13,15 @@ const cases: readonly { name: string; granted: string; covered: string; not: str
   { name: 'nothing', granted: '', covered: '', not: 'a a-b a- \0-' },
   { name: 'one key', granted: 'b', covered: 'b b-b\0', not: 'a c b\0 b-c a-c b-' },
   { name: 'one range', granted: 'a-c', covered: 'a b b\0x a-b a-c b-c', not: 'c 0 a-d 0-b a- c-d c-c\0' },
-  { name: 'two that touch', granted: 'b-c a-b', covered: 'a-c a b', not: 'c a-c\0' },
+  { name: 'two adjacent ranges', granted: 'b-c a-b', covered: 'a-c a b', not: 'c a-c\0' },
   { name: 'two that overlap', granted: 'a-d b-f', covered: 'a-f c-e', not: 'a-g' },
   { name: 'one inside another', granted: 'a-f b-c', covered: 'a-f d-e', not: 'a-g' },
   { name: 'a gap', granted: 'a-b c-d', covered: 'a-b c-d', not: 'a-d b a-c\0' },
   { name: 'a key and the range right after it', granted: 'a a\0-c', covered: 'a-c', not: 'a-d' },
   { name: 'open-ended', granted: 'm-', covered: 'm m- n-z z- x-\xff\xff', not: 'l- l-n a' },
-  { name: 'up to where an open-ended one begins', granted: 'a-m m-', covered: 'a- b-z', not: '0-' },
+  { name: 'a range adjacent to an open-ended one', granted: 'a-m m-', covered: 'a- b-z', not: '0-' },
   { name: 'everything', granted: '\0-', covered: '\0- a a- \0-z', not: '' },
-  { name: 'a bound inside a byte sequence', granted: 'k/-k0', covered: 'k/ k/a k/-k0 k/a-k/b', not: 'k k0 k-k0 k/-k1' },
+  { name: 'a prefix range', granted: 'k/-k0', covered: 'k/ k/a k/-k0 k/a-k/b', not: 'k k0 k-k0 k/-k1' },
 ];
 
 for (const { name, granted, covered, not } of cases) {

@@ -70,7 +70,7 @@ void t.test('writes of a caller that fills the buffer again are not lost', async
   t.equal(writer.durableIndex, 8);
 });
 
-void t.test('pause waits for a second commit with the same index', async (t) => {
+void t.test('pause waits for a pending commit, even if its index equals the last written one', async (t) => {
   const backend = new Gated();
   const { writer } = make(backend);
   writer.stage({ key: b('a'), value: b('1') });

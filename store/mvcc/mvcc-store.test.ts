@@ -156,8 +156,8 @@ void t.test('txn: comparisons with each target', (t) => {
     'absent key: mod revision 0': [{ key: b('no'), target: 2, result: 0, modRevision: 0 }, true],
     'absent key: create revision greater 0': [{ key: b('no'), target: 1, result: 1, createRevision: 0 }, false],
     'absent key: a value comparison always fails': [{ key: b('no'), target: 3, result: 3, value: b('x') }, false],
-    'range: each must hold': [{ key: zero, rangeEnd: zero, target: 2, result: 1, modRevision: 2 }, true],
-    'range: one does not': [{ key: zero, rangeEnd: zero, target: 2, result: 1, modRevision: 3 }, false],
+    'range: true for every key': [{ key: zero, rangeEnd: zero, target: 2, result: 1, modRevision: 2 }, true],
+    'range: false for one key': [{ key: zero, rangeEnd: zero, target: 2, result: 1, modRevision: 3 }, false],
     'empty range: like an absent key': [{ key: b('x'), rangeEnd: b('z'), target: 0, result: 0, version: 0 }, true],
   };
   for (const [name, [compare, holds]] of Object.entries(table)) {
@@ -211,7 +211,7 @@ void t.test('txn: a failure changes nothing', (t) => {
   const first: RequestOp = { requestPut: { key: b('q'), value: b('1') } };
   const bad: Record<string, [RequestOp, string]> = {
     'a lease that is not there': [{ requestPut: { key: b('r'), value: b(''), lease: 5n } }, 'lease-not-found'],
-    'no value to keep': [{ requestPut: { key: b('r'), value: b(''), ignoreValue: true } }, 'key-not-found'],
+    'ignoreValue, new key': [{ requestPut: { key: b('r'), value: b(''), ignoreValue: true } }, 'key-not-found'],
     'a future revision': [{ requestRange: { key: b('r'), revision: 99 } }, 'future-revision'],
   };
   for (const [name, [op, kind]] of Object.entries(bad)) {
@@ -231,7 +231,7 @@ void t.test('txn: a failure changes nothing', (t) => {
   t.end();
 });
 
-void t.test('compact does not change later reads', (t) => {
+void t.test('compact does not change reads at or after the compaction revision', (t) => {
   for (let at = 2; at <= 8; at++) {
     const { store, kept } = example();
     const before = Array.from({ length: 9 - at }, (_, i) => all(store, at + i));

@@ -178,7 +178,7 @@ each('server-stream and client-stream are seen as streams', async (t, kind) => {
   t.equal(sum, '42');
 });
 
-each('send tells when the client does not read, and drained when it does again', async (t, kind) => {
+each('send returns false while the client does not read, and drained resolves when it reads', async (t, kind) => {
   let sentBeforeFull = 0;
   const server = await serve(t, kind, [
     stream('/t.T/Flood', async (s) => {
@@ -256,7 +256,7 @@ each('a deadline of the client aborts a unary call', async (t, kind) => {
   await wasAborted;
 });
 
-each('a request above the bound is refused with ResourceExhausted; the next one passes', async (t, kind) => {
+each('an oversized request is refused with ResourceExhausted; the next one succeeds', async (t, kind) => {
   const server = await serve(
     t,
     kind,
@@ -340,7 +340,7 @@ each('a unix socket that a killed process left behind is replaced', async (t, ki
   t.strictSame(server.ports, [0]);
 });
 
-each('close lets a call in flight finish within the grace', async (t, kind) => {
+each('close lets a call in flight finish within the grace period', async (t, kind) => {
   let finish: () => void = () => {};
   let entered: () => void = () => {};
   const inside = new Promise<void>((resolve) => (entered = resolve));

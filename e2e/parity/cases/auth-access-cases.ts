@@ -132,7 +132,7 @@ async function firstOf(s: Secured, user: string, method: string, request: object
 
 const streams = group('auth, streams', [
   [
-    'of a range',
+    'RangeStream',
     secured(async (s) => {
       await s.quietly('root', 'KV/Put', { key: 'r1', value: '1' });
       for (const user of ['u', 'n', '']) await firstOf(s, user, 'KV/RangeStream', { key: 'r', rangeEnd: 's' });
@@ -141,7 +141,7 @@ const streams = group('auth, streams', [
     { since: '3.7' },
   ],
   [
-    'of a snapshot',
+    'Snapshot',
     secured(async (s) => {
       for (const user of ['root', 'u', 'n', '']) await firstOf(s, user, 'Maintenance/Snapshot', {});
     }),

@@ -3,7 +3,7 @@ import { secured, unsecured } from '../secured.ts';
 
 const users = group('auth, users', [
   [
-    'added, looked at, listed, deleted',
+    'add, get, list and delete',
     unsecured(async (s) => {
       await s.call('Auth/UserAdd', { name: 'b', password: 'pw' });
       await s.call('Auth/UserAdd', { name: 'a', password: 'pw' });
@@ -17,7 +17,7 @@ const users = group('auth, users', [
     }),
   ],
   [
-    'refused',
+    'empty, duplicate and unknown names are refused',
     unsecured(async (s) => {
       await s.call('Auth/UserAdd', { name: '', password: 'pw' });
       await s.call('Auth/UserAdd', { name: '', options: { noPassword: true } });
@@ -32,7 +32,7 @@ const users = group('auth, users', [
     }),
   ],
   [
-    'a password of 72 bytes, and of more',
+    'passwords of 72 bytes and longer',
     unsecured(async (s) => {
       await s.call('Auth/UserAdd', { name: 'a', password: 'x'.repeat(72) });
       await s.call('Auth/UserAdd', { name: 'b', password: 'x'.repeat(73) });
@@ -75,7 +75,7 @@ const roles = group('auth, roles', [
     { since: '3.6' },
   ],
   [
-    'added, looked at, listed, deleted',
+    'add, get, list and delete',
     unsecured(async (s) => {
       await s.call('Auth/RoleAdd', { name: 'b' });
       await s.call('Auth/RoleAdd', { name: 'a' });
@@ -89,7 +89,7 @@ const roles = group('auth, roles', [
     }),
   ],
   [
-    'refused',
+    'empty, duplicate and unknown names are refused',
     unsecured(async (s) => {
       await s.call('Auth/RoleAdd', { name: '' });
       await s.call('Auth/RoleAdd', { name: 'a' });
@@ -150,7 +150,7 @@ const roles = group('auth, roles', [
 
 const switching = group('auth, on and off', [
   [
-    'needs root with the role root',
+    'enabling needs the user root with the role root',
     unsecured(async (s) => {
       await s.call('Auth/AuthEnable', {});
       await s.quietly('Auth/UserAdd', { name: 'root', password: 'pw' });
@@ -160,7 +160,7 @@ const switching = group('auth, on and off', [
     }),
   ],
   [
-    'what root may not do to itself',
+    'the user root and its root role cannot be removed',
     secured(async (s) => {
       await s.as('root', 'Auth/AuthEnable', {});
       await s.as('root', 'Auth/UserDelete', { name: 'root' });

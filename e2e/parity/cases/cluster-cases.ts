@@ -31,7 +31,7 @@ const unknown = 12_345n;
 
 const cluster = group('cluster', [
   [
-    'the list, linearizable and not',
+    'the member list, with and without linearizable',
     async (s) => {
       await members(s, 'Cluster/MemberList', {});
       await members(s, 'Cluster/MemberList', { linearizable: true });
@@ -71,7 +71,7 @@ const cluster = group('cluster', [
     },
   ],
   [
-    'a learner: added, asked to be promoted, another refused, removed',
+    'a learner is added and removed; its early promotion and a second learner are refused',
     async (s) => {
       const added = await s.quietly<{ member: { ID: bigint } }>('Cluster/MemberAdd', {
         peerURLs: ['http://127.0.0.1:9'],
@@ -122,7 +122,7 @@ const maintenance = group('maintenance', [
     { since: '3.6' },
   ],
   [
-    'hash of what is compacted',
+    'hash at the compaction revision',
     async (s) => {
       await s.putAll('a', 'b', 'c');
       await s.compact(1, true);
@@ -196,7 +196,7 @@ const alarms = group('alarm', [
     },
   ],
   [
-    'of another member',
+    'NOSPACE with another member’s id also blocks puts',
     async (s) => {
       await s.call('Maintenance/Alarm', { action: action.activate, memberID: unknown, alarm: alarm.noSpace });
       await s.put('a', '1');

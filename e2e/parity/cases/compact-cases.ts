@@ -3,7 +3,7 @@ import { op } from '../session.ts';
 
 export const compactCases = group('compact', [
   [
-    'and reads before, at and after it',
+    'reads before, at and after the compaction revision',
     async (s) => {
       for (const value of ['1', '2', '3']) await s.put('a', value);
       await s.compact(2);
@@ -12,7 +12,7 @@ export const compactCases = group('compact', [
     },
   ],
   [
-    'twice',
+    'twice at the same revision',
     async (s) => {
       await s.putAll('a', 'b');
       await s.compact(1);
@@ -21,7 +21,7 @@ export const compactCases = group('compact', [
     },
   ],
   [
-    'before an earlier one',
+    'below the last compaction revision',
     async (s) => {
       await s.putAll('a', 'b', 'c');
       await s.compact(3);
@@ -29,7 +29,7 @@ export const compactCases = group('compact', [
     },
   ],
   [
-    'the future',
+    'at a future revision',
     async (s) => {
       await s.put('a', '1');
       await s.compact(2);
@@ -37,7 +37,7 @@ export const compactCases = group('compact', [
     },
   ],
   [
-    'zero and negative',
+    'at revisions 0, -1 and 1',
     async (s) => {
       await s.call('KV/Compact', { revision: 0 });
       await s.call('KV/Compact', { revision: -1 });
@@ -45,7 +45,7 @@ export const compactCases = group('compact', [
     },
   ],
   [
-    'the current revision',
+    'at the current revision',
     async (s) => {
       await s.putAll('a', 'b');
       await s.compact(2);
@@ -55,7 +55,7 @@ export const compactCases = group('compact', [
     },
   ],
   [
-    'physically',
+    'a physical compaction',
     async (s) => {
       await s.putAll('a', 'a', 'b');
       await s.compact(2, true);
@@ -73,7 +73,7 @@ export const compactCases = group('compact', [
     },
   ],
   [
-    'at a deletion: the key is not there before, at or after it',
+    'at a deletion: the key stays absent until it is put again',
     async (s) => {
       await s.put('a', '1');
       await s.del('a');
@@ -86,7 +86,7 @@ export const compactCases = group('compact', [
     },
   ],
   [
-    'before a deletion: the key is still there then',
+    'before a deletion: the key is still readable at the compaction revision',
     async (s) => {
       await s.put('a', '1');
       await s.put('b', '1');
@@ -106,7 +106,7 @@ export const compactCases = group('compact', [
     },
   ],
   [
-    'and a transaction that reads a compacted revision',
+    'a transaction reads a compacted revision',
     async (s) => {
       await s.putAll('a', 'b');
       await s.compact(2);

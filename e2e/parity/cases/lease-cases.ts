@@ -23,7 +23,7 @@ const grants = group('lease, grant', [
     },
   ],
   [
-    'of an id again after its revocation',
+    'with the id of a revoked lease',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.call('Lease/LeaseRevoke', { ID: 7n });
@@ -75,7 +75,7 @@ const grants = group('lease, grant', [
     },
   ],
   [
-    'makes no revision',
+    'does not create a revision',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.put('a', '1', { lease: 7n });
@@ -88,7 +88,7 @@ const grants = group('lease, grant', [
 
 const revocations = group('lease, revoke', [
   [
-    'what is not there',
+    'an unknown lease',
     async (s) => {
       await s.call('Lease/LeaseRevoke', { ID: 99n });
       await s.call('Lease/LeaseRevoke', { ID: 0n });
@@ -115,7 +115,7 @@ const revocations = group('lease, revoke', [
     },
   ],
   [
-    'a key deleted before is not deleted again',
+    'a key that is already deleted is not deleted again',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.put('a', '1', { lease: 7n });
@@ -136,7 +136,7 @@ const timeToLive = group('lease, time to live', [
     },
   ],
   [
-    'without and with keys',
+    'without and with the keys option',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.put('a', '1', { lease: 7n });
@@ -145,7 +145,7 @@ const timeToLive = group('lease, time to live', [
     },
   ],
   [
-    'without keys attached',
+    'of a lease that has no keys',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.call('Lease/LeaseTimeToLive', { ID: 7n, keys: true });
@@ -161,7 +161,7 @@ const timeToLive = group('lease, time to live', [
     },
   ],
   [
-    'the list',
+    'LeaseLeases lists the granted leases',
     async (s) => {
       await s.call('Lease/LeaseLeases', {});
       await s.grant({ ID: 7n, TTL: 1000 });
@@ -186,16 +186,16 @@ async function keepAlive(s: Session, ...ids: readonly bigint[]): Promise<void> {
 
 const alive = group('lease, keep alive', [
   [
-    'one',
+    'one lease',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await keepAlive(s, 7n);
     },
   ],
-  ['what is not there', (s) => keepAlive(s, 99n)],
-  ['zero', (s) => keepAlive(s, 0n)],
+  ['an unknown lease', (s) => keepAlive(s, 99n)],
+  ['lease id 0', (s) => keepAlive(s, 0n)],
   [
-    'several on one stream',
+    'several leases on one stream',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.grant({ ID: 8n, TTL: 500 });
@@ -203,7 +203,7 @@ const alive = group('lease, keep alive', [
     },
   ],
   [
-    'after its revocation',
+    'a revoked lease',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await keepAlive(s, 7n);
@@ -212,7 +212,7 @@ const alive = group('lease, keep alive', [
     },
   ],
   [
-    'makes no revision',
+    'does not create a revision',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.put('a', '1');

@@ -7,7 +7,7 @@ const lowest = -(2 ** 63);
 
 const numbers = group('limits, 64-bit numbers', [
   [
-    'a very large revision, and the lowest',
+    'revisions of 2^62 and -2^63',
     async (s) => {
       await s.put('a', '1');
       await s.call('KV/Range', { key: 'a', revision: largest });
@@ -17,7 +17,7 @@ const numbers = group('limits, 64-bit numbers', [
     },
   ],
   [
-    'a very large limit, and the lowest',
+    'limits of 2^62 and -2^63',
     async (s) => {
       await s.put('a', '1');
       await s.call('KV/Range', { key: 'a', rangeEnd: 'z', limit: largest });
@@ -34,7 +34,7 @@ const numbers = group('limits, 64-bit numbers', [
     },
   ],
   [
-    'operands of a comparison',
+    'extreme operands in comparisons',
     async (s) => {
       await s.put('a', '1');
       const one = { requestRange: { key: Buffer.from('a') } };
@@ -44,7 +44,7 @@ const numbers = group('limits, 64-bit numbers', [
     },
   ],
   [
-    'leases',
+    'extreme lease TTLs and ids',
     async (s) => {
       await s.call('Lease/LeaseGrant', { TTL: largest });
       await s.call('Lease/LeaseGrant', { TTL: lowest });
@@ -72,7 +72,7 @@ const operations = group(
   ]),
 );
 
-const empty = group('limits, nothing at all', [
+const empty = group('limits, empty requests', [
   [
     'requests without a field',
     async (s) => {

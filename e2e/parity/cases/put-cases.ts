@@ -2,7 +2,7 @@ import { group } from '../parity-case.ts';
 
 const put = group('put', [
   [
-    'a new key, and again',
+    'a new key, then the same key again',
     async (s) => {
       await s.put('a', '1');
       await s.put('a', '2');
@@ -24,7 +24,7 @@ const put = group('put', [
     },
   ],
   [
-    'the previous value, where there is one',
+    'prevKv for a new, an existing and a deleted key',
     async (s) => {
       await s.put('a', '1', { prevKv: true });
       await s.put('a', '2', { prevKv: true });
@@ -54,7 +54,7 @@ const ignoring = group('put, ignoring', [
     },
   ],
   [
-    'the value, with the previous one',
+    'the value, with prevKv',
     async (s) => {
       await s.put('a', '1');
       await s.put('a', '', { ignoreValue: true, prevKv: true });
@@ -106,7 +106,7 @@ const ignoring = group('put, ignoring', [
     },
   ],
   [
-    'both',
+    'value and lease',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.put('a', '1', { lease: 7n });
@@ -122,7 +122,7 @@ const ignoring = group('put, ignoring', [
     },
   ],
   [
-    'the value, giving a lease that is not there',
+    'the value, with an unknown lease',
     async (s) => {
       await s.put('a', '1');
       await s.put('a', '', { ignoreValue: true, lease: 99n });
@@ -133,7 +133,7 @@ const ignoring = group('put, ignoring', [
 
 const leased = group('put, lease', [
   [
-    'that is not there',
+    'an unknown lease',
     async (s) => {
       await s.put('a', '1', { lease: 99n });
       await s.put('a', '1', { lease: -1n });
@@ -151,7 +151,7 @@ const leased = group('put, lease', [
     },
   ],
   [
-    'put again with another lease: the key is deleted with the second',
+    'put again with another lease: only revoking the new lease deletes the key',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.grant({ ID: 8n, TTL: 1000 });
@@ -214,7 +214,7 @@ const del = group('delete', [
     },
   ],
   [
-    'from a key on',
+    'an open-ended range',
     async (s) => {
       await s.putAll('a', 'b', 'c', 'd');
       await s.del('c', { rangeEnd: '\0' });
@@ -230,14 +230,14 @@ const del = group('delete', [
     },
   ],
   [
-    'the wrong way round',
+    'a reversed range',
     async (s) => {
       await s.putAll('a', 'b', 'c');
       await s.del('c', { rangeEnd: 'a' });
     },
   ],
   [
-    'both ends equal',
+    'a range end equal to the key',
     async (s) => {
       await s.putAll('a', 'b');
       await s.del('a', { rangeEnd: 'a' });
@@ -252,7 +252,7 @@ const del = group('delete', [
     },
   ],
   [
-    'of several keys is one revision',
+    'deleting several keys creates one revision',
     async (s) => {
       await s.putAll('a', 'b', 'c');
       await s.del('a', { rangeEnd: 'z' });

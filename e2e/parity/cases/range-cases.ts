@@ -52,28 +52,34 @@ const ends = onFiveKeys('range, ends', [
   ['one key', { key: 'b' }],
   ['one key that is not there', { key: 'bb' }],
   ['from b to d', { key: 'b', rangeEnd: 'd' }],
-  ['from between keys', { key: 'aa', rangeEnd: 'cc' }],
+  ['bounds that lie between existing keys', { key: 'aa', rangeEnd: 'cc' }],
   ['from b on', { key: 'b', rangeEnd: '\0' }],
   ['everything', { key: '\0', rangeEnd: '\0' }],
-  ['up to the end by 0xff', { key: 'b', rangeEnd: '\xff' }],
-  ['the wrong way round', { key: 'd', rangeEnd: 'b' }],
-  ['of nothing: both ends equal', { key: 'b', rangeEnd: 'b' }],
+  ['a range end of 0xff', { key: 'b', rangeEnd: '\xff' }],
+  ['a reversed range', { key: 'd', rangeEnd: 'b' }],
+  ['a range end equal to the key', { key: 'b', rangeEnd: 'b' }],
   ['no key', { key: '' }],
-  ['no key, with an end', { key: '', rangeEnd: 'c' }],
+  ['an empty key with a range end', { key: '', rangeEnd: 'c' }],
   ['a range end of two zero bytes is an ordinary key', { key: 'a', rangeEnd: '\0\0' }],
 ]);
 
 const limits = onFiveKeys('range, limit', [
   ['below the number of keys', { key: 'a', rangeEnd: 'z', limit: 2 }],
-  ['the number of keys', { key: 'a', rangeEnd: 'z', limit: 5 }],
+  ['equal to the number of keys', { key: 'a', rangeEnd: 'z', limit: 5 }],
   ['above the number of keys', { key: 'a', rangeEnd: 'z', limit: 6 }],
-  ['1 on one key', { key: 'a', limit: 1 }],
+  ['1, for a single key', { key: 'a', limit: 1 }],
   ['negative', { key: 'a', rangeEnd: 'z', limit: -1 }],
   ['with keys only', { key: 'a', rangeEnd: 'z', limit: 2, keysOnly: true }],
   ['with the count only', { key: 'a', rangeEnd: 'z', limit: 2, countOnly: true }],
-  ['with a filter that leaves fewer', (s) => ({ key: 'a', rangeEnd: 'z', limit: 2, maxModRevision: s.at(2) })],
-  ['with a filter that leaves more', (s) => ({ key: 'a', rangeEnd: 'z', limit: 2, minModRevision: s.at(2) })],
-  ['at a revision before', (s) => ({ key: 'a', rangeEnd: 'z', limit: 2, revision: s.at(3) })],
+  [
+    'with a filter that matches as many keys as the limit',
+    (s) => ({ key: 'a', rangeEnd: 'z', limit: 2, maxModRevision: s.at(2) }),
+  ],
+  [
+    'with a filter that matches more keys than the limit',
+    (s) => ({ key: 'a', rangeEnd: 'z', limit: 2, minModRevision: s.at(2) }),
+  ],
+  ['at a past revision', (s) => ({ key: 'a', rangeEnd: 'z', limit: 2, revision: s.at(3) })],
   [
     'equal to the number of keys at an earlier revision',
     (s) => ({ key: 'a', rangeEnd: 'z', limit: 3, revision: s.at(3) }),
@@ -90,7 +96,7 @@ const parts = onFiveKeys('range, parts', [
   ['count only of everything', { key: '\0', rangeEnd: '\0', countOnly: true }],
   ['count only of all keys from b', { key: 'b', rangeEnd: '\0', countOnly: true }],
   ['count only of a reversed range', { key: 'd', rangeEnd: 'b', countOnly: true }],
-  ['count only at a revision before', (s) => ({ key: 'a', rangeEnd: 'z', countOnly: true, revision: s.at(3) })],
+  ['count only at a past revision', (s) => ({ key: 'a', rangeEnd: 'z', countOnly: true, revision: s.at(3) })],
   ['count and keys only', { key: 'a', rangeEnd: 'z', countOnly: true, keysOnly: true }],
   ['keys only, sorted by value', { key: 'a', rangeEnd: 'z', keysOnly: true, sortTarget: 4, sortOrder: 2 }],
   ['count only, sorted', { key: 'a', rangeEnd: 'z', countOnly: true, sortTarget: 1, sortOrder: 2 }],
@@ -100,16 +106,19 @@ const parts = onFiveKeys('range, parts', [
 const filters = onFiveKeys('range, filters', [
   ['min mod revision', (s) => ({ key: 'a', rangeEnd: 'z', minModRevision: s.at(3) })],
   ['max mod revision', (s) => ({ key: 'a', rangeEnd: 'z', maxModRevision: s.at(3) })],
-  ['mod revision between', (s) => ({ key: 'a', rangeEnd: 'z', minModRevision: s.at(2), maxModRevision: s.at(4) })],
+  ['min and max mod revision', (s) => ({ key: 'a', rangeEnd: 'z', minModRevision: s.at(2), maxModRevision: s.at(4) })],
   [
     'min mod revision above the max',
     (s) => ({ key: 'a', rangeEnd: 'z', minModRevision: s.at(4), maxModRevision: s.at(2) }),
   ],
   ['min create revision', (s) => ({ key: 'a', rangeEnd: 'z', minCreateRevision: s.at(3) })],
   ['max create revision', (s) => ({ key: 'a', rangeEnd: 'z', maxCreateRevision: s.at(3) })],
-  ['both kinds', (s) => ({ key: 'a', rangeEnd: 'z', minModRevision: s.at(2), maxCreateRevision: s.at(3) })],
-  ['that leave nothing', (s) => ({ key: 'a', rangeEnd: 'z', minModRevision: s.at(50) })],
-  ['on one key', (s) => ({ key: 'a', maxModRevision: s.at(0) })],
+  [
+    'mod and create revision',
+    (s) => ({ key: 'a', rangeEnd: 'z', minModRevision: s.at(2), maxCreateRevision: s.at(3) }),
+  ],
+  ['a filter that matches no key', (s) => ({ key: 'a', rangeEnd: 'z', minModRevision: s.at(50) })],
+  ['a filter on a single key', (s) => ({ key: 'a', maxModRevision: s.at(0) })],
   ['negative min mod revision', { key: 'a', rangeEnd: 'z', minModRevision: -5 }],
   ['negative max mod revision', { key: 'a', rangeEnd: 'z', maxModRevision: -5 }],
   ['negative max create revision', { key: 'a', rangeEnd: 'z', maxCreateRevision: -5 }],
@@ -118,16 +127,16 @@ const filters = onFiveKeys('range, filters', [
 const badOrders = onFiveKeys('range, sort options', [
   ['an invalid order', { key: 'a', rangeEnd: 'z', sortOrder: 3 }, { since: '3.6' }],
   // etcd 3.4 crashes on these invalid sort options
-  ['a target that is none', { key: 'a', rangeEnd: 'z', sortTarget: 5 }, { since: '3.6' }],
+  ['an invalid target', { key: 'a', rangeEnd: 'z', sortTarget: 5 }, { since: '3.6' }],
   ['a negative order', { key: 'a', rangeEnd: 'z', sortOrder: -1 }, { since: '3.6' }],
   ['a negative target', { key: 'a', rangeEnd: 'z', sortTarget: -1 }, { since: '3.6' }],
   ['an invalid order, and no key', { key: '', sortOrder: 3 }],
-  ['of one key', { key: 'a', sortOrder: 2, sortTarget: 3 }],
+  ['for a single key', { key: 'a', sortOrder: 2, sortTarget: 3 }],
 ]);
 
 const leased = group('range, lease', [
   [
-    'of a key that has one',
+    'a key with a lease',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.put('a', '1', { lease: 7n });
@@ -135,7 +144,7 @@ const leased = group('range, lease', [
     },
   ],
   [
-    'of a key that has one, keys only',
+    'a key with a lease, keys only',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.put('a', '1', { lease: 7n });
@@ -147,7 +156,7 @@ const leased = group('range, lease', [
 
 const revisions = group('range, revision', [
   [
-    'of each revision of a key',
+    'a key at each of its revisions',
     async (s) => {
       await s.put('a', '1');
       await s.put('a', '2');
@@ -157,7 +166,7 @@ const revisions = group('range, revision', [
     },
   ],
   [
-    'of the current one, and the next',
+    'the current revision and future ones',
     async (s) => {
       await s.put('a', '1');
       await s.range({ key: 'a', revision: s.at(1) });
@@ -176,7 +185,7 @@ const revisions = group('range, revision', [
     },
   ],
   [
-    'of a range whose keys came and went',
+    'a range whose keys were deleted and put again',
     async (s) => {
       await s.putAll('a', 'b', 'c');
       await s.del('b');
@@ -186,7 +195,7 @@ const revisions = group('range, revision', [
     },
   ],
   [
-    'sorted by version, at a revision before',
+    'sorted by version, at a past revision',
     async (s) => {
       await fourKeys(s);
       await s.range({ key: 'a', rangeEnd: 'z', revision: s.at(6), sortTarget: 1, sortOrder: 2 });
@@ -226,7 +235,7 @@ const binary = group('range, bytes', [
     },
   ],
   [
-    'values that are empty, and equal',
+    'sorting by value when two values are empty',
     async (s) => {
       await s.put('a', '');
       await s.put('b', '');

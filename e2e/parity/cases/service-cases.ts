@@ -57,7 +57,7 @@ const locks = group('lock', [
     },
   ],
   [
-    'by a lease that is not there',
+    'with an unknown lease',
     async (s) => {
       await lock(s, 99n);
     },
@@ -67,7 +67,7 @@ const locks = group('lock', [
 
 const elections = group('election', [
   [
-    'a leader: proclaims, is seen, resigns',
+    'Leader shows the result of Campaign, Proclaim and Resign',
     async (s) => {
       await leases(s);
       await s.call('/v3electionpb.Election/Leader', { name });
@@ -103,7 +103,7 @@ const elections = group('election', [
     },
   ],
   [
-    'a lease that is not there',
+    'a campaign with an unknown lease',
     async (s) => {
       await campaign(s, 99n, 'x');
     },
@@ -149,14 +149,14 @@ const streams = group('range stream', [
   five('a limit', { key: 'a', rangeEnd: 'z', limit: 2 }),
   five('keys only', { key: 'a', rangeEnd: 'z', keysOnly: true }),
   five('the count only', { key: 'a', rangeEnd: 'z', countOnly: true }),
-  five('of nothing', { key: 'x', rangeEnd: 'z' }),
+  five('a range without keys', { key: 'x', rangeEnd: 'z' }),
   five('at a revision', (s) => ({ key: 'a', rangeEnd: 'z', revision: s.at(3) })),
-  five('at a revision of the future', (s) => ({ key: 'a', rangeEnd: 'z', revision: s.at(9) })),
+  five('at a future revision', (s) => ({ key: 'a', rangeEnd: 'z', revision: s.at(9) })),
   five('no key', { key: '' }),
   five('sorted', { key: 'a', rangeEnd: 'z', sortOrder: 2 }),
   five('sorted by value', { key: 'a', rangeEnd: 'z', sortTarget: 4, sortOrder: 1 }),
   [
-    'with a target and no order',
+    'with a sort target and no sort order',
     async (s) => {
       await s.quietly('KV/Put', { key: 'a', value: '2' });
       await s.quietly('KV/Put', { key: 'b', value: '1' });

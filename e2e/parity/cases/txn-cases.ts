@@ -49,9 +49,9 @@ const compares = Object.entries(targets).flatMap(([target, number]) =>
 );
 
 const comparing = group('txn, compares', [
-  ['none: success', (s) => s.txn({ success: yes, failure: no })],
+  ['without compares, the success branch runs', (s) => s.txn({ success: yes, failure: no })],
   [
-    'two that hold',
+    'two true compares',
     (s) =>
       s.txn({
         compare: [
@@ -63,7 +63,7 @@ const comparing = group('txn, compares', [
       }),
   ],
   [
-    'one of two that holds',
+    'one true and one false compare',
     (s) =>
       s.txn({
         compare: [
@@ -75,14 +75,11 @@ const comparing = group('txn, compares', [
       }),
   ],
   ['no key', (s) => s.txn({ compare: [{ key: '', version: 0 }], success: yes })],
-  ['no key, with an end', (s) => s.txn({ compare: [{ key: '', rangeEnd: 'z', version: 0 }], success: yes })],
-  [
-    'a target that is none',
-    (s) => s.txn({ compare: [{ key: 'a', target: 5, version: 0 }], success: yes, failure: no }),
-  ],
+  ['an empty key with a range end', (s) => s.txn({ compare: [{ key: '', rangeEnd: 'z', version: 0 }], success: yes })],
+  ['an invalid target', (s) => s.txn({ compare: [{ key: 'a', target: 5, version: 0 }], success: yes, failure: no })],
   ['an invalid result', (s) => s.txn({ compare: [{ key: 'a', result: 4, version: 0 }], success: yes, failure: no })],
   [
-    'an operand of another target',
+    'an operand that does not match the target',
     async (s) => {
       await threeKeys(s);
       await s.txn({ compare: [{ key: 'a', target: 3, version: 2 }], success: yes, failure: no });
@@ -91,7 +88,7 @@ const comparing = group('txn, compares', [
     },
   ],
   [
-    'from a key on',
+    'an open-ended range',
     async (s) => {
       await threeKeys(s);
       await s.txn({ compare: [{ key: 'a', rangeEnd: '\0', target: 0, result: 1, version: 0 }] });
@@ -99,12 +96,9 @@ const comparing = group('txn, compares', [
       await s.txn({ compare: [{ key: 'a', rangeEnd: '\0', target: 0, result: 0, version: 1 }] });
     },
   ],
+  ['a reversed range', (s) => s.txn({ compare: [{ key: 'd', rangeEnd: 'a', version: 5 }], success: yes, failure: no })],
   [
-    'the wrong way round',
-    (s) => s.txn({ compare: [{ key: 'd', rangeEnd: 'a', version: 5 }], success: yes, failure: no }),
-  ],
-  [
-    'of an empty value with an empty value',
+    'an empty value as the operand',
     async (s) => {
       await s.put('e', '');
       await s.txn({ compare: [{ key: 'e', target: 3, value: '' }], success: yes, failure: no });
@@ -112,7 +106,7 @@ const comparing = group('txn, compares', [
     },
   ],
   [
-    'of a deleted key',
+    'a deleted key',
     async (s) => {
       await s.put('d', '1');
       await s.del('d');
@@ -121,7 +115,7 @@ const comparing = group('txn, compares', [
     },
   ],
   [
-    'as kube-apiserver creates and updates',
+    'the compares that kube-apiserver uses to create, update and delete',
     async (s) => {
       const mod = (modRevision: number): CompareIn => ({ key: 'k', target: 2, modRevision });
       await s.txn({ compare: [mod(0)], success: [op.put('k', '1')] });
@@ -134,7 +128,7 @@ const comparing = group('txn, compares', [
 ]);
 
 const operations = group('txn, operations', [
-  ['none at all', (s) => s.txn({})],
+  ['an empty transaction', (s) => s.txn({})],
   [
     'reads see the writes before them',
     (s) =>
@@ -149,7 +143,7 @@ const operations = group('txn, operations', [
       }),
   ],
   [
-    'a put and a delete of other keys',
+    'puts and a delete, each of a different key',
     async (s) => {
       await s.putAll('a', 'b');
       await s.txn({
@@ -215,7 +209,7 @@ const operations = group('txn, operations', [
     },
   ],
   [
-    'a read at the revision before',
+    'a put, then a read at the previous revision',
     async (s) => {
       await s.put('a', '0');
       await s.txn({ success: [op.put('a', '1'), op.range({ key: 'a', revision: s.at(1) })] });
@@ -231,7 +225,7 @@ const operations = group('txn, operations', [
     },
   ],
   [
-    'a read of a future revision, alone',
+    'a read of a future revision as the only operation',
     async (s) => {
       await s.txn({ success: [op.range({ key: 'a', revision: s.at(9) })] });
     },
@@ -285,11 +279,11 @@ const refused = group('txn, refused', [
   ['a key deleted and put', (s) => s.txn({ success: [op.del('a'), op.put('a', '1')] })],
   ['a key put and its range deleted', (s) => s.txn({ success: [op.put('b', '1'), op.del('a', { rangeEnd: 'c' })] })],
   [
-    'a key put at the end of a range deleted',
+    'a put at the exclusive end of a deleted range',
     (s) => s.txn({ success: [op.put('c', '1'), op.del('a', { rangeEnd: 'c' })] }),
   ],
   [
-    'a key put and all from a key on deleted',
+    'a put inside an open-ended deleted range',
     (s) => s.txn({ success: [op.put('z', '1'), op.del('a', { rangeEnd: '\0' })] }),
     { differs: 'Transactions that put a key and delete it by a `range_end` of `\\0`' },
   ],
@@ -303,18 +297,24 @@ const many = (count: number): OpIn[] => Array.from({ length: count }, (_, i) => 
 const manyCompares = (count: number): CompareIn[] =>
   Array.from({ length: count }, (_, i) => ({ key: `k${i}`, version: 0 }));
 
-const limits = group('txn, 128 operations', [
-  ['are accepted', (s) => s.txn({ success: many(128) })],
-  ['and one more are not', (s) => s.txn({ success: many(129) })],
-  ['and one more are not, in the other branch', (s) => s.txn({ failure: many(129) })],
-  ['compares', (s) => s.txn({ compare: manyCompares(128) })],
-  ['compares and one more', (s) => s.txn({ compare: manyCompares(129) })],
-  ['in each branch', (s) => s.txn({ compare: manyCompares(128), success: many(128), failure: many(128) })],
-  ['of which one is a transaction of none', (s) => s.txn({ success: [...many(127), op.txn({})] })],
-  ['of which one is a transaction of one', (s) => s.txn({ success: [...many(127), op.txn({ success: many(1) })] })],
-  ['one, a transaction of 127', (s) => s.txn({ success: [op.txn({ success: many(127) })] })],
-  ['one, a transaction of 128', (s) => s.txn({ success: [op.txn({ success: many(128) })] })],
-  ['puts', (s) => s.txn({ success: Array.from({ length: 128 }, (_, i) => op.put(`k${i}`, String(i))) })],
+const limits = group('txn, limit of 128 operations', [
+  ['128 operations are accepted', (s) => s.txn({ success: many(128) })],
+  ['129 operations are refused', (s) => s.txn({ success: many(129) })],
+  ['129 operations in the failure branch are refused', (s) => s.txn({ failure: many(129) })],
+  ['128 compares', (s) => s.txn({ compare: manyCompares(128) })],
+  ['129 compares', (s) => s.txn({ compare: manyCompares(129) })],
+  [
+    '128 compares, and 128 operations in each branch',
+    (s) => s.txn({ compare: manyCompares(128), success: many(128), failure: many(128) }),
+  ],
+  ['127 reads and an empty nested transaction', (s) => s.txn({ success: [...many(127), op.txn({})] })],
+  [
+    '127 reads and a nested transaction with one read',
+    (s) => s.txn({ success: [...many(127), op.txn({ success: many(1) })] }),
+  ],
+  ['a nested transaction with 127 reads', (s) => s.txn({ success: [op.txn({ success: many(127) })] })],
+  ['a nested transaction with 128 reads', (s) => s.txn({ success: [op.txn({ success: many(128) })] })],
+  ['128 puts', (s) => s.txn({ success: Array.from({ length: 128 }, (_, i) => op.put(`k${i}`, String(i))) })],
 ]);
 
 export const txnCases = [...compares, ...comparing, ...operations, ...refused, ...limits];

@@ -33,15 +33,15 @@ export const nestedTxnCases = group('txn, nested', [
     (s) => s.txn({ success: [op.put('a', '1'), op.txn({ success: [op.put('a', '2')] })] }),
   ],
   [
-    'a key put in both branches of one',
+    'a key put in both branches of a nested transaction',
     (s) => s.txn({ success: [op.txn({ success: [op.put('a', '1')], failure: [op.put('a', '2')] })] }),
   ],
   [
-    'a key put by two',
+    'a key put by two nested transactions',
     (s) => s.txn({ success: [op.txn({ success: [op.put('a', '1')] }), op.txn({ success: [op.put('a', '2')] })] }),
   ],
   [
-    'a key put by two whose branches exclude each other',
+    'a key put in the success branch of one nested transaction and the failure branch of another',
     (s) => s.txn({ success: [op.txn({ success: [op.put('a', '1')] }), op.txn({ failure: [op.put('a', '2')] })] }),
   ],
   [
@@ -53,28 +53,28 @@ export const nestedTxnCases = group('txn, nested', [
     (s) => s.txn({ success: [op.put('a', '2'), op.txn({ success: [op.del('a')] })] }),
   ],
   [
-    'a key deleted by one and put by the next',
+    'a key deleted by one nested transaction and put by the next',
     (s) => s.txn({ success: [op.txn({ success: [op.del('a')] }), op.txn({ success: [op.put('a', '2')] })] }),
   ],
   [
     'a key put in one branch and deleted in the other',
     (s) => s.txn({ success: [op.txn({ success: [op.put('a', '1')], failure: [op.del('a')] })] }),
   ],
-  ['no key inside', (s) => s.txn({ success: [op.txn({ success: [op.put('')] })] })],
-  ['no key in a compare inside', (s) => s.txn({ success: [op.txn({ compare: [{ key: '', version: 0 }] })] })],
+  ['a nested put with an empty key', (s) => s.txn({ success: [op.txn({ success: [op.put('')] })] })],
+  ['a nested compare with an empty key', (s) => s.txn({ success: [op.txn({ compare: [{ key: '', version: 0 }] })] })],
   [
-    'a lease that is not there, inside, after a put',
+    'a put, then a nested put with an unknown lease',
     async (s) => {
       await s.txn({ success: [op.put('a', '1'), op.txn({ success: [op.put('b', '1', { lease: 99n })] })] });
       await s.range({ key: 'a' });
     },
   ],
   [
-    'a read of a future revision inside',
+    'a nested read of a future revision',
     (s) => s.txn({ success: [op.txn({ success: [op.range({ key: 'a', revision: s.at(9) })] })] }),
   ],
   [
-    'reads inside see the writes before them',
+    'nested reads see the writes before them',
     (s) =>
       s.txn({ success: [op.put('a', '1'), op.txn({ success: [op.range({ key: 'a' })] }), op.range({ key: 'a' })] }),
   ],

@@ -14,7 +14,7 @@ const starts = group('watch, start', [
     },
   ],
   [
-    'from a revision before',
+    'from a past revision',
     async (s) => {
       await s.put('a', '1');
       await s.put('a', '2');
@@ -56,7 +56,7 @@ const starts = group('watch, start', [
     },
   ],
   [
-    'from the future: nothing older comes',
+    'from a future revision: earlier events are not sent',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'a', startRevision: s.at(3) });
@@ -65,7 +65,7 @@ const starts = group('watch, start', [
     },
   ],
   [
-    'from before the compaction',
+    'from a compacted revision',
     async (s) => {
       for (const value of ['1', '2', '3']) await s.put('a', value);
       await s.compact(3);
@@ -75,7 +75,7 @@ const starts = group('watch, start', [
     },
   ],
   [
-    'from the compaction on',
+    'from the compaction revision',
     async (s) => {
       for (const value of ['1', '2', '3']) await s.put('a', value);
       await s.compact(2);
@@ -85,7 +85,7 @@ const starts = group('watch, start', [
     },
   ],
   [
-    'from a deletion at the compaction',
+    'from a compaction revision that is a deletion',
     async (s) => {
       await s.put('a', '1');
       await s.del('a');
@@ -97,7 +97,7 @@ const starts = group('watch, start', [
     { since: '3.6' },
   ],
   [
-    'from before the compaction, while another watcher continues',
+    'from a compacted revision: the stream still accepts another watcher',
     async (s) => {
       for (const value of ['1', '2', '3']) await s.put('a', value);
       await s.compact(3);
@@ -131,7 +131,7 @@ const starts = group('watch, start', [
 
 const ranges = group('watch, range', [
   [
-    'of a prefix',
+    'a prefix',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'p/', rangeEnd: 'p0' });
@@ -140,7 +140,7 @@ const ranges = group('watch, range', [
     },
   ],
   [
-    'of everything from a key on',
+    'an open-ended range',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'b', rangeEnd: '\0' });
@@ -149,7 +149,7 @@ const ranges = group('watch, range', [
     },
   ],
   [
-    'without key: everything',
+    'an empty key with an open end matches all keys',
     async (s) => {
       const w = s.watch();
       await w.created({ key: '', rangeEnd: '\0' });
@@ -159,7 +159,7 @@ const ranges = group('watch, range', [
     },
   ],
   [
-    'without key and end',
+    'an empty key without a range end',
     async (s) => {
       const w = s.watch();
       await w.created({ key: '' });
@@ -168,7 +168,7 @@ const ranges = group('watch, range', [
     },
   ],
   [
-    'the wrong way round',
+    'a reversed range',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'b', rangeEnd: 'a' });
@@ -178,14 +178,14 @@ const ranges = group('watch, range', [
     },
   ],
   [
-    'both ends equal',
+    'a range end equal to the key',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'b', rangeEnd: 'b' });
     },
   ],
   [
-    'all changes of a transaction come together, in their order',
+    'the events of a transaction arrive in one response, in order',
     async (s) => {
       await s.put('c', '1');
       const w = s.watch();
@@ -195,7 +195,7 @@ const ranges = group('watch, range', [
     },
   ],
   [
-    'all keys of a deletion come together',
+    'the events of a range deletion arrive in one response',
     async (s) => {
       await s.putAll('a', 'b', 'c');
       const w = s.watch();
@@ -251,7 +251,7 @@ const options = group('watch, options', [
     },
   ],
   [
-    'no puts',
+    'the NOPUT filter',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'a', filters: [0] });
@@ -261,7 +261,7 @@ const options = group('watch, options', [
     },
   ],
   [
-    'no deletions',
+    'the NODELETE filter',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'a', filters: [1] });
@@ -272,7 +272,7 @@ const options = group('watch, options', [
     },
   ],
   [
-    'no puts, from the past',
+    'the NOPUT filter on past events',
     async (s) => {
       await s.put('a', '1');
       await s.del('a');
@@ -291,7 +291,7 @@ const options = group('watch, options', [
     },
   ],
   [
-    'progress, asked for on a quiet stream',
+    'a progress request on a stream without events',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'a' });
@@ -301,7 +301,7 @@ const options = group('watch, options', [
     },
   ],
   [
-    'progress comes after the events before it',
+    'a progress request after an event',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'a' });
@@ -312,7 +312,7 @@ const options = group('watch, options', [
     },
   ],
   [
-    'fragments where the events are small',
+    'the fragment option with a small event',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'a', fragment: true });

@@ -2,14 +2,14 @@ import { group } from '../parity-case.ts';
 
 const ids = group('watch, ids', [
   [
-    'are counted from 0',
+    'the server assigns ids from 0',
     async (s) => {
       const w = s.watch();
       for (const key of ['a', 'b', 'c']) await w.created({ key });
     },
   ],
   [
-    'may be chosen',
+    'the client may choose an id, and the server skips ids that are in use',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'a', watchId: 5 });
@@ -32,7 +32,7 @@ const ids = group('watch, ids', [
     },
   ],
   [
-    'again after it was cancelled',
+    'an id can be reused after its watcher was cancelled',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'a', watchId: 5 });
@@ -44,7 +44,7 @@ const ids = group('watch, ids', [
     },
   ],
   [
-    'negative',
+    'the client chooses a negative id',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'a', watchId: -7 });
@@ -53,7 +53,7 @@ const ids = group('watch, ids', [
     },
   ],
   [
-    '-1 is that of what could not be made',
+    'the client chooses -1, the id that marks a failed create',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'a', watchId: -1 });
@@ -70,7 +70,7 @@ const ids = group('watch, ids', [
     },
   ],
   [
-    'of two streams are independent',
+    'each stream has its own ids',
     async (s) => {
       const v = s.watch();
       const w = s.watch();
@@ -117,7 +117,7 @@ const ends = group('watch, end', [
     },
   ],
   [
-    'half-closed: the watchers go on',
+    'watchers keep getting events after the client half-closes the stream',
     async (s) => {
       const w = s.watch();
       await w.created({ key: 'a' });

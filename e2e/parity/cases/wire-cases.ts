@@ -36,7 +36,10 @@ const calls = group('wire, calls', [
       await odd(s, 'application/grpc+proto', { headers: { 'content-type': 'application/grpc+proto' } });
     },
   ],
-  ['an empty message is one without fields', (s) => odd(s, 'no fields', { body: framed(new Uint8Array(0)) })],
+  [
+    'a zero-length message is read as one without fields',
+    (s) => odd(s, 'no fields', { body: framed(new Uint8Array(0)) }),
+  ],
   [
     'unknown fields are skipped',
     async (s) => {
@@ -48,7 +51,7 @@ const calls = group('wire, calls', [
     },
   ],
   [
-    'a field twice: the last counts',
+    'if a field occurs twice, the last value wins',
     async (s) => {
       await odd(s, 'two keys', { body: framed(Buffer.concat([putOf('a'), putOf('b', '2')])) });
       await s.range({ key: 'a', rangeEnd: 'z' });
@@ -103,13 +106,13 @@ const compressed = group('wire, compression', [
 
 /** Malformed messages. Only the code is compared, because each library has its own messages. */
 const malformed: readonly (readonly [string, readonly number[], CaseOptions?])[] = [
-  ['a length beyond the end', [0x0a, 0x50, 1]],
+  ['a field length beyond the end of the message', [0x0a, 0x50, 1]],
   ['a truncated tag', [0x80]],
   ['a varint of eleven bytes', [0x18, ...Array.from({ length: 11 }, () => 0xff), 1]],
   ['field number 0', [0x02, 1, 1]],
   ['an invalid wire type', [0x0f, 1]],
   ['the wrong wire type for the field', [0x08, 1], { since: '3.7' }],
-  ['an end of a group that never began', [0x7c]],
+  ['an end-group tag without a start-group tag', [0x7c]],
 ];
 const protobuf = group(
   'wire, malformed protobuf',
@@ -157,7 +160,7 @@ const sizes = group('wire, sizes', [
     },
   ],
   [
-    'watch: what is too large for one response comes in fragments',
+    'watch: events that are too large for one response arrive in fragments',
     async (s) => {
       for (const key of ['a', 'b', 'c', 'd']) await s.quietly('KV/Put', { key, value: 'x'.repeat(700 * kib) });
       const w = s.watch();

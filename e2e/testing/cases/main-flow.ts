@@ -94,9 +94,9 @@ export async function mainFlow(
 
   await session.play(t, [['kubectl delete deployment web', /deployment.apps "web" deleted/]]);
   await untilPrints(session, 'kubectl get deployments,rs,pods -o name | wc -l', /^0$/m);
-  t.pass('its ReplicaSets and pods went with it');
+  t.pass('the Deployment’s ReplicaSets and pods were deleted with it');
   await watch.sees(/ADDED +web +0\/10[^]*MODIFIED +web +10\/10 +10 +10[^]*DELETED +web/);
-  t.pass('kubectl get -w saw it come, get ready and go');
+  t.pass('kubectl get -w showed the creation, readiness and deletion');
   await watch.stop();
   await session.play(t, [
     [`kubectl delete namespace ${namespace} --timeout=150s`, /namespace "main-flow" deleted/],

@@ -53,7 +53,7 @@ void t.test('a registry behind a redirect gets its own token, and not the pullâ€
   t.notMatch(gateway.requests.join(), /Bearer/);
 });
 
-void t.test('a chain may end at a trusted certificate that is not a root CA', async (t) => {
+void t.test('a registryâ€™s certificate chain may end at a trusted certificate that is not a root CA', async (t) => {
   const subject = { commonName: 'registry', names: ['127.0.0.1'], usages: ['server'] } as const;
   const pair = await issueCertificate(await createCa('company', 2), subject, 1);
   const { host } = await registryWithImage(t, pair);

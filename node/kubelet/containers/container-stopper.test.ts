@@ -68,14 +68,14 @@ void t.test('containers get SIGTERM in order, within the shared grace period', a
   t.equal(calls[2], 'side 6 s');
   clock.pass(5500);
   end('side');
-  await eventually('then the other one', () => calls.length === 4);
+  await eventually('the other sidecar is stopped last', () => calls.length === 4);
   t.equal(calls[3], 'first 2 s', 'no container gets less than two seconds');
   end('first');
   await Promise.all(all);
   t.equal(clock.waiting, 0);
 });
 
-void t.test('a deleted pod gets SIGTERM when no Service routes to it, and other pods get it at once', async (t) => {
+void t.test('SIGTERM waits until no Service routes to the pod, but only if the pod is deleted', async (t) => {
   const { clock, calls, options, end } = runtime();
   let release = (): void => {};
   const untilUnused = (): Promise<void> => new Promise((resolve) => (release = resolve));
@@ -128,7 +128,7 @@ void t.test('a shorter grace period applies without calling hooks again', async 
   t.equal(calls.length, 2);
 });
 
-void t.test('no hook is called if all containers restart', async (t) => {
+void t.test('a stop for a restart of all containers skips the preStop hook', async (t) => {
   const { calls, stop, end } = runtime();
   const stopped = stop('side', { withoutHook: true }, 0);
   await eventually('it is stopped', () => calls.length === 1);

@@ -20,9 +20,9 @@ const cases: [name: string, spec: Partial<PodSpec>, servers: string[], searches:
     [...ofCluster, 'own.example'],
     ['ndots:1', 'debug'],
   ],
-  ["Default is the host's", { dnsPolicy: 'Default' }, host.servers, host.searches, host.options],
+  ["dnsPolicy Default uses the host's settings", { dnsPolicy: 'Default' }, host.servers, host.searches, host.options],
   [
-    "own settings come on top of the host's, too",
+    "dnsPolicy Default merges the pod's dnsConfig into the host's settings",
     { dnsPolicy: 'Default', dnsConfig },
     ['192.0.2.1', '192.0.2.2', '198.51.100.1'],
     ['corp.example', 'own.example'],
@@ -37,7 +37,7 @@ const cases: [name: string, spec: Partial<PodSpec>, servers: string[], searches:
     ['ndots:5'],
   ],
   [
-    'None has only its own settings',
+    'dnsPolicy None uses only the pod’s dnsConfig',
     { dnsPolicy: 'None', dnsConfig },
     ['192.0.2.1', '198.51.100.1'],
     ['own.example', 'corp.example'],

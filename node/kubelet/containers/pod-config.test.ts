@@ -184,7 +184,7 @@ void t.test('volumes of a running pod follow their objects, and stay if those ar
   t.equal(await readFile(join(tokens, 'token'), 'utf8'), 'second');
 });
 
-void t.test('pull policy follows the tag', (t) => {
+void t.test('the default pull policy depends on the image tag', (t) => {
   const policies = ['app', 'app:latest', 'app:1', 'host:5000/app', 'app@sha256:00'].map((image) =>
     pullPolicyOf({ name: 'c', image }),
   );
@@ -207,7 +207,7 @@ void t.test('restarts back off from ten seconds to five minutes, and reset after
   t.end();
 });
 
-void t.test('a probe changes its result after enough equal outcomes', (t) => {
+void t.test('a probe’s result changes after successThreshold successes or failureThreshold failures', (t) => {
   const probe: Probe = { successThreshold: 2, failureThreshold: 3 };
   const run = (state: ProbeState, outcomes: string): boolean =>
     outcomes.split('').reduce((now, outcome) => afterProbe(now, probe, outcome === '+'), state).ok;

@@ -53,10 +53,10 @@ void t.test('securityFailure refuses settings that the node cannot enforce, with
 
 void t.test('securityFailure accepts settings that the node can enforce', async (t) => {
   const admitted: [name: string, spec: Partial<PodSpec>, support?: Partial<SecuritySupport>][] = [
-    ['nothing asked for', {}],
+    ['no security settings', {}],
     ['safe sysctls', sysctl('kernel.shm_rmid_forced')],
     ['sysctls that the operator allows', sysctl('kernel.msgmax')],
-    ['no AppArmor wanted', { securityContext: appArmor('Unconfined') }],
+    ['an Unconfined AppArmor profile', { securityContext: appArmor('Unconfined') }],
     ['AppArmor on the host', { securityContext: appArmor('RuntimeDefault') }, { hasAppArmor: true }],
     [
       'strict groups with a runtime that supports them',

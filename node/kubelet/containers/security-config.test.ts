@@ -90,7 +90,7 @@ void t.test('setHostnameAsFQDN sets the FQDN, or refuses one that is too long fo
   t.end();
 });
 
-void t.test('containers get the groups of their persistent volumes once', (t) => {
+void t.test('the groups of persistent volumes are added to supplementalGroups without duplicates', (t) => {
   const pod = podWith({ securityContext: { supplementalGroups: [7], fsGroup: 8 } });
   const { linux } = containerConfigOf({ ...input(pod, { name: 'a' }), volumeGroups: [7, 9] });
   t.strictSame(linux?.securityContext?.supplementalGroups, [7, 8, 9]);

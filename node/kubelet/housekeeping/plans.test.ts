@@ -30,7 +30,7 @@ void t.test('removableImages skips used, pinned and new images, and begins with 
   t.end();
 });
 
-void t.test('bytesToFree begins at the upper threshold, and ends below the lower one', (t) => {
+void t.test('bytesToFree is 0 below the high threshold, and otherwise frees down to the low threshold', (t) => {
   t.equal(bytesToFree({ capacityBytes: 1000, availableBytes: 160 }, 85, 80), 0);
   t.equal(bytesToFree({ capacityBytes: 1000, availableBytes: 150 }, 85, 80), 50);
   t.equal(bytesToFree({ capacityBytes: 1000, availableBytes: 0 }, 85, 80), 200);

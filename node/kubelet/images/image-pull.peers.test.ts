@@ -75,8 +75,10 @@ void t.test(
       containers: [{ name: 'c', image, imagePullPolicy: 'Always' }],
       imagePullSecrets: [{ name: 'none' }],
     });
-    await eventually('no image without a login', () => node.reasons().includes('FailedToRetrieveImagePullSecret'));
-    await eventually('and the pod waits', () =>
+    await eventually('the missing pull secret is reported', () =>
+      node.reasons().includes('FailedToRetrieveImagePullSecret'),
+    );
+    await eventually('the pod without a login waits for its image', () =>
       /^(ErrImagePull|ImagePullBackOff)$/.test(
         node.get('without')?.status?.containerStatuses?.[0]?.state?.waiting?.reason ?? '',
       ),

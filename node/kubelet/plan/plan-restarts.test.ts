@@ -53,7 +53,7 @@ const ends: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, action
     'Failed',
   ],
   [
-    'an exit code for which there is a rule',
+    'an exit code that matches a Restart rule overrides Never',
     {
       restartPolicy: 'Never',
       containers: [container('c', { restartPolicy: 'Never', restartPolicyRules: [on('Restart', 42)] })],
@@ -121,7 +121,7 @@ void t.test('an exit code can restart all containers, init containers first', (t
       'False',
     ],
     [
-      'and start together',
+      'after the init container, the others start together',
       observed([round('i', exited), ...first, failed('d', 137)]),
       ['start c/1', 'start d/1'],
       'Running',

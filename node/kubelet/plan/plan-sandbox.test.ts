@@ -33,7 +33,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
   ],
   ['a sandbox without an address counts as lost', {}, observed([found('c', running)], [withoutAddress]), ['stop c-0']],
   [
-    "a pod on the host's network needs none",
+    "a sandbox on the host's network needs no address",
     { hostNetwork: true },
     observed([found('c', running)], [withoutAddress]),
     [],
@@ -46,7 +46,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     true,
   ],
   [
-    'a container with a policy of its own continues',
+    'with Never, a container’s own OnFailure policy gets the pod a new sandbox',
     { restartPolicy: 'Never', containers: [container('c'), container('d', { restartPolicy: 'OnFailure' })] },
     observed([found('c', exited), found('d', exited, { exitCode: 137 })], [lost('s0')]),
     ['sandbox 1'],
@@ -64,7 +64,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     ['start i/1'],
   ],
   [
-    'an init container that was cut short fails a pod with Never',
+    'with Never, an interrupted init container fails the pod',
     { restartPolicy: 'Never', initContainers: [container('i')] },
     observed([found('i', exited, { exitCode: 137 })], [lost('s0')]),
     [],

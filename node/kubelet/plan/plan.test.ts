@@ -71,9 +71,9 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     observed([found('c', running)]),
     ['stop c-0'],
   ],
-  ['a lost sandbox is taken down', {}, observed([found('c', exited)], [lost('s0')]), ['stop-sandbox s0']],
+  ['a lost sandbox is stopped', {}, observed([found('c', exited)], [lost('s0')]), ['stop-sandbox s0']],
   [
-    'containers of a lost sandbox do not count, but their attempts do',
+    'an init container of a lost sandbox runs again, with the next attempt number',
     inits,
     observed([found('i1', exited)], [sandbox('s1', 1), lost('s0')]),
     ['start i1/1'],

@@ -53,7 +53,7 @@ void t.test('ProbeManager gives a new container as much time to start as Kuberne
   t.strictSame(
     await play({ startupProbe: { periodSeconds: 15, failureThreshold: 2 } }, Infinity),
     ['startup 0', 'startup 1', 'startup 16', 'startup 31', 'dead'],
-    'a startup probe waits for its threshold times its period',
+    'a startup probe allows failureThreshold × periodSeconds for the start',
   );
   t.strictSame(
     await play({ startupProbe: {}, livenessProbe: { ...slow, initialDelaySeconds: 20 } }, 0),

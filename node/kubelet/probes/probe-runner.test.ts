@@ -93,7 +93,7 @@ void t.test('runHook reports why a hook cannot run, and never calls simulated co
   t.equal(await runHook(hook, target, { cri, clock: systemClock, isSimulated: () => true }), undefined);
 });
 
-void t.test('an HTTP probe accepts what Go accepts', async (t) => {
+void t.test('an HTTP probe accepts the irregular responses that Go’s client accepts', async (t) => {
   let answer = '';
   let asked = '';
   const server = createTcpServer((socket) => {
@@ -115,9 +115,10 @@ void t.test('an HTTP probe accepts what Go accepts', async (t) => {
   const answers = {
     'plain newlines': 'HTTP/1.1 200 OK\nContent-Length: 2\n\nok',
     'long headers': `HTTP/1.1 200 OK\r\nX: ${'0'.repeat(20_000)}\r\n\r\n`,
-    'no reason, no length': 'HTTP/1.0 200\n\nok',
+    'no reason phrase and no Content-Length': 'HTTP/1.0 200\n\nok',
     'more body than announced': 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok\n',
-    'a length and chunks': 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n',
+    'both Content-Length and chunked encoding':
+      'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n',
     'two equal lengths': 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nX: y\r\ncontent-length:  2\r\n\r\nok',
     'equal lengths after 103 Early Hints':
       'HTTP/1.1 103 Early Hints\n\nHTTP/1.1 200 OK\nContent-Length: 0\nContent-Length: 0\n\n',

@@ -32,7 +32,7 @@ void t.test('readLog returns the requested lines', async (t) => {
     ['all; partial lines are joined, and malformed lines are skipped', {}, 'one\ntwo\nthree\n'],
     ['the last', { tailLines: 1 }, 'three\n'],
     ['none', { tailLines: 0 }, ''],
-    ['more than there are', { tailLines: 99 }, 'one\ntwo\nthree\n'],
+    ['tailLines above the number of lines', { tailLines: 99 }, 'one\ntwo\nthree\n'],
     ['bytes', { limitBytes: 5 }, 'one\nt'],
     ['since a time', { sinceMs: Date.parse('2026-01-02T03:04:03Z') }, 'three\n'],
     [

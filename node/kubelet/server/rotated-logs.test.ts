@@ -41,7 +41,7 @@ void t.test('readLog also reads rotated files', async (t) => {
     ['the last lines of the newest file', { tailLines: 1 }, '5'],
     ['the last lines of two files', { tailLines: 2 }, '4 5'],
     ['the last lines of three files', { tailLines: 4 }, '2 3 4 5'],
-    ['more than there are', { tailLines: 99 }, '1 2 3 4 5'],
+    ['tailLines above the number of lines', { tailLines: 99 }, '1 2 3 4 5'],
     ['since a time in an older file', { sinceMs: Date.parse('2026-01-02T03:04:04Z') }, '4 5'],
     ['the first bytes', { limitBytes: 4 }, '1 2'],
   ];

@@ -43,7 +43,7 @@ void t.test('staticPod applies defaults, and reports fields that a manifest must
   t.end();
 });
 
-void t.test('readManifests reads files of all editors, and skips invalid ones', async (t) => {
+void t.test('readManifests accepts a BOM and CRLF, and skips hidden, duplicate and invalid files', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-manifests-'));
   t.teardown(() => rm(folder, { recursive: true }));
   await writeFile(join(folder, 'a.yaml'), `\uFEFF${manifest('app').replaceAll('\n', '\r\n')}`);
@@ -94,7 +94,7 @@ void t.test('a static pod runs without the API server, and follows its file; its
   t.ok(server.store.get(nodes, '', 'n1'));
 });
 
-void t.test('a static pod that ended with its node runs again', async (t) => {
+void t.test('a static pod that a node shutdown terminated runs again after the kubelet restarts', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-manifests-'));
   t.teardown(() => rm(folder, { recursive: true }));
   await writeFile(join(folder, 'web.yaml'), manifest('app:1'));

@@ -12,7 +12,7 @@ const phases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, endi
   ['nothing yet', {}, observed([], []), false, 'Pending'],
   ['init containers run', inits, observed([found('i1', running)]), false, 'Pending'],
   [
-    'one of two waits',
+    'one of two containers has not started',
     { containers: [container('c'), container('d')] },
     observed([found('c', running)]),
     false,
@@ -30,7 +30,7 @@ const phases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, endi
     'Running',
   ],
   [
-    'an init container failed for good',
+    'an init container failed and is not restarted',
     { ...inits, restartPolicy: 'Never' },
     observed([found('i1', exited, { exitCode: 1 })]),
     false,
@@ -58,7 +58,7 @@ for (const [name, spec, state, ending, phase] of phases) {
   });
 }
 
-void t.test('a pod with restartPolicy Never continues while its container is replaced', (t) => {
+void t.test('a pod with restartPolicy Never stays Running while its container is replaced', (t) => {
   const phase = (containers: ObservedContainer[], replaced: string[]) =>
     podStatus({
       pod: pod({ restartPolicy: 'Never' }),

@@ -22,7 +22,12 @@ const ips = (...all: string[]): PodStatus => ({ podIP: all[0], podIPs: all.map((
 
 const cases: [name: string, before: PodStatus, wanted: PodStatus, after: unknown][] = [
   ['the reason is cleared when the pod becomes ready', { conditions: [unready] }, { conditions: [ready] }, [ready]],
-  ['conditions of others stay', { conditions: [others, unready] }, { conditions: [ready, others] }, [ready, others]],
+  [
+    'conditions set by others are kept',
+    { conditions: [others, unready] },
+    { conditions: [ready, others] },
+    [ready, others],
+  ],
   ['no change', { conditions: [others, ready] }, { conditions: [ready, others] }, 'unchanged'],
 ];
 for (const [name, before, wanted, after] of cases) {

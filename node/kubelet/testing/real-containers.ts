@@ -60,7 +60,7 @@ export async function testRealContainers(t: Test, runtime: RealRuntime): Promise
   };
 
   await t.test(
-    'environment, volumes and the termination message reach the process, its exit code the status',
+    'the process gets its environment and volumes, and the status shows its exit code and termination message',
     async (t) => {
       const settings: ConfigMap = { metadata: { name: 'settings' }, data: { greeting: 'hello', file: 'from a file' } };
       server.store.create(configMaps, 'default', settings);

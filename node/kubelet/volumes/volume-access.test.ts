@@ -52,7 +52,7 @@ void t.test("an fsGroup owns the pod's volumes", { skip: needsRoot }, async (t) 
   t.equal(await accessOf(join(volume, '..data', 'token')), '77:1234 640');
 });
 
-void t.test('a token belongs to the common user of all containers', (t) => {
+void t.test('onlyUserOf returns a user only if all containers run as that user', (t) => {
   const as = (runAsUser: number) => ({ name: 'c', securityContext: { runAsUser } });
   t.equal(onlyUserOf(podWith({ containers: [as(5), as(5)] })), 5);
   t.equal(onlyUserOf(podWith({ containers: [as(5), as(6)] })), undefined);

@@ -11,11 +11,11 @@ t.setTimeout(400_000); // only catches a hang; busy machines are slow
  * Undefined means that the result varies.
  */
 const differences: Readonly<Record<string, string | undefined>> = {
-  'and all others stay': undefined,
-  'connections to a pod that is gone end': 'silence',
-  'also those from other nodes': 'silence',
+  'other UDP flows do not move': undefined,
+  'open connections to a removed pod end': 'silence',
+  'external connections to a removed pod end': 'silence',
   // Linux reports a missing route at most once a second, and the two connections above may have used that up
-  'new ones fail at once': undefined,
+  'new connections to a removed pod fail at once': undefined,
 };
 
 const skip = namespacesMissing || skipUnlessInstalled('iptables-restore');

@@ -50,7 +50,7 @@ void t.test('the first Service by name gets a contested address, in any order of
   t.end();
 });
 
-void t.test('transactions contain complete steps', (t) => {
+void t.test('transactions splits a script only between steps', (t) => {
   const steps = [['aaaa'], ['bbbb', 'cccc'], ['dddd']];
   t.strictSame(transactions(steps, 10), ['aaaa\n', 'bbbb\ncccc\n', 'dddd\n']);
   t.strictSame(transactions(steps, 1000), ['aaaa\nbbbb\ncccc\ndddd\n']);

@@ -16,7 +16,7 @@ const slice: EndpointSlice = {
 const rulesOf = (each: Service, more: object = {}): string =>
   JSON.stringify(serviceRules(each, [slice], 'IPv4', { ...view, ...more }));
 
-void t.test('serviceRules tells UDP flows apart by a hash, if the kernel can', (t) => {
+void t.test('serviceRules assigns UDP flows to endpoints by a hash, if the kernel supports it', (t) => {
   t.match(rulesOf(service({})), /"zone\/cluster\/x\/web\/udp\/53":\["ct original zone set jhash/);
   const plain = rulesOf(service({}), { hasHashes: false });
   t.match(plain, /dnat ip addr \. port to numgen random mod 2/);
@@ -24,7 +24,7 @@ void t.test('serviceRules tells UDP flows apart by a hash, if the kernel can', (
   t.end();
 });
 
-void t.test('serviceRules skips Services of other proxies', (t) => {
+void t.test('serviceRules skips Services without a cluster IP, and those of other proxies', (t) => {
   const others: Readonly<Record<string, Service>> = {
     'a headless one': service({ clusterIP: 'None' }),
     'an external name': service({ type: 'ExternalName', externalName: 'example.com' }),

@@ -61,34 +61,34 @@ const podSelector = { matchLabels: { app: 'a' } };
 const from = (...peers: object[]): NetworkPolicySpec => ({ podSelector, ingress: [{ from: peers }] });
 const ports = (...list: object[]): NetworkPolicySpec => ({ podSelector, ingress: [{ ports: list }] });
 const results: Record<string, string> = {
-  'without a policy all reach the pod': await under(),
-  'a policy without rules leaves the node and the pod itself': await under({ podSelector }),
-  'pods by their labels': await under(from({ podSelector: { matchLabels: { app: 'b' } } })),
-  'pods of other namespaces': await under(from({ namespaceSelector: { matchLabels: { name: 'y' } } })),
-  'pods by both': await under(from({ namespaceSelector: {}, podSelector: { matchLabels: { app: 'r' } } })),
-  'an address block with an exception': await under(
+  'without a policy, all clients reach the pod': await under(),
+  'a policy without rules admits only the node and the pod itself': await under({ podSelector }),
+  'ingress by podSelector': await under(from({ podSelector: { matchLabels: { app: 'b' } } })),
+  'ingress by namespaceSelector': await under(from({ namespaceSelector: { matchLabels: { name: 'y' } } })),
+  'ingress by both selectors': await under(from({ namespaceSelector: {}, podSelector: { matchLabels: { app: 'r' } } })),
+  'ingress by an ipBlock with an exception': await under(
     from({ ipBlock: { cidr: '0.0.0.0/0', except: ['10.244.1.0/24'] } }),
   ),
-  'a port': await under(ports({ port: 8080 })),
-  'another port': await under(ports({ port: 80 })),
-  'a port by its name': await under(ports({ port: 'web' })),
-  'a range of ports': await under(ports({ port: 8000, endPort: 9000 })),
-  'another protocol': await under(ports({ protocol: 'UDP' })),
+  'ingress to the pod’s port': await under(ports({ port: 8080 })),
+  'ingress to another port only': await under(ports({ port: 80 })),
+  'ingress to a named port': await under(ports({ port: 'web' })),
+  'ingress to a port range': await under(ports({ port: 8000, endPort: 9000 })),
+  'ingress by another protocol only': await under(ports({ protocol: 'UDP' })),
   'traffic that one of two policies allows': await under(
     { podSelector },
     from({ podSelector: { matchLabels: { app: 'b' } } }),
   ),
-  'not from pods whose egress is closed': await under({
+  'a pod whose egress is denied cannot connect': await under({
     podSelector: { matchLabels: { app: 'b' } },
     policyTypes: ['Egress'],
   }),
-  'egress to pods by their labels and a port’s name': await under({
+  'egress by podSelector and named port': await under({
     podSelector: {},
     policyTypes: ['Egress'],
     egress: [{ to: [{ podSelector }], ports: [{ port: 'web' }] }],
   }),
-  'and to no other pod': await reach('r'),
-  'all again once there is none': await under(),
+  'the egress rule blocks traffic to an unselected pod': await reach('r'),
+  'after the last policy is removed, all clients reach the pod': await under(),
 };
 places.end();
 process.stdout.write(`${JSON.stringify(results)}\n`);

@@ -147,69 +147,69 @@ async function play(family: Family): Promise<Record<string, string>> {
   const ip = clusterIps[family];
   await services.set({}, ['a', 'b']);
   seen['each endpoint answers'] = await answersOf(() => places.tcp('c', ip, 80));
-  seen['the node is a client, too'] = await answersOf(() => places.tcp('node', ip, 80));
+  seen['the node itself reaches the Service'] = await answersOf(() => places.tcp('node', ip, 80));
   seen['other ports of the address are refused'] = await places.tcp('c', ip, 81);
   await services.set({}, ['r']);
-  seen['an endpoint on another node sees the client'] = await places.tcp('c', ip, 80);
+  seen['an endpoint on another node sees the client’s address'] = await places.tcp('c', ip, 80);
   await services.set({}, ['a']);
-  seen['a pod reaches itself'] = await answersOf(() => places.tcp('a', ip, 80), 3);
+  seen['a pod reaches itself through its Service'] = await answersOf(() => places.tcp('a', ip, 80), 3);
   await services.set({}, []);
-  seen['a Service without endpoints refuses'] = await places.tcp('c', ip, 80);
-  seen['the same by UDP'] = await places.udp('c', ip, 80);
+  seen['a Service without endpoints refuses TCP'] = await places.tcp('c', ip, 80);
+  seen['a Service without endpoints refuses UDP'] = await places.udp('c', ip, 80);
   await services.set({}, ['a!']);
-  seen['an endpoint that ends serves while there is no other'] = await answersOf(() => places.tcp('c', ip, 80), 3);
+  seen['a terminating endpoint serves if none is ready'] = await answersOf(() => places.tcp('c', ip, 80), 3);
   await services.set({ internalTrafficPolicy: 'Local' }, ['a', 'r']);
   seen['internalTrafficPolicy: Local'] = await answersOf(() => places.tcp('c', ip, 80));
   await services.set({ internalTrafficPolicy: 'Local' }, ['r']);
-  seen['the same without a local endpoint'] = await places.tcp('c', ip, 80);
+  seen['internalTrafficPolicy: Local drops traffic without a local endpoint'] = await places.tcp('c', ip, 80);
 
   await services.set({ sessionAffinity: 'ClientIP' }, ['a', 'b', 'r']);
   const first = await answersOf(() => places.tcp('c', ip, 80), 1);
   seen['ClientIP affinity keeps the endpoint'] = String((await answersOf(() => places.tcp('c', ip, 80))) === first);
   await services.restart();
-  seen['also by a proxy that starts anew'] = String((await answersOf(() => places.tcp('c', ip, 80))) === first);
+  seen['affinity survives a proxy restart'] = String((await answersOf(() => places.tcp('c', ip, 80))) === first);
   await services.set(
     { sessionAffinity: 'ClientIP' },
     ['a', 'b', 'r'].filter((each) => each !== first),
   );
-  seen['until it is gone'] = String(!(await answersOf(() => places.tcp('c', ip, 80))).includes(first));
+  seen['affinity ends with its endpoint'] = String(!(await answersOf(() => places.tcp('c', ip, 80))).includes(first));
 
   const nodePort = { type: 'NodePort', ports: [{ port: 80, nodePort: 30080 }] };
   await services.set(nodePort, ['a', 'r']);
   seen['a node port routes to all nodes'] = await answersOf(() => places.tcp('x', at.node, 30080));
   await services.set(nodePort, ['a']);
-  seen['and the answer comes back by this one'] = String(!(await places.tcp('x', at.node, 30080)).includes(at.x));
+  seen['a node port masquerades the client'] = String(!(await places.tcp('x', at.node, 30080)).includes(at.x));
   await services.set({ ...nodePort, externalTrafficPolicy: 'Local' }, ['a', 'r']);
-  seen['externalTrafficPolicy: Local keeps the address'] = await places.tcp('x', at.node, 30080);
+  seen['externalTrafficPolicy: Local keeps the client’s address'] = await places.tcp('x', at.node, 30080);
   await services.set({ ...nodePort, externalTrafficPolicy: 'Local' }, ['r']);
-  seen['and drops what others could answer'] = await places.tcp('x', at.node, 30080);
-  seen['but not from pods (kubernetes#131765)'] = await answersOf(() => places.tcp('c', at.node, 30080), 3);
+  seen['Local drops external traffic without a local endpoint'] = await places.tcp('x', at.node, 30080);
+  seen['pods bypass Local (kubernetes#131765)'] = await answersOf(() => places.tcp('c', at.node, 30080), 3);
 
   const balancer = family === 'IPv4' ? '203.0.113.9' : 'fd00:203::9';
   const status = { loadBalancer: { ingress: [{ ip: '' }] } };
   status.loadBalancer.ingress[0]!.ip = balancer;
   await services.set({ type: 'LoadBalancer' }, ['a'], status);
-  seen['a load balancer’s address'] = await answersOf(() => places.tcp('x', balancer, 80), 3);
+  seen['a load balancer’s address answers'] = await answersOf(() => places.tcp('x', balancer, 80), 3);
   await services.set({ type: 'LoadBalancer', loadBalancerSourceRanges: podCidrs }, ['a'], status);
-  seen['is closed to other sources'] = await places.tcp('x', balancer, 80);
-  seen['and open to these'] = await answersOf(() => places.tcp('c', balancer, 80), 3);
+  seen['loadBalancerSourceRanges blocks unlisted sources'] = await places.tcp('x', balancer, 80);
+  seen['loadBalancerSourceRanges admits listed sources'] = await answersOf(() => places.tcp('c', balancer, 80), 3);
 
   await playFlows(services, ip, seen);
   await services.set({}, ['a']);
   await places.hold('c', ip, 80, ip);
   await places.hold('x', at.a, 8080, `x ${ip}`);
   await promisify(execFile)('ip', ['route', 'delete', at.a]);
-  seen['connections to a pod that is gone end'] = await places.hold('c', ip, 80, ip);
-  seen['also those from other nodes'] = await places.hold('x', at.a, 8080, `x ${ip}`);
-  seen['new ones fail at once'] = await places.tcp('c', ip, 80);
+  seen['open connections to a removed pod end'] = await places.hold('c', ip, 80, ip);
+  seen['external connections to a removed pod end'] = await places.hold('x', at.a, 8080, `x ${ip}`);
+  seen['new connections to a removed pod fail at once'] = await places.tcp('c', ip, 80);
   await promisify(execFile)('ip', ['route', 'add', at.a, 'dev', 'to-a']);
   await services.set({ externalIPs: [balancer], sessionAffinity: 'ClientIP' }, ['a', 'b', 'r'], {}, 'other');
   const rules = await services.rules();
   await services.restart();
-  seen['after all changes the rules equal those computed from nothing'] = String((await services.rules()) === rules);
+  seen['the updated rules equal those computed from scratch'] = String((await services.rules()) === rules);
   await services.remove();
   await services.remove('other');
-  seen['nothing is left of a Service that is gone'] = String(/x\/(web|other)/.exec(await services.rules()));
+  seen['a deleted Service leaves no rules'] = String(/x\/(web|other)/.exec(await services.rules()));
   return seen;
 }
 
@@ -224,19 +224,19 @@ async function playFlows(services: Services, ip: string, seen: Record<string, st
   const before = await ask();
   seen['UDP flows keep their endpoints'] = String((await ask()).join() === before.join());
   await services.restart();
-  seen['also when the proxy starts anew (kubernetes#122740)'] = String((await ask()).join() === before.join());
+  seen['UDP flows survive a proxy restart (kubernetes#122740)'] = String((await ask()).join() === before.join());
   const gone = before[0] ?? '';
   await services.set(
     {},
     ['a', 'b', 'r'].filter((each) => each !== gone),
   );
   const after = await ask();
-  seen['flows of an endpoint that is gone move'] = String(!after.includes(gone));
-  seen['and all others stay'] = String(after.every((each, i) => before[i] === gone || each === before[i]));
+  seen['UDP flows of a removed endpoint move to another one'] = String(!after.includes(gone));
+  seen['other UDP flows do not move'] = String(after.every((each, i) => before[i] === gone || each === before[i]));
   await services.set({}, []);
-  seen['without endpoints they are refused (kubernetes#139628)'] = [...new Set(await ask())].join();
+  seen['UDP flows are refused without endpoints (kubernetes#139628)'] = [...new Set(await ask())].join();
   await services.set({}, ['b']);
-  seen['and served again'] = [...new Set(await ask())].join();
+  seen['UDP flows resume when an endpoint is added'] = [...new Set(await ask())].join();
 }
 
 await places.listen();

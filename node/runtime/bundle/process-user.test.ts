@@ -21,7 +21,7 @@ void t.test('the user comes from the pod or else from the image, with its groups
     ],
     ['a group alone', { runAsGroup: { value: 9 } }, 'app', { uid: 100, gid: 9, additionalGids: [9, 50] }],
     [
-      'only the groups of the pod',
+      'the Strict policy omits the image’s supplemental groups',
       { supplementalGroups: [5, 6], supplementalGroupsPolicy: supplementalGroupsPolicy['Strict'] },
       'app',
       { uid: 100, gid: 101, additionalGids: [101, 5, 6] },

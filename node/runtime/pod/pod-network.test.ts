@@ -56,10 +56,10 @@ void t.test('pods reach each other and the node; a pod that leaves frees its add
     (await run('nsenter', [...where, 'busybox', 'nc', '-w', '5', '10.99.7.3', '80']).catch(() => ({ stdout: '' })))
       .stdout;
   await eventually(
-    'another pod is answered',
+    'another pod gets an answer',
     async () => (await ask(`--net=${join(folder, 'aaaa', 'network')}`)) === 'hello\n',
   );
-  await eventually('the node is answered', async () => (await ask(`--net=${network.namespace}`)) === 'hello\n');
+  await eventually('the node gets an answer', async () => (await ask(`--net=${network.namespace}`)) === 'hello\n');
 
   await network.disconnect('aaaa', ['10.99.7.2']);
   await network.disconnect('aaaa', ['10.99.7.2']);
@@ -108,7 +108,7 @@ void t.test('pods reach each other by IPv6, but cannot bypass the node', { skip:
       .on('timeout', () => process.exit(1)).pipe(process.stdout)`;
     return (await inPod('aaaa', process.execPath, '-e', client)).stdout;
   };
-  await eventually('IPv6 is answered', async () => (await ask('fd00:99:7::3')) === 'hello');
+  await eventually('a request over IPv6 gets an answer', async () => (await ask('fd00:99:7::3')) === 'hello');
   t.equal(await ask('10.99.7.3'), 'hello', 'and IPv4');
   const link = /inet6 (fe80:[^/]*)/.exec((await inPod('bbbb', 'ip', '-6', 'address', 'show', 'dev', 'eth0')).stdout);
   t.equal(await ask(`${link?.[1]}%eth0`), '', 'link-local addresses would bypass the node’s rules');

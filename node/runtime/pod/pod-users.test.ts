@@ -14,10 +14,10 @@ const ids = (...counts: readonly number[]): ExistingIds => {
 const cases: Readonly<Record<string, readonly [ExistingIds, readonly number[]]>> = {
   root: [ids(2 ** 32 - 1), [65_536, 131_072, 196_608]],
   'an ordinary user without subordinate ids': [ids(1), []],
-  'one with 65,536 ids': [ids(1, 65_535), []],
-  'one with twice as many': [ids(1, 131_071), [65_536]],
-  'one with two ranges': [ids(1, 65_535, 65_536), [65_536]],
-  'one whose second range is not aligned': [ids(1, 99_999, 100_000), [131_072]],
+  'a user with 65,536 ids': [ids(1, 65_535), []],
+  'a user with 131,072 ids': [ids(1, 131_071), [65_536]],
+  'a user with two ranges': [ids(1, 65_535, 65_536), [65_536]],
+  'a user whose second range is not aligned': [ids(1, 99_999, 100_000), [131_072]],
 };
 for (const [name, [existing, wanted]] of Object.entries(cases)) {
   void t.test(`podRanges of ${name}`, (t) => {

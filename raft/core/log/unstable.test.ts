@@ -53,16 +53,16 @@ void t.test('acknowledge ignores entries that were replaced in the meantime', (t
   /** each write is appended and handed out; acks follow; `offset` is expected after each ack */
   const cases: { name: string; writes: Entry[][]; acks: [index: number, term: number, offset: number][] }[] = [
     {
-      name: 'in order',
+      name: 'acks in order',
       writes: [entries([5, 1]), entries([6, 1])],
       acks: [
         [5, 1, 6],
         [6, 1, 7],
       ],
     },
-    { name: 'one for several writes', writes: [entries([5, 1]), entries([6, 1])], acks: [[6, 1, 7]] },
+    { name: 'one ack for several writes', writes: [entries([5, 1]), entries([6, 1])], acks: [[6, 1, 7]] },
     {
-      name: 'twice',
+      name: 'a duplicate ack',
       writes: [entries([5, 1]), entries([6, 1])],
       acks: [
         [5, 1, 6],
@@ -70,7 +70,7 @@ void t.test('acknowledge ignores entries that were replaced in the meantime', (t
       ],
     },
     {
-      name: 'of an overwritten entry',
+      name: 'an ack of an overwritten entry',
       writes: [entries([5, 1]), entries([5, 2])],
       acks: [
         [5, 1, 5],
@@ -87,7 +87,7 @@ void t.test('acknowledge ignores entries that were replaced in the meantime', (t
       ],
     },
     {
-      name: 'of which the tail was overwritten',
+      name: 'an ack of a write whose tail was overwritten',
       writes: [entries([5, 1], [6, 1]), entries([6, 2])],
       acks: [
         [6, 1, 6],
@@ -95,7 +95,7 @@ void t.test('acknowledge ignores entries that were replaced in the meantime', (t
       ],
     },
     {
-      name: 'of something never written',
+      name: 'acks of entries that were never written',
       writes: [entries([5, 1])],
       acks: [
         [6, 1, 5],

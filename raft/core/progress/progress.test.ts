@@ -22,7 +22,7 @@ void t.test('Inflights is limited by count and bytes, and freed up to the acknow
   t.end();
 });
 
-void t.test('probe pauses after each append until an answer or a heartbeat', (t) => {
+void t.test('the probe state pauses after each append until an answer or a heartbeat', (t) => {
   const p = progress(5);
   p.sentEntries(1, 10);
   t.ok(p.isPaused);
@@ -37,7 +37,7 @@ void t.test('probe pauses after each append until an answer or a heartbeat', (t)
   t.end();
 });
 
-void t.test('replicate runs ahead until the window is full', (t) => {
+void t.test('the replicate state pipelines appends until the inflight window is full', (t) => {
   const p = progress(5);
   p.becomeReplicate();
   p.next = 5;
@@ -61,13 +61,13 @@ void t.test('maybeDecreaseTo follows the hint, and ignores old answers', (t) => 
     next2: number,
   ];
   const cases: Case[] = [
-    ['replicate, old answer', 'replicate', 5, 10, 5, 5, false, 10],
+    ['replicate ignores a stale rejection', 'replicate', 5, 10, 5, 5, false, 10],
     ['replicate falls back to the match index', 'replicate', 5, 10, 9, 7, true, 6],
-    ['probe, another append refused', 'probe', 0, 10, 8, 3, false, 10],
-    ['probe to the hint', 'probe', 0, 10, 9, 3, true, 4],
+    ['probe ignores the rejection of another append', 'probe', 0, 10, 8, 3, false, 10],
+    ['probe goes back to the hint', 'probe', 0, 10, 9, 3, true, 4],
     ['a hint beyond the rejected index', 'probe', 0, 10, 9, 20, true, 9],
     ['never below the match index', 'probe', 5, 10, 9, 2, true, 6],
-    ['to the beginning', 'probe', 0, 2, 1, 0, true, 1],
+    ['probe goes back to the first index', 'probe', 0, 2, 1, 0, true, 1],
   ];
   for (const [name, state, match, next, rejected, hint, ok, next2] of cases) {
     const p = progress(next);

@@ -62,7 +62,7 @@ void t.test('nothing is cut while a snapshot is restored', (t) => {
   t.end();
 });
 
-void t.test('entries expire after 20 s, except the last 2 MiB and those that follow a snapshot', async (t) => {
+void t.test('entries expire after 20 s, except the last 2 MiB and those needed after a snapshot', async (t) => {
   let nowMs = 0;
   let needed = Infinity;
   const limits = { snapshotCount: 10_000, catchUpEntries: 5_000 };

@@ -92,7 +92,7 @@ const append = (from: string, to: string, index: number, size: number): Message 
   entries: [{ index: index + 1, term: 1, type: 'normal', data: Buffer.alloc(size, index) }],
 });
 
-void t.test('unknown callers get answers', async (t) => {
+void t.test('a member can answer a caller that is not in its list of peers', async (t) => {
   const url = `http://127.0.0.1:${await freePort()}`;
   const b = await start(t, 'b');
   const a = await start(t, 'a', { listenUrls: [url], own: { id: 'a', clusterId: 'c', urls: [url] } });
@@ -183,7 +183,7 @@ void t.test('a snapshot is streamed completely, and the sender gets the receiver
   await t.rejects(a.transport.sendSnapshot(snapshotOffer, broken()), { message: 'cannot read the image' });
 });
 
-void t.test('a snapshot uses the peer’s working address', async (t) => {
+void t.test('a snapshot is sent to the peer’s reachable URL, even if that is not its first', async (t) => {
   const a = await start(t, 'a');
   const b = await start(t, 'b');
   a.transport.setPeers([{ id: 'b', urls: [`http://127.0.0.1:${await freePort()}`, ...b.peer().urls] }]);

@@ -6,7 +6,7 @@ const at = (id: string, hash: number, revision = 5, compactRevision = 2) => ({ i
 
 const cases: readonly [string, ReturnType<typeof at>[], number, Verdict][] = [
   ['all the same', [at('a', 7), at('b', 7), at('c', 7)], 3, { kind: 'same', checked: 3 }],
-  ['one is silent', [at('a', 7), at('b', 7)], 3, { kind: 'same', checked: 2 }],
+  ['one member does not answer', [at('a', 7), at('b', 7)], 3, { kind: 'same', checked: 2 }],
   ['no peer answers', [at('a', 7)], 3, { kind: 'same', checked: 1 }],
   ['one of three differs', [at('a', 7), at('b', 7), at('c', 9)], 3, { kind: 'odd', members: ['c'] }],
   ['the checking member differs', [at('a', 9), at('b', 7), at('c', 7)], 3, { kind: 'odd', members: ['a'] }],
@@ -17,7 +17,7 @@ const cases: readonly [string, ReturnType<typeof at>[], number, Verdict][] = [
     { kind: 'odd', members: ['b', 'd'] },
   ],
   ['all three differ', [at('a', 7), at('b', 8), at('c', 9)], 3, { kind: 'split', groups: [['a'], ['b'], ['c']] }],
-  ['one differs, one is silent', [at('a', 7), at('b', 9)], 3, { kind: 'split', groups: [['a'], ['b']] }],
+  ['one differs, one does not answer', [at('a', 7), at('b', 9)], 3, { kind: 'split', groups: [['a'], ['b']] }],
   ['two members', [at('a', 7), at('b', 9)], 2, { kind: 'split', groups: [['a'], ['b']] }],
   ['one has compacted further', [at('a', 7), at('b', 7), at('c', 9, 5, 4)], 3, { kind: 'same', checked: 2 }],
   ['one is at another revision', [at('a', 7), at('b', 7), at('c', 9, 4)], 3, { kind: 'same', checked: 2 }],

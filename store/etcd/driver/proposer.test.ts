@@ -155,7 +155,7 @@ void t.test('requests wait in order while the log is full', async (t) => {
   await Promise.all([first, ...others]);
 });
 
-void t.test('a request whose entry comes in a snapshot is answered at once', async (t) => {
+void t.test('a request whose entry arrives inside a snapshot fails at once with a timeout error', async (t) => {
   const { proposer, arrived } = make();
   const waiting = failure(proposer.submit(put));
   await turn();

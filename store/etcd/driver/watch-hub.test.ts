@@ -201,7 +201,7 @@ void t.test('a lagging watcher does not delay others of its stream', async (t) =
   t.ok(recorder.take().some((line) => line.startsWith('+quiet')));
 });
 
-void t.test('a closed outlet leaves nothing behind', (t) => {
+void t.test('closing an outlet removes all its watchers', (t) => {
   const { hub, recorder, outlet, put, watch } = make();
   watch('a');
   watch('a', 'z');

@@ -117,7 +117,7 @@ void t.test('a watch stream answers requests between events', async (t) => {
   await eventually('the watch ends when its client disconnects', () => cluster.running[0]!.describe().watchers === 0);
 });
 
-void t.test('a stream reports a failed request in its status or in a line', async (t) => {
+void t.test('a stream reports a failed request in the HTTP status or in a line of the response', async (t) => {
   t.match(await post('watch', '{"create_request":5}'), {
     status: 400,
     answer: { code: 3, message: /unexpected token 5/ },

@@ -106,7 +106,7 @@ void t.test('each member renews leases, and returns their remaining time', async
   t.equal(await left(ID), -1);
 });
 
-void t.test('without a leader, only watches that require one end', async (t) => {
+void t.test('losing the leader ends only the watches that require a leader', async (t) => {
   const { cluster, clients } = await three(t);
   const survivor = ((await cluster.leader()) + 1) % 3;
   const needing = clients[survivor]!.watch({ hasleader: 'true' });

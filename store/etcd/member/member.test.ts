@@ -47,7 +47,7 @@ void t.test('KV: errors have etcd’s codes and messages', async (t) => {
     future: ['KV/Range', { key, revision: 9 }, '11 etcdserver: mvcc: required revision is a future revision'],
     'compacted already': ['KV/Compact', { revision: 3 }, '11 etcdserver: mvcc: required revision has been compacted'],
     'no lease': ['KV/Put', { key, lease: 5n }, '5 etcdserver: requested lease not found'],
-    'no value to keep': ['KV/Put', { key: bytes('x'), ignoreValue: true }, '3 etcdserver: key not found'],
+    'ignoreValue for a missing key': ['KV/Put', { key: bytes('x'), ignoreValue: true }, '3 etcdserver: key not found'],
     duplicate: ['KV/Txn', { success: [put, put] }, '3 etcdserver: duplicate key given in txn request'],
     'too many': ['KV/Txn', { success: [put, put, put] }, '3 etcdserver: too many operations in txn request'],
     'too large': ['KV/Put', { key, value: new Uint8Array(3000) }, '3 etcdserver: request is too large'],

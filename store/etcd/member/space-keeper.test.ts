@@ -48,7 +48,7 @@ void t.test('NOSPACE is raised above the quota, and cleared when there is space'
   );
 });
 
-void t.test('a client’s NOSPACE alarm stays', async (t) => {
+void t.test('a NOSPACE alarm that a client raised is not cleared automatically', async (t) => {
   const { client } = await startCluster(t, mib);
   const { header } = await client.call<{ header: { memberId: bigint } }>('KV/Range', { key: bytes('a') });
   await client.call('Maintenance/Alarm', { action: 1, memberID: header.memberId, alarm: 1 });

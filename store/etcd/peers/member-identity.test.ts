@@ -184,9 +184,9 @@ async function faultOf(seed: number, like010: boolean): Promise<string | undefin
 }
 
 for (const like010 of [false, true]) {
-  const who = like010 ? 'members that version 0.1.0 let join' : 'members';
+  const who = like010 ? 'members that joined under version 0.1.0' : 'members';
   void t.test(
-    `identifyMember: after any order of restore, replace, recover and restart ${who} start again`,
+    `identifyMember: ${who} start again after any sequence of restore, replace, recover and restart`,
     async (t) => {
       const faults: string[] = [];
       for (let seed = 1; seed <= 60; seed++) {

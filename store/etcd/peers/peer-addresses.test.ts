@@ -15,11 +15,11 @@ function addressesAt(clock = systemClock): { addresses: PeerAddresses; asked: st
   return { addresses: new PeerAddresses(resolve, clock), asked };
 }
 
-void t.test('spelledAs uses the other spelling for equal addresses', async (t) => {
+void t.test('spelledAs returns the known URLs that resolve to the same addresses', async (t) => {
   const known = [['http://db1:2380'], ['http://10.0.0.2:2380'], ['http://[::1]:80', 'http://10.0.0.3:80']];
   const cases: [name: string, given: string[], expected: string[]][] = [
-    ['a name for an address', ['http://db2:2380'], ['http://10.0.0.2:2380']],
-    ['an address for a name', ['http://10.0.0.1:2380'], ['http://db1:2380']],
+    ['a host name matches a known IP address', ['http://db2:2380'], ['http://10.0.0.2:2380']],
+    ['an IP address matches a known host name', ['http://10.0.0.1:2380'], ['http://db1:2380']],
     ['letter case', ['http://DB1:2380'], ['http://db1:2380']],
     ['forms and order of addresses', ['http://10.0.0.3:80', 'http://[0:0:0:0:0:0:0:1]:80'], known[2]!],
     ['another port', ['http://db1:2381'], ['http://db1:2381']],
@@ -50,7 +50,7 @@ void t.test('names are resolved only if the URLs differ, and unknown names are r
   t.equal(patient.asked.filter((host) => host === 'gone').length, 31, 'retried each second for half a minute');
 });
 
-void t.test('advertised URLs agree with equal ones in --initial-cluster', async (t) => {
+void t.test('advertised URLs take the spelling of equivalent URLs in --initial-cluster', async (t) => {
   const options = {
     name: 'a',
     initialCluster: { a: ['http://db1:1'] },

@@ -58,7 +58,7 @@ void t.test('running and starting members connect with certificates from a new C
   const { write, start, members, put, revisionOf } = await setUp(t);
   await write(old, 'one');
   await Promise.all([0, 1, 2].map(start));
-  await eventually('a write is through', () => put('1'));
+  await eventually('a write succeeds', () => put('1'));
   await members[2]?.stop();
   members[2] = undefined;
   // the old CA is removed completely: open connections stay open, and new ones use the new CA
@@ -75,7 +75,7 @@ void t.test('a peer with another common name in its certificate is refused', asy
   const { write, start, put, revisionOf } = await setUp(t, { commonNames: ['peer'] });
   await write(authority, 'peer');
   await Promise.all([0, 1].map(start));
-  await eventually('a write is through', () => put('1'));
+  await eventually('a write succeeds', () => put('1'));
   await write(authority, 'stranger');
   await start(2);
   await new Promise((resolve) => setTimeout(resolve, 1500));

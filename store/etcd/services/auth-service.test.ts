@@ -187,7 +187,7 @@ void t.test('users and roles survive a snapshot and a restart of all members', a
   t.equal(await refusal(client(1).call('KV/Range', { key: bytes('mine/x') }, again)), 'accepted');
 });
 
-void t.test('a recovered survivor keeps its users', async (t) => {
+void t.test('a member keeps its users after forceNewCluster', async (t) => {
   const { cluster, client } = await start(t, 3, { auth });
   const root = await enableAuth(client(0));
   await addUser(client(0), 'u', 'mine/', 2, root);

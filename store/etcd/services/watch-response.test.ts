@@ -39,7 +39,7 @@ void t.test('the encoder produces the same bytes as the codec for each watcher',
   t.end();
 });
 
-void t.test('the header follows revision and term', (t) => {
+void t.test('the encoded header changes when the revision or the term changes', (t) => {
   const encoder = new WatchResponseEncoder();
   const delivery = { watchId: 1, events: [put], prevKv: false, fragment: false };
   for (const [revision, raftTerm] of [

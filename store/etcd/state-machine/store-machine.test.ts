@@ -217,7 +217,7 @@ void t.test('a snapshot has its own index, even if the last entries did not chan
   await again.machine.stop();
 });
 
-void t.test('a snapshot with later entries is refused before any change', async (t) => {
+void t.test('a snapshot whose data is ahead of its index is refused, and the store stays unchanged', async (t) => {
   const { machine, apply } = await open();
   for (let i = 1; i <= 5; i++) apply(i, put(String(i)));
   const { chunks } = await machine.openSnapshot();

@@ -137,17 +137,17 @@ void t.test('verify finds intact records that contradict each other', async (t) 
   const dataDir = await stoppedMember(t);
   const cases: [string, (backend: LevelBackend) => Promise<void>, RegExp][] = [
     [
-      'a revision is gone',
+      'a revision is missing',
       (b) => b.write([{ key: recordKey({ modRevision: 50, sub: 0 }), value: undefined }]),
       /revisions 50 to 50 are missing/,
     ],
     [
-      'half of a transaction',
+      'one change of a transaction is missing',
       (b) => b.write([{ key: recordKey({ modRevision: 25, sub: 0 }), value: undefined }]),
       /change 0 of revision 25 is missing/,
     ],
     [
-      'the newest one is gone',
+      'the newest revision is missing',
       (b) => b.write([{ key: recordKey({ modRevision: 87, sub: 0 }), value: undefined }]),
       /the store is at revision 87, its last record of 86/,
     ],

@@ -260,7 +260,7 @@ void t.test('the server never sees a call that was cancelled before the connecti
   t.strictSame(heard, ['late']);
 });
 
-void t.test('a server that disconnects may have seen the call, and one without HTTP/2 is reported', async (t) => {
+void t.test('a call cut off by a disconnect is not marked unsent; a server without HTTP/2 is reported', async (t) => {
   const deaf = await listening(
     t,
     createServer((socket) => socket.once('data', () => socket.destroy())),

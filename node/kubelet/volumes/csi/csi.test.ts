@@ -131,7 +131,7 @@ void t.test('pods use volumes of a CSI driver', { skip: ociMissing() ?? false },
   attach('vol-1', 'pv-1');
   await eventually('the pod runs', () => phase('one') === 'Running');
   create('two');
-  await eventually('another one, too', () => phase('two') === 'Running');
+  await eventually('the second pod runs', () => phase('two') === 'Running');
   const log = (): Promise<string> => readFile(join(dataDir, 'data', 'vol-1', 'log'), 'utf8').catch(() => '');
   await eventually('both have written', async () => (await log()).split('\n').length > 2);
   t.ok(driver.calls.includes('stage vol-1 sdx') && driver.calls.includes('publish vol-1 one'), driver.calls.join());
