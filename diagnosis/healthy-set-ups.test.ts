@@ -102,7 +102,7 @@ const setUps: Readonly<Record<string, readonly AnyObject[]>> = {
   ],
   'a paused rollout whose old pods serve': workload({ spec: { paused: true }, status: { updatedReplicas: 0 } }),
   'a StatefulSet without its Service': workload({ kind: 'StatefulSet', spec: { serviceName: 'none' } }),
-  'a canary by partition': workload({
+  'a canary rollout that uses a partition': workload({
     kind: 'StatefulSet',
     replicas: 3,
     spec: { updateStrategy: { rollingUpdate: { partition: 2 } } },
@@ -128,7 +128,7 @@ const setUps: Readonly<Record<string, readonly AnyObject[]>> = {
     service(),
     job(conditions('Complete', 'True'), { template: { metadata: { labels } } }),
   ],
-  'an ExternalName outside': [service({ externalName: 'db.example.com' })],
+  'an ExternalName outside the cluster': [service({ externalName: 'db.example.com' })],
   'an ExternalName of another cluster': [service({ externalName: 'db.data.svc.clusterset.local' })],
   'an address of an optional Service': workload({ container: { args: ['--traces=jaeger.tracing.svc:4317'] } }),
   'pods that deny all ingress': [...served, policy('Ingress')],
@@ -163,7 +163,7 @@ const setUps: Readonly<Record<string, readonly AnyObject[]>> = {
     ...workload(),
     autoscaler(conditions('ScalingLimited', 'True', { reason: 'TooManyReplicas' })),
   ],
-  'an autoscaler of zero replicas': [
+  'an autoscaler whose target is scaled to zero': [
     ...workload({ replicas: 0 }),
     autoscaler(conditions('ScalingActive', 'False', { reason: 'ScalingDisabled' })),
   ],
@@ -202,7 +202,7 @@ const setUps: Readonly<Record<string, readonly AnyObject[]>> = {
   }),
   'an optional Secret': workload({ container: { envFrom: [{ secretRef: { name: 'extra', optional: true } }] } }),
   'a pull Secret that public images do not need': workload({ podSpec: { imagePullSecrets: [{ name: 'none' }] } }),
-  'a binding for an account of a later installation': [
+  'a binding for a service account that does not exist yet': [
     objectOf('rbac.authorization.k8s.io/v1/ClusterRole', 'view'),
     binding('view', 'prometheus'),
   ],
@@ -226,7 +226,7 @@ void t.test('no healthy set-up has a problem', async (t) => {
   for (const [name, objects] of Object.entries(setUps)) t.strictSame(await reportedIn(objects), [], name);
 });
 
-void t.test('no check fails, and a note about a setting that only looks wrong is called a guess', async (t) => {
+void t.test('each note on a healthy set-up describes an intended state or is marked as a guess', async (t) => {
   const notes = (await Promise.all(Object.values(setUps).map((objects) => problemsIn([node, ...objects])))).flat();
   const intended = /scaled to 0|suspended|paused|cordoned|older template|selects no node|maximum|parallelism|had a pod/;
   t.strictSame(
@@ -235,7 +235,7 @@ void t.test('no check fails, and a note about a setting that only looks wrong is
   );
 });
 
-void t.test('healthy set-ups stay healthy beside each other, and hide no crash', async (t) => {
+void t.test('combined healthy set-ups have no problem, and do not hide a crashing pod', async (t) => {
   const all = Object.values(setUps);
   const state = { waiting: { reason: 'CrashLoopBackOff' } };
   const crash = pod(

@@ -68,7 +68,7 @@ void t.test('the example of the docs gives each team a quota, and replaces a del
   test.strictSame(created, ['shop', 'shop']);
 });
 
-void t.test('docs and code quote the example as it is', async (test) => {
+void t.test('architecture.md and reconciler.ts quote the example controller exactly', async (test) => {
   const example = readFileSync('controllers/manager/example/team-quota-controller.ts', 'utf8');
   test.ok(readFileSync('docs/internals/architecture.md', 'utf8').includes(`\`\`\`ts\n${example}\`\`\``));
   const comment = readFileSync('controllers/manager/reconciler.ts', 'utf8').replaceAll(/^ \* {5}/gm, '');
@@ -114,7 +114,7 @@ void t.test(
   },
 );
 
-void t.test('watch reports only the chosen events, and updates only of the chosen part', async (test) => {
+void t.test('watch reports only the events in `on`, and only the updates that `when` accepts', async (test) => {
   const { informers, runs } = start(test, {
     watches: [
       watch(nodes, { on: ['added', 'updated'], when: changed(({ spec }) => spec), wakes: () => 'default/web' }),

@@ -34,7 +34,7 @@ async function start(test: Test, controller: string, settings?: ControllerManage
   return { ...cluster, freeze };
 }
 
-void t.test('a namespace is not emptied because an earlier one of its name was deleted', async (test) => {
+void t.test('a recreated namespace is not emptied while the cache still shows the deleted one', async (test) => {
   const { store, server, freeze } = await start(test, 'namespace-controller');
   const finalizers = ['example.com/hold'];
   store.create(namespaces, '', { metadata: { name: 'team' } });
@@ -57,7 +57,7 @@ void t.test('a namespace is not emptied because an earlier one of its name was d
   test.ok(store.find(configMaps, 'team', 'precious'));
 });
 
-void t.test('a volume is not released because its claim is new', async (test) => {
+void t.test('a volume is not released while its new claim is missing from the cache', async (test) => {
   const { store, create, freeze } = await start(test, 'persistentvolume-binder-controller');
   await freeze('/api/v1/persistentvolumeclaims');
   const claim = create(persistentVolumeClaims, { metadata: { name: 'data' }, spec: {}, status: { phase: 'Pending' } });
@@ -89,7 +89,7 @@ void t.test('an owner of a kind that is not served yet does not count as deleted
   await eventually('an owner that is really gone', () => !store.find(secrets, 'default', 'kept'));
 });
 
-void t.test('a token is not deleted because its account is new', async (test) => {
+void t.test('a token is not deleted while its new service account is missing from the cache', async (test) => {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const serviceAccountKey = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
   const { store, create, freeze } = await start(test, 'serviceaccount-token-controller', { serviceAccountKey });

@@ -97,14 +97,14 @@ const cases: [name: string, nodes: Node[], pods: Pod[], wanted: Pod, expected: s
     '0/1 nodes are available: 1 Insufficient cpu, 1 Insufficient nvidia.com/gpu.',
   ],
   [
-    'bound pods use up the node',
+    'the requests of bound pods reduce a node’s free resources',
     [node('n1'), node('n2')],
     [on('n1', { requests: { cpu: '3' } })],
     pod({ requests: { cpu: '2' } }),
     'n2',
   ],
   [
-    'the emptier node is better',
+    'the less allocated node is preferred',
     [node('n1'), node('n2')],
     [on('n1', { labels: {}, requests: { cpu: '1', memory: '2Gi' } })],
     pod({ requests: { cpu: '1', memory: '2Gi' } }),
@@ -118,7 +118,7 @@ const cases: [name: string, nodes: Node[], pods: Pod[], wanted: Pod, expected: s
     '0/1 nodes are available: 1 node(s) had untolerated taint(s).',
   ],
   [
-    'a soft taint is avoided',
+    'a node with a PreferNoSchedule taint is avoided',
     [node('n1', {}, { taints: [{ key: 'k', effect: 'PreferNoSchedule' }] }), node('n2')],
     [],
     pod(),
@@ -181,7 +181,7 @@ const cases: [name: string, nodes: Node[], pods: Pod[], wanted: Pod, expected: s
     "0/2 nodes are available: 1 Insufficient cpu, 1 node(s) didn't match pod topology spread constraints.",
   ],
   [
-    'spreading needs the label',
+    'hard spreading rejects a node without the topology label',
     [node('n1')],
     [],
     pod({ spec: spread(zone, 'DoNotSchedule') }),
@@ -203,7 +203,7 @@ const cases: [name: string, nodes: Node[], pods: Pod[], wanted: Pod, expected: s
     'b1',
   ],
   [
-    'the first pod of a group with affinity to itself',
+    'a pod whose affinity matches only itself fits on any node',
     zoned(),
     [],
     pod({ spec: required('podAffinity', zone, 'a') }),
@@ -217,7 +217,7 @@ const cases: [name: string, nodes: Node[], pods: Pod[], wanted: Pod, expected: s
     "0/1 nodes are available: 1 node(s) didn't match pod affinity rules.",
   ],
   [
-    'affinity by label keys that are part of the selector, after a change of the label',
+    'affinity uses the matchLabelKeys value stored in the selector, even after the pod’s label has changed',
     zoned(),
     [on('b1', { labels: { version: '1' } }), on('a1', { labels: { version: '2' } })],
     pod({
@@ -262,7 +262,7 @@ void t.test('pods of a service spread over hosts by default', (t) => {
   t.end();
 });
 
-void t.test('an assumed pod counts until it is forgotten', (t) => {
+void t.test('an assumed pod uses its node’s resources until the cache forgets it', (t) => {
   const cache = cacheOf([node('n1')], []);
   const big = pod({ requests: { cpu: '3' } });
   cache.assume(big, 'n1');
@@ -345,11 +345,11 @@ void t.test('a pod gets a node that can use its volumes', (t) => {
     ['bound', ['on-a2'], 'a2'],
     ['to be provisioned anywhere', ['new'], 'a1 a2 b1'],
     ['to be provisioned in a zone', ['in-b'], 'b1'],
-    ['a node was chosen before', ['chosen'], 'a1'],
+    ['a claim that already has a selected node', ['chosen'], 'a1'],
     ['a free volume', ['disk'], 'b1'],
-    ['a free volume for two', ['disk', 'disk-2'], "3 node(s) didn't find available persistent volumes to bind"],
+    ['one volume, two claims', ['disk', 'disk-2'], "3 node(s) didn't find available persistent volumes to bind"],
     ['apart', ['on-a2', 'in-b'], "didn't match PersistentVolume's node affinity"],
-    ['bound without a pod', ['now'], 'available: pod has unbound immediate PersistentVolumeClaims.'],
+    ['an unbound Immediate claim', ['now'], 'available: pod has unbound immediate PersistentVolumeClaims.'],
     [
       'unbound immediate claim next to a lost one',
       ['lost', 'now'],

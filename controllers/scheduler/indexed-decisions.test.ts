@@ -197,7 +197,7 @@ const spreadScoring = podTopologySpreadScore();
 const seeds = 60;
 const steps = 30;
 
-void t.test('indexed decisions equal those from all objects after random changes', (t) => {
+void t.test('after random changes, decisions from the indexes equal decisions from a full scan', (t) => {
   const seen = new Set<string | undefined>();
   for (let seed = 1; seed <= seeds; seed++) {
     const both = new CacheWithLists(seed);
@@ -268,7 +268,7 @@ void t.test('a PodFilter that is updated with added and removed pods decides lik
   t.end();
 });
 
-void t.test('an event that makes a refused pod fit wakes it', (t) => {
+void t.test('an event that makes an unschedulable pod fit wakes the pod', (t) => {
   let fitted = 0;
   let slept = 0;
   for (let seed = 1; seed <= seeds; seed++) {

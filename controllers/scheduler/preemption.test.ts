@@ -69,7 +69,7 @@ const cases: Readonly<Record<string, Case>> = {
     placed: { a: [pod('new', { cpu: '2', startTime: '2026-01-02T00:00:00Z' }), pod('old', { cpu: '2' })] },
     expected: 'a: new',
   },
-  'pods of the same priority stay': {
+  'pods with the preemptor’s priority are not evicted': {
     placed: { a: [pod('equal', { cpu: '3', priority: 100 })] },
     expected: '0/1 nodes are available: 1 No preemption victims found for incoming pod.',
   },
@@ -82,34 +82,34 @@ const cases: Readonly<Record<string, Case>> = {
     specs: { a: { unschedulable: true } },
     expected: '0/1 nodes are available: 1 Preemption is not helpful for scheduling.',
   },
-  'the node where no budget is violated': {
+  'prefers the node where no disruption budget is violated': {
     placed: { a: [pod('kept', { cpu: '4' })], b: [pod('free', { cpu: '4', priority: 50 })] },
     budgets: [budget('kept', 0)],
     expected: 'b: free',
   },
-  'a pod with a disruption budget stays if another pod of the node can go': {
+  'spares a pod with a disruption budget if another pod on the node can be evicted': {
     placed: { a: [pod('kept', { cpu: '2' }), pod('free', { cpu: '2', priority: 50 })] },
     budgets: [budget('kept', 0)],
     expected: 'a: free',
   },
-  'pods that a budget counts as disrupted can be evicted again': {
+  'evicting a pod that is already in disruptedPods does not violate its budget': {
     placed: { a: [pod('kept', { cpu: '4' })], b: [pod('free', { cpu: '4', priority: 50 })] },
     budgets: [budget('kept', 0, { disruptedPods: { kept: '2026-01-01T00:00:00Z' } })],
     expected: 'a: kept',
   },
-  'budgets do not keep an important pod out': {
+  'violates a disruption budget if there is no other choice': {
     placed: { a: [pod('kept', { cpu: '4' })] },
     budgets: [budget('kept', 0)],
     expected: 'a: kept',
   },
-  'the node whose most important victim is the least important': {
+  'prefers the node whose highest victim priority is lowest': {
     placed: {
       a: [pod('p9', { cpu: '4', priority: 9 })],
       b: [pod('p5', { priority: 5, cpu: '3' }), pod('p1', { priority: 1 })],
     },
     expected: 'b: p5',
   },
-  'then the smallest sum of priorities': {
+  'if the highest victim priorities are equal, prefers the smallest sum of priorities': {
     placed: {
       a: [pod('a1', { cpu: '2', priority: 5 }), pod('a2', { cpu: '2', priority: 4 })],
       b: [pod('b1', { cpu: '2', priority: 5 }), pod('b2', { cpu: '2', priority: 1 })],
@@ -117,12 +117,12 @@ const cases: Readonly<Record<string, Case>> = {
     wanted: important({ cpu: '4' }),
     expected: 'b: b1 b2',
   },
-  'then the fewest victims': {
+  'if the sums of priorities are equal, prefers the node with the fewest victims': {
     placed: { a: [pod('a1', { cpu: '2' }), pod('a2', { cpu: '2' })], b: [pod('b1', { cpu: '4' })] },
     wanted: important({ cpu: '4' }),
     expected: 'b: b1',
   },
-  'then those that were started last': {
+  'if all else is equal, prefers the node whose victims started last': {
     placed: { a: [pod('old', { cpu: '4' })], b: [pod('new', { cpu: '4', startTime: '2026-01-02T00:00:00Z' })] },
     expected: 'b: new',
   },
@@ -156,10 +156,10 @@ void t.test('ineligible finds pods that cannot preempt others', (t) => {
   const never = important({ spec: { preemptionPolicy: 'Never' } });
   const rows: [name: string, wanted: Pod, placed: Pod, nominated: string | undefined, why: RegExp | undefined][] = [
     ['a high-priority pod may preempt', important(), pod('other'), undefined, undefined],
-    ['one that says Never', never, pod('other'), undefined, /preemptionPolicy=Never/],
-    ['one whose victims are terminating', important(), preempted, 'a', /terminating pod on the nominated node/],
+    ['a pod with preemptionPolicy Never', never, pod('other'), undefined, /preemptionPolicy=Never/],
+    ['a pod whose victims are terminating', important(), preempted, 'a', /terminating pod on the nominated node/],
     ['a pod is terminating for another reason', important(), leaving('EvictionByEvictionAPI'), 'a', undefined],
-    ['its victims are gone', important(), pod('other'), 'a', undefined],
+    ['a pod whose victims are gone', important(), pod('other'), 'a', undefined],
     ['the terminating pod is on another node', important(), preempted, 'b', undefined],
   ];
   for (const [name, wanted, placed, nominated, why] of rows) {

@@ -99,7 +99,7 @@ void t.test('hundreds of pods per second are bound without overloading a node', 
   t.strictSame(new Set(perNode.values()), new Set([20]), 'each node is full');
 });
 
-void t.test('with leader election the holder of kube-system/kube-scheduler works', async (t) => {
+void t.test('with leader election, the scheduler takes the Lease kube-scheduler and binds pods', async (t) => {
   const { scheduler, server, create, isBound } = await cluster(t, ['n1'], { leaderElect: true });
   await eventually('it leads', () => scheduler.isLeader());
   create('a', '1');
@@ -168,7 +168,7 @@ void t.test('an unschedulable pod is tried again after each change that may help
     containers: [{ name: 'c', image: 'i', resources: { requests: { cpu } } }],
   });
 
-  await t.test('a node that is deleted, for a pod that must spread over zones', async () => {
+  await t.test('deleting a node wakes a pod that must spread over zones', async () => {
     const labelSelector = { matchLabels: { app: 'web' } };
     const constraint = { maxSkew: 1, topologyKey: 'zone', whenUnsatisfiable: 'DoNotSchedule', labelSelector };
     put('first', { app: 'web' }, { nodeName: 'n1' });
@@ -176,14 +176,14 @@ void t.test('an unschedulable pod is tried again after each change that may help
     store.delete(nodes, '', 'n2', undefined);
     await eventually('there is only zone a', () => isBound(second));
   });
-  await t.test('a pod that is resized to need less', async () => {
+  await t.test('reducing the requests of a pod wakes a pod that needs the room', async () => {
     put('large', {}, { nodeName: 'n1', ...asking('3') });
     put('waiting', {}, asking('2'));
     await eventually('the node is full', () => isRefused('waiting'));
     store.patch(pods, 'default', 'large', { spec: asking('1') }, '');
     await eventually('there is room', () => isBound('waiting'));
   });
-  await t.test("a namespace's labels, for a pod that must not share with those of a team", async () => {
+  await t.test('relabeling a namespace wakes a pod whose anti-affinity selects namespaces', async () => {
     store.patch(namespaces, '', 'other', { metadata: { labels: { team: 'x' } } }, '');
     put('theirs', { app: 'noisy' }, { nodeName: 'n1' }, 'other');
     const selectors = {
@@ -196,14 +196,14 @@ void t.test('an unschedulable pod is tried again after each change that may help
     store.patch(namespaces, '', 'other', { metadata: { labels: { team: 'y' } } }, '');
     await eventually('anti-affinity ignores the other team', () => isBound(shy));
   });
-  await t.test('a label of a pod, for one with affinity to it', async () => {
+  await t.test('labeling a pod wakes a pod with affinity to that label', async () => {
     const term = { topologyKey: 'zone', labelSelector: { matchLabels: { role: 'cache' } } };
     put('friendly', {}, { affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } } });
     await eventually('no pod matches its affinity', () => isRefused('friendly'));
     store.patch(pods, 'default', 'first', { metadata: { labels: { role: 'cache' } } }, '');
     await eventually('a pod now matches its affinity', () => isBound('friendly'));
   });
-  await t.test('a node that is uncordoned, or loses a taint', async () => {
+  await t.test('uncordoning a node or removing its taint wakes a pod', async () => {
     const taints = [{ key: 'x', effect: 'NoSchedule' }];
     for (const [name, spec] of Object.entries({ cordoned: { unschedulable: true }, tainted: { taints } })) {
       store.patch(nodes, '', 'n1', { spec }, '');

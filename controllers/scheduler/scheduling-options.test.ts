@@ -60,7 +60,7 @@ void t.test('an extender filters, scores and binds', async (t) => {
 });
 
 for (const ignorable of [true, false]) {
-  void t.test(`pods ${ignorable ? 'continue' : 'wait'} without an extender that fails`, async (t) => {
+  void t.test(`pods ${ignorable ? 'are bound if an ignorable' : 'wait if a required'} extender fails`, async (t) => {
     let asked = 0;
     const file = await extender(t, `filterVerb: filter, ignorable: ${ignorable}`, () => void asked++);
     const { create, isBound } = await scheduledCluster(t, ['n1'], readSchedulerConfiguration(file).scheduling);

@@ -63,7 +63,7 @@ void t.test('an unschedulable pod is woken by a change that may help, after its 
   t.end();
 });
 
-void t.test('a change during the attempt is not missed', (t) => {
+void t.test('a cluster change during a pod’s scheduling attempt still wakes the pod', (t) => {
   const queue = new SchedulingQueue();
   queue.set(pod('a'), 0);
   popped(queue, 0);

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { autoscalerFacts } from './autoscaler-facts.ts';
 
-void t.test('an autoscaler shows its arithmetic', (t) => {
+void t.test('the facts of an autoscaler show how its replica count is calculated', (t) => {
   const cpu = (averageUtilization: number) => ({
     type: 'Resource',
     resource: { name: 'cpu', current: { averageUtilization } },

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { searchRank } from './search.ts';
 
-void t.test('searchRank puts names before kinds and namespaces', (t) => {
+void t.test('searchRank ranks a match in the name above a match in the kind or namespace', (t) => {
   const objects = [
     { name: 'other', namespace: 'web', kind: 'pods' },
     { name: 'my-web', namespace: 'shop', kind: 'services' },

@@ -42,7 +42,7 @@ void t.test('socketRefusal needs the exact origin', (t) => {
   t.end();
 });
 
-void t.test('Admission accepts a link once, and its key until the dashboard exits', (t) => {
+void t.test('Admission exchanges a link once for a key, which is valid until the dashboard exits', (t) => {
   const admission = new Admission();
   const first = admission.newLink();
   const second = admission.newLink();

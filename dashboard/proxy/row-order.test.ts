@@ -21,7 +21,7 @@ void t.test('arrangeRows sorts and filters', (t) => {
   t.end();
 });
 
-void t.test('isSelector tells label selectors from words', (t) => {
+void t.test('isSelector distinguishes label selectors from search words', (t) => {
   for (const text of ['app=web', 'app!=web', '!beta', 'tier in (a, b)', 'tier notin (a)', 'a=b,c=d'])
     t.ok(isSelector(text), text);
   for (const text of ['', 'web', 'web 9', 'in progress']) t.notOk(isSelector(text), text);

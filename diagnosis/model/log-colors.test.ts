@@ -10,7 +10,7 @@ void t.test('logSpans turns colour codes into styles', (t) => {
   t.end();
 });
 
-void t.test('plainText drops titles, the clipboard and moves of the cursor', (t) => {
+void t.test('plainText drops escape sequences for the window title, the clipboard and the cursor', (t) => {
   t.equal(plainText('\x1b]0;title\x07a\x1b[2J\x1b[Hb\x1b]52;c;aGk=\x1b\\c\x1b(B<b>日本語'), 'abc<b>日本語');
   t.end();
 });

@@ -161,7 +161,7 @@ void t.test('problemsOf loses no object when causes point at each other', (t) =>
   t.end();
 });
 
-void t.test('an object without a known cause is broken after five minutes', async (t) => {
+void t.test('an object that is unready for no known cause counts as broken after five minutes', async (t) => {
   const said = async (seconds: number): Promise<string[]> => {
     const set = objectOf('apps/v1/ReplicaSet', 'web', { metadata: { creationTimestamp: ago(seconds) } });
     return (await problemsIn([set])).map(({ cause }) => `${cause.level}: ${cause.what}`);

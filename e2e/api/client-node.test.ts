@@ -93,7 +93,7 @@ void t.test('create, read, replace, patch and delete objects', async (t) => {
   );
 });
 
-void t.test('lists by selector, by field and in pages of one version', async (t) => {
+void t.test('lists by label, by field, and in pages that share one resourceVersion', async (t) => {
   const names = ['l1', 'l2', 'l3', 'l4', 'l5'];
   for (const name of names) {
     const labels = { set: 'list', odd: String(Number(name.slice(1)) % 2 === 1) };
@@ -209,7 +209,7 @@ void t.test('an informer sees the pods of a Deployment start and stop', async (t
   t.ok(came.size >= 3 + 2 + 5 + 1, `${came.size} pods came and went`);
 });
 
-void t.test('objects of any kind, a Lease with micro time, and a namespace with its content', async (t) => {
+void t.test('the client creates a generic object, reads a MicroTime, and deletes a namespace', async (t) => {
   const objects = KubernetesObjectApi.makeApiClient(config);
   const secret = await objects.create({
     apiVersion: 'v1',

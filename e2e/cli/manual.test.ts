@@ -49,7 +49,7 @@ void t.test('pages of the package link only to files of the package', (t) => {
   t.end();
 });
 
-void t.test('each path of the repository in backticks exists', (t) => {
+void t.test('each repository path that the docs put in backticks exists', (t) => {
   // generated files, placeholders in capitals, and a value of --runtime-config
   const exempt = /^(dist|node_modules|bench\/runs|\.kuorum)\/|\/[A-Z]+(\/|$)|^api\/all$/;
   const missing = pages.flatMap((page) =>

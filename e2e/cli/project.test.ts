@@ -65,7 +65,7 @@ void t.test('a refused start leaves nothing in the project', async (t) => {
   t.strictSame(readdirSync(at('.local/state/kuorum/clusters')), []);
 });
 
-void t.test('the project has only links, and its cluster follows cluster.yaml', async (t) => {
+void t.test('.kuorum holds only symlinks and a .gitignore, and the cluster follows cluster.yaml', async (t) => {
   const flags =
     'flags: {kubelet: {max-pods: 7}, kube-apiserver: {audit-log-path: audit.log, audit-policy-file: p.yaml}}';
   writeFileSync(at('shop', 'p.yaml'), 'apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{level: Metadata}]');
@@ -100,7 +100,7 @@ void t.test('the project has only links, and its cluster follows cluster.yaml', 
   describe('shop', 'count: 1');
 });
 
-void t.test('KUBECONFIG selects the cluster, except for a deletion', async (t) => {
+void t.test('KUBECONFIG selects the cluster, but not for `kuorum reset`', async (t) => {
   const env = { KUBECONFIG: at('shop', '.kuorum', 'kubeconfig') };
   t.equal(await runIn('.', 'kubeconfig --path', env), `${realpathSync(env.KUBECONFIG)}\n`);
   t.match(await tryIn('.', 'reset --yes', env), { code: 1, stderr: /no cluster in/ });

@@ -113,7 +113,7 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     t.strictSame(
       versions,
       [{ groupVersion: 'example.com/v1', version: 'v1' }],
-      'without its converter, only the stored version',
+      'without its conversion webhook, only the storage version is served',
     );
     await client.close();
     replay.kill('SIGTERM');

@@ -96,7 +96,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
         t.match(up.output, new RegExp(`✓ ${component} +ready +\\d+\\.\\d\\d s\n`));
       t.match(up.output, `kubeconfig: ${kubeconfig}\n`);
       t.equal(up.output.match(/^ {2}(kubectl|npx kuorum) .*$/gm)?.length, 3, 'three commands');
-      const status = await cluster.until('all is well', converged);
+      const status = await cluster.until('the cluster is healthy', converged);
       t.equal(await write(kubeconfig, 'before-ctrl-c'), 201);
 
       const again = await kuorum(upArguments);
@@ -147,7 +147,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
     const hasLeaders = ({ leaders }: ClusterStatus): boolean =>
       leaders !== null && Object.values(leaders).every((holder) => holder !== '');
     const isWell = (s: ClusterStatus): boolean => converged(s) && hasLeaders(s) && s.nodes[0]?.ready === 'True';
-    await cluster.until('all is well', isWell);
+    await cluster.until('the cluster is healthy', isWell);
     checkStatusFields(t, JSON.parse(await cluster.run('status', '-o', 'json')) as ClusterStatus, dataDir);
   });
 
@@ -159,7 +159,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
     t.equal(stopped.front.stopReason, null);
     const said = await cluster.run('up', '--detach');
     for (const what of [/replica-1 +was running/, /node-1 +ready/]) t.match(said, what);
-    const after = await cluster.until('all is well', converged);
+    const after = await cluster.until('the cluster is healthy', converged);
     const kept = (s: ClusterStatus): unknown[] => [s.front.pid, s.replicas[0]?.pid];
     t.strictSame(kept(after), kept(before));
     t.ok(after.nodes[0]?.pid !== before.nodes[0]?.pid, 'the node is a new process');
@@ -168,7 +168,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
     await cluster.run('start', 'node-1');
   });
 
-  await t.test('kubeconfig, logs, status as text', async (t) => {
+  await t.test('the commands kubeconfig, logs and status print their output', async (t) => {
     t.equal(await cluster.run('kubeconfig', '--path'), `${kubeconfig}\n`);
     t.match(parse(await cluster.run('kubeconfig')), {
       kind: /^Config$/,

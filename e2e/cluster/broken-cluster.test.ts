@@ -54,7 +54,7 @@ void t.test('two `up` at once start one cluster', async (t) => {
   const outcomes = await Promise.all([cluster.tryRun(...up), cluster.tryRun(...up)]);
   t.match(outcomes, [{ code: 0 }, { code: 0 }]);
   t.equal(outcomes.filter(({ stdout }) => /replica-1 +was running/.test(stdout)).length, 1);
-  const status = await cluster.until('all is well', converged);
+  const status = await cluster.until('the replicas have converged', converged);
   if (existsSync('/proc/self/fd')) t.equal(processes().length, 6, 'no orphaned processes');
   t.equal(runningOf(status), 'replica-1 replica-2 replica-3 front node-1 node-2');
 });
@@ -63,9 +63,9 @@ void t.test('writes continue while the leader is killed or paused, and none is l
   const writer = countingWriter(cluster.kubeconfig, 'counter');
   t.teardown(() => Promise.allSettled([writer.stop()]));
   await cluster.run('start', (await faultLeader(cluster, 'kill', [writer])).replica);
-  await cluster.until('all is well', converged);
+  await cluster.until('the replicas have converged', converged);
   await cluster.run('resume', (await faultLeader(cluster, 'pause', [writer])).replica);
-  await cluster.until('all is well', converged);
+  await cluster.until('the replicas have converged', converged);
   await writer.stop();
   t.strictSame(await writer.faults(), []);
 });
@@ -91,7 +91,7 @@ void t.test('`up` heals a damaged replica, and the status and an event report it
   const told = /replica-2 joined as a new member, because .* is corrupt at byte 0\. Its old data is in .*\.damaged-/;
   t.match(await cluster.run('status'), told);
   t.match(await cluster.kubectl(['get', 'events', '--field-selector', 'reason=ReplicaHealed']), told);
-  await cluster.until('all is well', converged);
+  await cluster.until('the replicas have converged', converged);
 });
 
 void t.test('without healing, a replica that cannot start does not stop the others', async (t) => {
@@ -123,7 +123,7 @@ void t.test('without healing, `up` does not start a replica that lost its data',
   t.match(up.output, lost);
   t.match(await cluster.tryRun('start', 'replica-2'), { code: 1, stderr: lost });
   await cluster.run('replace', 'replica-2'); // while `up` is still running
-  await cluster.until('all is well', converged);
+  await cluster.until('the replicas have converged', converged);
   t.equal(await up.stop('SIGINT'), 0);
   t.equal(runningOf(await cluster.status()), '');
 });
@@ -140,7 +140,7 @@ void t.test('`up` starts nothing when a majority lost its data', async (t) => {
   t.equal(runningOf(await cluster.status()), '');
   await cluster.run('recover', '--yes');
   await cluster.run('up', '--detach');
-  await cluster.until('all is well', converged);
+  await cluster.until('the replicas have converged', converged);
   t.ok(await exists('kept'));
 });
 

@@ -67,10 +67,10 @@ void t.test('five replicas', async (t) => {
 
   await t.test('after a restart all acknowledged writes are there', async (t) => {
     await cluster.run('up', '--detach');
-    await cluster.until('all replicas hold the same', converged);
+    await cluster.until('the replicas have converged', converged);
     t.strictSame(await counting.faults(), []);
     const after = await answered(() => rest.request('POST', path, { body: configMap('with-a-quorum') }));
     t.ok([201, 409].includes(after.status), 'a write is accepted, maybe at the first of two attempts', { after });
-    await cluster.until('all replicas hold the same', converged);
+    await cluster.until('the replicas have converged', converged);
   });
 });

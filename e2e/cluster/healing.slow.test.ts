@@ -34,7 +34,7 @@ void t.test('`up` heals two of five replicas', async (t) => {
   t.strictSame(setAside(), ['replica-1', 'replica-4']);
 });
 
-void t.test('a damaged replica waits for the others, and then the balancer heals it', async (t) => {
+void t.test('the balancer heals a damaged replica once the other replicas are running', async (t) => {
   for (const name of ['replica-1', 'replica-2', 'replica-3']) await cluster.run('stop', name);
   flipBit('replica-1');
   t.match(await cluster.tryRun('start', 'replica-1'), { code: 1, stderr: /replica-1 cannot heal yet: / });

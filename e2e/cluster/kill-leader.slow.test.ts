@@ -35,10 +35,10 @@ void t.test('a cluster of three survives kill -9, pauses and the end of all proc
     const boundMs = Math.round(electionTimeoutMs + extraWrites * usualWriteMs(writers));
     // a busy machine makes some outages long, but a slow election makes all of them long
     t.ok(Math.min(...outagesMs) <= boundMs, `the shortest outage takes at most ${boundMs} ms`, { outagesMs });
-    await cluster.until('all replicas hold the same', converged);
+    await cluster.until('the replicas have converged', converged);
   });
 
-  await t.test('pause leader: another one leads; after resume the old one follows', async (t) => {
+  await t.test('a paused leader is replaced, and becomes a follower when it resumes', async (t) => {
     const outage = await faultLeader(cluster, 'pause', writers);
     t.comment(`measured: outage of the pause of ${outage.replica}: ${rounded(outage.outagesMs)}`);
     const leaderOf = ({ replicas }: ClusterStatus) => replicas.find(({ role }) => role === 'leader');
@@ -46,7 +46,7 @@ void t.test('a cluster of three survives kill -9, pauses and the end of all proc
       leaderOf(status) !== undefined && leaderOf(status)?.name !== outage.replica;
     const next = leaderOf(await cluster.until('another replica leads', isAnother));
     await cluster.run('resume', outage.replica);
-    const last = leaderOf(await cluster.until('all replicas hold the same', converged));
+    const last = leaderOf(await cluster.until('the replicas have converged', converged));
     // a busy machine may cause extra elections
     t.ok(
       last?.name !== outage.replica || (last.term ?? 0) > (next?.term ?? 0),
@@ -61,7 +61,7 @@ void t.test('a cluster of three survives kill -9, pauses and the end of all proc
     for (const { pid } of (await cluster.status()).replicas) if (pid !== null) process.kill(pid, 'SIGKILL');
     const before = writers.map((writer) => writer.acknowledged.length);
     await cluster.run('up', '--detach');
-    await cluster.until('all replicas hold the same', converged);
+    await cluster.until('the replicas have converged', converged);
     await Promise.all(writers.map((writer) => writer.stop()));
     t.ok(
       writers.every((writer, i) => writer.acknowledged.length > (before[i] ?? 0)),

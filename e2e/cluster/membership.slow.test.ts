@@ -24,7 +24,7 @@ void t.test('replicas are replaced, removed and added while a client keeps writi
     t.equal(refused.code, 1);
     t.match(refused.stderr, /replica-2 was not started, because it has lost its data .*`kuorum replace replica-2`/);
     t.match(await cluster.run('replace', 'replica-2'), /replica-2 replaced; ready after/);
-    await cluster.until('all replicas hold the same', converged);
+    await cluster.until('the replicas have converged', converged);
     t.strictSame(asideOf('replica-2'), [], 'the data of the old one is deleted');
     t.equal((await cluster.run('member', 'list')).match(/voter/g)?.length, 3);
   });
@@ -33,7 +33,7 @@ void t.test('replicas are replaced, removed and added while a client keeps writi
     const status = await cluster.until('one leads', converged);
     const leader = status.replicas.find(({ role }) => role === 'leader')!.name;
     await cluster.run('replace', leader);
-    await cluster.until('all replicas hold the same', converged);
+    await cluster.until('the replicas have converged', converged);
     t.pass();
   });
 
@@ -43,7 +43,7 @@ void t.test('replicas are replaced, removed and added while a client keeps writi
     await cluster.run('up', '--detach');
     t.equal((await cluster.status()).replicas[2]?.state, 'stopped', '`up` leaves it out');
     t.match(await cluster.run('member', 'add', '3'), /replica-3 caught up and was promoted/);
-    await cluster.until('all replicas hold the same', converged);
+    await cluster.until('the replicas have converged', converged);
     const again = await cluster.tryRun('member', 'add', '3');
     t.match(again, { code: 1, stderr: /replica-3 is already a member/ });
   });
@@ -54,7 +54,7 @@ void t.test('replicas are replaced, removed and added while a client keeps writi
 
 void t.test('recover after two of three replicas lost their disks', async (t) => {
   await cluster.kubectl(['create', 'configmap', 'kept', '--from-literal=a=1']);
-  await cluster.until('all replicas hold the same', converged);
+  await cluster.until('the replicas have converged', converged);
 
   const early = await cluster.tryRun('recover', '--yes');
   t.match(early, { code: 1, stderr: /components are running .*Stop the cluster first with `kuorum down`/ });
@@ -80,7 +80,7 @@ void t.test('recover after two of three replicas lost their disks', async (t) =>
 
   const up = await cluster.run('up', '--detach');
   t.match(up, /replica-1 +joined[^]*replica-3 +joined/);
-  const status = await cluster.until('all replicas hold the same', converged);
+  const status = await cluster.until('the replicas have converged', converged);
   t.equal(status.replicas.length, 3);
   t.match(await cluster.kubectl(['get', 'configmap', 'kept', '-o', 'jsonpath={.data.a}']), /^1$/);
   await cluster.kubectl(['create', 'configmap', 'new', '--from-literal=a=1']);
@@ -90,6 +90,6 @@ void t.test('recover after two of three replicas lost their disks', async (t) =>
     t.match(await cluster.kubectl(['get', 'configmap', 'new', 'kept', '-o', 'name']), /new\n.*kept/);
     await cluster.kubectl(['create', 'configmap', 'newer']);
     await cluster.run('start', 'replica-2');
-    await cluster.until('all replicas hold the same', converged);
+    await cluster.until('the replicas have converged', converged);
   });
 });

@@ -32,5 +32,5 @@ void t.test('members that joined a restored cluster restart with it', async (t) 
   t.equal(verified.match(/^ {2}sound$/gm)?.length, 3);
   t.notMatch(verified, /last values of 0 keys/);
   await cluster.run('up', '--detach');
-  await cluster.until('all replicas hold the same', converged);
+  await cluster.until('the replicas have converged', converged);
 });

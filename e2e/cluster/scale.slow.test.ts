@@ -44,12 +44,12 @@ void t.test('1 → 3 → 5 → 3 replicas without a failed write', async (t) => 
   t.strictSame((await Promise.all(writers.map((writer) => writer.faults()))).flat(), []);
 });
 
-void t.test('the added replicas serve without the first, and start again', async (t) => {
+void t.test('the added replicas accept writes without replica-1, and survive a restart', async (t) => {
   await cluster.run('stop', 'replica-1');
   await cluster.kubectl(['create', 'configmap', 'without-the-first']);
   await cluster.run('down');
   await cluster.run('up', '--detach');
-  t.equal((await cluster.until('all replicas hold the same', converged)).replicas.length, 3);
+  t.equal((await cluster.until('the replicas have converged', converged)).replicas.length, 3);
 });
 
 void t.test('a drain respects disruption budgets', async (t) => {
@@ -88,7 +88,7 @@ void t.test('an interrupted change is resumed, also after a stop, or is rolled b
   t.equal(await voters(), 3);
 });
 
-void t.test('a cluster that has grown is restored, and shrinks while it is stopped', async (t) => {
+void t.test('a scaled-up cluster can be restored from a snapshot, and scaled down while stopped', async (t) => {
   const file = join(t.testdir(), 'backup.db');
   await cluster.run('snapshot', 'save', file);
   await cluster.run('down');

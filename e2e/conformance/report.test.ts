@@ -139,7 +139,7 @@ void t.test('runInLanes runs each test once, serial ones alone, and stops betwee
   t.equal(done.length, 10);
 });
 
-void t.test('summaryOf keeps counts and failures, and counts equal reasons', async (t) => {
+void t.test('summaryOf counts outcomes, lists failures, and counts the tests for each reason', async (t) => {
   const summary = summaryOf([
     { name: 'a', outcome: 'passed', commit: 'c1' },
     { name: 'b', outcome: 'failed', reason: 'timeout', commit: 'c2' },

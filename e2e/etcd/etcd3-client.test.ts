@@ -64,7 +64,7 @@ void t.test('etcd3 on a store of three', async (t) => {
     t.equal(await etcd.get('mine/k').exists(), false);
   });
 
-  await t.test('if, then, else', async (t) => {
+  await t.test('transactions with if, then and else', async (t) => {
     const claim = (value: string) =>
       etcd
         .if('txn', 'Create', '==', 0)
@@ -221,7 +221,7 @@ void t.test('etcd3 on a store of three', async (t) => {
         const asked = strangers.map((stranger) => stranger.get('r/1').then(() => false, String));
         return (await Promise.all(asked)).every((refusal) => /user name is empty/.test(String(refusal)) === refuse);
       });
-    await untilAll('all ask for a name', true);
+    await untilAll('all members require authentication', true);
     const as = (username: string, password: string): Etcd3 => new Etcd3({ hosts, auth: { username, password } });
     const ann = as('ann', 'pass');
     const admin = as('root', 'secret');
@@ -234,7 +234,7 @@ void t.test('etcd3 on a store of three', async (t) => {
     await t.rejects(ann.put('s/1').value('x').exec(), { message: /permission denied/ });
     t.strictSame((await admin.getUsers()).map(({ name }) => name).sort(), ['ann', 'root']);
     await admin.auth.authDisable();
-    await untilAll('nobody asks any more', false);
+    await untilAll('no member requires authentication', false);
     t.equal(await etcd.get('r/1').string(), 'x');
   });
 });

@@ -4,7 +4,7 @@ import { events, persistentVolumeClaims, pods } from '../../../client/resources.
 import { eventually } from '../../../testing/eventually.ts';
 import { startCluster } from '../testing/cluster.ts';
 
-void t.test('an ephemeral volume gets a claim that its pod owns, and gets it again', async (t) => {
+void t.test('an ephemeral volume gets a claim that its pod owns, and a deleted claim is recreated', async (t) => {
   const { list, create, client } = await startCluster(t, {
     controllers: ['ephemeral-volume-controller'],
     leaderElect: false,

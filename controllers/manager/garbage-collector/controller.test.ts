@@ -26,28 +26,28 @@ void t.test(
     server.dropWatches();
     const uid = create(configMaps, { metadata: { name: 'owner' } }).metadata?.uid;
     create(clusterRoles, owned('role', uid));
-    await eventually('looked for without a namespace', () => server.requests.includes(`GET ${list}/owner`));
+    await eventually('the owner is looked up without a namespace', () => server.requests.includes(`GET ${list}/owner`));
     create(secrets, owned('kept', uid));
     create(secrets, owned('lost'));
-    await eventually('lost is gone', () => !store.find(secrets, 'default', 'lost'));
+    await eventually('the Secret "lost" is deleted', () => !store.find(secrets, 'default', 'lost'));
     await sleep(200);
     test.ok(store.find(secrets, 'default', 'kept'), 'its owner exists');
     test.ok(store.find(clusterRoles, '', 'role'));
   },
 );
 
-void t.test('an owner that a cluster-scoped object names wrongly is still found for others', async (test) => {
+void t.test('a wrong reference from a cluster-scoped object does not hide the owner from others', async (test) => {
   const { server, store, create } = await startCluster(test, options);
   const noPath = new FakeStatus(404, 'NotFound', 'the server could not find the requested resource');
   server.intercept = (_, path) => (path === `${list}/owner` ? noPath : undefined);
   create(clusterRoles, owned('role'));
-  await eventually('looked for without a namespace', () => server.requests.includes(`GET ${list}/owner`));
+  await eventually('the owner is looked up without a namespace', () => server.requests.includes(`GET ${list}/owner`));
   create(secrets, owned('lost'));
-  await eventually('lost is gone', () => !store.find(secrets, 'default', 'lost'), 10_000);
+  await eventually('the Secret "lost" is deleted', () => !store.find(secrets, 'default', 'lost'), 10_000);
   test.ok(store.find(clusterRoles, '', 'role'));
 });
 
-void t.test('a kind that cannot be listed blocks foreground deletion, but other work for only 30 s', async (test) => {
+void t.test('an unlistable kind blocks foreground deletion, and delays other deletions by 30 s', async (test) => {
   let aheadMs = 0;
   const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + aheadMs };
   const { server, store, create } = await startCluster(test, { ...options, clock });
@@ -59,7 +59,7 @@ void t.test('a kind that cannot be listed blocks foreground deletion, but other 
   await sleep(300);
   test.ok(store.find(secrets, 'default', 'lost'), 'waits');
   aheadMs = 30_000;
-  await eventually('lost is gone', () => !store.find(secrets, 'default', 'lost'));
+  await eventually('the Secret "lost" is deleted', () => !store.find(secrets, 'default', 'lost'));
   await sleep(300);
   test.ok(store.find(secrets, 'default', 'foreground'), 'the owner stays, as an unlisted resource may have dependents');
   server.intercept = () => undefined;
@@ -75,7 +75,7 @@ void t.test('an unknown owner kind triggers discovery at once', async (test) => 
   const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'Job', name: 'owner', uid: 'no-such-uid' }];
   create(secrets, { metadata: { name: 'lost', ownerReferences } });
   server.intercept = () => undefined;
-  await eventually('lost is gone', () => !store.find(secrets, 'default', 'lost'));
+  await eventually('the Secret "lost" is deleted', () => !store.find(secrets, 'default', 'lost'));
 });
 
 void t.test('an owner with another namespace, name or kind does not count, and an event reports it', async (test) => {
@@ -99,7 +99,7 @@ void t.test('an owner with another namespace, name or kind does not count, and a
   create(secrets, naming('of-a-secret', { kind: 'Secret' }));
   create(secrets, naming('right', {}));
   create(secrets, naming('twice', {}, { name: 'boss' }));
-  await eventually('the wrong ones are gone', () =>
+  await eventually('the objects with wrong references are deleted', () =>
     ['misnamed', 'of-a-secret'].every((name) => !store.find(secrets, 'default', name)),
   );
   await eventually('the one in another namespace is gone', () => !store.find(secrets, 'away', 'foreign'));

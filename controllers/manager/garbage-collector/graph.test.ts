@@ -71,7 +71,7 @@ void t.test(
   },
 );
 
-void t.test('the graph: the finalizer requests orphaning', (test) => {
+void t.test('the graph: deleting an object with the orphan finalizer queues it for orphaning', (test) => {
   const { put } = graph();
   put(meta('r'));
   test.strictSame([...put(meta('r', [], { deletionTimestamp: 'x', finalizers: ['orphan'] })).orphan], ['r']);
@@ -82,23 +82,29 @@ void t.test('planItem keeps or deletes an object according to the state of its o
   const owners = (...states: OwnerState[]) => states.map((state, i) => ({ reference: owner(`o${i}`), state }));
   const cases: [string, OwnerState[], boolean, string[], object][] = [
     ['no owners', [], false, [], { action: 'keep' }],
-    ['all there', ['solid'], false, [], { action: 'keep' }],
+    ['all owners exist', ['solid'], false, [], { action: 'keep' }],
     [
-      'some gone',
+      'some owners are gone',
       ['dangling', 'solid', 'waiting'],
       true,
       [],
       { action: 'dropOwners', owners: [owner('o0'), owner('o2')] },
     ],
-    ['all gone', ['dangling'], true, [], { action: 'delete', policy: 'Background' }],
+    ['all owners are gone', ['dangling'], true, [], { action: 'delete', policy: 'Background' }],
     [
-      'an owner waits, and it has dependents',
+      'an owner is in foreground deletion, and the object has dependents',
       ['waiting', 'dangling'],
       true,
       [],
       { action: 'delete', policy: 'Foreground' },
     ],
-    ['an owner waits, and it has no dependents', ['waiting'], false, [], { action: 'delete', policy: 'Background' }],
+    [
+      'an owner is in foreground deletion, and the object has no dependents',
+      ['waiting'],
+      false,
+      [],
+      { action: 'delete', policy: 'Background' },
+    ],
     ['has the orphan finalizer', ['dangling'], false, ['orphan'], { action: 'delete', policy: 'Orphan' }],
     [
       'has the foregroundDeletion finalizer',
@@ -149,7 +155,7 @@ void t.test('the graph: dependents that name an owner wrongly are examined, whic
   test.end();
 });
 
-void t.test('the graph: an owner without a namespace owns objects everywhere', (test) => {
+void t.test('the graph: a cluster-scoped owner can own objects in any namespace', (test) => {
   const { put } = graph();
   put(meta('boss', [], { namespace: '' }));
   for (const namespace of ['n', 'm', ''])

@@ -31,29 +31,54 @@ function limitedBy(current: number, desired: number, { up, down, changes = [], r
 }
 
 const cases: Record<string, readonly [current: number, desired: number, rules: Case, expected: string]> = {
-  'the defaults add 4 or double': [3, 40, {}, '7 ScaleUpLimit'],
-  'the defaults double large targets': [10, 40, {}, '20 ScaleUpLimit'],
-  'the larger policy wins': [10, 40, { up: { policies: [pods(5), percent(10)] } }, '15 ScaleUpLimit'],
-  'Min chooses the smaller one': [
+  'by default, a small workload grows by at most 4 pods': [3, 40, {}, '7 ScaleUpLimit'],
+  'by default, a large workload at most doubles': [10, 40, {}, '20 ScaleUpLimit'],
+  'the policy that allows more pods wins': [10, 40, { up: { policies: [pods(5), percent(10)] } }, '15 ScaleUpLimit'],
+  'selectPolicy Min uses the policy that adds fewer pods': [
     10,
     40,
     { up: { selectPolicy: 'Min', policies: [pods(5), percent(10)] } },
     '11 ScaleUpLimit',
   ],
-  'Disabled prevents scaling': [10, 40, { up: { selectPolicy: 'Disabled' } }, '10 ScaleUpLimit'],
-  'a percentage is rounded up on the way up': [1, 40, { up: { policies: [percent(10)] } }, '2 ScaleUpLimit'],
-  'a policy counts from the start of its period': [
+  'selectPolicy Disabled prevents scaling': [10, 40, { up: { selectPolicy: 'Disabled' } }, '10 ScaleUpLimit'],
+  'a Percent policy rounds the replicas up when scaling up': [
+    1,
+    40,
+    { up: { policies: [percent(10)] } },
+    '2 ScaleUpLimit',
+  ],
+  'pods added earlier in the period count against the policy': [
     8,
     40,
     { up: { policies: [pods(5)] }, changes: [[3, 30]] },
     '10 ScaleUpLimit',
   ],
-  'earlier periods do not count': [8, 40, { up: { policies: [pods(5)] }, changes: [[3, 61]] }, '13 ScaleUpLimit'],
+  'pods added before the period do not count': [
+    8,
+    40,
+    { up: { policies: [pods(5)] }, changes: [[3, 61]] },
+    '13 ScaleUpLimit',
+  ],
   'maxReplicas is a limit': [40, 90, {}, '50 TooManyReplicas'],
   'minReplicas is a limit': [10, 0, {}, '2 TooFewReplicas'],
-  'a percentage is cut off on the way down': [10, 2, { down: { policies: [percent(15)] } }, '8 ScaleDownLimit'],
-  'removed pods count, too': [7, 2, { down: { policies: [pods(4)] }, changes: [[-3, 30]] }, '6 ScaleDownLimit'],
-  'Min removes fewer': [10, 2, { down: { selectPolicy: 'Min', policies: [pods(1), percent(50)] } }, '9 ScaleDownLimit'],
+  'a Percent policy rounds the replicas down when scaling down': [
+    10,
+    2,
+    { down: { policies: [percent(15)] } },
+    '8 ScaleDownLimit',
+  ],
+  'pods removed earlier in the period count against the policy': [
+    7,
+    2,
+    { down: { policies: [pods(4)] }, changes: [[-3, 30]] },
+    '6 ScaleDownLimit',
+  ],
+  'selectPolicy Min uses the policy that removes fewer pods': [
+    10,
+    2,
+    { down: { selectPolicy: 'Min', policies: [pods(1), percent(50)] } },
+    '9 ScaleDownLimit',
+  ],
   'the scale-up window uses the lowest recommendation': [
     3,
     7,
@@ -89,7 +114,7 @@ void t.test('behaviours limit the speed of scaling', (t) => {
   t.end();
 });
 
-void t.test('an autoscaler remembers an hour, and a bounded number of recommendations', (t) => {
+void t.test('the history keeps at most one hour, and a bounded number of recommendations', (t) => {
   let history = newHistory(1, 0);
   for (let second = 1; second <= 10_000; second++) history = withRecommendation(history, second, second * 500);
   t.equal(history.recommendations.length, 4000);

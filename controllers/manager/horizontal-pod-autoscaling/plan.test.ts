@@ -17,9 +17,9 @@ const reasonsOf = ({ status }: Plan): Record<string, string | undefined> =>
 
 /** The target is half of a request of 100m, so each pod should use 50m. */
 const cases: Record<string, readonly [expected: number, situation: Situation]> = {
-  'twice the target doubles the replicas': [4, { pods: times(2, { use: 100 }) }],
+  'usage at twice the target doubles the replicas': [4, { pods: times(2, { use: 100 }) }],
   'within the tolerance nothing changes': [2, { pods: times(2, { use: 54 }) }],
-  'half of the target halves them, after the window': [
+  'usage at half the target halves the replicas after the stabilization window': [
     2,
     { pods: times(4, { use: 25 }), later: 301, history: { recommendations: [], changes: [] } },
   ],
@@ -30,32 +30,32 @@ const cases: Record<string, readonly [expected: number, situation: Situation]> =
     2,
     { wanted: 1, pods: [{ use: 100 }, { use: 900, isDeleted: true }, { use: 900, phase: 'Failed' }] },
   ],
-  'pending pods will take their part of the load': [
+  'when scaling up, pending pods are assumed to be idle': [
     4,
     { pods: [...times(2, { use: 100 }), ...times(2, { phase: 'Pending' })] },
   ],
-  'a pod that has just become ready will take its part, too': [
+  'when scaling up, a pod that has just become ready is assumed to be idle': [
     2,
     { pods: [{ use: 100 }, { use: 100, startedSecondsAgo: 20, changedSecondsAgo: 10 }] },
   ],
-  'an old pod that is overloaded and not ready counts': [
+  'the usage of a long-running pod counts even if the pod has become unready': [
     4,
     { pods: times(2, { use: 100, isReady: false, changedSecondsAgo: 60 }) },
   ],
-  'kubernetes#72775: the CPU time of a start is not load': [
+  'kubernetes#72775: the CPU usage of a pod that is still starting is ignored': [
     1,
     { wanted: 1, pods: [{ use: 50 }, { use: 900, startedSecondsAgo: 10, isReady: false }] },
   ],
-  'kubernetes#84142: a surge of idle pods without samples is not a reason for more': [
+  'kubernetes#84142: surge pods without metrics do not cause a scale-up': [
     1,
     { wanted: 1, pods: [{ use: 1 }, { phase: 'Running' }, { phase: 'Running' }] },
   ],
-  'kubernetes#129228: an unmeasured pod never scales up while the others are under the target': [
+  'kubernetes#129228: a pod without metrics causes no scale-up while the others are below the target': [
     3,
     { pods: [...times(2, { use: 40 }), {}] },
   ],
-  'an unmeasured pod counts as idle on the way up': [4, { pods: [...times(2, { use: 100 }), {}] }],
-  'an unmeasured pod counts with the target on the way down, also above 100 %': [
+  'when scaling up, a pod without metrics is assumed to be idle': [4, { pods: [...times(2, { use: 100 }), {}] }],
+  'when scaling down, a pod without metrics is assumed to use the target, even a target above 100 %': [
     3,
     {
       pods: [...times(3, { use: 100 }), {}],
@@ -63,8 +63,8 @@ const cases: Record<string, readonly [expected: number, situation: Situation]> =
       history: { recommendations: [], changes: [] },
     },
   ],
-  'a sidecar’s request counts': [1, { pods: [{ use: 100, sidecarRequest: 100 }] }],
-  'kubernetes#25238: after an apply has reset the replicas, they come back at once': [
+  'a sidecar’s request is part of the pod’s request': [1, { pods: [{ use: 100, sidecarRequest: 100 }] }],
+  'kubernetes#25238: after an apply has reset spec.replicas to 1, the autoscaler scales up at once': [
     4,
     { wanted: 1, present: 8, pods: times(8, { use: 50 }), history: newHistory(8, 0) },
   ],
@@ -142,7 +142,7 @@ const average = { type: 'AverageValue', averageValue: '10' };
 const value = { type: 'Value', value: '10' };
 const ingress = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', name: 'main' };
 const sources: Record<string, readonly [spec: MetricSpec, fetched: FetchedMetric, expected: number, name: string]> = {
-  'the memory of one container': [
+  'a ContainerResource metric': [
     {
       type: 'ContainerResource',
       containerResource: { name: 'memory', container: 'c', target: { type: 'AverageValue', averageValue: '1Mi' } },
@@ -151,25 +151,25 @@ const sources: Record<string, readonly [spec: MetricSpec, fetched: FetchedMetric
     4,
     'memory resource',
   ],
-  'requests of each pod': [
+  'a Pods metric': [
     { type: 'Pods', pods: { metric: { name: 'requests' }, target: average } },
     { samples: new Map(['p0', 'p1'].map((pod) => [pod, { value: 20_000n, atMs: 0, windowMs: 0 }])) },
     4,
     'pods metric requests',
   ],
-  'a value of an object': [
+  'an Object metric with a Value target': [
     { type: 'Object', object: { describedObject: ingress, metric: { name: 'requests' }, target: value } },
     { values: [15_000n] },
     3,
     'Ingress metric requests',
   ],
-  'a value of an object for each pod': [
+  'an Object metric with an AverageValue target': [
     { type: 'Object', object: { describedObject: ingress, metric: { name: 'requests' }, target: average } },
     { values: [30_000n] },
     3,
     'external metric requests(nil)',
   ],
-  'the length of a queue': [
+  'an External metric with an AverageValue target': [
     {
       type: 'External',
       external: { metric: { name: 'jobs', selector: { matchLabels: { queue: 'mail' } } }, target: average },
@@ -178,7 +178,7 @@ const sources: Record<string, readonly [spec: MetricSpec, fetched: FetchedMetric
     4,
     'external metric jobs(&LabelSelector{MatchLabels:map[string]string{queue: mail,},MatchExpressions:[]LabelSelectorRequirement{},})',
   ],
-  'an external value': [
+  'an External metric with a Value target': [
     { type: 'External', external: { metric: { name: 'lag' }, target: value } },
     { values: [20_000n] },
     4,
@@ -186,7 +186,7 @@ const sources: Record<string, readonly [spec: MetricSpec, fetched: FetchedMetric
   ],
 };
 
-void t.test('all sources of metrics give proposals', (t) => {
+void t.test('planAutoscaler computes a replica count from each type of metric', (t) => {
   for (const [title, [spec, fetched, expected, name]] of Object.entries(sources)) {
     const plan = planAutoscaler(viewOf({ pods: times(2, {}), spec: { metrics: [spec] }, fetched: [fetched] }));
     t.strictSame(plan.rescale, { replicas: expected, reason: `${name} above target` }, title);
@@ -217,21 +217,18 @@ void t.test('if one metric fails, the others may scale up but not down', (t) => 
   t.end();
 });
 
-void t.test(
-  'an autoscaler that may scale to zero starts its target again, but never one that a user has paused',
-  (t) => {
-    const lag = { type: 'External', external: { metric: { name: 'lag' }, target: value } };
-    const spec = { minReplicas: 0, metrics: [lag] };
-    const history = { recommendations: [], changes: [] };
-    const view = viewOf({ pods: times(1, {}), spec, fetched: [{ values: [0n] }], history });
-    const down = afterRescale(view, planAutoscaler(view), undefined);
-    t.equal(down.rescale?.replicas, 0);
-    t.hasStrict(reasonsOf(down), { ScaledToZero: 'ScaledToZero' });
-    const asleep: Situation = { wanted: 0, spec, fetched: [{ values: [25_000n] }], status: down.status };
-    t.equal(replicasOf(asleep), 3);
-    t.equal(replicasOf({ ...asleep, status: { desiredReplicas: 0 } }), 0);
-    const busy = viewOf({ pods: times(1, {}), spec: { metrics: [lag] }, fetched: [{ values: [25_000n] }], history });
-    t.hasStrict(reasonsOf(afterRescale(busy, planAutoscaler(busy), undefined)), { ScaledToZero: 'NotScaledToZero' });
-    t.end();
-  },
-);
+void t.test('an autoscaler scales up from zero only if it scaled to zero itself, not if a user did', (t) => {
+  const lag = { type: 'External', external: { metric: { name: 'lag' }, target: value } };
+  const spec = { minReplicas: 0, metrics: [lag] };
+  const history = { recommendations: [], changes: [] };
+  const view = viewOf({ pods: times(1, {}), spec, fetched: [{ values: [0n] }], history });
+  const down = afterRescale(view, planAutoscaler(view), undefined);
+  t.equal(down.rescale?.replicas, 0);
+  t.hasStrict(reasonsOf(down), { ScaledToZero: 'ScaledToZero' });
+  const asleep: Situation = { wanted: 0, spec, fetched: [{ values: [25_000n] }], status: down.status };
+  t.equal(replicasOf(asleep), 3);
+  t.equal(replicasOf({ ...asleep, status: { desiredReplicas: 0 } }), 0);
+  const busy = viewOf({ pods: times(1, {}), spec: { metrics: [lag] }, fetched: [{ values: [25_000n] }], history });
+  t.hasStrict(reasonsOf(afterRescale(busy, planAutoscaler(busy), undefined)), { ScaledToZero: 'NotScaledToZero' });
+  t.end();
+});

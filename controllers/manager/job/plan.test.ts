@@ -62,7 +62,7 @@ const view = (of: Job, pods: Pod[] = [], backoff: Backoff = noBackoff): JobView 
 const failed = (name: string, facts: PodFacts = {}): Pod => pod(name, { phase: 'Failed', ...facts });
 const done = (name: string, facts: PodFacts = {}): Pod => pod(name, { phase: 'Succeeded', ...facts });
 
-void t.test('IndexSet reads and writes the short form', (test) => {
+void t.test('IndexSet parses and prints index ranges such as 1,3-5,7', (test) => {
   for (const [text, short] of [
     ['', ''],
     ['1,3-5,7', '1,3-5,7'],
@@ -87,20 +87,20 @@ void t.test('planPods creates and deletes a Job’s pods according to parallelis
   const cases: [string, JobView, string][] = [
     ['a new Job gets as many pods as its parallelism', view(job({ parallelism: 3, completions: 5 })), 'create 3'],
     [
-      'no more than the remaining completions',
+      'no more pods are created than completions remain',
       view(job({ parallelism: 3, completions: 5 }, { succeeded: 4 })),
       'create 1',
     ],
-    ['enough run', view(job(), [pod('a')]), 'none'],
+    ['enough pods are running', view(job(), [pod('a')]), 'none'],
     ['one too many: the pending pod is deleted', view(job(), [pod('a'), pod('b', { phase: 'Pending' })]), '-b'],
-    ['work queue: full before the first success', view(job({ parallelism: 2, completions: undefined })), 'create 2'],
+    ['work queue: starts at full parallelism', view(job({ parallelism: 2, completions: undefined })), 'create 2'],
     [
       'work queue: no new pods after a success',
       view(job({ parallelism: 2, completions: undefined }), [done('a'), pod('b')]),
       'none',
     ],
     ['suspended', view(job({ suspend: true }), [pod('a')]), '-a'],
-    ['a failure delays the next', view(job(), [failed('a', { endedAgo: 4 })]), 'wait 6000'],
+    ['a failure delays the next pod', view(job(), [failed('a', { endedAgo: 4 })]), 'wait 6000'],
     [
       'a second failure doubles the delay',
       view(job({}, { failed: 1 }), [failed('a')], { failures: 1, lastFailureMs: 0 }),
@@ -113,7 +113,7 @@ void t.test('planPods creates and deletes a Job’s pods according to parallelis
       view(job({ podReplacementPolicy: 'Failed' }), [pod('a', { isLeaving: true })]),
       'none',
     ],
-    ['Indexed: the first indexes', view(job(indexed)), 'create 0 1 2'],
+    ['Indexed: creates pods for the lowest indexes first', view(job(indexed)), 'create 0 1 2'],
     [
       'Indexed: creates pods for the remaining indexes',
       view(job(indexed, { completedIndexes: '0-1' }), [pod('c', { index: 2 })]),
@@ -135,7 +135,7 @@ void t.test('planPods creates and deletes a Job’s pods according to parallelis
       'create 1 2',
     ],
     [
-      'an index that failed for good is not tried again',
+      'an index that has exceeded backoffLimitPerIndex is not retried',
       view(job(perIndex), [failed('a', { index: 0, failures: 2, endedAgo: 999 })]),
       'create 1 2 3',
     ],
@@ -161,25 +161,25 @@ void t.test('verdictOf returns when and why a Job ends', (test) => {
   const perIndex = { ...indexed, backoffLimitPerIndex: 0 };
   const successPolicy = { rules: [{ succeededIndexes: '0,2', succeededCount: 1 }] };
   const cases: [string, JobView, string | undefined][] = [
-    ['it continues', view(job(), [pod('a')]), undefined],
-    ['as many failures as are allowed', view(job({ backoffLimit: 1 }), [failed('a')]), undefined],
-    ['one more', view(job({ backoffLimit: 1 }, { failed: 1 }), [failed('a')]), 'Failed BackoffLimitExceeded'],
+    ['a pod is still running', view(job(), [pod('a')]), undefined],
+    ['as many failures as backoffLimit', view(job({ backoffLimit: 1 }), [failed('a')]), undefined],
+    ['over backoffLimit', view(job({ backoffLimit: 1 }, { failed: 1 }), [failed('a')]), 'Failed BackoffLimitExceeded'],
     [
       'counted pods are not counted again',
       view(job({ backoffLimit: 0 }), [failed('a', { isCounted: true })]),
       undefined,
     ],
     [
-      'OnFailure: restarts count',
+      'OnFailure: container restarts count toward backoffLimit',
       view(job({ backoffLimit: 2, template: { spec: { containers: [], restartPolicy: 'OnFailure' } } }), [
         pod('a', { restarts: 2 }),
       ]),
       'Failed BackoffLimitExceeded',
     ],
-    ['too late', view(job({ activeDeadlineSeconds: 100 })), 'Failed DeadlineExceeded'],
-    ['in time', view(job({ activeDeadlineSeconds: 101 })), undefined],
-    ['an ignored failure', view(job({ ...policy, backoffLimit: 0 }), [failed('a')]), undefined],
-    ['a fatal one', view(job(policy), [failed('a', { code: 42 })]), 'Failed PodFailurePolicy'],
+    ['the deadline has passed', view(job({ activeDeadlineSeconds: 100 })), 'Failed DeadlineExceeded'],
+    ['the deadline has not passed', view(job({ activeDeadlineSeconds: 101 })), undefined],
+    ['an Ignore rule matches', view(job({ ...policy, backoffLimit: 0 }), [failed('a')]), undefined],
+    ['a FailJob rule matches', view(job(policy), [failed('a', { code: 42 })]), 'Failed PodFailurePolicy'],
     [
       'an existing FailureTarget condition is final',
       view(job({}, { conditions: [{ type: 'FailureTarget', status: 'True', reason: 'Why', message: 'm' }] })),
@@ -191,14 +191,18 @@ void t.test('verdictOf returns when and why a Job ends', (test) => {
       'Failed FailedIndexes',
     ],
     [
-      'FailIndex does not wait for the limit',
+      'a FailIndex rule fails the index before backoffLimitPerIndex is reached',
       view(job({ ...perIndex, ...policy, backoffLimitPerIndex: 9, maxFailedIndexes: 0 }), [
         failed('a', { index: 0, code: 5 }),
       ]),
       'Failed MaxFailedIndexesExceeded',
     ],
-    ['enough succeeded', view(job({ ...indexed, successPolicy }), [done('c', { index: 2 })]), 'Complete SuccessPolicy'],
-    ['the wrong one succeeded', view(job({ ...indexed, successPolicy }), [done('b', { index: 1 })]), undefined],
+    [
+      'success policy met',
+      view(job({ ...indexed, successPolicy }), [done('c', { index: 2 })]),
+      'Complete SuccessPolicy',
+    ],
+    ['a success outside the policy', view(job({ ...indexed, successPolicy }), [done('b', { index: 1 })]), undefined],
   ];
   for (const [name, of, expected] of cases) {
     const verdict = verdictOf(of);
@@ -273,7 +277,7 @@ void t.test('only failures after the last success add to the backoff', (test) =>
     ['another failure', [], [failed('a')], 3],
     ['a success', [done('a')], [], 0],
     ['a failure before the success', [done('a')], [failed('b', { endedAgo: 5 })], 0],
-    ['a failure after it', [done('a', { endedAgo: 5 })], [failed('b')], 1],
+    ['a failure after the success', [done('a', { endedAgo: 5 })], [failed('b')], 1],
   ];
   for (const [name, succeeded, failures, expected] of cases)
     test.equal(nextBackoff({ failures: 2, lastFailureMs: 1 }, succeeded, failures).failures, expected, name);

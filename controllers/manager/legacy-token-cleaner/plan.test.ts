@@ -17,8 +17,8 @@ void t.test('planTokenCleanup invalidates, and later deletes, only generated tok
   const young = { metadata: { name: 'token', creationTimestamp: '2026-01-01T00:00:00Z' } };
   const cases: [string, Secret, ServiceAccount | undefined, isMounted: boolean, string][] = [
     ['never used', secret(), lister, false, 'invalidate'],
-    ['used long ago', secret(used('2025-06-14')), lister, false, 'invalidate'],
-    ['used a year ago', secret(used('2025-06-15')), lister, false, 'keep'],
+    ['last used over a year ago', secret(used('2025-06-14')), lister, false, 'invalidate'],
+    ['last used exactly a year ago', secret(used('2025-06-15')), lister, false, 'keep'],
     ['an unreadable date', secret(used('yesterday')), lister, false, 'keep'],
     ['young', secret({}, young), lister, false, 'keep'],
     ['another type', secret({}, { type: 'Opaque' }), lister, false, 'keep'],
@@ -26,14 +26,14 @@ void t.test('planTokenCleanup invalidates, and later deletes, only generated tok
     ['without a service account', secret(), undefined, false, 'keep'],
     ['mounted by a pod', secret(), lister, true, 'keep'],
     ['invalid for less than a year', secret(invalid('2025-12-01')), lister, false, 'keep'],
-    ['invalid for longer', secret(invalid('2025-06-01')), lister, false, 'delete'],
+    ['invalid for over a year', secret(invalid('2025-06-01')), lister, false, 'delete'],
   ];
   for (const [name, of, account, isMounted, expected] of cases)
     t.equal(planTokenCleanup(of, { account, isMounted, periodMs, nowMs }), expected, name);
   t.end();
 });
 
-void t.test('isTrackedLongEnough counts from the day after the first record', (t) => {
+void t.test('isTrackedLongEnough counts from the day after tracking began', (t) => {
   t.ok(isTrackedLongEnough('2025-06-14', periodMs, nowMs));
   t.notOk(isTrackedLongEnough('2025-06-15', periodMs, nowMs));
   t.notOk(isTrackedLongEnough(undefined, periodMs, nowMs));

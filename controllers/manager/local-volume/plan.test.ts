@@ -28,7 +28,7 @@ const node = (annotations: Record<string, string>): Node => ({
 });
 const ready = node({ [volumesFolderAnnotation]: '/data/volumes', [volumesIdAnnotation]: 'id-1' });
 
-void t.test('planProvision makes a folder of the chosen node into a volume', (t) => {
+void t.test('planProvision creates a hostPath volume on the selected node', (t) => {
   t.hasStrict(
     planProvision(claim(), storageClass, () => ready),
     {
@@ -47,12 +47,12 @@ void t.test('planProvision makes a folder of the chosen node into a volume', (t)
     },
   );
   const cases: [string, PersistentVolumeClaim, Node | undefined, string][] = [
-    ['for many nodes', claim({ accessModes: ['ReadWriteMany'] }), ready, 'refuse'],
+    ['a ReadWriteMany claim', claim({ accessModes: ['ReadWriteMany'] }), ready, 'refuse'],
     ['a block volume on a node without block support', claim({ volumeMode: 'Block' }), ready, 'refuse'],
-    ['with a selector', claim({ selector: {} }), ready, 'refuse'],
-    ['no node yet', claim({}, ''), ready, 'wait'],
+    ['a claim with a selector', claim({ selector: {} }), ready, 'refuse'],
+    ['no node is selected yet', claim({}, ''), ready, 'wait'],
     ['a node that is gone', claim(), undefined, 'reschedule'],
-    ['a node that keeps no volumes', claim(), node({}), 'reschedule'],
+    ['a node without a volumes folder', claim(), node({}), 'reschedule'],
   ];
   for (const [title, wants, there, expected] of cases) {
     t.equal(planProvision(wants, storageClass, () => there).do, expected, title);
@@ -83,7 +83,7 @@ void t.test('nodes that share a folder can all use a volume, and remove it', (t)
   t.end();
 });
 
-void t.test('planRemoval: the folder goes first, then the volume', (t) => {
+void t.test('planRemoval deletes a volume only after its node has removed the folder', (t) => {
   const volume = (phase: string, persistentVolumeReclaimPolicy = 'Delete'): PersistentVolume => ({
     metadata: { name, annotations: { [provisionedBy]: localProvisioner, [selectedNode]: 'n1' } },
     spec: { persistentVolumeReclaimPolicy },
@@ -95,8 +95,8 @@ void t.test('planRemoval: the folder goes first, then the volume', (t) => {
     ['retained', volume('Released', 'Retain'), ready, 'none'],
     ["another provisioner's", { ...volume('Released'), metadata: { name } }, ready, 'none'],
     ['released', volume('Released'), ready, 'ask-node'],
-    ['the node was asked', volume('Released'), asked('remove'), 'wait'],
-    ['the node has done it', volume('Released'), asked('removed'), 'delete'],
+    ['the node was asked to remove the folder', volume('Released'), asked('remove'), 'wait'],
+    ['the node has removed the folder', volume('Released'), asked('removed'), 'delete'],
     ['the node is gone', volume('Released'), undefined, 'delete'],
   ];
   for (const [title, object, there, expected] of cases) t.equal(planRemoval(object, there), expected, title);

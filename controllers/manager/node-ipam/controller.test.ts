@@ -5,7 +5,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { startControllerManager } from '../controller-manager.ts';
 import { log, startCluster } from '../testing/cluster.ts';
 
-void t.test('new nodes get ranges of both families, which are freed when the nodes are deleted', async (test) => {
+void t.test('a node gets an IPv4 and an IPv6 pod CIDR, which are freed when the node is deleted', async (test) => {
   const { store, client, create } = await startCluster(test, { controllers: [], leaderElect: false });
   create(nodes, { metadata: { name: 'old' }, spec: { podCIDR: '10.244.0.0/24', podCIDRs: ['10.244.0.0/24'] } });
   create(nodes, { metadata: { name: 'first' } });

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { RangePool } from './range-pool.ts';
 
-void t.test('RangePool gives each owner a separate part, and reuses released parts last', (t) => {
+void t.test('RangePool gives each owner its own subnet, and reuses released subnets last', (t) => {
   const pool = new RangePool('10.244.0.0/22', 24);
   t.equal(pool.take('a'), '10.244.0.0/24');
   t.equal(pool.take('a'), '10.244.0.0/24', 'the same owner gets the same range again');

@@ -5,7 +5,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { startControllerManager } from '../controller-manager.ts';
 import { log, startCluster } from '../testing/cluster.ts';
 
-void t.test('a new leader keeps the taints of dead nodes with their times', async (test) => {
+void t.test('a new leader keeps the taints of dead nodes, including their timeAdded', async (test) => {
   const { server, store, client, create } = await startCluster(test, { controllers: [], leaderElect: false });
   const status = (ready: string) => ({ conditions: [{ type: 'Ready', status: ready }] });
   const taints = ['NoSchedule', 'NoExecute'].map((effect) => ({
@@ -25,7 +25,7 @@ void t.test('a new leader keeps the taints of dead nodes with their times', asyn
   test.notOk(server.requests.some((line) => line.startsWith('PATCH') && line.includes('/nodes/dead')));
 });
 
-void t.test('a silent node gets all of its taints in one change, and its pods leave', async (test) => {
+void t.test('a node without heartbeats gets all its taints in one update, and its pods are evicted', async (test) => {
   const controllers = ['node-lifecycle-controller', 'taint-eviction-controller'];
   const { server, store, create, patch, list } = await startCluster(test, { controllers, nodeMonitorGraceMs: 500 });
   const ready = { type: 'Ready', status: 'True' };

@@ -70,7 +70,7 @@ void t.test('a node’s conditions become Unknown after a grace period without a
   test.end();
 });
 
-void t.test('planEvictions: one node at a time, and none when everything looks dead', (test) => {
+void t.test('planEvictions starts on one node at a time, and on none if all nodes are down', (test) => {
   const names = (nodes: Node[], secondsLater = 0): string[] => {
     const input = { nodes, budgets: new Map(), allowed: new Set<string>(), nowMs: 0, rate: 0.1 };
     const { mayEvict, budgets } = planEvictions(input);
@@ -94,7 +94,11 @@ void t.test('planEvictions: one node at a time, and none when everything looks d
     [],
     'evictions are canceled if all nodes are down',
   );
-  test.strictSame(names([a, node('c', 'True', { zone: 'z2' })]), ['a'], 'one zone of two');
+  test.strictSame(
+    names([a, node('c', 'True', { zone: 'z2' })]),
+    ['a'],
+    'evictions continue if only one of two zones is down',
+  );
   test.equal(zoneState([a, b, node('c', 'Unknown'), ok]), 'partial');
   test.strictSame(names([a, b, node('c', 'Unknown'), ok]), [], 'no evictions in a small, mostly unhealthy zone');
   test.end();
@@ -121,7 +125,7 @@ void t.test('evictionTimeMs uses the shortest toleration, counted from the taint
   test.equal(
     due({ operator: 'Exists' }, { key: 'k', operator: 'Exists', tolerationSeconds: 5 }),
     addedMs + 5_000,
-    'the shortest counts',
+    'the shortest toleration applies',
   );
   const later = (ms: number): string => new Date(addedMs + ms).toISOString();
   const spec = { tolerations: [{ operator: 'Exists', tolerationSeconds: 300 }], containers: [] };

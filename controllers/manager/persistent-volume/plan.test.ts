@@ -59,7 +59,7 @@ void t.test('planClaim chooses the volume', (t) => {
     chosen: string | undefined,
   ][] = [
     [
-      'the smallest that is large enough',
+      'the smallest volume that is large enough',
       claim(),
       [
         volume('big', { capacity: { storage: '5Gi' } }),
@@ -69,37 +69,42 @@ void t.test('planClaim chooses the volume', (t) => {
       'fits',
     ],
     [
-      'of its class',
+      'a volume of the claim’s storage class',
       claim({ storageClassName: 'now' }),
       [volume('none'), volume('own', { storageClassName: 'now' })],
       'own',
     ],
-    ['with its access modes', claim({ accessModes: ['ReadWriteMany'] }), [volume('one')], undefined],
-    ['with its volume mode', claim({ volumeMode: 'Block' }), [volume('files')], undefined],
+    ['no volume that lacks the access mode', claim({ accessModes: ['ReadWriteMany'] }), [volume('one')], undefined],
+    ['no volume with another volume mode', claim({ volumeMode: 'Block' }), [volume('files')], undefined],
     [
-      'that its selector selects',
+      'a volume that matches the claim’s selector',
       claim({ selector: { matchLabels: { a: 'b' } } }),
       [volume('other'), volume('labelled', { labels: { a: 'b' } })],
       'labelled',
     ],
-    ['that is free', claim(), [volume('released', { status: { phase: 'Released' } })], undefined],
+    ['no released volume', claim(), [volume('released', { status: { phase: 'Released' } })], undefined],
     [
-      'that is reserved for it',
+      'a volume reserved for the claim, even a larger one',
       claim(),
       [volume('free'), volume('kept', { claimRef: ref(), capacity: { storage: '9Gi' } })],
       'kept',
     ],
-    ['not one reserved for another claim', claim(), [volume('kept', { claimRef: ref(undefined, 'other') })], undefined],
-    ['not one of an earlier claim of its name', claim(), [volume('old', { claimRef: ref('u0') })], undefined],
-    ['that it names', claim({ volumeName: 'b' }), [volume('a'), volume('b')], 'b'],
     [
-      'none if the class waits for the scheduler',
+      'no volume reserved for another claim',
+      claim(),
+      [volume('kept', { claimRef: ref(undefined, 'other') })],
+      undefined,
+    ],
+    ['no volume of an earlier claim with the same name', claim(), [volume('old', { claimRef: ref('u0') })], undefined],
+    ['the volume in volumeName', claim({ volumeName: 'b' }), [volume('a'), volume('b')], 'b'],
+    [
+      'no unreserved volume if the class is WaitForFirstConsumer',
       claim({ storageClassName: 'later' }),
       [volume('a', { storageClassName: 'later' })],
       undefined,
     ],
     [
-      'that the scheduler chose',
+      'the volume that the scheduler reserved for the claim',
       claim({ storageClassName: 'later' }),
       [volume('a', { storageClassName: 'later', claimRef: ref('u1') })],
       'a',
@@ -114,7 +119,7 @@ void t.test('planClaim chooses the volume', (t) => {
   t.end();
 });
 
-void t.test('planClaim writes both objects like Kubernetes, and then nothing more', (t) => {
+void t.test('planClaim updates the volume and the claim as Kubernetes does, then plans no more writes', (t) => {
   const first = planClaim(claim(), view([volume('v')]));
   t.hasStrict(first, {
     volume: {

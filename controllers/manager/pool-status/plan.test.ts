@@ -61,7 +61,7 @@ void t.test('poolsStatus adds up partitions and shared capacity', (t) => {
   t.end();
 });
 
-void t.test('endMsOf counts from the answer, or from the creation', (t) => {
+void t.test('endMsOf: a request expires an hour after its status, or else a day after its creation', (t) => {
   const created = { metadata: { creationTimestamp: '2026-01-01T00:00:00Z' }, spec: { driver: 'd.io' } };
   t.equal(endMsOf(created), Date.parse('2026-01-02T00:00:00Z'));
   const status = poolsStatus(created.spec, devices, '2026-01-01T05:00:00Z');

@@ -39,10 +39,10 @@ function pod(
   };
 }
 
-void t.test('podsToDelete has Kubernetes’ order', (test) => {
+void t.test('podsToDelete picks pods in the same order as Kubernetes', (test) => {
   // each case: the pod to delete, and a pod to keep that differs in one respect
   const cases: [string, Pod, Pod][] = [
-    ['not assigned', pod('x', { node: '' }), pod('a')],
+    ['unscheduled before scheduled', pod('x', { node: '' }), pod('a')],
     ['pending before running', pod('x', { phase: 'Pending' }), pod('a')],
     ['unknown before running', pod('x', { phase: 'Unknown' }), pod('a')],
     ['pending before unknown', pod('x', { phase: 'Pending' }), pod('a', { phase: 'Unknown' })],
@@ -52,7 +52,7 @@ void t.test('podsToDelete has Kubernetes’ order', (test) => {
     ['ready for less time', pod('x', { readyFor: 10 }), pod('a', { readyFor: 10_000 })],
     ['more restarts', pod('x', { restarts: 3 }), pod('a', { restarts: 1 })],
     ['younger', pod('x', { age: 10 }), pod('a', { age: 10_000 })],
-    ['ages of one magnitude: by uid', pod('a', { age: 2000 }), pod('x', { age: 1999 })],
+    ['the uid decides between pods of similar age', pod('a', { age: 2000 }), pod('x', { age: 1999 })],
   ];
   for (const [name, goes, stays] of cases) {
     test.strictSame(podsToDelete([stays, goes], [], 1, nowMs), [goes], name);

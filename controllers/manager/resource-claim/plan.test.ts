@@ -31,7 +31,7 @@ void t.test('claimFromTemplate makes a claim that the pod owns', (t) => {
   t.end();
 });
 
-void t.test('planClaim frees the devices with the last consumer', (t) => {
+void t.test('planClaim deallocates the devices when the last consumer is gone', (t) => {
   t.equal(planClaim(claimOf(['a']), [consumer('a')]), undefined);
   t.equal(planClaim(claimOf([]), []), undefined, 'not reserved yet');
   t.strictSame(planClaim(claimOf(['a', 'b']), [consumer('b')]), {

@@ -9,20 +9,17 @@ import { startCluster } from '../testing/cluster.ts';
 /** slightly longer than the delay before a written quota is checked again */
 const quietMs = 2500;
 
-void t.test(
-  'a count that waits for a list that never comes does not keep the controllers from stopping',
-  async (test) => {
-    const controllers = ['resourcequota-controller'];
-    const { create, server, manager } = await startCluster(test, { controllers, leaderElect: false });
-    const isList = (path: string): boolean => path.endsWith('/configmaps');
-    server.intercept = (method, path) =>
-      method === 'GET' && isList(path) ? new FakeStatus(503, 'ServiceUnavailable', 'not now') : undefined;
-    create(resourceQuotas, { metadata: { name: 'q' }, spec: { hard: { 'count/configmaps': '1' } } });
-    await eventually('asked for', () => server.requests.some((line) => isList(line.split(/[ ?]/)[1] ?? '')));
-    await manager.stop();
-    test.pass('stopped');
-  },
-);
+void t.test('the controllers can stop while a quota waits for a list request that keeps failing', async (test) => {
+  const controllers = ['resourcequota-controller'];
+  const { create, server, manager } = await startCluster(test, { controllers, leaderElect: false });
+  const isList = (path: string): boolean => path.endsWith('/configmaps');
+  server.intercept = (method, path) =>
+    method === 'GET' && isList(path) ? new FakeStatus(503, 'ServiceUnavailable', 'not now') : undefined;
+  create(resourceQuotas, { metadata: { name: 'q' }, spec: { hard: { 'count/configmaps': '1' } } });
+  await eventually('asked for', () => server.requests.some((line) => isList(line.split(/[ ?]/)[1] ?? '')));
+  await manager.stop();
+  test.pass('stopped');
+});
 
 void t.test('a kind that cannot be listed does not delay other quotas', async (test) => {
   const controllers = ['resourcequota-controller'];
@@ -37,7 +34,7 @@ void t.test('a kind that cannot be listed does not delay other quotas', async (t
   await eventually('asked for', () => server.requests.some((line) => line.startsWith('GET /api/v1/configmaps')));
   for (const name of ['q2', 'q3', 'q4', 'q5']) counting(name);
   create(resourceQuotas, { metadata: { name: 'other' }, spec: { hard: { pods: '1' } } });
-  await eventually('the other is counted', () => used('other') !== undefined, 20_000);
+  await eventually('the other quota has its usage', () => used('other') !== undefined, 20_000);
   server.intercept = () => undefined;
   await eventually('counted once the list succeeds', () => JSON.stringify(used('q1')) === '{"count/configmaps":"0"}');
 });

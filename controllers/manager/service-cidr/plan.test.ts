@@ -25,14 +25,19 @@ void t.test('planRange protects a range with a finalizer until it is deleted and
       [],
       { action: 'report', ready: { status: 'True' } } as RangeStep,
     ],
-    ['and stays so', range('new', '10.97.0.0/16', undefined, 'True'), [], undefined],
+    ['a ready range needs no change', range('new', '10.97.0.0/16', undefined, 'True'), [], undefined],
     [
       'a deleted range is released if unused',
       range('old', '10.97.0.0/16', gone),
       [address('10.96.0.1')],
       { action: 'release' },
     ],
-    ['but not at once', range('old', '10.97.0.0/16', '2026-01-01T00:00:55Z'), [], { action: 'wait', ms: 5_000 }],
+    [
+      'a range that was just deleted is not released yet',
+      range('old', '10.97.0.0/16', '2026-01-01T00:00:55Z'),
+      [],
+      { action: 'wait', ms: 5_000 },
+    ],
     [
       'an allocated address blocks the deletion',
       range('old', '10.97.0.0/16', gone),
@@ -52,7 +57,7 @@ void t.test('planRange protects a range with a finalizer until it is deleted and
       { action: 'release' },
     ],
     [
-      'both families count',
+      'an IPv6 address blocks the deletion of a dual-stack range',
       range('old', '10.96.7.0/24 fd00::/112', gone),
       [address('fd00::9')],
       { action: 'report', ready: { status: 'False' } } as RangeStep,

@@ -5,7 +5,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
 import { startCluster, template } from '../testing/cluster.ts';
 
-void t.test('a StatefulSet comes up, rolls, rolls back to the same revision, and shrinks', async (test) => {
+void t.test('a StatefulSet starts, updates, rolls back to its earlier revision, and scales down', async (test) => {
   const controllers = ['statefulset-controller'];
   const { store, create, patch, list, runPods } = await startCluster(test, { controllers, leaderElect: false });
   const spec = {

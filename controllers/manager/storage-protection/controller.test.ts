@@ -48,7 +48,7 @@ void t.test('a deleted volume stays while it is bound', async (test) => {
   await eventually('released', () => names(persistentVolumes).length === 0);
 });
 
-void t.test('a deleted class stays while a claim names it', async (test) => {
+void t.test('a deleted VolumeAttributesClass stays while a claim refers to it', async (test) => {
   const { create, make, remove, names } = await start(test);
   make(volumeAttributesClasses, 'gold', 'vac-protection');
   create(persistentVolumeClaims, { metadata: { name: 'c' }, spec: { volumeAttributesClassName: 'gold' } });

@@ -22,7 +22,7 @@ void t.test('nextMigration continues a running migration, or else picks the olde
   t.end();
 });
 
-void t.test('resourceKey names resources as their definitions do', (t) => {
+void t.test('resourceKey has the format of a CustomResourceDefinition’s name', (t) => {
   t.equal(resourceKey(migration('a')), 'deployments.apps');
   t.equal(resourceKey({ spec: { resource: { group: '', resource: 'pods' } } }), 'pods.');
   t.end();

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { expanderOf } from './plan.ts';
 
-void t.test('expanderOf names the driver that replaced an old plugin', (t) => {
+void t.test('expanderOf returns the CSI driver that replaced an in-tree plugin', (t) => {
   t.match(expanderOf({ spec: { awsElasticBlockStore: { volumeID: 'v' } } }), {
     driver: 'ebs.csi.aws.com',
     message: /^CSI migration enabled for kubernetes\.io\/aws-ebs/,

@@ -8,14 +8,14 @@ const basic: PodGroup = { spec: { schedulingPolicy: { basic: {} } } };
 const pod = (spec: Partial<PodSpec> = {}): Pod => ({ spec: { containers: [], priority: 5, ...spec } });
 const gated = pod({ schedulingGates: [{ name: 'g' }] });
 
-void t.test('isGroupReady: a group is tried when it may become complete', (t) => {
+void t.test('isGroupReady: a gang is ready for scheduling once it has minCount pods', (t) => {
   const cases: Readonly<Record<string, readonly [PodGroup, Pod[], number, boolean]>> = {
     'too few pods': [gang(2), [pod()], 0, false],
     'enough pods': [gang(2), [pod(), pod()], 0, true],
-    'enough with those that have a node': [gang(2), [pod()], 1, true],
+    'enough pods, counting the scheduled ones': [gang(2), [pod()], 1, true],
     'no pending pods': [gang(2), [], 2, false],
-    'one has a gate': [gang(1), [pod(), gated], 0, false],
-    'no gang': [basic, [pod()], 0, true],
+    'one pod has a scheduling gate': [gang(1), [pod(), gated], 0, false],
+    'a group without a gang policy': [basic, [pod()], 0, true],
   };
   for (const [title, [group, waiting, scheduled, expected]] of Object.entries(cases)) {
     t.equal(isGroupReady(group, waiting, scheduled), expected, title);
@@ -23,7 +23,7 @@ void t.test('isGroupReady: a group is tried when it may become complete', (t) =>
   t.end();
 });
 
-void t.test('groupFault: pods of a group agree on scheduler, priority and preemption', (t) => {
+void t.test('groupFault reports pods that differ in scheduler, priority or preemption policy', (t) => {
   const all = 'all pods in a single pod group should have the same';
   t.equal(groupFault(gang(1), [pod(), pod()]), undefined);
   t.equal(

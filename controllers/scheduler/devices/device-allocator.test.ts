@@ -49,14 +49,19 @@ const part = (memory: string) => [{ counterSet: 'card', counters: { memory: { va
 const shared = { requests: { memory: '30Gi' } };
 
 const cases: Record<string, Case> = {
-  'a device that a later request needs is left to it': {
+  'an earlier request does not take the only device that fits a later one': {
     slices: two,
     claims: [claim(request('any')), claim(request('large', 1, large))],
     expected: 'any=g1 large=g0',
   },
-  'devices of other claims are taken': { slices: two, claims: [claim(request('a'))], taken: ['g0'], expected: 'a=g1' },
+  'devices allocated to other claims are skipped': {
+    slices: two,
+    claims: [claim(request('a'))],
+    taken: ['g0'],
+    expected: 'a=g1',
+  },
   'too few devices': { slices: two, claims: [claim(request('a', 3))], expected: 'cannot allocate all claims' },
-  'the first alternative that works': {
+  'firstAvailable uses the first subrequest that can be satisfied': {
     slices: two,
     claims: [
       claim({
@@ -69,12 +74,12 @@ const cases: Record<string, Case> = {
     ],
     expected: 'a/all=g0 a/all=g1',
   },
-  'devices that share an attribute': {
+  'matchAttribute selects devices with the same value': {
     slices: [slice([gpu('g0', '1Gi'), gpu('g1', '1Gi'), gpu('g2', '1Gi')])],
     claims: [constrained],
     expected: 'a=g0 a=g2',
   },
-  'partitions of a GPU use up its memory': {
+  'partitions of a GPU cannot together exceed its memory': {
     slices: [
       slice([], {
         pool: { name: 'card', generation: 1, resourceSliceCount: 2 },
@@ -93,7 +98,7 @@ const cases: Record<string, Case> = {
     claims: [claim(...['a', 'b'].map((name) => ({ name, exactly: { ...request(name).exactly!, capacity: shared } })))],
     expected: 'a=g0 b=g0',
   },
-  'a tainted device': {
+  'a tainted device is not allocated': {
     slices: [slice([gpu('g0', '80Gi', { taints: [{ key: 'broken', effect: 'NoSchedule' }] })])],
     claims: [claim(request('a'))],
     expected: 'cannot allocate all claims',
@@ -120,7 +125,7 @@ for (const [name, { slices, claims, taken = [], expected }] of Object.entries(ca
   });
 }
 
-void t.test('an allocation names its node, unless all nodes reach the devices', (t) => {
+void t.test('an allocation has a node selector, unless its devices are available on all nodes', (t) => {
   const of = (spec: Partial<ResourceSlice['spec']>): unknown => {
     const slices = [slice([gpu('g0', '1Gi')], spec)];
     const allocator = new DeviceAllocator(

@@ -15,17 +15,17 @@ interface Case {
 
 const noRoom = '0/1 nodes are available: 1 Insufficient cpu.';
 const cases: Readonly<Record<string, Case>> = {
-  'all fit': { pods: '+++', minCount: 3, tried: 3 },
-  'enough fit': { pods: '+-+', minCount: 2, tried: 3 },
-  'scheduled ones count': { pods: '+', minCount: 3, scheduled: 2, tried: 1 },
-  'one too few fits': {
+  'all pods fit': { pods: '+++', minCount: 3, tried: 3 },
+  'minCount pods fit, although one pod does not': { pods: '+-+', minCount: 2, tried: 3 },
+  'already scheduled pods count toward minCount': { pods: '+', minCount: 3, scheduled: 2, tried: 1 },
+  'the group is refused if one pod fewer than minCount fits': {
     pods: '++-',
     minCount: 3,
     tried: 3,
     refusal: 'minCount (3) cannot be satisfied: 2 scheduled, 0 remaining',
     says: ['pod group is unschedulable, minCount (3) cannot be satisfied: 2 scheduled, 0 remaining', noRoom],
   },
-  'the attempt ends as soon as it has failed': {
+  'the attempt ends as soon as minCount is out of reach': {
     pods: '+--+',
     minCount: 3,
     tried: 3,
@@ -35,13 +35,13 @@ const cases: Readonly<Record<string, Case>> = {
       'minCount (3) cannot be satisfied: 1 scheduled, 1 remaining',
     ],
   },
-  'there are too few pods': {
+  'no pod is tried if the group has fewer than minCount pods': {
     pods: '+',
     minCount: 2,
     tried: 0,
     refusal: 'pod group is unschedulable, minCount (2) cannot be satisfied: 0 scheduled, 1 remaining',
   },
-  'none of the later pods fits': {
+  'minCount is already met, but none of the pending pods fits': {
     pods: '--',
     minCount: 1,
     scheduled: 1,

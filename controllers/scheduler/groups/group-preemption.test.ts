@@ -27,7 +27,7 @@ interface Case {
 }
 
 const cases: Readonly<Record<string, Case>> = {
-  'the least important pods go': {
+  'the pods with the lowest priority are evicted': {
     placed: [
       ['a', 1, 'n1'],
       ['b', 3, 'n2'],
@@ -37,7 +37,7 @@ const cases: Readonly<Record<string, Case>> = {
     room: 2,
     expected: 'c a',
   },
-  'pods of a group that is disrupted as a whole go together': {
+  'pods of a group with disruptionMode all are evicted together': {
     placed: [
       ['a', 1, 'n1'],
       ['w1', 2, 'n1', 'whole'],
@@ -47,7 +47,7 @@ const cases: Readonly<Record<string, Case>> = {
     room: 2,
     expected: 'w1 w2',
   },
-  'nothing helps': {
+  'no eviction would free enough room': {
     placed: [
       ['a', 1, 'n1'],
       ['d', 20, 'n1'],

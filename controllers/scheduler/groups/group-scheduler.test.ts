@@ -40,7 +40,7 @@ void t.test('a gang is bound when minCount of its pods fit together', async (t) 
   const { group, member, bound, why, state, store } = await start(t, 'n1');
   group('gang', 3);
   for (const name of ['a', 'b', 'c']) member(name, 'gang');
-  await eventually('the group says why', () => state('gang')?.status === 'False');
+  await eventually('the group has its scheduling condition', () => state('gang')?.status === 'False');
   t.hasStrict(state('gang'), {
     type,
     reason: 'Unschedulable',
@@ -56,7 +56,7 @@ void t.test('a gang is bound when minCount of its pods fit together', async (t) 
   await eventually('the group is scheduled', () => state('gang')?.status === 'True');
 });
 
-void t.test('a gang waits for its group and for minCount pods; later ones follow', async (t) => {
+void t.test('a gang waits for its PodGroup and for minCount pods; later pods are bound, too', async (t) => {
   const { group, member, bound, create, isBound } = await start(t, 'n1');
   member('a', 'gang', '1');
   create('alone', '100m');
@@ -104,7 +104,7 @@ void t.test('a gang preempts less important pods only if that makes room for all
   await eventually('the pod is bound', () => isBound('low'));
   group('large', 3, { priority: 10 });
   for (const name of ['l1', 'l2', 'l3']) member(name, 'large', '2', { priority: 10 });
-  await eventually('the group says why', () => state('large') !== undefined);
+  await eventually('the group has its scheduling condition', () => state('large') !== undefined);
   t.match(
     state('large')?.message,
     /pod group preemption: minCount \(3\) cannot be satisfied: 2 scheduled, 0 remaining$/,
@@ -116,7 +116,7 @@ void t.test('a gang preempts less important pods only if that makes room for all
   t.strictSame(bound(), ['s1', 's2'], 'the other pod is gone');
 });
 
-void t.test('pods that differ from their group are not scheduled', async (t) => {
+void t.test('a pod whose priority differs from its group’s is not scheduled', async (t) => {
   const { group, member, why, state } = await start(t, 'n1');
   group('gang', 1, { priority: 10 });
   member('a', 'gang');
@@ -124,6 +124,6 @@ void t.test('pods that differ from their group are not scheduled', async (t) => 
   const message =
     "all pods in a single pod group should have the same priority as the pod group's priority, got 0 and 10";
   t.equal(why('a'), message);
-  await eventually('so does the group', () => state('gang') !== undefined);
+  await eventually('the group has its scheduling condition', () => state('gang') !== undefined);
   t.hasStrict(state('gang'), { status: 'False', reason: 'SchedulerError', message });
 });

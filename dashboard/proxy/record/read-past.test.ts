@@ -2,30 +2,27 @@ import { Readable } from 'node:stream';
 import t from 'tap';
 import { readPast, type PastRequest } from './read-past.ts';
 
-void t.test(
-  'readPast begins where the cache of the server begins, if the history of the store is longer',
-  async (t) => {
-    const metadata = { name: 'a', uid: 'u', resourceVersion: '60', creationTimestamp: new Date().toISOString() };
-    const stream = async ({ path }: { path: string }): Promise<Readable> => {
-      const from = Number(/resourceVersion=(\d+)/.exec(path)?.[1]);
-      const expired = { type: 'ERROR', object: { code: 410, message: `too old resource version: ${from} (50)` } };
-      const event = from < 50 ? expired : { type: 'ADDED', object: { kind: 'ConfigMap', metadata } };
-      return Readable.from([Buffer.from(`${JSON.stringify(event)}\n`)]);
-    };
-    const past = await readPast({
-      transport: { stream } as unknown as PastRequest['transport'],
-      kind: 'configmaps',
-      path: '/api/v1/configmaps',
-      typed: (item) => item,
-      from: 10,
-      until: 70,
-      wanted: [20, 60],
-      pause: async () => {},
-      signal: new AbortController().signal,
-    });
-    t.strictSame(
-      [...past.changes()].map(({ type, object }) => [type, object.link.name]),
-      [['created', 'a']],
-    );
-  },
-);
+void t.test('readPast starts at the oldest version in the watch cache if the requested version is older', async (t) => {
+  const metadata = { name: 'a', uid: 'u', resourceVersion: '60', creationTimestamp: new Date().toISOString() };
+  const stream = async ({ path }: { path: string }): Promise<Readable> => {
+    const from = Number(/resourceVersion=(\d+)/.exec(path)?.[1]);
+    const expired = { type: 'ERROR', object: { code: 410, message: `too old resource version: ${from} (50)` } };
+    const event = from < 50 ? expired : { type: 'ADDED', object: { kind: 'ConfigMap', metadata } };
+    return Readable.from([Buffer.from(`${JSON.stringify(event)}\n`)]);
+  };
+  const past = await readPast({
+    transport: { stream } as unknown as PastRequest['transport'],
+    kind: 'configmaps',
+    path: '/api/v1/configmaps',
+    typed: (item) => item,
+    from: 10,
+    until: 70,
+    wanted: [20, 60],
+    pause: async () => {},
+    signal: new AbortController().signal,
+  });
+  t.strictSame(
+    [...past.changes()].map(({ type, object }) => [type, object.link.name]),
+    [['created', 'a']],
+  );
+});

@@ -52,7 +52,7 @@ const failedJob = objectOf('batch/v1/Job', 'backup-1', {
 /** The objects, and the problems as `level subject what`. */
 const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]]>> = {
   'a Service with a ready pod': [[service(), pod()]],
-  'a target port that only the arguments name': [
+  'a target port that appears only in the container arguments': [
     [service({ targetPort: 9090 }), pod('web', { args: ['--listen=:9090'] })],
   ],
   'a target port of a pod that declares none': [[service({ targetPort: 9090 }), pod('web', { ports: [] })]],
@@ -85,7 +85,7 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
     [service({}, { selector: { ...labels, tier: 'front' } }), pod()],
     'bad web has no endpoints: its selector matches no pod',
   ],
-  'a ServiceAccount that was created after the refusal': [
+  'a ServiceAccount that was created after pod creation had failed': [
     [
       deployment({ replicas: 2 }),
       eventOf('Deployment/web', 'FailedCreate', 'serviceaccount "api" not found'),
@@ -171,7 +171,7 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
     'wait data cannot be deleted: pods still use it',
   ],
   'a pod within its grace period': [[pod('web', {}, { deletionTimestamp: ago(-20), deletionGracePeriodSeconds: 30 })]],
-  'a Secret that was deleted under running pods': [
+  'a Secret that was deleted while its pods run': [
     [deployment({}, { volumes: [{ secret: { secretName: 'keys' } }] })],
     'good web cannot start its next pod: the Secret keys does not exist',
   ],
@@ -217,7 +217,7 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
   ],
 };
 
-void t.test('causeOf names what is wrong between objects, and nothing else', async (t) => {
+void t.test('causeOf reports mismatches between objects, and nothing for correct objects', async (t) => {
   for (const [name, [objects, ...wanted]] of Object.entries(cases)) {
     t.strictSame(
       (await problemsIn(objects)).map(({ cause, subject }) => `${cause.level} ${subject.name} ${cause.what}`),

@@ -69,7 +69,7 @@ const cases: readonly Case[] = [
     field: 'spec.containers.1.image',
   },
   {
-    name: 'a registry that wants a login',
+    name: 'a registry that requires a login',
     state: waiting('ErrImagePull', 'unexpected status: 401 Unauthorized'),
     what: 'cannot start: the registry refuses access to its image',
     field: 'spec.containers.1.image',
@@ -160,7 +160,7 @@ const cases: readonly Case[] = [
     field: 'spec.containers.1.readinessProbe',
   },
   {
-    name: 'a pod that a finalizer keeps',
+    name: 'a deleted pod that still has a finalizer',
     pod: { metadata: { deletionTimestamp: longAgo, finalizers: ['example.com/backup'] } },
     what: 'cannot be deleted: the finalizer example.com/backup keeps it',
     field: 'metadata.finalizers',
@@ -202,7 +202,7 @@ const cases: readonly Case[] = [
     what: 'keeps crashing with exit code 1',
   },
   {
-    name: 'a crashing program that runs for a moment',
+    name: 'a crashing program that has just been restarted',
     state: { running: { startedAt: ago(2) } },
     restarts: 1,
     last: ended(1),

@@ -169,7 +169,7 @@ const forbidden = 'User "system:serviceaccount:shop:web" cannot list resource "p
 const noHost = 'lookup db: no such host';
 const noAnswer = 'dial tcp 10.96.0.7:5432: connection refused';
 
-void t.test('advice from a log fits what the API shows, and is called a guess', async (t) => {
+void t.test('advice based on a log agrees with the objects in the API, and is marked as a guess', async (t) => {
   const cases: readonly (readonly [RegExp, Case])[] = [
     [/nameserver does not answer\. The Service db exists/, { log: noHost, objects: [db({})] }],
     [/NetworkPolicies of the pod block/, { log: noHost, objects: [db({}), noEgress] }],
@@ -220,7 +220,7 @@ void t.test("the advice for a StatefulSet's pod depends on what its template has
   t.notMatch(await adviceOf(['--fast'], {}, 'old'), /delete/);
 });
 
-void t.test('diagnose blames no setting that is right', async (t) => {
+void t.test('diagnose does not report a correct setting as a mistake', async (t) => {
   const cases: readonly Case[] = [
     script('#!/bin/sh\nexit 1\n'),
     config({ mountPath: '/c/config.yaml', subPath: 'config.yaml' }),

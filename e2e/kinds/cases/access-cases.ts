@@ -74,8 +74,8 @@ const requirement = (key: string, operator: string, values?: string[]) => ({ key
 const reviewCases = [
   review('self review', self, { spec: { resourceAttributes: asked } }),
   review('self review of a path', self, { spec: { nonResourceAttributes: { path: '/healthz', verb: 'get' } } }),
-  review('self review of nothing', self, { spec: {} }),
-  review('self review of both', self, {
+  review('self review with an empty spec', self, { spec: {} }),
+  review('self review of both a resource and a path', self, {
     spec: { resourceAttributes: asked, nonResourceAttributes: { path: '/', verb: 'get' } },
   }),
   review('self review with selectors', self, {
@@ -114,17 +114,19 @@ const reviewCases = [
   review('self review with empty selectors', self, {
     spec: { resourceAttributes: { ...asked, fieldSelector: {}, labelSelector: {} } },
   }),
-  review('review of a stranger', other, { spec: { user: 'stranger', resourceAttributes: asked } }),
-  review('review of a master', other, { spec: { user: 'x', groups: ['system:masters'], resourceAttributes: asked } }),
-  review('review of nobody', other, { spec: { resourceAttributes: asked } }),
-  review('review of nothing', other, { spec: { user: 'x' } }),
+  review('review of a user without permissions', other, { spec: { user: 'stranger', resourceAttributes: asked } }),
+  review('review of a member of system:masters', other, {
+    spec: { user: 'x', groups: ['system:masters'], resourceAttributes: asked },
+  }),
+  review('review without a user or group', other, { spec: { resourceAttributes: asked } }),
+  review('review without a resource or path', other, { spec: { user: 'x' } }),
   review('review with metadata', other, { metadata: { name: 'x' }, spec: { user: 'x', resourceAttributes: asked } }),
   review('local review', local, { spec: { user: 'x', resourceAttributes: { ...asked, namespace: 'k-access' } } }),
-  review('local review of elsewhere', local, { spec: { user: 'x', resourceAttributes: asked } }),
+  review('local review of another namespace', local, { spec: { user: 'x', resourceAttributes: asked } }),
   review('local review of a path', local, { spec: { user: 'x', nonResourceAttributes: { path: '/', verb: 'get' } } }),
-  review('rules review of nowhere', `${auth}/selfsubjectrulesreviews`, { spec: {} }),
+  review('rules review without a namespace', `${auth}/selfsubjectrulesreviews`, { spec: {} }),
   review('token review', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token: 'x.y.z' } }),
-  review('token review of nothing', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: {} }),
+  review('token review without a token', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: {} }),
   review('token review with a name', '/apis/authentication.k8s.io/v1/tokenreviews', {
     metadata: { name: 'x' },
     spec: { token: 'x' },

@@ -19,23 +19,23 @@ import {
 
 /** The managers after creates, updates and patches. */
 export const created: readonly KindCase[] = [
-  pods.create('a pod with much in it', 'rich', richPod),
+  pods.create('a pod with many fields set', 'rich', richPod),
   pods.patch(
-    'its image by a strategic patch',
+    'a strategic merge patch of the pod image',
     'rich',
     { spec: { containers: [{ name: 'c', image: 'i:2' }] } },
     'setter',
     'application/strategic-merge-patch+json',
   ),
   pods.patch(
-    'its status',
+    'a strategic merge patch of the pod status',
     'rich/status',
     { status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }], podIPs: [{ ip: '10.1.1.1' }] } },
     'kubelet',
     'application/strategic-merge-patch+json',
   ),
   deployments.create('a deployment', 'made', { spec, metadata: { labels, annotations: { note: 'n' } } }),
-  deployments.put('its replicas by put', 'made', 'a deployment', { 'spec.replicas': 4 }),
+  deployments.put('a put that changes the replicas', 'made', 'a deployment', { 'spec.replicas': 4 }),
   services.create('a service', 'svc', {
     spec: {
       selector: labels,
@@ -59,7 +59,7 @@ export const created: readonly KindCase[] = [
     spec: { podCIDR: '10.2.0.0/24', taints: [{ key: 'a', effect: 'NoSchedule' }] },
     status: { capacity: { cpu: '1' } },
   }),
-  nodes.patch('its status by a patch', 'apply-node/status', {
+  nodes.patch('a patch of the node status', 'apply-node/status', {
     status: {
       capacity: { cpu: '2' },
       addresses: [{ type: 'Hostname', address: 'h' }],
@@ -74,10 +74,10 @@ export const created: readonly KindCase[] = [
     source: { component: 'c' },
     metadata: { namespace: 'k-apply' },
   }),
-  newEvents.patch('the same event by another group', 'ev', { metadata: { labels: { a: 'b' } } }, 'newer'),
-  events.get('an event that two groups wrote', 'ev'),
+  newEvents.patch('a patch of the event through events.k8s.io', 'ev', { metadata: { labels: { a: 'b' } } }, 'newer'),
+  events.get('an event written through two API groups', 'ev'),
   configMaps.create(
-    'a config map by nobody named',
+    'a config map created without a field manager',
     'anon',
     { data: { 'a.b': '1' }, binaryData: { c: 'eA==' }, immutable: false },
     '',

@@ -5,16 +5,16 @@ export const data = (values: object): Json => ({ data: values });
 /** Several managers apply to one object. */
 export const applied: readonly KindCase[] = [
   configMaps.apply('apply creates', 'cm', data({ a: '1', b: '1' })),
-  configMaps.apply('apply of the same', 'cm', data({ a: '1', b: '1' })),
-  configMaps.apply('apply of the same by another', 'cm', data({ a: '1' }), 'two'),
-  configMaps.apply('apply of less', 'cm', data({ b: '1' })),
-  configMaps.apply('apply of less by another', 'cm', data({}), 'two'),
-  configMaps.apply('apply of a conflict', 'cm', data({ b: '2', c: '3' }), 'two'),
+  configMaps.apply('apply of the same values again', 'cm', data({ a: '1', b: '1' })),
+  configMaps.apply('a second manager applies an equal value', 'cm', data({ a: '1' }), 'two'),
+  configMaps.apply('the first manager omits a shared key', 'cm', data({ b: '1' })),
+  configMaps.apply('the second manager omits that key, too', 'cm', data({}), 'two'),
+  configMaps.apply('apply that conflicts with another manager', 'cm', data({ b: '2', c: '3' }), 'two'),
   configMaps.apply('apply with force', 'cm', data({ b: '2', c: '3' }), 'two&force=true'),
-  configMaps.patch('a patch takes over', 'cm', data({ c: '4', b: '5' }), 'three'),
-  configMaps.apply('apply of two conflicts', 'cm', data({ b: '2', c: '3' }), 'two'),
-  configMaps.patch('a patch of the same changes nothing', 'cm', data({ c: '4' }), 'four'),
-  configMaps.patch('a patch to null', 'cm', data({ c: null }), 'five'),
+  configMaps.patch('a patch takes ownership of applied fields', 'cm', data({ c: '4', b: '5' }), 'three'),
+  configMaps.apply('apply with two conflicting fields', 'cm', data({ b: '2', c: '3' }), 'two'),
+  configMaps.patch('a patch with the current value changes nothing', 'cm', data({ c: '4' }), 'four'),
+  configMaps.patch('a patch that removes a key with null', 'cm', data({ c: null }), 'five'),
   configMaps.apply('apply as a dry run', 'cm', data({ b: '9' }), 'six&force=true&dryRun=All'),
   configMaps.get('after the dry run', 'cm'),
   configMaps.apply('apply of nothing but a name', 'cm', {}, 'seven'),
@@ -39,31 +39,36 @@ export const applied: readonly KindCase[] = [
     'lab',
   ),
   configMaps.apply('apply of other labels', 'cm', { metadata: { labels: { c: 'd' } } }, 'lab'),
-  configMaps.apply('apply of an old version', 'cm', { metadata: { resourceVersion: '1' }, ...data({ z: '1' }) }, 'ver'),
   configMaps.apply(
-    'apply of a version that creates',
+    'apply with a stale resourceVersion',
+    'cm',
+    { metadata: { resourceVersion: '1' }, ...data({ z: '1' }) },
+    'ver',
+  ),
+  configMaps.apply(
+    'apply with a resourceVersion to a missing object',
     'versioned',
     { metadata: { resourceVersion: '1' }, ...data({ z: '1' }) },
     'ver',
   ),
   configMaps.apply('apply of another uid', 'cm', { metadata: { uid: '8f5e2a9c-0000-4000-8000-000000000000' } }, 'uid'),
   configMaps.apply(
-    'apply of a uid that is not there',
+    'apply with a uid to a missing object',
     'nouid',
     { metadata: { uid: '8f5e2a9c-0000-4000-8000-000000000000' } },
     'uid',
   ),
   configMaps.apply('apply of managed fields', 'cm', { metadata: { managedFields: [] } }, 'mf'),
   configMaps.patch('managed fields reset by an empty entry', 'cm', { metadata: { managedFields: [{}] } }),
-  configMaps.get('after the reset', 'cm'),
-  configMaps.apply('apply after a reset', 'cm', data({ q: '1' }), 'again'),
+  configMaps.get('the object after its managed fields were reset', 'cm'),
+  configMaps.apply('apply after managed fields were reset', 'cm', data({ q: '1' }), 'again'),
   configMaps.patch('managed fields reset by an empty list', 'cm', { metadata: { managedFields: [] } }),
-  configMaps.patch('a patch after a reset', 'cm', data({ r: '1' })),
-  configMaps.patch('bad managed fields are passed over', 'cm', {
+  configMaps.patch('a patch after managed fields were reset', 'cm', data({ r: '1' })),
+  configMaps.patch('invalid managed fields in a patch are ignored', 'cm', {
     metadata: { managedFields: [{ manager: 'x', operation: 'Bad' }] },
     data: { s: '1' },
   }),
-  configMaps.patch('managed fields of a patch are taken', 'anon', {
+  configMaps.patch('valid managed fields in a patch are accepted', 'anon', {
     metadata: {
       managedFields: [
         {

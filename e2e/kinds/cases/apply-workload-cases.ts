@@ -6,22 +6,22 @@ import { container, deployments, labels, nodes, pods, richPod, roles, services, 
 export const workloads: readonly KindCase[] = [
   deployments.apply('a deployment by apply', 'dep', { spec, metadata: { labels } }),
   deployments.apply('the same deployment', 'dep', { spec, metadata: { labels } }),
-  deployments.apply('a container more', 'dep', {
+  deployments.apply('apply adds a container', 'dep', {
     spec: changed(spec, { 'template.spec.containers': [{ name: 'first', image: 'f' }, container] }),
   }),
   deployments.apply(
-    'a container of another',
+    'another manager adds a container',
     'dep',
     { spec: { template: { spec: { containers: [{ name: 'side', image: 's' }] } } } },
     'sidecar',
   ),
-  deployments.apply('a container less', 'dep', { spec }),
-  deployments.apply('another order', 'dep', {
+  deployments.apply('apply removes a container', 'dep', { spec }),
+  deployments.apply('apply replaces and reorders containers', 'dep', {
     spec: changed(spec, {
       'template.spec.containers': [{ name: 'z', image: 'z' }, container, { name: 'a', image: 'a' }],
     }),
   }),
-  deployments.apply('a port more, another env', 'dep', {
+  deployments.apply('apply adds a port and replaces env', 'dep', {
     spec: changed(spec, {
       'template.spec.containers': [
         {
@@ -32,7 +32,7 @@ export const workloads: readonly KindCase[] = [
       ],
     }),
   }),
-  deployments.apply('resources and the replicas left out', 'dep', {
+  deployments.apply('apply sets resources and omits replicas', 'dep', {
     spec: changed(spec, {
       replicas: undefined,
       'template.spec.containers': [{ ...container, resources: { limits: { cpu: '1', memory: '1Gi' } } }],
@@ -43,7 +43,7 @@ export const workloads: readonly KindCase[] = [
   }),
   deployments.apply('another strategy', 'dep', { spec: { ...spec, strategy: { type: 'Recreate' } } }),
   deployments.apply(
-    'status by apply to the object is passed over',
+    'a status applied to the main resource is ignored',
     'dep',
     { spec, status: { replicas: 3 } },
     'one&force=true',
@@ -67,7 +67,7 @@ export const workloads: readonly KindCase[] = [
     { status: { replicas: 6 }, metadata: { annotations: { w: 'w' } } },
     'upd',
   ),
-  deployments.apply('status of what is not there', 'absent/status', { status: { replicas: 3 } }, 'ctl'),
+  deployments.apply('status apply to a missing object', 'absent/status', { status: { replicas: 3 } }, 'ctl'),
   deployments.get('scale', 'dep/scale'),
   deployments.patch('scale by a patch', 'dep/scale', { spec: { replicas: 7 } }, 'scaler'),
   deployments.get('after scale by a patch', 'dep'),
@@ -85,20 +85,20 @@ export const workloads: readonly KindCase[] = [
   ),
   deployments.get('after scale by apply', 'dep'),
   deployments.applyText(
-    'scale by apply of a deployment',
+    'apply of a Deployment body to the scale subresource',
     'dep/scale',
     { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'dep' }, spec: { replicas: 8 } },
     'hpa&force=true',
   ),
   deployments.applyText(
-    'scale by apply of what is not there',
+    'apply to the scale of a missing object',
     'absent/scale',
     { apiVersion: 'autoscaling/v1', kind: 'Scale', metadata: { name: 'absent' }, spec: { replicas: 8 } },
     'hpa&force=true',
   ),
   deployments.put('scale by put', 'dep/scale', 'scale', { 'spec.replicas': 2 }, 'scaleput'),
   deployments.get('after scale by put', 'dep'),
-  deployments.apply('a conflict with scale', 'dep', { spec }),
+  deployments.apply('apply of replicas that were set through scale', 'dep', { spec }),
   services.apply('a service by apply', 'svca', {
     spec: {
       selector: labels,
@@ -118,13 +118,13 @@ export const workloads: readonly KindCase[] = [
     },
   }),
   services.apply(
-    'a service by another',
+    'a service applied by another manager',
     'svca',
     { spec: { ports: [{ port: 83, name: 'd' }], selector: { app: 'y' } } },
     'two',
   ),
   services.apply(
-    'a service by another with force',
+    'a service applied by another manager with force',
     'svca',
     { spec: { ports: [{ port: 83, name: 'd' }], selector: { app: 'y' } } },
     'two&force=true',
@@ -145,13 +145,13 @@ export const workloads: readonly KindCase[] = [
   pods.apply('a pod by apply', 'poda', richPod),
   pods.apply('a pod by apply with another image', 'poda', changed(richPod, { 'spec.containers.0.image': 'i:3' })),
   pods.apply(
-    'a pod by apply with what cannot change',
+    'apply that changes an immutable field of a pod',
     'poda',
     changed(richPod, { 'spec.nodeSelector': { other: 'x' } }),
   ),
   roles.apply('a role by apply', 'rolea', { rules: [{ apiGroups: [''], resources: ['pods'], verbs: ['get'] }] }),
   roles.apply(
-    'a role by another',
+    'a role applied by another manager',
     'rolea',
     { rules: [{ apiGroups: [''], resources: ['pods'], verbs: ['list'] }] },
     'two',

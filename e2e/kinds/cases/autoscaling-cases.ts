@@ -64,7 +64,7 @@ export const autoscalingGroup: KindGroup = {
     ...v2.puts('v2', {
       'v2: maximum changes': { 'spec.maxReplicas': 7 },
       'v2: metrics change': { 'spec.metrics': metrics },
-      'v2: status is not for this': { 'status.currentReplicas': 3 },
+      'v2: a main-resource update ignores status': { 'status.currentReplicas': 3 },
     }),
     v2.patch('v2: status', 'v2-full', { status: { currentReplicas: 3, desiredReplicas: 4, conditions: [{ type: 'AbleToScale', status: 'True', reason: 'r' }],
       currentMetrics: [{ type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: 40, averageValue: '100m' } } }] } }, 'status'),

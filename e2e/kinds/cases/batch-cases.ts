@@ -99,8 +99,8 @@ export const batchGroup: KindGroup = {
       'job: selector changes': { 'spec.selector.matchLabels.a': 'b' },
       'job: mode changes': { 'spec.completionMode': 'Indexed' },
       'job: is suspended': { 'spec.suspend': true },
-      'job: manager comes': { 'spec.managedBy': 'example.com/x' },
-      'job: deadline comes': { 'spec.activeDeadlineSeconds': 10 },
+      'job: managedBy is added': { 'spec.managedBy': 'example.com/x' },
+      'job: a deadline is added': { 'spec.activeDeadlineSeconds': 10 },
     }),
     ...jobs.puts('job suspended', {
       'job suspended: placement changes': {
@@ -113,34 +113,38 @@ export const batchGroup: KindGroup = {
     ...jobs.puts('job indexed', {
       'job indexed: completions change alone': { 'spec.completions': 5 },
       'job indexed: completions and parallelism change': { 'spec.completions': 5, 'spec.parallelism': 5 },
-      'job indexed: per index changes': { 'spec.backoffLimitPerIndex': 2 },
+      'job indexed: backoffLimitPerIndex changes': { 'spec.backoffLimitPerIndex': 2 },
     }),
     ...jobs.puts('job', {
-      'job: status starts': { 'status.startTime': time, 'status.active': 1 },
+      'job: status with a start time and an active pod': { 'status.startTime': time, 'status.active': 1 },
       'job: status negative': { 'status.active': -1 },
       'job: status start time changes': { 'status.startTime': '2024-01-02T03:04:06Z' },
       'job: status Complete alone': { 'status.conditions': [condition('Complete')] },
-      'job: status Complete without success': {
+      'job: status Complete without SuccessCriteriaMet': {
         'status.conditions': [condition('Complete')], 'status.completionTime': time, 'status.startTime': time,
       },
       'job: status Failed alone': { 'status.conditions': [condition('Failed')], 'status.active': 0 },
       'job: status Complete and Failed': { 'status.conditions': [condition('Complete'), condition('Failed')] },
       'job: status completion time alone': { 'status.completionTime': time },
-      'job: status uncounted': { 'status.uncountedTerminatedPods': { succeeded: ['a', ''], failed: ['a'] } },
-      'job: status indexes': { 'status.completedIndexes': '1' },
-      'job: status failed indexes': { 'status.failedIndexes': '1' },
+      'job: status with empty and duplicate uncounted pod UIDs': {
+        'status.uncountedTerminatedPods': { succeeded: ['a', ''], failed: ['a'] },
+      },
+      'job: status completedIndexes on a non-indexed job': { 'status.completedIndexes': '1' },
+      'job: status failedIndexes on a non-indexed job': { 'status.failedIndexes': '1' },
       'job: status more ready than active': { 'status.ready': 5 },
       'job: status counts': { 'status.startTime': time, 'status.active': 1, 'status.failed': 2, 'status.succeeded': 1 },
       'job: status done': {
         'status.startTime': time, 'status.completionTime': time, 'status.succeeded': 1, 'status.failed': 2,
         'status.active': undefined, 'status.conditions': [condition('SuccessCriteriaMet'), condition('Complete')],
       },
-      'job: status done is undone': { 'status.failed': 2, 'status.succeeded': 1, 'status.startTime': time },
-      'job: status counts go back': { 'status.failed': 1, 'status.succeeded': 0 },
+      'job: status loses its Complete condition': {
+        'status.failed': 2, 'status.succeeded': 1, 'status.startTime': time,
+      },
+      'job: status counts decrease': { 'status.failed': 1, 'status.succeeded': 0 },
     }, 'status'), // prettier-ignore
     jobs.table('jobs as a table'),
-    jobs.delete('job goes', 'job'),
-    jobs.delete('job goes in the background', 'job-indexed', { propagationPolicy: 'Background' }),
+    jobs.delete('job is deleted', 'job'),
+    jobs.delete('job is deleted with background propagation', 'job-indexed', { propagationPolicy: 'Background' }),
     cronJobs.create('cronjob', cron),
     ...cronJobs.creates(cron, {
       'cronjob: daily': { 'spec.schedule': '@daily' },
@@ -178,7 +182,7 @@ export const batchGroup: KindGroup = {
     ...cronJobs.puts('cronjob', {
       'cronjob: schedule changes': { 'spec.schedule': '1 * * * *' },
       'cronjob: schedule becomes bad': { 'spec.schedule': 'x' },
-      'cronjob: status is not for this': { 'status.lastScheduleTime': time },
+      'cronjob: a main-resource update ignores status': { 'status.lastScheduleTime': time },
     }),
     cronJobs.put('cronjob: status', 'cronjob', { 'status.lastScheduleTime': time, 'spec.suspend': true }, 'status'),
     cronJobs.table('cronjobs as a table'),

@@ -105,7 +105,7 @@ const candidateCases = [
       'candidate of a bad strategy': { 'spec.strategy': 'a_/b/c' },
     },
   ),
-  candidates.patch('candidate moves', 'candidate', { spec: { leaseName: 'm' } }),
+  candidates.patch('candidate changes its lease name', 'candidate', { spec: { leaseName: 'm' } }),
   candidates.patch('candidate changes', 'candidate', { spec: { binaryVersion: '1.38.0' } }),
   candidates.table('candidates as a table'),
 ];
@@ -146,12 +146,17 @@ export const betaApplyGroup: KindGroup = {
   managedFields: true,
   cases: [
     older.apply('apply in v1beta1', 'applied', slice),
-    newer.apply('another applies in v1', 'applied', { metadata: { labels: { a: 'b' } } }, 'two'),
-    newer.apply('another wants the devices', 'applied', { spec: { ...pool, devices: [{ name: 'e' }] } }, 'two'),
-    newer.apply('the first goes on in v1', 'applied', { spec: { ...pool, devices: [{ name: 'd', taints }] } }),
+    newer.apply('a second manager applies in v1', 'applied', { metadata: { labels: { a: 'b' } } }, 'two'),
+    newer.apply(
+      'the second manager applies conflicting devices',
+      'applied',
+      { spec: { ...pool, devices: [{ name: 'e' }] } },
+      'two',
+    ),
+    newer.apply('the first manager applies in v1', 'applied', { spec: { ...pool, devices: [{ name: 'd', taints }] } }),
     older.get('slice in v1beta1', 'applied'),
     older.patch('patch in v1beta1', 'applied', { spec: { devices } }),
-    older.apply('the first is back in v1beta1', 'applied', { spec: pool }),
+    older.apply('the first manager applies in v1beta1 again', 'applied', { spec: pool }),
     newer.get('slice in v1', 'applied'),
   ],
 };

@@ -63,13 +63,13 @@ export const certificateGroup: KindGroup = {
       'status',
     ),
     requests.put(
-      'request is approved without a status',
+      'request gets an Approved condition without a status',
       'request',
       { status: { conditions: [{ type: 'Approved', reason: 'x' }] } },
       'approval',
     ),
     requests.put(
-      'request is not quite approved',
+      'request gets an Approved condition with status False',
       'request',
       { status: { conditions: [{ ...approved, status: 'False' }] } },
       'approval',
@@ -87,7 +87,7 @@ export const certificateGroup: KindGroup = {
       'approval',
     ),
     requests.put('request is approved twice', 'request', { status: { conditions: [approved, approved] } }, 'approval'),
-    requests.put('request is approved no more', 'request', { status: { conditions: [] } }, 'approval'),
+    requests.put('request loses its Approved condition', 'request', { status: { conditions: [] } }, 'approval'),
     requests.put('request is denied after all', 'request', { status: { conditions: [approved, denied] } }, 'approval'),
     requests.get('request approval', 'request/approval'),
     requests.put(
@@ -97,6 +97,6 @@ export const certificateGroup: KindGroup = {
       'status',
     ),
     requests.table('request as a table', 'request-with-all'),
-    requests.delete('request goes', 'request'),
+    requests.delete('request is deleted', 'request'),
   ],
 };

@@ -38,7 +38,7 @@ export const classGroup: KindGroup = {
       'pod with a number': { 'spec.priority': 7 },
       'pod with a policy': { 'spec.preemptionPolicy': 'Never' },
     }),
-    priorities.delete('priority usual goes', 'priority-usual'),
+    priorities.delete('the default priority class is deleted', 'priority-usual'),
     runtimes.create('runtime vm', {
       handler: 'h',
       overhead: { podFixed: { cpu: '250m', memory: '120Mi' } },
@@ -71,14 +71,14 @@ export const classGroup: KindGroup = {
     volumes.create('volume with its finalizer', {
       spec: { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/tmp/x' } },
     }),
-    storages.delete('storage usual goes', 'storage-usual'),
+    storages.delete('the default storage class is deleted', 'storage-usual'),
     ingressClasses.create('ingress usual', {
       metadata: { name: 'ingress-usual', annotations: { 'ingressclass.kubernetes.io/is-default-class': 'true' } },
       spec: { controller: 'example.com/c' },
     }),
     ingresses.create('ingress of the default class', { spec: { defaultBackend: backend } }),
     ingresses.create('ingress of a class', { spec: { defaultBackend: backend, ingressClassName: 'own' } }),
-    ingressClasses.delete('ingress usual goes', 'ingress-usual'),
+    ingressClasses.delete('the default ingress class is deleted', 'ingress-usual'),
     accounts.create('account quiet', { automountServiceAccountToken: false, imagePullSecrets: [{ name: 'pull' }] }),
     accounts.create('account strict', {
       metadata: { name: 'account-strict', annotations: enforced },
@@ -122,8 +122,8 @@ export const classGroup: KindGroup = {
     }),
     nodes.create('node', {}),
     nodes.create('node with taints', { spec: { taints: [{ key: 'a', effect: 'NoSchedule' }] } }),
-    namespaces.delete('namespace default goes', 'default'),
-    namespaces.delete('namespace kube-system goes', 'kube-system'),
+    namespaces.delete('deletion of namespace default', 'default'),
+    namespaces.delete('deletion of namespace kube-system', 'kube-system'),
     {
       title: 'pod in a namespace that is not there',
       method: 'POST',

@@ -51,7 +51,7 @@ const storageCases = [
     'storage class may expand': { allowVolumeExpansion: true },
   }),
   storageClasses.table('storage class as a table', 'storage-class-with-all'),
-  storageClasses.delete('storage class goes', 'storage-class-minimal'),
+  storageClasses.delete('storage class is deleted', 'storage-class-minimal'),
   attributes.create('attributes class', { driverName: 'd.io', parameters: { iops: '1' } }),
   attributes.create('attributes class of nothing', {}),
   attributes.put('attributes class changes', 'attributes class', { driverName: 'e.io', parameters: { iops: '2' } }),
@@ -89,7 +89,7 @@ const csiCases = [
     },
   ),
   ...drivers.puts('driver minimal', {
-    'driver attaches no more': { 'spec.attachRequired': false },
+    'driver turns off attachRequired': { 'spec.attachRequired': false },
     'driver changes its modes': { 'spec.volumeLifecycleModes': ['Ephemeral'] },
     'driver changes': { 'spec.podInfoOnMount': true },
   }),
@@ -103,10 +103,10 @@ const csiCases = [
     'csi node with a negative count': { 'spec.drivers.0.allocatable.count': -1 },
     'csi node with a driver twice': { 'spec.drivers.1': { name: 'd.io', nodeID: 'i', topologyKeys: null } },
   }),
-  csiNodes.patch('csi node takes more', 'csi-node', {
+  csiNodes.patch('csi node changes its allocatable count', 'csi-node', {
     spec: { drivers: [{ name: 'd.io', nodeID: 'i', topologyKeys: ['zone'], allocatable: { count: 4 } }] },
   }),
-  csiNodes.put('csi node without a version', 'csi node', {}),
+  csiNodes.put('csi node update without a resourceVersion', 'csi node', {}),
   csiNodes.table('csi node as a table', 'csi-node'),
   capacities.create('capacity', { storageClassName: 'c', capacity: '1Gi', maximumVolumeSize: '1G' }),
   capacities.create('capacity of a bad class', { storageClassName: 'C_', capacity: '-1' }),
@@ -134,7 +134,7 @@ const csiCases = [
     'status',
   ),
   attachments.table('attachment as a table', 'attachment'),
-  attachments.delete('attachment goes', 'attachment'),
+  attachments.delete('attachment is deleted', 'attachment'),
 ];
 
 const otherCases = [
@@ -182,7 +182,7 @@ const otherCases = [
     },
   ),
   runtimes.patch('runtime changes its handler', 'runtime', { handler: 'crun' }),
-  runtimes.put('runtime without a version', 'runtime', {}),
+  runtimes.put('runtime update without a resourceVersion', 'runtime', {}),
   runtimes.table('runtime as a table', 'runtime'),
 ];
 

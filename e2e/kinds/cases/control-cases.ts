@@ -59,7 +59,7 @@ const flowCases = [
       ],
     },
   }),
-  schemas.patch('flow schema of the server changes', 'exempt', { spec: { matchingPrecedence: 2 } }),
+  schemas.patch('built-in flow schema changes', 'exempt', { spec: { matchingPrecedence: 2 } }),
   schemas.patch(
     'flow schema gets a bad status',
     'flow-schema',
@@ -88,7 +88,7 @@ const flowCases = [
     'level with too many bits': { [`${response}.queuing`]: { queues: 512, handSize: 8 } },
   }),
   levels.patch('level changes', 'level', { spec: { limited: { nominalConcurrencyShares: 7 } } }),
-  levels.patch('level of the server changes', 'catch-all', { spec: { limited: { nominalConcurrencyShares: 7 } } }),
+  levels.patch('built-in level changes', 'catch-all', { spec: { limited: { nominalConcurrencyShares: 7 } } }),
   levels.patch('exempt level changes its shares', 'exempt', { spec: { exempt: { nominalConcurrencyShares: 7 } } }),
   levels.patch('exempt level is limited', 'exempt', { spec: { type: 'Limited' } }),
   levels.table('level as a table', 'level'),
@@ -144,7 +144,7 @@ const serviceCases = [
     { status: { conditions: [{ type: 'Available', status: 'Maybe' }] } },
     'status',
   ),
-  services.get('api service of pods', 'v1.'),
+  services.get('api service of the core group', 'v1.'),
   services.table('api service as a table', 'v1.apps'),
 ];
 
@@ -179,7 +179,7 @@ const restCases = [
       'lease with a bad time': { 'spec.renewTime': '2026-01-01T00:00:00Z' },
     },
   ),
-  leases.put('lease without a version', 'lease minimal', { 'spec.holderIdentity': 'x' }),
+  leases.put('lease update without a resourceVersion', 'lease minimal', { 'spec.holderIdentity': 'x' }),
   leases.patch('lease changes', 'lease-minimal', { spec: { holderIdentity: 'x' } }),
   leases.table('leases as a table'),
   slices.create('slice', endpoint),

@@ -45,10 +45,10 @@ export const definitionGroup: KindGroup = {
   cases: [
     ...creates({
       'no type at the root': { properties: {} },
-      'no type of a field': spec({ x: {} }),
+      'a field without a type': spec({ x: {} }),
       'no items': spec({ x: { type: 'array' } }),
-      'no type of items': spec({ x: { type: 'array', items: {} } }),
-      'a type that is none': spec({ x: { type: 'text' } }),
+      'items without a type': spec({ x: { type: 'array', items: {} } }),
+      'an unknown type': spec({ x: { type: 'text' } }),
       'root is a string': { type: 'string' },
       'root is nullable': { type: 'object', nullable: true },
       'additionalProperties at the root': { type: 'object', additionalProperties: { type: 'string' } },
@@ -58,12 +58,14 @@ export const definitionGroup: KindGroup = {
       ),
       'a $ref': spec({ x: { type: 'string', $ref: '#/x' } }),
       'unique items': spec({ x: { type: 'array', uniqueItems: true, items: { type: 'string' } } }),
-      'a pattern that is none': spec({ x: { type: 'string', pattern: '[' } }),
+      'an invalid pattern': spec({ x: { type: 'string', pattern: '[' } }),
       'a type below anyOf': spec({ x: { type: 'string', anyOf: [{ type: 'string' }] } }),
-      'a description below not': spec({ x: { type: 'string', not: { description: 'x', enum: ['a'] } } }),
-      'a field below allOf alone': spec({}, { allOf: [{ properties: { y: { minimum: 1 } } }] }),
-      'preserve is false': spec({ x: { type: 'object', 'x-kubernetes-preserve-unknown-fields': false } }),
-      'int-or-string preserves': spec({
+      'a description inside `not`': spec({ x: { type: 'string', not: { description: 'x', enum: ['a'] } } }),
+      'a field that is declared only inside allOf': spec({}, { allOf: [{ properties: { y: { minimum: 1 } } }] }),
+      'preserve-unknown-fields is false': spec({
+        x: { type: 'object', 'x-kubernetes-preserve-unknown-fields': false },
+      }),
+      'int-or-string with preserve-unknown-fields': spec({
         x: { 'x-kubernetes-int-or-string': true, 'x-kubernetes-preserve-unknown-fields': true },
       }),
       'an embedded resource without properties': spec({
@@ -72,21 +74,21 @@ export const definitionGroup: KindGroup = {
       'an embedded resource without a type': spec({
         x: { 'x-kubernetes-embedded-resource': true, 'x-kubernetes-preserve-unknown-fields': true },
       }),
-      'metadata is described': {
+      'a schema for metadata.labels': {
         type: 'object',
         properties: { metadata: { type: 'object', properties: { labels: { type: 'object' } } } },
       },
-      'metadata narrows the name': {
+      'a length limit on metadata.name': {
         type: 'object',
         properties: { metadata: { type: 'object', properties: { name: { type: 'string', maxLength: 5 } } } },
       },
       'kind is a number': { type: 'object', properties: { kind: { type: 'integer' } } },
-      'a list type that is none': list({ 'x-kubernetes-list-type': 'bag' }),
-      'a list type of no list': spec({ x: { type: 'string', 'x-kubernetes-list-type': 'set' } }),
-      'a map type that is none': spec({ x: { type: 'object', 'x-kubernetes-map-type': 'bag' } }),
+      'an unknown list type': list({ 'x-kubernetes-list-type': 'bag' }),
+      'a list type on a string': spec({ x: { type: 'string', 'x-kubernetes-list-type': 'set' } }),
+      'an unknown map type': spec({ x: { type: 'object', 'x-kubernetes-map-type': 'bag' } }),
       'a map list without keys': list({ 'x-kubernetes-list-type': 'map' }),
       'keys without a map list': list({ 'x-kubernetes-list-map-keys': ['k'] }),
-      'keys that are no properties': list(keyed),
+      'keys that are not properties of the items': list(keyed),
       'keys that are not required': list({
         ...keyed,
         items: { type: 'object', properties: { k: { type: 'string' } } },
@@ -99,7 +101,7 @@ export const definitionGroup: KindGroup = {
         ...keyed,
         items: { type: 'object', required: ['k'], properties: { k: { type: 'object' } } },
       }),
-      'a set of objects that are merged': list({ 'x-kubernetes-list-type': 'set' }),
+      'a set of non-atomic objects': list({ 'x-kubernetes-list-type': 'set' }),
       'a set of nullable items': list({
         'x-kubernetes-list-type': 'set',
         items: { type: 'string', nullable: true },
@@ -111,14 +113,14 @@ export const definitionGroup: KindGroup = {
         properties: { metadata: { type: 'object', default: { name: 'x' } } },
       },
       'a rule that does not compile': rule([{ rule: 'self.y > 1' }]),
-      'a rule that is no bool': rule([{ rule: 'self.x' }]),
-      'a rule without a text': rule([{ rule: ' ' }]),
+      'a rule that does not return a bool': rule([{ rule: 'self.x' }]),
+      'a blank rule': rule([{ rule: ' ' }]),
       'a rule of two lines without a message': rule([{ rule: 'self.x > 1 ||\nself.x < 0' }]),
       'a message of two lines': rule([{ rule: 'self.x > 1', message: 'a\nb' }]),
-      'a message expression that is no string': rule([{ rule: 'self.x > 1', messageExpression: 'self.x' }]),
-      'a reason that is none': rule([{ rule: 'self.x > 1', reason: 'Because' }]),
-      'a field path that leads nowhere': rule([{ rule: 'self.x > 1', fieldPath: '.y' }]),
-      'oldSelf where nothing is known again': spec({
+      'a message expression that does not return a string': rule([{ rule: 'self.x > 1', messageExpression: 'self.x' }]),
+      'an unknown reason': rule([{ rule: 'self.x > 1', reason: 'Because' }]),
+      'a field path to an unknown field': rule([{ rule: 'self.x > 1', fieldPath: '.y' }]),
+      'oldSelf in list items that cannot be correlated': spec({
         l: {
           type: 'array',
           maxItems: 3,
@@ -141,7 +143,7 @@ export const definitionGroup: KindGroup = {
       'another name': { 'metadata.name': 'other.cases.example.com' },
       'a group without a dot': { 'spec.group': 'cases', 'metadata.name': 'changed1s.cases' },
       'no group': { 'spec.group': '' },
-      'a scope that is none': { 'spec.scope': 'Galaxy' },
+      'an unknown scope': { 'spec.scope': 'Galaxy' },
       'no scope': { 'spec.scope': '' },
       'no kind': { 'spec.names.kind': '' },
       'a kind with a dot': { 'spec.names.kind': 'A.b' },
@@ -151,36 +153,36 @@ export const definitionGroup: KindGroup = {
       'no storage version': { [`${version}.storage`]: false },
       'a version in capitals': { [`${version}.name`]: 'V1' },
       'no schema': { [`${version}.schema`]: undefined },
-      'versions that are the same': {
+      'two versions with the same name': {
         'spec.versions.1': { name: 'v1', served: true, storage: false, schema: { openAPIV3Schema: empty } },
       },
       preserveUnknownFields: { 'spec.preserveUnknownFields': true },
       'a warning without deprecation': { [`${version}.deprecationWarning`]: 'x' },
       'an empty warning': { [`${version}.deprecated`]: true, [`${version}.deprecationWarning`]: '' },
       'a column without a path': { [`${version}.additionalPrinterColumns`]: [{ name: 'A', type: 'string' }] },
-      'a column of a type that is none': {
+      'an unknown column type': {
         [`${version}.additionalPrinterColumns`]: [{ name: 'A', type: 'text', jsonPath: '.a' }],
       },
       'a column path without a dot': {
         [`${version}.additionalPrinterColumns`]: [{ name: 'A', type: 'string', jsonPath: 'a' }],
       },
-      'a column format that is none': {
+      'an unknown column format': {
         [`${version}.additionalPrinterColumns`]: [{ name: 'A', type: 'string', format: 'x', jsonPath: '.a' }],
       },
       'scale without paths': { [`${version}.subresources`]: { scale: {} } },
-      'scale paths elsewhere': {
+      'scale paths outside .spec and .status': {
         [`${version}.subresources`]: { scale: { specReplicasPath: '.a.b', statusReplicasPath: '.spec.b' } },
       },
       'a selectable field that is not there': { [`${version}.selectableFields`]: [{ jsonPath: '.spec.x' }] },
-      'conversion that is none': { 'spec.conversion': { strategy: 'Magic' } },
-      'a webhook without a client': { 'spec.conversion': { strategy: 'Webhook' } },
+      'an unknown conversion strategy': { 'spec.conversion': { strategy: 'Magic' } },
+      'a webhook without a client config': { 'spec.conversion': { strategy: 'Webhook' } },
       'a webhook over http': {
         'spec.conversion': {
           strategy: 'Webhook',
           webhook: { conversionReviewVersions: ['v1'], clientConfig: { url: 'http://x' } },
         },
       },
-      'a webhook with unknown reviews': {
+      'a webhook with unknown review versions': {
         'spec.conversion': {
           strategy: 'Webhook',
           webhook: { conversionReviewVersions: ['v9'], clientConfig: { url: 'https://x' } },
@@ -192,7 +194,7 @@ export const definitionGroup: KindGroup = {
           webhook: { conversionReviewVersions: ['v1'], clientConfig: { service: { namespace: 'x', name: '' } } },
         },
       },
-      'a webhook for None': {
+      'a webhook with the strategy None': {
         'spec.conversion': {
           strategy: 'None',
           webhook: { conversionReviewVersions: ['v1'], clientConfig: { url: 'https://x' } },
@@ -202,7 +204,7 @@ export const definitionGroup: KindGroup = {
         [`${version}.schema.openAPIV3Schema`]: spec({ x: { type: 'string', format: 'colour' } }),
       },
     }),
-    create('a group of Kubernetes', {
+    create('a group that is reserved for Kubernetes', {
       ...definition('protecteds', empty, { 'spec.group': 'x.k8s.io', 'metadata.name': 'protecteds.x.k8s.io' }),
     }),
   ],

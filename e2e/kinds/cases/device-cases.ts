@@ -82,7 +82,7 @@ const claimCases = [
     'status',
   ),
   claims.patch(
-    'claim is allocated otherwise',
+    'claim changes its allocation',
     'claim',
     { status: { allocation: { devices: { results: [{ ...result, device: 'e' }] } } } },
     'status',
@@ -109,13 +109,13 @@ const claimCases = [
     'status',
   ),
   claims.patch(
-    'claim has a device',
+    'claim reports the status of an allocated device',
     'claim',
     { status: { devices: [{ driver: 'd.io', pool: 'p', device: 'd', conditions: [] }] } },
     'status',
   ),
   claims.patch(
-    'claim has a device of another',
+    'claim reports the status of a device that it was not allocated',
     'claim',
     { status: { devices: [{ driver: 'd.io', pool: 'p', device: 'x' }] } },
     'status',
@@ -139,7 +139,7 @@ const classCases = [
   classes.create('class with a bad name', { metadata: { name: 'C_' } }),
   classes.patch('class changes', 'class-minimal', { spec: { config: [{ opaque }] } }),
   classes.table('class as a table', 'class-with-all'),
-  classes.delete('class goes', 'class-minimal'),
+  classes.delete('class is deleted', 'class-minimal'),
 ];
 
 const sliceCases = [

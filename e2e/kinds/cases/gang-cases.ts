@@ -49,10 +49,10 @@ const groupCases = [
     'gang with a bad name': { 'metadata.name': 'A_' },
   }),
   patch(groups, 'gang shrinks', 'gang', { 'spec.schedulingPolicy.gang.minCount': 2 }),
-  patch(groups, 'gang shrinks to none', 'gang', { 'spec.schedulingPolicy.gang.minCount': 0 }),
+  patch(groups, 'gang sets minCount to 0', 'gang', { 'spec.schedulingPolicy.gang.minCount': 0 }),
   patch(groups, 'gang becomes basic', 'gang', { 'spec.schedulingPolicy': { gang: null, basic: {} } }),
   patch(groups, 'basic becomes a gang', 'basic', { 'spec.schedulingPolicy': { basic: null, gang: { minCount: 1 } } }),
-  patch(groups, 'basic is a gang, too', 'basic', { 'spec.schedulingPolicy.gang': { minCount: 1 } }),
+  patch(groups, 'basic group gets a gang policy as well', 'basic', { 'spec.schedulingPolicy.gang': { minCount: 1 } }),
   patch(groups, 'gang changes all else', 'gang', {
     'spec.priority': 1,
     'spec.priorityClassName': 'class-of-gangs',
@@ -63,7 +63,7 @@ const groupCases = [
   patch(groups, 'gang is scheduled', 'gang', { 'status.conditions': [scheduled] }, 'status'),
   patch(groups, 'gang gets a bad condition', 'gang', { 'status.conditions': [{ type: 'A' }] }, 'status'),
   groups.table('groups as a table'),
-  groups.delete('gang goes', 'gang'),
+  groups.delete('gang is deleted', 'gang'),
   groups.get('gang stays until no pod uses it', 'gang'),
 ];
 
@@ -105,7 +105,7 @@ const workloadCases = [
   patch(workloads, 'workload gets another template', 'workload', { 'spec.podGroupTemplates': named('b') }),
   patch(workloads, 'workload gets a controller', 'workload', { 'spec.controllerRef': { kind: 'Job', name: 'j' } }),
   workloads.table('workloads as a table'),
-  workloads.delete('workload goes', 'workload'),
+  workloads.delete('workload is deleted', 'workload'),
 ];
 
 const pod = { spec: { containers: [{ name: 'c', image: 'i' }], schedulingGroup: { podGroupName: 'gang' } } };

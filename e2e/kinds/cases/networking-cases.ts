@@ -165,8 +165,8 @@ const addressCases = [
     },
   ),
   ranges.put('range changes', 'range', { 'spec.cidrs': ['192.0.3.0/24'] }),
-  ranges.put('range grows', 'range', { 'spec.cidrs': ['192.0.2.0/24', '2001:db8::/64'] }),
-  ranges.put('range shrinks', 'range', { 'spec.cidrs': ['2001:db8::/64'] }),
+  ranges.put('range gets a second CIDR', 'range', { 'spec.cidrs': ['192.0.2.0/24', '2001:db8::/64'] }),
+  ranges.put('range loses its first CIDR', 'range', { 'spec.cidrs': ['2001:db8::/64'] }),
   ranges.put(
     'range gets a condition',
     'range',

@@ -255,7 +255,7 @@ const updates: Readonly<Record<string, Changes>> = {
   'node comes': { 'spec.nodeName': 'n' },
   'grace changes': { 'spec.terminationGracePeriodSeconds': 1 },
   'labels change': { 'metadata.labels': { a: 'b' } },
-  'status is not for this': { 'status.phase': 'Running' },
+  'status change through the main resource': { 'status.phase': 'Running' },
 };
 
 export const podGroup: KindGroup = {
@@ -268,39 +268,45 @@ export const podGroup: KindGroup = {
     ...pods.puts('pod', updates),
     ...pods.puts('pod full', {
       'full: toleration changes': { 'spec.tolerations.0.tolerationSeconds': 9 },
-      'full: toleration goes': { 'spec.tolerations': [] },
+      'full: toleration is removed': { 'spec.tolerations': [] },
       'full: resources change': { [`${c}.resources.requests.cpu`]: '600m' },
-      'full: deadline goes': { 'spec.activeDeadlineSeconds': undefined },
+      'full: deadline is removed': { 'spec.activeDeadlineSeconds': undefined },
       'full: init image changes': { 'spec.initContainers.0.image': 'j' },
     }),
     ...pods.puts('pod gated', {
       'gated: selector narrows': { 'spec.nodeSelector.c': 'd' },
       'gated: selector changes': { 'spec.nodeSelector.a': 'x' },
-      'gated: affinity comes': {
+      'gated: affinity is added': {
         'spec.affinity': { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'a', operator: 'Exists' }] }] } } },
       },
       'gated: gate changes': { 'spec.schedulingGates': [{ name: 'y' }] },
-      'gated: gate goes': { 'spec.schedulingGates': undefined },
+      'gated: gate is removed': { 'spec.schedulingGates': undefined },
     }), // prettier-ignore
     ...pods.puts('pod', {
-      'status runs': {
+      'status becomes Running': {
         'status.phase': 'Running', 'status.podIP': '10.1.2.3', 'status.hostIP': '10.1.2.4',
         'status.conditions': [{ type: 'Ready', status: 'True' }],
       },
       'status bad addresses': { 'status.podIPs': [{ ip: 'x' }, { ip: '10.1.1.1' }, { ip: '10.1.1.2' }] },
       'status bad condition': { 'status.conditions': [{ type: 'a b', status: 'True' }] },
-      'status another class': { 'status.qosClass': 'Guaranteed' },
-      'status nominated': { 'status.nominatedNodeName': 'A b' },
-      'status has no say over the spec': { 'spec.containers.0.image': 'z', 'status.message': 'm', 'metadata.labels': { z: 'z' } },
-      'status ended': {
+      'status changes the QoS class': { 'status.qosClass': 'Guaranteed' },
+      'status with a bad nominated node': { 'status.nominatedNodeName': 'A b' },
+      'a status update ignores the spec': {
+        'spec.containers.0.image': 'z', 'status.message': 'm', 'metadata.labels': { z: 'z' },
+      },
+      'status with a terminated container': {
         'status.containerStatuses': [{ name: 'c', image: 'i', imageID: 'x', ready: false, restartCount: 0, state: { terminated: { exitCode: 1 } } }],
       },
     }, 'status'), // prettier-ignore
     ...pods.puts('pod', {
-      'ephemeral comes': { 'spec.ephemeralContainers': [{ name: 'e', image: 'i', targetContainerName: 'c' }] },
+      'ephemeral container is added': {
+        'spec.ephemeralContainers': [{ name: 'e', image: 'i', targetContainerName: 'c' }],
+      },
       'ephemeral changes': { 'spec.ephemeralContainers': [{ name: 'e', image: 'j', targetContainerName: 'c' }] },
-      'ephemeral goes': { 'spec.ephemeralContainers': [] },
-      'ephemeral of a taken name': { 'spec.ephemeralContainers': [{ name: 'e', image: 'i', targetContainerName: 'c' }, { name: 'c', image: 'i' }] },
+      'ephemeral container is removed': { 'spec.ephemeralContainers': [] },
+      'ephemeral with a name in use': {
+        'spec.ephemeralContainers': [{ name: 'e', image: 'i', targetContainerName: 'c' }, { name: 'c', image: 'i' }],
+      },
       'ephemeral with ports': {
         'spec.ephemeralContainers': [{ name: 'e', image: 'i', targetContainerName: 'c' }, { name: 'f', image: 'i', ports: [{ containerPort: 1 }], resources: { limits: { cpu: '1' } } }],
       },
@@ -311,7 +317,9 @@ export const podGroup: KindGroup = {
       'resize of the image': { [`${c}.image`]: 'z' },
       'resize takes limits away': { [`${c}.resources`]: { requests: { cpu: '700m', memory: '1Gi' } } },
       'resize of storage': { [`${c}.resources`]: { limits: { cpu: '2', memory: '1Gi', 'ephemeral-storage': '1Gi' }, requests: { cpu: '700m', memory: '1Gi' } } },
-      'resize changes the class': { [`${c}.resources`]: { limits: { cpu: '2', memory: '1Gi' }, requests: { cpu: '2', memory: '1Gi' } } },
+      'resize sets requests equal to limits': {
+        [`${c}.resources`]: { limits: { cpu: '2', memory: '1Gi' }, requests: { cpu: '2', memory: '1Gi' } },
+      },
     }, 'resize'), // prettier-ignore
     { ...pods.create('binding of nothing', { metadata: { name: 'pod' }, target: {} }), path: '/api/v1/namespaces/{ns}/pods/pod/binding' },
     { ...pods.create('binding to no node', { metadata: { name: 'pod' }, target: { kind: 'Pod', name: 'x' } }), path: '/api/v1/namespaces/{ns}/pods/pod/binding' },

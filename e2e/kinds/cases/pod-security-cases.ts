@@ -81,7 +81,7 @@ export const podSecurityGroup: KindGroup = {
   cases: [
     pods.create('privileged while nothing is asked for', privileged),
     pods.create('another of the kind', privileged),
-    labels('labels that cannot be read', {
+    labels('invalid pod-security labels', {
       enforce: 'strict',
       'enforce-version': 'v1',
       warn: 'x',
@@ -95,7 +95,7 @@ export const podSecurityGroup: KindGroup = {
     }),
     pods.patch('label changes', 'another-of-the-kind', { metadata: { labels: { a: 'b' } } }),
     deployments.create('deployment of bad pods', template(privileged.spec)),
-    labels('an old baseline', { 'enforce-version': 'v1.20' }),
+    labels('baseline of v1.20 is enforced', { 'enforce-version': 'v1.20' }),
     pods.create('probe of another host, long ago', changed(pod, bad['probe of another host'])),
     labels('restricted is enforced', { enforce: 'restricted', 'enforce-version': null }),
     ...pods.creates(pod, titled('restricted', almost)),

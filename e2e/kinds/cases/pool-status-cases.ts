@@ -51,7 +51,7 @@ export const poolStatusGroup: KindGroup = {
       'of nothing': { poolCount: undefined, pools: undefined, conditions: undefined },
       'with a negative count': { poolCount: -1 },
       'with an empty pool': { [first]: {} },
-      'with a pool of the first generation': { [`${first}.generation`]: 0 },
+      'with a pool of generation 0': { [`${first}.generation`]: 0 },
       'with bad names': { [`${first}.driver`]: 'D_', [`${first}.poolName`]: 'P_', [`${first}.nodeName`]: 'N_' },
       'with negative counts': Object.fromEntries(
         [...Object.keys(counts), 'resourceSliceCount'].map((name) => [`${first}.${name}`, -1]),
@@ -72,7 +72,7 @@ export const poolStatusGroup: KindGroup = {
     answered('the same answer', {}),
     answered('failure', { 'conditions.0.type': 'Failed', pools: undefined }, 'request-with-an-attribute'),
     requests.table('failure as a table', 'request-with-an-attribute'),
-    requests.delete('request goes', 'request'),
+    requests.delete('request is deleted', 'request'),
     slices.create('slice with partitions', {
       spec: {
         driver: 'd.io',

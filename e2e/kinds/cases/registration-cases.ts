@@ -76,7 +76,7 @@ const prefixed = (prefix: string) =>
 const hookCases = [
   validating.create('validating hooks', hooks),
   ...validating.creates(hooks, prefixed('validating hooks')),
-  validating.put('validating hooks without a version', 'validating hooks', {}),
+  validating.put('validating hooks update without a resourceVersion', 'validating hooks', {}),
   validating.patch('validating hooks change', 'validating-hooks', { webhooks: [{ ...hook, timeoutSeconds: 5 }] }),
   validating.table('validating hooks as a table', 'validating-hooks'),
   mutating.create('mutating hooks', hooks),

@@ -26,16 +26,18 @@ export const storageVersionGroup: KindGroup = {
     ),
     ...Object.entries<Changes>({
       'is reported': {},
-      'is common, but not stated': { commonEncodingVersion: null },
-      'is common, but another one is stated': { commonEncodingVersion: 'a.io/v2' },
-      'is not common': { 'storageVersions.1': { ...report, apiServerID: 'two', encodingVersion: 'a.io/v1beta1' } },
+      'is agreed on, but commonEncodingVersion is missing': { commonEncodingVersion: null },
+      'is agreed on, but commonEncodingVersion differs': { commonEncodingVersion: 'a.io/v2' },
+      'differs between servers': {
+        'storageVersions.1': { ...report, apiServerID: 'two', encodingVersion: 'a.io/v1beta1' },
+      },
       'is reported twice': { 'storageVersions.1': report },
-      'is no version': { [`${first}.encodingVersion`]: 'a/b/c', commonEncodingVersion: 'a/b/c' },
+      'is malformed': { [`${first}.encodingVersion`]: 'a/b/c', commonEncodingVersion: 'a/b/c' },
       'has a bad group': { [`${first}.encodingVersion`]: 'A_/1', commonEncodingVersion: 'A_/1' },
       'has empty parts': { [`${first}.decodableVersions`]: ['a.io/v1', '/', ''] },
       'is not decodable': { [`${first}.decodableVersions`]: ['a.io/v2'] },
-      'is decodable by nobody': { [`${first}.decodableVersions`]: undefined },
-      'is of a bad server': { [`${first}.apiServerID`]: 'A_' },
+      'has no decodableVersions': { [`${first}.decodableVersions`]: undefined },
+      'has a bad server ID': { [`${first}.apiServerID`]: 'A_' },
       'has bad conditions': {
         conditions: [condition, { type: 'a b', status: '', reason: '', message: '' }, condition],
       },
@@ -47,6 +49,6 @@ export const storageVersionGroup: KindGroup = {
       storageVersions: ['one', 'two', 'three', 'four', 'five'].map((apiServerID) => ({ ...report, apiServerID })),
     }),
     versions.table('version of many servers as a table', 'a.io.cakes'),
-    versions.delete('version goes', 'a.io.cakes'),
+    versions.delete('version is deleted', 'a.io.cakes'),
   ],
 };

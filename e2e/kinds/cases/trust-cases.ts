@@ -77,8 +77,8 @@ const bundleCases = [
   patch(bundles, 'bundle changes its certificates', 'bundle', { 'spec.trustBundle': leaf }),
   patch(bundles, 'bundle changes its labels', 'bundle', { 'metadata.labels': { a: 'b' } }),
   bundles.table('bundles as a table'),
-  bundles.delete('bundle goes', 'bundle'),
-  bundles.delete('bundle of a signer goes', 'example.com:signer:one'),
+  bundles.delete('bundle is deleted', 'bundle'),
+  bundles.delete('bundle of a signer is deleted', 'example.com:signer:one'),
 ];
 
 export const podRequest = {
@@ -116,24 +116,30 @@ const requestCases = [
     'request with broken bytes': { 'spec.stubPKCS10Request': 'AAAA' },
   }),
   patch(requests, 'request changes', 'request', { 'spec.podName': 'other' }),
-  patch(requests, 'request ends unknown', 'request', { status: { conditions: [{ ...failed, type: 'X' }] } }, 'status'),
   patch(
     requests,
-    'request fails half',
+    'request gets a condition of an unknown type',
+    'request',
+    { status: { conditions: [{ ...failed, type: 'X' }] } },
+    'status',
+  ),
+  patch(
+    requests,
+    'request gets a Failed condition with status False',
     'request',
     { status: { conditions: [{ ...failed, status: 'False' }] } },
     'status',
   ),
   patch(
     requests,
-    'request is issued nothing',
+    'request is issued without a certificate',
     'request',
     { status: { conditions: [{ ...failed, type: 'Issued' }] } },
     'status',
   ),
   patch(
     requests,
-    'request is issued the certificate of another',
+    'request is issued an unrelated certificate',
     'request',
     { status: { conditions: [{ ...failed, type: 'Issued' }], certificateChain: leaf } },
     'status',
@@ -146,9 +152,9 @@ const requestCases = [
     'status',
   ),
   patch(requests, 'request fails', 'request', { status: { conditions: [failed] } }, 'status'),
-  patch(requests, 'request fails no more', 'request', { 'status.conditions': null }, 'status'),
+  patch(requests, 'request loses its Failed condition', 'request', { 'status.conditions': null }, 'status'),
   requests.table('requests as a table'),
-  requests.delete('request goes', 'request'),
+  requests.delete('request is deleted', 'request'),
 ];
 
 const rule = { spec: { deviceSelector: { driver: 'd.io' }, taint: { key: 'k', value: 'v', effect: 'NoExecute' } } };
@@ -169,7 +175,7 @@ const ruleCases = [
     'status',
   ),
   rules.table('rules as a table', 'rule'),
-  rules.delete('rule goes', 'rule'),
+  rules.delete('rule is deleted', 'rule'),
 ];
 
 const migration = { spec: { resource: { group: 'apps', resource: 'deployments' } } };
@@ -189,10 +195,16 @@ const migrationCases = [
     { status: { resourceVersion: '7', conditions: [running] } },
     'status',
   ),
-  patch(migrations, 'migration gets another version', 'migration', { status: { resourceVersion: '8' } }, 'status'),
   patch(
     migrations,
-    'migration gets a bad version',
+    'migration gets another resourceVersion',
+    'migration',
+    { status: { resourceVersion: '8' } },
+    'status',
+  ),
+  patch(
+    migrations,
+    'migration gets a bad resourceVersion',
     'migration-of-the-core-group',
     { status: { resourceVersion: '0x' } },
     'status',
@@ -205,7 +217,7 @@ const migrationCases = [
     'status',
   ),
   migrations.table('migrations as a table'),
-  migrations.delete('migration goes', 'migration'),
+  migrations.delete('migration is deleted', 'migration'),
 ];
 
 /** The kinds that came with Kubernetes 1.37. */

@@ -40,19 +40,19 @@ const updates = {
   'selector changes': { 'spec.selector.matchLabels': { app: 'b' }, 'spec.template.metadata.labels': { app: 'b' } },
   'template changes': { 'spec.template.spec.containers.0.image': 'i:2' },
   'replicas change': { 'spec.replicas': 3 },
-  'status is not for this': { 'status.replicas': 9, 'spec.minReadySeconds': 2 },
+  'a main-resource update ignores status': { 'status.replicas': 9, 'spec.minReadySeconds': 2 },
   'nothing changes': {},
   'annotations change': { 'metadata.annotations.x': 'y' },
 };
 const statuses = {
   'status negative': { 'status.replicas': -1 },
-  'status more ready than there are': {
+  'status with more ready replicas than replicas': {
     'status.replicas': 1,
     'status.readyReplicas': 2,
     'status.availableReplicas': 3,
   },
   'status fine': { 'status.replicas': 2, 'status.readyReplicas': 2, 'status.observedGeneration': 1 },
-  'status has no say over the spec': { 'spec.replicas': 7, 'status.replicas': 1 },
+  'a status update ignores the spec': { 'spec.replicas': 7, 'status.replicas': 1 },
   collisions: { 'status.collisionCount': 4 },
   'fewer collisions': { 'status.collisionCount': 3 },
 };
@@ -105,8 +105,8 @@ export const workloadGroup: KindGroup = {
     ...statefulSets.puts('statefulset', {
       ...of('statefulset', updates),
       'statefulset: service name changes': { 'spec.serviceName': 'other' },
-      'statefulset: management changes': { 'spec.podManagementPolicy': 'Parallel' },
-      'statefulset: claims come': { 'spec.volumeClaimTemplates': [claim] },
+      'statefulset: podManagementPolicy changes': { 'spec.podManagementPolicy': 'Parallel' },
+      'statefulset: claim templates are added': { 'spec.volumeClaimTemplates': [claim] },
     }),
     ...statefulSets.puts('statefulset', of('statefulset', statuses), 'status'),
     statefulSets.patch('statefulset scale', 'statefulset', { spec: { replicas: 5 } }, 'scale'),
@@ -168,8 +168,8 @@ export const workloadGroup: KindGroup = {
     controllers.get('controller scale', 'controller/scale'),
     controllers.patch('controller scales', 'controller', { spec: { replicas: 4 } }, 'scale'),
     controllers.table('controllers as a table'),
-    controllers.delete('controller goes', 'controller'),
-    controllers.delete('controller goes in the background', 'controller-long-name', {
+    controllers.delete('controller is deleted', 'controller'),
+    controllers.delete('controller is deleted with background propagation', 'controller-long-name', {
       propagationPolicy: 'Background',
     }),
     templates.create('template', { template }),
