@@ -42,7 +42,7 @@ export interface AuthOptions extends AuthSettings {
   readonly egress: Egress;
   readonly serves: (group: string, resource: string) => boolean;
   readonly features?: Features;
-  /** tells the Node authorizer which objects a node's pods need; without it, a node needs none */
+  /** tells the Node authorizer which objects a node's pods need; without it, no object counts as related to a node */
   readonly nodePaths?: NodePaths;
   readonly log?: Log;
   /** queues requests between authentication and authorization */

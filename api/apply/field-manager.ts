@@ -1,6 +1,6 @@
 /**
- * Handles the managedFields of a request around the merge itself (apimachinery, managedfields). It merges and
- * timestamps the entries of updates, strips fields that no manager can own, and caps the number of entries.
+ * Updates an object's managedFields for a request; updater.ts computes the ownership (apimachinery, managedfields). It
+ * merges and timestamps the entries of updates, strips fields that no manager can own, and caps the number of entries.
  */
 import { clone, isObject } from '../meta/clone.ts';
 import { newBadRequest, StatusError } from '../meta/status.ts';
@@ -101,7 +101,8 @@ function readOr(
 }
 
 /**
- * Returns the request's entries if they are valid, otherwise those of the live object, because many clients omit them.
+ * Returns the managers in the request's managedFields. Falls back to the live object's if the request's are invalid or
+ * missing (many clients omit them), or if the request is for a subresource.
  */
 function managedOf(scope: FieldScope, live: Json, object: Json): Managed {
   const trusted = metadataOf(live).managedFields;
@@ -178,7 +179,8 @@ function capped(managed: Managed): Managed {
 
 /**
  * Returns the object with its managedFields after any write except an apply. `live` is undefined for a new object.
- * If that fails (for example because list items have no unique keys), it keeps the live object's managedFields.
+ * If the entries cannot be computed (for example because list items have no unique keys), it keeps the live object's
+ * managedFields.
  */
 export function manageUpdate(
   scope: FieldScope,

@@ -83,7 +83,10 @@ function combined(a: FieldSet, keep: (node: FieldSet, element: PathElement) => F
   return changed || Object.hasOwn(a, self) ? result : a;
 }
 
-/** Returns the members of `a` that are not in `b`. Keeps the descendants of members of `b`. */
+/**
+ * Returns the members of `a` that are not in `b`. Unlike `recursiveDifference`, it keeps paths that only lie below a
+ * member of `b`.
+ */
 export function difference(a: FieldSet, b: FieldSet): FieldSet {
   return combined(a, (node, element) => {
     const other = at(b, element);

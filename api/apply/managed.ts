@@ -25,7 +25,7 @@ export type ManagerId = string;
 
 export interface VersionedSet {
   readonly set: FieldSet;
-  /** the same object as `set` if that is known to be in Kubernetes' order, so that it need not be sorted again */
+  /** the same object as `set` if that is known to be in Kubernetes' order, in which case sorting is skipped */
   readonly sorted?: FieldSet;
   readonly apiVersion: string;
   readonly applied: boolean;

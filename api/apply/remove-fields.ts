@@ -5,7 +5,7 @@ import { itemElement } from './list-items.ts';
 import { fieldElement } from './path-element.ts';
 import { kindOfValue, valueSchema, type ListSchema, type MapSchema, type TypedSchema } from './typed-schema.ts';
 
-/** Returns null if nothing is left. Does not remove single fields from atomic values. */
+/** Returns null if nothing is left. An atomic map or list cannot lose single fields, so it becomes null as a whole. */
 function without(value: unknown, fields: FieldSet, schema: TypedSchema): unknown {
   const kind = kindOfValue(schema, value);
   if (kind === 'map') return isObject(value) ? mapWithout(value, fields, schema.map as MapSchema) : null;

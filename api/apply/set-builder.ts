@@ -10,12 +10,12 @@ export class SetBuilder {
   /** the existing nodes along the current path */
   readonly #nodes: GrowingFieldSet[] = [this.#root];
 
-  /** Call it when the walk returns to `depth`. */
+  /** Call it when the walk leaves the path element at `depth`, where the first element has depth 1. */
   leave(depth: number): void {
     if (this.#nodes.length > depth) this.#nodes.length = depth;
   }
 
-  /** Adds the first `depth` elements of `path`. */
+  /** Adds the path that consists of the first `depth` elements of `path`. */
   add(path: readonly PathElement[], depth: number): void {
     if (depth === 0) return;
     for (let d = this.#nodes.length; d <= depth; d++) {

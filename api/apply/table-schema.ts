@@ -44,7 +44,10 @@ function structMap(typeName: string, atomic: boolean): MapSchema {
 
 const zeros: Partial<Record<TypeNode['kind'], unknown>> = { string: '', int32: 0, int64: 0, float64: 0, bool: false };
 
-/** Returns a key's default. Fields that Go always writes have their zero value. */
+/**
+ * Returns the default of a list item's key field. Without a declared default, a field that Go always writes defaults to
+ * its zero value.
+ */
 function keyDefault({ node, fact }: SchemaField): unknown {
   if (fact.default !== undefined && !fact.default.startsWith('ref(')) return JSON.parse(fact.default) as unknown;
   return fact.omitempty || fact.pointer ? undefined : zeros[node.kind];

@@ -55,7 +55,10 @@ export const deducedSchema: TypedSchema = {
 
 export type AtomKind = 'map' | 'scalar' | 'list';
 
-/** Chooses one of the schema's kinds for a value. A missing value and null match any. */
+/**
+ * Chooses one of the schema's kinds for a value. For a missing, null or mismatched value, it prefers map, then scalar,
+ * then list.
+ */
 export function kindOfValue(schema: TypedSchema, value: unknown): AtomKind | undefined {
   if (value !== undefined && value !== null) {
     if (typeof value !== 'object') {
@@ -71,5 +74,5 @@ export function kindOfValue(schema: TypedSchema, value: unknown): AtomKind | und
 
 export const valueSchema = (map: MapSchema, key: string): TypedSchema | undefined => map.field(key) ?? map.others();
 
-/** True for objects without a schema, to which sets of fields cannot be adapted. */
+/** True for the map of `deducedSchema`, which describes objects without a schema of their own. */
 export const isDeduced = (map: MapSchema): boolean => map.others() === deducedSchema && map.field === nothing;

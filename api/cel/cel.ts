@@ -34,7 +34,10 @@ export interface Program {
   readonly checked: Checked;
 }
 
-/** The reason why an expression cannot run: `compilation failed: ERROR: <input>:1:1: …`, or an invalid literal. */
+/**
+ * The reason why an expression cannot run: `compilation failed: ERROR: <input>:1:1: …`, or an invalid literal that
+ * planning finds.
+ */
 export interface Refusal {
   readonly error: string;
   readonly stage: 'compilation' | 'instantiation';

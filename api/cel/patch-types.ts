@@ -82,7 +82,7 @@ const valueJson = (value: CelValue): unknown => {
   return toJson(value);
 };
 
-/** The operations of a list of `JSONPatch{…}`. */
+/** Converts a list of `JSONPatch{…}` values to JSON Patch operations. */
 export const jsonPatchOf = (value: CelValue): Record<string, unknown>[] =>
   Array.from((value as CelList).values(), (operation) => {
     if (!(operation instanceof CelObject)) throw new EvaluationError('type mismatch: not a JSONPatch');

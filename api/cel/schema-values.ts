@@ -125,7 +125,7 @@ class SchemaList extends CelList {
     return valueOf(this.#shape.element, this.#items[index]);
   }
 
-  /** Elements with the same key are the same entry. */
+  /** Returns the string that identifies an element: its value in a set, or its key fields in a map list. */
   #identity(value: CelValue): string {
     if (this.#shape.listType === 'set') return JSON.stringify(plain(value));
     const entry = value as SchemaObject;

@@ -236,7 +236,7 @@ const anyList = listType(dynType);
 const anyMap = mapType(dynType, dynType);
 const anyOptional = optionalType(dynType);
 
-/** Returns the number of elements, UTF-16 units or bytes for costs; 1 for values without a size. */
+/** Returns the size that costs are based on: the number of elements, UTF-16 units or bytes; 1 for other values. */
 export const sizeOf = (value: CelValue): number => {
   if (typeof value === 'string') return value.length;
   if (value instanceof Uint8Array) return value.length;

@@ -75,11 +75,13 @@ function readYaml(text: string): ReadText {
 /** A body's value and kind, with problems that may be tolerated. */
 export interface ReadBody extends ReadText {
   readonly gvk: GroupVersionKind;
-  /** returns the error for an unrecognized body with this reason */
+  /** creates the error "the object provided is unrecognized", with `why` as its reason */
   unrecognized(why: string): StatusError;
 }
 
-/** Reads JSON or YAML. Throws StatusError 400 if it is neither, or has no kind. */
+/**
+ * Reads JSON or YAML. Throws StatusError 400 if the body cannot be parsed, or if its kind or apiVersion is malformed.
+ */
 export function readBody(bytes: Uint8Array, mediaType: string, expected: GroupVersionKind): ReadBody {
   const text = mediaType === 'application/yaml' ? yamlText(bytes) : utf8.decode(bytes);
   const unrecognized = (why: string): StatusError =>
@@ -196,7 +198,7 @@ function checkExpected(gvk: GroupVersionKind, expected: GroupVersionKind): void 
   throw cannotHandle(gvk, expected, why);
 }
 
-/** Returns the start of a JSON body, or of any other body in hex. */
+/** Returns the start of the body: as text if it is JSON, otherwise in hex. */
 function summary(text: string, bytes: Uint8Array): string {
   if (bytes.length === 0) return '<empty>';
   const start = text.slice(0, 30);

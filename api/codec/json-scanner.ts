@@ -12,7 +12,7 @@ export const nestingMax = 1000;
 
 export { JsonSyntaxError };
 
-/** A number that JavaScript cannot represent as an exact integer: with a fraction, an exponent, or too many digits. */
+/** The original text of a number that has a fraction or an exponent, or is too large to be a safe integer. */
 export class JsonNumber {
   readonly text: string;
   constructor(text: string) {
@@ -22,7 +22,7 @@ export class JsonNumber {
 
 export interface ScannedJson {
   value: unknown;
-  /** the duplicate keys of each object, in order. The last value wins */
+  /** the duplicate keys of each object, in order. `value` holds the last occurrence of each key */
   duplicates: ReadonlyMap<object, ReadonlySet<string>>;
 }
 

@@ -16,7 +16,7 @@ export class ProtobufError extends Error {
 }
 
 type Json = Record<string, unknown>;
-/** Reads an embedded object whose raw bytes are protobuf themselves. */
+/** Decodes the raw bytes of an embedded object (a RawExtension or FieldsV1), which are JSON or protobuf. */
 export type DecodeEmbedded = (bytes: Uint8Array) => unknown;
 
 // a string may begin with a byte order mark, for example a file in a ConfigMap

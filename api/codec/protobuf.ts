@@ -112,13 +112,13 @@ const decodeEmbedded = (bytes: Uint8Array): unknown =>
   hasProtobufPrefix(bytes) ? decodeObject(bytes) : decodeRawJson(bytes);
 
 /**
- * Encodes a watch event for a protobuf stream: a plain WatchEvent (no prefix, no envelope) whose object has both.
- * The stream puts each event's length before it, four bytes, big-endian: `frame`.
+ * Encodes a watch event for a protobuf stream: a plain WatchEvent without the `k8s\0` prefix and envelope. The object
+ * inside it has both. In the stream, `frame` prefixes each event with its length (four bytes, big-endian).
  */
 export const encodeWatchEvent = (type: string, object: unknown, gvk: GroupVersionKind): Uint8Array =>
   watchEventOf(type, encodeObject(object, gvk));
 
-/** The same for an encoded object. */
+/** Like `encodeWatchEvent`, for an object that is already encoded. */
 export function watchEventOf(type: string, object: Uint8Array): Uint8Array {
   const writer = protobuf.Writer.create();
   writer.uint32(10).string(type);

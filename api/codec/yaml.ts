@@ -12,7 +12,10 @@ import { setOwn } from '../meta/clone.ts';
 import { JsonSyntaxError, nestingMax, plain, scanJson } from './json-scanner.ts';
 import { plainScalar } from './yaml-scalar.ts';
 
-/** Parsing this many tokens blocks a server for seconds of CPU time. A typical manifest of 3 MiB has fewer. */
+/**
+ * The token limit of a request body. Parsing this many tokens blocks a server for seconds of CPU time. A typical
+ * manifest of 3 MiB has fewer.
+ */
 const bodyTokensMax = 750_000;
 /** far larger than any API object */
 const fileLengthMax = 16 * 1024 * 1024;
@@ -26,8 +29,8 @@ export interface ParsedYaml {
 const refusal = (text: string, cause?: unknown): JsonSyntaxError => new JsonSyntaxError(`yaml: ${text}`, { cause });
 
 /**
- * go-yaml accepts any indentation inside quotes and brackets, and manifests rely on it.
- * The package has no option for that.
+ * go-yaml accepts any indentation inside quotes and brackets, and manifests rely on it. The package `yaml` has no
+ * option for that, so this function patches its lexer.
  */
 function lenientLexer(): Lexer {
   const lexer = new Lexer();
@@ -53,7 +56,10 @@ function* tokensOf(text: string, lines: LineCounter): Generator<CST.Token, void>
   yield* parser.end();
 }
 
-/** Counting tokens is much faster than parsing them. A character produces at most two tokens. */
+/**
+ * True if the text has more than `most` tokens. Counting them is much faster than parsing them. A short text needs no
+ * count, because a character produces at most two tokens.
+ */
 function hasMoreTokens(text: string, most: number): boolean {
   if (text.length * 2 <= most) return false;
   let count = 0;

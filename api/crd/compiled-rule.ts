@@ -15,11 +15,11 @@ export interface CompiledRule {
   readonly message?: Program;
   readonly messageError?: string;
   readonly usesOldSelf: boolean;
-  /** the path of errors relative to the schema; '' for the schema itself */
+  /** the field at which the rule's errors are reported, relative to the validated value; '' for the value itself */
   readonly fieldPath: string;
 }
 
-/** The type's internal name in expressions. */
+/** The name of the CEL type of `self`. */
 export const selfTypeName = 'selfType';
 
 const namesOldSelf = (types: ReadonlyMap<Expr, unknown>): boolean =>

@@ -2,7 +2,9 @@ import { deepEqual } from '../meta/deep-equal.ts';
 import { isObject } from '../meta/clone.ts';
 import { fieldSchemaOf, itemsOf, listMapKeys, listType, type SchemaProps } from './schema-props.ts';
 
-/** The old value at the same path; undefined if it cannot be identified. */
+/**
+ * The old object's value at the same path. Callers pass undefined instead if no old value corresponds to the new one.
+ */
 export interface OldValue {
   readonly value: unknown;
 }

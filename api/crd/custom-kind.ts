@@ -166,7 +166,7 @@ export class CustomKind {
     return [...errors, ...this.#validateRules(errors, object, undefined)];
   }
 
-  /** With `subresource` `status`, it checks only the status. */
+  /** Validates an update. For the subresource `status`, it checks only the status against the OpenAPI schema. */
   validateChange(object: JsonObject, old: JsonObject, subresource: string): FieldError[] {
     const head = this.#validateTypeMeta(object);
     if (head.length > 0) return head;

@@ -9,7 +9,7 @@ import type {
 } from '../types/apiextensions-v1.ts';
 import { isCaBundle } from './validate-conversion.ts';
 
-/** Keeps a deleted definition until its objects are gone. */
+/** This finalizer keeps a deleted definition until its custom objects are gone. */
 export const cleanupFinalizer = 'customresourcecleanup.apiextensions.k8s.io';
 
 type Condition = CustomResourceDefinitionCondition;
@@ -138,7 +138,8 @@ export function withNames(
 }
 
 /**
- * Returns the status with the condition Established; undefined if it has not changed, or if the names are not accepted.
+ * Returns the status with the condition Established; undefined if that condition would not change, or if the names are
+ * not accepted.
  */
 export function withEstablished(
   definition: CustomResourceDefinition,

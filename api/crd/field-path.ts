@@ -9,7 +9,10 @@ export interface FoundField {
 /** Splits a path. Quoted names can contain delimiters. */
 const tokens = (path: string): string[] => path.match(/'(?:\\.|[^'\\])*'?|[.[\]]|[^.[\]']+/g) ?? [];
 
-/** Finds a path such as `.spec.labels['a.b']` in a schema. Returns a message with the reason if it does not exist. */
+/**
+ * Finds a path such as `.spec.labels['a.b']` in a schema. Returns an error message if the path is malformed or the
+ * field does not exist.
+ */
 export function findField(path: string, schema: SchemaProps, allowBrackets = true): FoundField | string {
   const rest = tokens(path);
   let found: FoundField = { path: '', schema };

@@ -14,7 +14,7 @@ const worstShown = 4;
 const requestBytesMax = 3 * 1024 * 1024;
 const estimateRuleCost = ({ expr, checked }: Program, shape: Shape): number => estimateCost(expr, checked, shape);
 
-/** The error for a rule that may exceed its cost limit by `factor`. */
+/** The error for a rule or schema whose estimated cost is `factor` times its limit. */
 const budgetError = (path: string, what: string, factor: number): FieldError => {
   const times = factor > 100 ? 'more than 100x' : `${factor < 1.5 ? factor.toFixed(6) : factor.toFixed(1)}x`;
   const advice =

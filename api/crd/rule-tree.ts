@@ -28,7 +28,10 @@ interface Node {
   readonly properties: ReadonlyMap<string, Node>;
 }
 
-/** Returns undefined if the schema has no rules at any depth, because building shapes is expensive. */
+/**
+ * Returns undefined if the schema has no rules at any depth. Only schemas with rules get a shape, because building one
+ * is expensive.
+ */
 function nodeOf(schema: SchemaProps, isResource: boolean): Node | undefined {
   if (!hasShape(schema as never, isResource)) return undefined;
   const child = (of: SchemaProps | undefined): Node | undefined => of && nodeOf(of, of[embedded] ?? false);

@@ -108,8 +108,8 @@ function validateScope(scope: string): FieldError[] {
 }
 
 /**
- * True if a field is equal in all versions.
- * Kubernetes' internal form then moves it out of the versions, and errors use that path.
+ * True if a field is equal in all versions. Kubernetes' internal form moves such a field directly under `spec`, so
+ * errors name a path such as `spec.subresources`.
  */
 const isShared = (versions: readonly Version[], of: (version: Version) => unknown): boolean =>
   versions.every((version) => deepEqual(of(version) ?? null, of(versions[0] as Version) ?? null));
@@ -174,7 +174,7 @@ function validateSelectable(version: Version, path: string, old: Definition | un
   return validateSelectableFields(selectableFields, schema, `${path}.selectableFields`, isOld);
 }
 
-/** Checks that concern all versions together. */
+/** Validates the fields that are equal in all versions, once. */
 function validateShared({ spec: { versions } }: Definition, old: Definition | undefined): FieldError[] {
   const [version] = versions;
   if (version === undefined) return [];

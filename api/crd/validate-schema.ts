@@ -14,7 +14,7 @@ import {
   type ValidationRule,
 } from './schema-props.ts';
 
-/** Checks the rules of a schema. It runs only if the schema itself is valid. */
+/** Checks the CEL rules of a schema. It runs only if the schema itself is valid. */
 export type RuleCheck = (schema: SchemaProps, place: SchemaPlace) => FieldError[];
 
 export interface SchemaPlace {
@@ -23,7 +23,7 @@ export interface SchemaPlace {
   readonly noDefaults: string | undefined;
   /** true below kind, apiVersion or metadata of a resource */
   readonly insideMeta: boolean;
-  /** the nearest parent whose parts cannot be matched with their old values */
+  /** the path of the outermost ancestor whose children cannot be matched with their old values */
   readonly uncorrelatable: string | undefined;
   /** false below allOf, anyOf, oneOf and not, where rules are ignored */
   readonly hasRules: boolean;

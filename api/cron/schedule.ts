@@ -15,7 +15,7 @@ export interface CronSchedule {
   readonly days: ReadonlySet<number>;
   readonly months: ReadonlySet<number>;
   readonly weekdays: ReadonlySet<number>;
-  /** true if one of the two day fields is `*`. Otherwise a day needs to match only one of them */
+  /** true if `days` or `weekdays` is `*`: a day must then match both. Otherwise it needs to match only one of them */
   readonly needsBothDays: boolean;
 }
 
@@ -67,7 +67,7 @@ interface Field {
   readonly isStar: boolean;
 }
 
-/** `a`, `a-b`, `a-b/step`, `*`/step */
+/** Parses `a`, `a-b` or `*`, each with an optional `/step`. */
 function parseRange(text: string, bounds: Bounds): { values: number[]; isStar: boolean } {
   const [range = '', stepText, ...more] = text.split('/');
   const [low = '', high, ...others] = range.split('-');

@@ -1,4 +1,7 @@
-/** The error in a load balancer's port status if it listens on a different port number: `kuorum.dev/open-at-8080` */
+/**
+ * The error in a load balancer's port status if it listens on another port than the Service's:
+ * `kuorum.dev/open-at-8080`
+ */
 const movedPortPrefix = 'kuorum.dev/open-at-';
 
 export const movedPortReason = (port: number): string => `${movedPortPrefix}${port}`;

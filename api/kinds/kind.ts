@@ -60,12 +60,12 @@ export interface KindRules<T> {
 
   /** defaults that the type table does not declare */
   readonly defaults?: (object: T) => void;
-  /** the same for types within objects, by their names in the same group: `{ PodSpec: podSpecDefaults }` */
+  /** like `defaults`, for nested types of the kind's API group, keyed by type name: `{ PodSpec: podSpecDefaults }` */
   readonly partDefaults?: Readonly<Record<string, Defaulter<never>>>;
 
   /** changes a new object before it is stored */
   readonly prepareForCreate?: (object: T, context: WriteContext) => void;
-  /** restores fields of the old version that the request may omit or must not change */
+  /** restores fields of the old object that the request may omit or must not change */
   readonly prepareForUpdate?: (object: T, old: T, context: WriteContext) => void;
   /** like `prepareForUpdate`, for `/status`; typically restores the metadata */
   readonly prepareForStatusUpdate?: (object: T, old: T, context: WriteContext) => void;
@@ -129,7 +129,7 @@ export interface Conversion {
   readonly group: string;
   readonly version: string;
   readonly kind: string;
-  /** `replaced` is the stored object before a change. Fields that this version lacks stay the same */
+  /** `replaced` is the stored object before a change. Fields that this version lacks keep their stored values */
   toStored(object: KubeObject, replaced?: KubeObject): KubeObject;
   fromStored(object: KubeObject): KubeObject;
 }

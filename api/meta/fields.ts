@@ -6,7 +6,7 @@ import { SelectorError } from './labels.ts';
 import { largeIntegerOf } from './large-integer.ts';
 
 export interface FieldRequirement {
-  /** the field's name in the stored kind */
+  /** the field's name as written in the selector */
   readonly field: string;
   readonly equals: boolean;
   readonly value: string;
@@ -58,7 +58,7 @@ export const fieldOr =
 export const fieldPaths = (...paths: string[]): FieldLabels =>
   Object.fromEntries(paths.map((path) => [path, fieldAt(path)]));
 
-/** The field labels of all namespaced objects. */
+/** The field labels that selectors support by default. */
 export const metadataLabels = fieldPaths('metadata.name', 'metadata.namespace');
 
 /** Splits a selector. Values can contain `,` and `=` after a backslash. */

@@ -101,7 +101,7 @@ interface Scanned {
   text: string;
 }
 
-/** Prefers operators with two characters. `=!` is not one. */
+/** Matches white space, an operator or a word. It tries `==` and `!=` first, and reads `=!` as two operators. */
 const pattern = /[ \t\r\n]+|(==|!=|[=!(),<>])|([^ \t\r\n=!(),<>]+)/gy;
 
 function scan(selector: string): Scanned[] {

@@ -129,7 +129,7 @@ export function isLabelValue(value: string): string[] {
   return [...errors, regexMessage(what, labelValue, 'MyValue', 'my_value', '12345')];
 }
 
-/** Refuses `..` and names that start with it, because they could escape the ConfigMap's mount directory. */
+/** Refuses `.`, `..` and names that start with `..`, because keys become file names in a mounted volume. */
 function dotErrors(value: string): string[] {
   if (value === '.') return ["must not be '.'"];
   if (value === '..') return ["must not be '..'"];

@@ -13,7 +13,7 @@ export const fieldImmutable = 'field is immutable';
 export const annotationsBytesMax = 256 * 1024;
 export const fieldManagerLengthMax = 128;
 
-/** `shown` is null for fields whose errors show no value in Kubernetes. */
+/** Refuses a changed value. `shown` is the value in the error message; pass null where Kubernetes shows `null`. */
 export function validateImmutable(value: unknown, old: unknown, path: string, shown: unknown = value): FieldError[] {
   return semanticEqual(value, old) ? [] : [invalid(path, shown === undefined ? '' : shown, fieldImmutable)];
 }

@@ -6,7 +6,7 @@ import { aggregateText, errorBody } from './field-error.ts';
 import type { FieldError } from './field-error.ts';
 import { goQuote } from './go-text.ts';
 
-/** as in Kubernetes */
+/** the maximum number of unreadable objects that a StorageReadError lists, as in Kubernetes */
 const unreadableCausesMax = 100;
 
 export interface GroupResource {
@@ -99,7 +99,7 @@ export const newGenerateNameConflict = (of: GroupResource, name: string, retryAf
 const optimisticLockMessage =
   'the object has been modified; please apply your changes to the latest version and try again';
 
-/** `of` is a GroupKind if a delete's precondition failed. */
+/** For a failed precondition of a delete, pass a GroupKind as `of`: the message then names the kind. */
 export const newConflict = (
   of: GroupResource | GroupKind,
   name: string,
@@ -171,7 +171,7 @@ export const newExpired = (message: string): StatusError => new StatusError(410,
 export const newTimeout = (message: string, retryAfterSeconds = 0): StatusError =>
   new StatusError(504, 'Timeout', `Timeout: ${message}`, retry(retryAfterSeconds));
 
-/** The requested resource version is newer than the server's. Clients check the cause. */
+/** The requested resource version is newer than the server's. Clients recognize this error by `details.causes`. */
 export const newTooLargeResourceVersion = (wanted: string, current: string, retryAfterSeconds = 1): StatusError =>
   new StatusError(504, 'Timeout', `Timeout: Too large resource version: ${wanted}, current: ${current}`, {
     causes: [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }],

@@ -6,7 +6,10 @@ import { newBadRequest, newRequestEntityTooLarge, newUnprocessablePatch } from '
 
 /** the maximum number of operations in one patch */
 export const operationsMax = 10_000;
-/** the maximum total size of a patch's `copy` operations, in characters of JSON, because copies of copies grow fast */
+/**
+ * the maximum total size of a patch's `copy` operations, in characters of JSON, because repeated copies can grow the
+ * document exponentially
+ */
 const copiedLengthMax = 3 * 1024 * 1024;
 
 const typeName = (value: unknown): string =>

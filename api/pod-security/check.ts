@@ -15,7 +15,7 @@ export interface CheckedPod {
 
 export type CheckFunction = (pod: CheckedPod) => Violation | undefined;
 
-/** A rule of the standards with its versions. `since` is the minor version of the policy. */
+/** A rule of the standards with its versions. Each version applies from the Kubernetes minor version `since` on. */
 export interface Check {
   readonly id: string;
   readonly level: 'baseline' | 'restricted';

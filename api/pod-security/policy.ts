@@ -76,7 +76,7 @@ export function policyOf(
   const enforce = modeOf('enforce', 'restricted');
   const audit = modeOf('audit', 'privileged');
   let warn = modeOf('warn', 'privileged');
-  // Enforced levels also warn, unless the labels set a level for warnings.
+  // Without a `warn` label, the warn level is raised to the level of the `enforce` label.
   const isEnforced = parseLevel(labels[levelLabel('enforce')] ?? '') !== undefined;
   if (!has(levelLabel('warn')) && isEnforced && compareLevels(enforce.level, warn.level) > 0) {
     warn = { level: enforce.level, version: has(versionLabel('warn')) ? warn.version : enforce.version };

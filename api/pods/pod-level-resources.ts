@@ -66,8 +66,9 @@ function defaultLimits(spec: PodSpec, requests: Record<string, string>, limits: 
 
 /**
  * Defaults the pod-level resources if the pod sets any. Huge page limits come from the containers. Requests come from
- * the containers' requests, or else from the pod's limits. Other limits are defaulted last. Without `fixed`, as in
- * Kubernetes 1.36, requests are defaulted only if the pod has limits, and other limits are never defaulted.
+ * the containers' requests, or else from the pod's limits. Other limits are defaulted last. Without `fixed` (the
+ * feature PodLevelResourcesFixDefaulting), as in Kubernetes 1.36, requests are defaulted only if the pod has limits,
+ * and other limits are never defaulted.
  */
 export function defaultPodLevelResources(spec: PodSpec, fixed: boolean): void {
   const { resources } = spec;

@@ -5,7 +5,7 @@ import type { Container, ContainerStatus, Pod } from '../types/core-v1.ts';
 export interface PodQuantityOptions {
   /** includes the pod's overhead */
   readonly overhead?: boolean;
-  /** during a resize, includes allocated resources if they are more than the requested ones */
+  /** uses a container's allocated or actual resources where they exceed its spec, as during a resize */
   readonly actual?: boolean;
 }
 

@@ -7,7 +7,9 @@ export const claimFinalizer = 'resource.kubernetes.io/delete-protection';
 
 export interface ClaimOfPod {
   readonly name: string;
-  /** created for this pod, so an unrelated claim with the same name must not be used */
+  /**
+   * true if the claim was created for this pod, in which case an unrelated claim with the same name must not be used
+   */
   readonly isOwn: boolean;
 }
 

@@ -30,7 +30,7 @@ export function restartsOnExit(container: Container, spec: PodSpec | undefined, 
 export const restartsAllContainers = (container: Container, exitCode: number): boolean =>
   restartRuleFor(container, exitCode)?.action === 'RestartAllContainers';
 
-/** True if any exit code of any container can restart all containers. */
+/** True if some container has a restart rule with the action RestartAllContainers. */
 export const mayRestartAllContainers = (spec: PodSpec | undefined): boolean =>
   [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].some(({ restartPolicyRules }) =>
     restartPolicyRules?.some(({ action }) => action === 'RestartAllContainers'),

@@ -19,5 +19,5 @@ export const safeSysctls37: readonly string[] = [
   ...ipv4('tcp_slow_start_after_idle tcp_notsent_lowat'),
 ];
 
-/** the settings of the current release */
+/** the settings that the kubelet allows by default */
 export const safeSysctls = safeSysctls32;

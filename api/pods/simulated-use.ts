@@ -85,8 +85,8 @@ function useIn({ cpu, memory, every }: Readonly<Record<string, string>>, nowMs: 
 }
 
 /**
- * Returns a container's usage counters as its runtime reports them: without limits, and without the load of its
- * workload.
+ * Returns a container's usage counters as its runtime reports them. They are not capped by the container's limits, and
+ * exclude its share of `kuorum.dev/load`.
  */
 export function simulatedCounters(
   annotations: Readonly<Record<string, string>>,

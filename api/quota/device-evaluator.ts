@@ -18,7 +18,7 @@ interface DeviceCount {
 const countOf = ({ allocationMode, count = 0 }: DeviceCount): bigint =>
   allocationMode === 'All' ? devicesMax : allocationMode === 'ExactCount' ? BigInt(count) : 0n;
 
-/** Counts devices by class. With several subrequests, it charges the highest count. */
+/** Counts a request's devices by class. If several subrequests name the same class, the highest count is charged. */
 function devicesOf({ exactly, firstAvailable }: DeviceRequest): Map<string, bigint> {
   const most = new Map<string, bigint>();
   const requests: readonly DeviceCount[] = firstAvailable?.length ? firstAvailable : exactly ? [exactly] : [];

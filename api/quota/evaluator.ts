@@ -15,7 +15,7 @@ export interface Evaluator<T = unknown> {
   readonly resource: string;
   /** true if the write can change the usage */
   handles(write: QuotaOperation, object: T, old: T | undefined): boolean;
-  /** returns the quota's resource names that apply to this resource */
+  /** returns those of a quota's resource names, such as `requests.cpu`, that this evaluator counts */
   matching(names: Iterable<string>): string[];
   usage(object: T, nowMs: number): QuantityList;
   /** why a quota that limits `names` refuses the object, such as a missing request; '' if it is accepted */

@@ -76,7 +76,7 @@ export const unstableVersions: readonly UnstableVersion[] = [
 /** The first minor version of Kubernetes that no longer serves this API version. */
 export const endOf = ({ deprecatedIn = Infinity }: UnstableVersion): number => deprecatedIn + 3;
 
-/** The unstable version of a resource, or of any resource in the group. */
+/** Finds the entry for a group and version. With `resource`, the entry must also list that resource. */
 export const unstableVersion = (group: string, version: string, resource?: string): UnstableVersion | undefined =>
   unstableVersions.find(
     (each) =>

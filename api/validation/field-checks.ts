@@ -1,4 +1,4 @@
-/** Checks that many kinds share. Paths are strings: `spec.containers[0].name`. */
+/** Field validators that many kinds share. Paths are strings: `spec.containers[0].name`. */
 import { forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import {

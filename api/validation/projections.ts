@@ -1,4 +1,4 @@
-/** Validates projected volumes that hold certificates of the cluster. */
+/** Validates the `clusterTrustBundle` and `podCertificate` sources of projected volumes. */
 import { invalid, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import { validateLabelSelector } from '../meta/labels.ts';

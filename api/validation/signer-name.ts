@@ -47,5 +47,5 @@ export function validateSignerName(path: string, name: string | undefined): Fiel
   return errors;
 }
 
-/** Certificates from these signers are valid for at most a day. */
+/** True for signers under kubernetes.io. Their pod certificates are valid for at most a day. */
 export const isKubernetesSigner = (name = ''): boolean => /^([^/]+\.)?kubernetes\.io\//.test(name);

@@ -17,7 +17,7 @@ export function validateSelectorAndTemplate(
   const errors: FieldError[] = [];
   if (selector === undefined || selector === null) errors.push(required(at));
   else errors.push(...validateLabelSelector(selector, at), ...refuseEmptySelector(selector, at, 'deployment'));
-  // an invalid selector skips the check of the template
+  // do not validate the template if the selector is invalid
   if (validateLabelSelector(selector, at).length > 0) {
     return [...errors, invalid(at, selector, 'invalid label selector')];
   }

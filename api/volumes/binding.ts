@@ -76,7 +76,7 @@ export function matchingVolume(
     unfit(volume, claim) === undefined;
   const isInReach = (volume: PersistentVolume): boolean => node === undefined || isVolumeReachable(volume, node);
   const reserved = volumes.find((volume) => isVolumeFor(volume, claim) && fits(volume));
-  // a claim with a reserved volume never gets another one, even if the node cannot reach it
+  // a claim with a reserved volume never gets another one, even if the node cannot reach the reserved one
   if (reserved !== undefined) return isInReach(reserved) ? reserved : undefined;
   if (reservedOnly) return undefined;
   return volumes

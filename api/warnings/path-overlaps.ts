@@ -3,7 +3,7 @@ import { withoutTrailingSlashes } from '../../base/http/trailing-slashes.ts';
 import type { DownwardAPIVolumeFile, KeyToPath, Volume, VolumeProjection } from '../types/core-v1.ts';
 
 /**
- * The maximum number of warnings about conflicting pairs, of which there can be millions.
+ * The maximum number of warnings about pairs of conflicting paths or ports. A pod can have millions of such pairs.
  * A response carries at most this many warnings anyway (apiserver/transport/http-reply.ts).
  */
 export const pairWarningsMax = 256;

@@ -84,7 +84,10 @@ function repeated<T>(items: readonly T[] | undefined, key: (item: T) => string, 
   });
 }
 
-/** Warns if a variable hides an earlier one with the same name, unless its value references the earlier one. */
+/**
+ * Warns if a variable hides an earlier one with the same name, unless its value extends the earlier one, as in
+ * `$(PATH):/bin`.
+ */
 function envWarnings(env: readonly EnvVar[] | undefined, path: string): string[] {
   const seen = new Set<string>();
   return (env ?? []).flatMap(({ name, value = '', valueFrom }, i) => {

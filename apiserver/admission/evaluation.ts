@@ -31,7 +31,9 @@ class Pending {
   }
 }
 
-/** the maximum number of authorization checks per request. One check costs about a third of an expression's limit */
+/**
+ * the maximum number of authorization checks per request. One check uses about a third of an expression's cost limit
+ */
 const checksMax = 64;
 
 const infoOf = (check: Check): RequestInfo => {
@@ -155,7 +157,7 @@ export class Activation {
 
 const variablesType = structType('kubernetes.variables');
 
-/** Provides `variables.x`. Each is computed on first use, and is charged to the same budget. */
+/** Provides `variables.x`. Each is computed on first use, and is charged to the budget of the policy's expressions. */
 export class PolicyVariables extends CelObject {
   readonly type = variablesType;
   readonly #expressions: ReadonlyMap<string, Expression>;

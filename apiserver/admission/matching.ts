@@ -122,7 +122,10 @@ export const matchResources = async (
   return (await selectorsMatch(match, request, store)) ? entry : undefined;
 };
 
-/** Admission does not apply to its own configuration, so that administrators can always repair it. */
+/**
+ * Policies and webhooks from the API do not apply to requests in their own API group, so that administrators can always
+ * repair them.
+ */
 export const isExempt = ({ entry }: AdmissionRequest): boolean => entry.info.group === 'admissionregistration.k8s.io';
 
 /**

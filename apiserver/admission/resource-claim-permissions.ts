@@ -54,7 +54,9 @@ function isOnAllocatedNode({ name, extra }: User, { allocation }: ResourceClaimS
   return isOfPod && semanticEqual(allocation?.nodeSelector, { nodeSelectorTerms });
 }
 
-/** Returns the denial of the first verb, or undefined if the user has any of the verbs. */
+/**
+ * Returns undefined if the user is allowed at least one of the verbs; otherwise the denial message for the first verb.
+ */
 async function denialOf(
   authorizer: Authorizer,
   user: User,

@@ -29,7 +29,10 @@ const recheckMs = 10_000;
 const requestTimeoutMs = 5_000;
 /** the size limit of a discovery response, enough for thousands of resources */
 const answerBytesMax = 4 * 1024 * 1024;
-/** the user for our own discovery requests: an administrator, so that other servers show all their resources */
+/**
+ * the identity under which this server reads other servers' discovery: an administrator, so that other servers show all
+ * their resources
+ */
 const ownUser = { name: 'system:kube-aggregator', groups: ['system:masters'] };
 
 const tooLong = (bytesMax: number): Error => new Error(`the answer is longer than ${bytesMax} bytes`);
@@ -45,7 +48,7 @@ export interface AggregatorOptions {
   readonly identity: ClientPem | undefined;
   /** the resources of this server */
   readonly local: () => readonly ResourceInfo[];
-  /** resolves with false while this server's own resources are not all known, so an unlisted one may still exist */
+  /** resolves with false while `local()` may still lack some of this server's resources */
   readonly isLocalKnown: () => Promise<boolean>;
   readonly clock: Clock;
   readonly log: Log;
@@ -136,7 +139,7 @@ export class Aggregator {
     }
   }
 
-  /** Creates the APIServices of this server's APIs, and deletes those of deleted definitions. */
+  /** Creates the APIServices of this server's APIs, and deletes those of CRD versions that are no longer served. */
   async keepLocal(): Promise<void> {
     const { local, isLocalKnown, store, remove } = this.#options;
     if (!(await isLocalKnown())) return;

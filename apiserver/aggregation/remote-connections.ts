@@ -46,7 +46,7 @@ export class RemoteConnections {
     this.#egress = egress;
   }
 
-  /** returns the TLS options for this server */
+  /** returns the TLS options for connecting to the service */
   tlsFor(service: RemoteService): NonNullable<UpgradeRequest['tls']> {
     const { cert, key } = clientPemNow(this.#identity);
     return {

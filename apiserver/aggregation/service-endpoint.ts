@@ -7,7 +7,9 @@ import type { Egress } from '../egress/egress.ts';
 import { callableEndpoint, readyEndpoints, slicesOf } from '../egress/service-endpoints.ts';
 import type { RemoteService } from './remote-services.ts';
 
-/** There is no endpoint. It has the reason and message for the condition Available. */
+/**
+ * Thrown if a Service has no usable endpoint. Carries the reason and message for the APIService's Available condition.
+ */
 export class NoEndpoint extends Error {
   override name = 'NoEndpoint';
   readonly reason: string;
@@ -19,7 +21,7 @@ export class NoEndpoint extends Error {
 
 const hostPort = (host: string, port: number): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 
-/** Returns `host:port` of an endpoint. Throws a NoEndpoint, or a DialRefused if none is callable. */
+/** Returns `host:port` of an endpoint. Throws a NoEndpoint, or a DialRefused if egress refuses all ready endpoints. */
 export async function endpointOf(
   store: ObjectStore,
   egress: Egress,

@@ -16,7 +16,7 @@ export interface AuditSink {
 }
 
 const userAgentCharactersMax = 1024;
-/** The first fields of each event. Lists of events leave them out. */
+/** The first fields of each event. The items of an EventList omit them. */
 export const eventHead = '{"kind":"Event","apiVersion":"audit.k8s.io/v1",';
 
 const userInfo = (user: User): object => ({

@@ -14,7 +14,7 @@ export interface BatchSettings {
 }
 
 export interface BatchingSinkOptions extends BatchSettings {
-  /** rejects if the events did not arrive; they are sent again */
+  /** rejects if the events did not arrive; the sink then retries, up to `attemptsMax` attempts */
   readonly send: (events: readonly string[]) => Promise<void>;
   readonly log: Log;
   readonly retryMs: number;
@@ -23,7 +23,7 @@ export interface BatchingSinkOptions extends BatchSettings {
 
 const attemptsMax = 5;
 
-/** Collects events and sends them in batches. The requests do not wait for that. */
+/** Collects events and sends them in batches. API requests do not wait for the delivery. */
 export class BatchingSink implements AuditSink {
   readonly #options: BatchingSinkOptions;
   readonly #clock: Clock;

@@ -31,7 +31,7 @@ export interface FileSinkOptions {
 
 const standardOutput = 1;
 
-/** Appends lines to a file. A full file gets a name such as `audit-2026-01-02T03-04-05.678.log`. */
+/** Appends lines to a file. A full file is rotated to a name such as `audit-2026-01-02T03-04-05.678.log`. */
 export class FileSink implements AuditSink {
   readonly #options: FileSinkOptions;
   readonly #clock: Clock;
@@ -53,7 +53,7 @@ export class FileSink implements AuditSink {
     return fd;
   }
 
-  /** Writes before it returns, so that no request is answered without its record. */
+  /** Writes synchronously, so the event is in the file when this returns true. */
   write(event: string): boolean {
     const line = Buffer.from(`${event}\n`);
     const { bytesMax, path } = this.#options;
@@ -63,7 +63,7 @@ export class FileSink implements AuditSink {
       this.#bytes += line.length;
       return true;
     } catch {
-      return false; // the caller counts the loss, and refuses the request if the policy says so
+      return false; // `auditStage` refuses a request whose RequestReceived event is lost
     }
   }
 

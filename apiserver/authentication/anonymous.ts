@@ -8,7 +8,10 @@ export interface AnonymousSettings {
 /** The paths for health and version, including all paths below them. */
 const openRoots: readonly string[] = ['/livez', '/readyz', '/healthz', '/version'];
 
-/** A node that joins with a bootstrap token reads this before it trusts the server with its token. */
+/**
+ * A node that joins with a bootstrap token reads this ConfigMap anonymously, to verify the server before it sends the
+ * token.
+ */
 const clusterInfoPath = '/api/v1/namespaces/kube-public/configmaps/cluster-info';
 
 export type AllowsAnonymous = (path: string) => boolean;

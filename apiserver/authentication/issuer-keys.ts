@@ -28,7 +28,7 @@ export interface IssuerLocation {
   readonly discoveryUrl?: string;
   /** the CA certificate in PEM; default: the system's CAs */
   readonly ca?: string;
-  /** the egress destination for the connection; without a proxy there, `HTTPS_PROXY` applies */
+  /** the egress destination for the connection; if no proxy is configured for it, `HTTPS_PROXY` applies */
   readonly destination?: Destination;
 }
 
@@ -120,14 +120,14 @@ export class IssuerKeys {
     };
     return createRemoteJWKSet(new URL(keysUrl), {
       timeoutDuration: requestTimeoutMs,
-      cooldownDuration: Infinity, // jose would use the wall clock, so `verify` reloads the keys
+      cooldownDuration: Infinity, // `verify` reloads the keys instead of jose, which uses the wall clock
       cacheMaxAge: Infinity,
       [customFetch]: withAgent as unknown as typeof globalThis.fetch,
     });
   }
 }
 
-/** Tries all keys, for tokens without a key ID. */
+/** Verifies a token. If several keys match it, as for a token without a key ID, tries each of them. */
 async function verifyWithAny(token: string, keys: JWTVerifyGetKey, options: JWTVerifyOptions): Promise<JWTPayload> {
   try {
     return (await jwtVerify(token, keys, options)).payload;

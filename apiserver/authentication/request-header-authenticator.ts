@@ -60,7 +60,7 @@ export class RequestHeaderAuthenticator implements Authenticator {
   readonly #allowed: ReadonlySet<string>;
   readonly #names: Record<'user' | 'uid' | 'group' | 'extra', readonly string[]>;
   readonly #nowMs: () => number;
-  /** results by certificate, which are freed with their connections */
+  /** whether each certificate is the proxy's; an entry is freed with its connection */
   readonly #trusted = new WeakMap<DetailedPeerCertificate, boolean>();
 
   constructor(settings: RequestHeaderSettings, nowMs: () => number) {

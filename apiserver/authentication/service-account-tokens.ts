@@ -41,7 +41,7 @@ export interface ServiceAccountKeys {
   readonly extends?: boolean;
   /** the URL of the published keys, if it is not this server */
   readonly jwksUri?: string;
-  /** if false, only signature and time are checked */
+  /** if false, the server does not check that a bound token's account and bound object still exist */
   readonly lookup?: boolean;
 }
 
@@ -57,8 +57,8 @@ const defaultSeconds = 3600;
 const minimumSeconds = 600;
 const maximumSeconds = 2 ** 32;
 /**
- * the lifetime that admission requests for pods: an hour plus seven seconds, to distinguish it from an hour that a user
- * requests
+ * The lifetime that the ServiceAccount admission plugin sets for pod tokens. The seven extra seconds distinguish these
+ * tokens from those that a user requests for one hour.
  */
 const podTokenSeconds = 3607;
 const extendedSeconds = 365 * 24 * 3600;
@@ -306,7 +306,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
   }
 }
 
-/** `v1, Kind=ConfigMap`, `apps/v1, Kind=Deployment`: as Go prints a kind with its version */
+/** `/v1, Kind=ConfigMap`, `apps/v1, Kind=Deployment`: as Go prints a kind with its version */
 const typeText = ({ apiVersion, kind }: BoundObjectReference): string => {
   const version = apiVersion ?? '';
   return `${version.includes('/') ? version : `/${version}`}, Kind=${kind ?? ''}`;

@@ -45,12 +45,12 @@ function certificateUser(certificate: DetailedPeerCertificate): User | undefined
  */
 export class X509Authenticator implements Authenticator {
   readonly #nowMs: () => number;
-  /** users by certificate, which are freed with their connections */
+  /** the user of each certificate; an entry is freed with its connection */
   readonly #known = new WeakMap<DetailedPeerCertificate, CertificateUser>();
   readonly #foreign = new WeakSet<DetailedPeerCertificate>();
   readonly #authorities: readonly X509Certificate[] | undefined;
   readonly #own: () => string | undefined;
-  /** fingerprints of our own certificates, including renewed ones, whose connections may still be open */
+  /** fingerprints of our kubelet client certificates, including replaced ones, whose connections may still be open */
   readonly #ownFingerprints = new Map<string, string>();
 
   /**

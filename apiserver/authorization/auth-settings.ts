@@ -12,7 +12,7 @@ import type { AuditSink } from '../audit/audit-record.ts';
 export interface AuthSettings {
   /** without it, certificates identify no users */
   readonly clientCa?: string;
-  /** a front proxy that authenticates users; without it, no proxy may do that */
+  /** a front proxy that authenticates users; without it, identity headers such as X-Remote-User are ignored */
   readonly requestHeader?: RequestHeaderSettings;
   /**
    * the connection to kubelets, for logs and similar requests; default: no certificate, and the address in the node's

@@ -8,7 +8,7 @@ import type { NodePaths } from './node-paths.ts';
 import type { RbacAuthorizer } from './rbac-authorizer.ts';
 import { WebhookAuthorizer, type AuthorizationWebhookSettings } from './webhook-authorizer.ts';
 
-/** The modes of `--authorization-mode` without a configuration file. */
+/** The authorization modes that need no settings of their own, unlike a webhook. */
 export const authorizationModes = ['Node', 'RBAC', 'AlwaysAllow', 'AlwaysDeny'] as const;
 export type AuthorizationMode = (typeof authorizationModes)[number];
 

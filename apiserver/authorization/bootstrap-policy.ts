@@ -68,7 +68,7 @@ interface Seed {
   readonly resource: string;
 }
 
-/** The kinds in the order in which they are written, so that the next start can finish an interrupted seeding. */
+/** The kinds in the order in which they are written. ClusterRoleBindings come last, because `lastBinding` is one. */
 const rbacSeeds: readonly Seed[] = [
   { kind: 'ClusterRole', group: rbacGroup, resource: 'clusterroles' },
   { kind: 'Role', group: rbacGroup, resource: 'roles' },

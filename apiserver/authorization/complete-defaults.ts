@@ -6,7 +6,7 @@ import type { PolicyRule, Subject } from '../../api/types/rbac-v1.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { missingRights } from './rule-cover.ts';
 
-/** with the value `false`, only administrators change the object */
+/** the server adds missing rules and subjects only to objects on which this annotation is `true` */
 const autoupdate = 'rbac.authorization.kubernetes.io/autoupdate';
 
 const subjectKey = ({ kind, namespace = '', name }: Subject): string => `${kind}/${namespace}/${name}`;

@@ -21,7 +21,7 @@ const nodeRules = (
     | undefined
 )?.rules;
 
-/** True if the request selects only pods on this node. */
+/** True if the request's field selector limits it to objects whose `spec.nodeName` is this node. */
 const selectsNode = ({ verb, fieldSelector = '' }: RequestInfo, node: string): boolean =>
   ['list', 'watch', 'deletecollection'].includes(verb) && pinnedValue(fieldSelector, 'spec.nodeName') === node;
 

@@ -29,17 +29,17 @@ class Uses {
   readonly #nodes = new Map<string, Map<string, number>>();
 
   add(id: string, node: string): void {
-    const own = this.#nodes.get(id) ?? new Map<string, number>();
-    this.#nodes.set(id, own.set(node, (own.get(node) ?? 0) + 1));
+    const countsByNode = this.#nodes.get(id) ?? new Map<string, number>();
+    this.#nodes.set(id, countsByNode.set(node, (countsByNode.get(node) ?? 0) + 1));
   }
 
   remove(id: string, node: string): void {
-    const own = this.#nodes.get(id);
-    const left = (own?.get(node) ?? 0) - 1;
-    if (own === undefined) return;
-    if (left > 0) own.set(node, left);
-    else own.delete(node);
-    if (own.size === 0) this.#nodes.delete(id);
+    const countsByNode = this.#nodes.get(id);
+    const left = (countsByNode?.get(node) ?? 0) - 1;
+    if (countsByNode === undefined) return;
+    if (left > 0) countsByNode.set(node, left);
+    else countsByNode.delete(node);
+    if (countsByNode.size === 0) this.#nodes.delete(id);
   }
 
   has(id: string, node: string): boolean {
@@ -61,7 +61,7 @@ function edgesOf(pod: Pod): PodEdges | undefined {
   if (annotations?.[mirrorAnnotation] !== undefined) return { node, ids };
   const { secrets, configMaps, claims, resourceClaims } = podReferences(pod);
   const add = (kind: GraphKind, names: Iterable<string>): void => {
-    for (const own of names) ids.push(idOf(kind, namespace, own));
+    for (const referenced of names) ids.push(idOf(kind, namespace, referenced));
   };
   if (pod.spec?.serviceAccountName) add('account', [pod.spec.serviceAccountName]);
   add('secret', secrets);
@@ -73,7 +73,7 @@ function edgesOf(pod: Pod): PodEdges | undefined {
 
 /** Returns the Secrets that a kubelet needs to mount a volume. */
 function secretsOf({ spec }: PersistentVolume): string[] {
-  const own = spec?.claimRef?.namespace ?? '';
+  const claimNamespace = spec?.claimRef?.namespace ?? '';
   const refs: { name?: string; namespace?: string }[] = [
     ...(spec?.azureFile ? [{ name: spec.azureFile.secretName, namespace: spec.azureFile.secretNamespace }] : []),
     ...[spec?.cephfs, spec?.cinder, spec?.flexVolume, spec?.rbd, spec?.scaleIO, spec?.iscsi, spec?.storageos].flatMap(
@@ -83,7 +83,7 @@ function secretsOf({ spec }: PersistentVolume): string[] {
       (ref) => ref ?? [],
     ),
   ];
-  return refs.flatMap(({ name, namespace }) => (name ? [idOf('secret', namespace || own, name)] : []));
+  return refs.flatMap(({ name, namespace }) => (name ? [idOf('secret', namespace || claimNamespace, name)] : []));
 }
 
 export class NodeGraph {

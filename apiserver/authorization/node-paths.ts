@@ -11,7 +11,7 @@ export interface NodePaths {
 
 export interface GraphSource {
   readonly cache: FollowedCache;
-  /** resolves with true once the cache is at least as new as the call */
+  /** resolves with true once the cache has all changes that were stored before the call */
   catchUp(): Promise<boolean>;
 }
 

@@ -33,7 +33,7 @@ const traversalFactor = 0.1;
 const regexFactor = 0.25;
 const listCost = 10;
 const structCost = 40;
-/** the longest pattern of a named format */
+/** the pattern length that estimates assume for every named format */
 const formatPatternMax = 128;
 const formatSizeMax = 64;
 
@@ -260,6 +260,6 @@ const estimators: Readonly<Record<string, Estimator>> = {
   ...names(ordering, '_<_', '_<=_', '_>_', '_>=_'),
 };
 
-/** Functions without an estimator cost one unit. */
+/** Estimates a call. Functions without an estimator cost one unit. */
 export const estimateCall = (site: CallSite): CallEstimate =>
   (Object.hasOwn(estimators, site.overload.name) ? estimators[site.overload.name]!(site) : undefined) ?? { cost: one };

@@ -31,7 +31,9 @@ export interface Checked {
 
 export type Name = { readonly variable: string } | { readonly typeValue: CelType };
 
-/** Returns the names in `a.b.c`; undefined if it does not start with an identifier. */
+/**
+ * Returns a chain of selections as a dotted name, such as `a.b.c`; undefined if it does not start with an identifier.
+ */
 const qualifiedName = (expr: Expr): string | undefined => {
   if (expr.kind === 'ident') return expr.name;
   if (expr.kind !== 'select' || expr.testOnly) return undefined;
@@ -142,7 +144,7 @@ class Checker {
     return expr.testOnly ? boolType : substitute(this.#bindings, type, false);
   }
 
-  /** True if a loop variable hides the declared name. */
+  /** True if the first part of the dotted name is a loop variable, which shadows the environment's variables. */
   #isLocal(name: string): boolean {
     const root = name.split('.', 1)[0]!;
     return this.#scopes.some((scope) => scope.has(root));

@@ -43,8 +43,9 @@ const argumentsOf = (operands: readonly Step[], frame: Frame): CelValue[] => {
 };
 
 /**
- * Plans a call, which uses the first possible overload that matches the values. It charges the cost before the call,
- * unless the cost depends on the result. So an operation on two long lists never starts if it is too expensive.
+ * Returns the step for a call. The step runs the first of `overloads` that matches the arguments' runtime types. It
+ * charges the cost before the call, unless the cost depends on the result. Charging first stops an operation that
+ * exceeds the cost limit, such as comparing two long lists, before it starts.
  */
 export const planCall = (name: string, overloads: readonly Overload[], operands: readonly Step[]): Step => {
   const isAmbiguous = overloads.length > 1;

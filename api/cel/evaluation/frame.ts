@@ -7,7 +7,7 @@ export type Variables = (name: string) => CelValue | undefined;
 /** The state of one evaluation. */
 export class Frame {
   cost = 0;
-  /** loop variables and accumulators; an error in one is thrown when it is read */
+  /** loop variables and accumulators; a slot may hold an error, which is thrown only when the slot is read */
   readonly slots: (CelValue | EvaluationError)[] = [];
   readonly variables: Variables;
   readonly #limit: number;

@@ -31,7 +31,7 @@ export const pathPlan = (path: Step, endCost: number): Plan => {
   return { step, path, endCost };
 };
 
-/** Returns the node's step as a part of a longer path. */
+/** Returns the node's step without its `endCost`, for use inside a longer path. */
 export const partOf = ({ path, step }: Plan): Step => path ?? step;
 
 /** Adds a step to a path. An optional step without a value costs nothing. */

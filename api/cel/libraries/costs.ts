@@ -23,7 +23,9 @@ export const productOf: CallCost = ([a, b]) => traversalOf(a!) * traversalOf(b!)
 export const patternMatch: CallCost = ([text, pattern]) =>
   Math.ceil((1 + sizeOf(text!)) * traversalFactor) * Math.ceil(sizeOf(pattern!) * regexFactor);
 
-/** The cost of a value with its content: one unit for each number or similar, and a tenth for each character. */
+/**
+ * The cost of traversing a value recursively: a tenth of a unit per character or byte, and one unit per other scalar.
+ */
 const wholeTraversal = (value: CelValue): number => {
   if (typeof value === 'string' || value instanceof Uint8Array) return Math.floor(sizeOf(value) * traversalFactor);
   let cost = 0;

@@ -4,7 +4,7 @@ import { CelType } from '../types.ts';
 import { CelDuration, CelList, CelMap, CelTimestamp, CelUint, runtimeType, type CelValue } from '../values.ts';
 
 const precisionDefault = 6;
-/** The limit of the precision, far above that of a double. */
+/** The highest precision that a clause such as `%.3f` may request. A double has far fewer digits. */
 const precisionMax = 1000;
 
 const typeName = (value: CelValue): string => runtimeType(value).name;
@@ -168,7 +168,10 @@ const clauses: Readonly<Record<string, (value: CelValue, precision?: number) => 
 
 const clausePattern = /%(?:%|(?:\.(\d*))?(.?))/gsu;
 
-/** Replaces each clause of a format string (`%s`) by the result of `show`. Throws if there are more than `size`. */
+/**
+ * Replaces each clause of a format string (`%s`) by the result of `show`. Throws if the string has more than `size`
+ * clauses.
+ */
 export const replaceClauses = (
   pattern: string,
   size: number,

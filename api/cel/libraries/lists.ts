@@ -96,7 +96,7 @@ const distinct = (values: CelList): CelList => {
 const sort = (values: CelList): CelList =>
   new ArrayList(Array.from(values.values()).toSorted((a, b) => compareValues(a, b)));
 
-/** `list.sortBy(x, key)` is a macro over this: the list, and the keys in the same order. */
+/** `list.sortBy(x, key)` expands to a call of this function. `keys[i]` is the sort key of `values[i]`. */
 const sortByKeys = (values: CelList, keys: CelList): CelList => {
   const pairs = Array.from(values.values(), (value, index) => ({ value, key: keys.get(index) }));
   return new ArrayList(pairs.toSorted((a, b) => compareValues(a.key, b.key)).map(({ value }) => value));

@@ -28,7 +28,7 @@ const numeric = (
   return entries;
 };
 
-/** Returns a negative number, 0 or a positive number; NaN for incomparable values. */
+/** Returns a negative number, 0 or a positive number. Throws EvaluationError for NaN and for incomparable types. */
 export const compareValues = (a: CelValue, b: CelValue): number => {
   const left = asNumeric(a);
   const right = asNumeric(b);

@@ -3,7 +3,7 @@ import { findAllPattern, findPattern } from '../regex.ts';
 import { ArrayList } from '../values.ts';
 import { patternMatch } from './costs.ts';
 
-/** Kubernetes' `find` and `findAll`; `matches` is CEL's own. */
+/** Kubernetes' `find` and `findAll`; CEL's standard `matches` is in strings.ts. */
 export const regex: Library = {
   functions: [
     ['string.find(string): string', (text, pattern) => findPattern(pattern as string, text as string), patternMatch],

@@ -40,7 +40,9 @@ const ofDurations = Object.entries(nanosOf).map(([name, unit]): FunctionEntry =>
   (span) => (span as CelDuration).nanos / unit,
 ]);
 
-/** Fields of timestamps, in UTC or a zone, and durations in whole units. */
+/**
+ * Getters such as `getHours()`. They return a timestamp's field, in UTC or a given zone, or a duration in whole units.
+ */
 export const time: Library = {
   functions: [...ofTimestamps, ...ofDurations],
 };

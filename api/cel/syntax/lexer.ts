@@ -72,7 +72,9 @@ const points = (value: string): number => Array.from(value).length;
 /** Matches an invalid escape up to its first wrong character. */
 const badEscape = String.raw`\\(?:[xX][0-9a-fA-F]?|u[0-9a-fA-F]{0,3}|U[0-9a-fA-F]{0,7}|[0-3][0-7]?)?[^]?`;
 
-/** Returns the text of an invalid string, which CEL's lexer reports as a whole. */
+/**
+ * Returns an invalid string or backquoted name up to its first wrong character. CEL's lexer reports that as one error.
+ */
 const badString = (input: string, index: number): string | undefined => {
   const name = /`[a-zA-Z0-9_.\-/ ]*[^]?/y;
   name.lastIndex = index;

@@ -1,4 +1,4 @@
-/** CEL's reserved identifiers, besides literals and `in`. https://github.com/google/cel-spec, langdef.md */
+/** CEL's reserved identifiers, excluding literals and `in`. https://github.com/google/cel-spec, langdef.md */
 export const reservedWords: ReadonlySet<string> = new Set([
   'as',
   'break',

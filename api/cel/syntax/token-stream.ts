@@ -46,7 +46,7 @@ export class TokenStream {
   readonly #tokens: readonly Token[];
   readonly #issues: Issue[];
   #index = 0;
-  /** the tokens that may follow the current expressions, the innermost last */
+  /** for each nested expression that is being parsed, the tokens that may follow it; the innermost is last */
   #followers: readonly (readonly string[])[] = [['<EOF>']];
   #recoveries = 0;
   /** true until a token matches again after an error */

@@ -66,13 +66,13 @@ export const customResourceDefinition = kind<CustomResourceDefinition>({
     object.status = structuredClone(old.status);
     recordStorageVersion(object);
   },
-  /** The controller that deletes the custom objects removes the finalizer. */
+  /** Adds the cleanup finalizer. A controller deletes the custom objects and then removes the finalizer. */
   markDeleted(object) {
     const finalizers = object.metadata?.finalizers ?? [];
     if (!finalizers.includes(cleanupFinalizer)) {
       object.metadata = { ...object.metadata, finalizers: [...finalizers, cleanupFinalizer] };
     }
-    // A deletion does not change the spec, and has no grace period.
+    // Undo the generation increment and drop the grace period: deleting a CRD has neither.
     const { deletionGracePeriodSeconds: _, ...metadata } = object.metadata ?? {};
     object.metadata = { ...metadata, generation: (metadata.generation ?? 1) - 1 };
     const { status } = definitionOf(object);

@@ -16,7 +16,7 @@ import { validateContainerResourceName } from '../../validation/resource-names.t
 
 const types = ['ContainerResource', 'External', 'Object', 'Pods', 'Resource'];
 const targetTypes = ['Utilization', 'Value', 'AverageValue'];
-/** in the order of the checks */
+/** A metric's source fields. If several are set, only the first in this order is validated. */
 const sources = ['object', 'external', 'pods', 'resource', 'containerResource'] as const;
 
 /** Returns the error message; undefined if the apiVersion is valid. */

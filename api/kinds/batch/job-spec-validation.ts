@@ -8,7 +8,10 @@ import { validatePodFailurePolicy, validatePodReplacementPolicy, validateSuccess
 
 const indexedParallelismMax = 100_000;
 const failedIndexesMax = 100_000;
-/** a Job with more completions than this is subject to `limitForMany` */
+/**
+ * Above this many completions, a Job with `backoffLimitPerIndex` may set `parallelism` and `maxFailedIndexes` to at
+ * most `limitForMany`.
+ */
 const manyCompletions = 100_000;
 const limitForMany = 10_000;
 const managedByLengthMax = 63;

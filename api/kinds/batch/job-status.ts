@@ -15,9 +15,9 @@ interface Change {
   readonly old: Job;
   readonly status: JobStatus;
   readonly before: JobStatus;
-  /** one of these conditions was added or removed */
+  /** true if any of these conditions became True or stopped being True */
   readonly turned: (...conditions: string[]) => boolean;
-  /** any of these fields differs */
+  /** true if the update changes any of these status fields */
   readonly wrote: (...keys: (keyof JobStatus)[]) => boolean;
   readonly finishedNow: boolean;
 }

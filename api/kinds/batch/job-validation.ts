@@ -80,7 +80,7 @@ export const validateJob = (job: Job): FieldError[] => [
 export const isJobConditionTrue = (job: Job, type: string): boolean =>
   job.status?.conditions?.some((condition) => condition.type === type && condition.status === 'True') ?? false;
 
-/** Clients may change scheduling and resources of a suspended Job that has no pods. */
+/** Clients may change scheduling and resources of a suspended Job that has no active pods. */
 const isTemplateMutable = (old: Job): boolean =>
   old.spec?.suspend === true &&
   (old.status?.startTime === undefined || isJobConditionTrue(old, 'Suspended')) &&

@@ -12,7 +12,8 @@ const rsaBits = [3072, 4096];
 
 const curves = ['prime256v1', 'secp384r1', 'secp521r1'];
 /**
- * An unsupported curve and key types that Go can still parse, so they get their own errors instead of a parse error.
+ * Go can parse this curve and these key types, although they are unsupported. So they get their own errors instead of a
+ * parse error.
  */
 const weakCurve = 'secp224r1';
 const otherTypes = ['dsa', 'x25519'];

@@ -19,7 +19,7 @@ const secondsMin = 3600;
 const secondsMax = 91 * 86_400;
 const kubernetesSecondsMax = 86_400;
 
-/** The two ways to specify a key. Only v1beta1 has the older one. */
+/** A request gives its key as a stub CSR or, only in v1beta1, as `pkixPublicKey` with `proofOfPossession`. */
 export const hasStub = ({ stubPKCS10Request: stub, pkixPublicKey: key, proofOfPossession: proof }: Spec): boolean =>
   Boolean(stub) && !key && !proof;
 export const hasOlderKey = ({ stubPKCS10Request: stub, pkixPublicKey: key, proofOfPossession: proof }: Spec): boolean =>
@@ -67,7 +67,7 @@ export function validateRequest({ metadata, spec }: PodCertificateRequest): Fiel
   ];
 }
 
-/** A request with the older key form shows no key in v1, so an update through v1 would lose the key. */
+/** A request with the older key form shows no key in v1, so an update through v1 would lose the key and is refused. */
 export const validateRequestUpdate = (request: PodCertificateRequest, old: PodCertificateRequest): FieldError[] => [
   ...validateObjectMetaUpdate(request.metadata, old.metadata),
   ...(hasStub(old.spec) || hasOlderKey(old.spec)

@@ -19,7 +19,7 @@ export const has = (data: Data, key: string): boolean => data !== undefined && O
 
 const frozen = 'field is immutable when `immutable` is set';
 
-/** Refuses changes to an object with `immutable: true`. */
+/** If the old object has `immutable: true`, refuses changes to `immutable` and to the fields in `keys`. */
 export function validateFrozen<T extends { immutable?: boolean }>(
   now: T,
   old: T,

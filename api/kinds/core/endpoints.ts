@@ -46,7 +46,7 @@ const validateEndpoints = (endpoints: Endpoints): FieldError[] => [
   ...each(endpoints.subsets, 'subsets', validateSubset),
 ];
 
-/** An update may keep invalid subsets. */
+/** Unchanged subsets are not validated again, so an update may keep invalid ones. */
 const validateEndpointsUpdate = (endpoints: Endpoints, old: Endpoints): FieldError[] => [
   ...validateObjectMetaUpdate(endpoints.metadata, old.metadata),
   ...(semanticEqual(endpoints.subsets, old.subsets) ? [] : each(endpoints.subsets, 'subsets', validateSubset)),

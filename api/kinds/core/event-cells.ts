@@ -21,7 +21,7 @@ interface EventFacts {
 export function eventCells(event: EventFacts, nowMs: number): Cell[] {
   const first = event.first ? since(event.first, nowMs) : since(event.eventTime, nowMs);
   let last = event.last ? since(event.last, nowMs) : first;
-  // A single event of the newer API carries no count.
+  // An events.k8s.io event that occurred only once carries no count.
   let count = event.count ? event.count : 1;
   if (event.series) {
     last = event.series.lastObservedTime ? since(event.series.lastObservedTime, nowMs) : unknown;

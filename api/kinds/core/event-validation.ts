@@ -118,7 +118,7 @@ const fixed: [keyof Event, string][] = [
   ['reportingInstance', 'reportingInstance'],
 ];
 
-/** Only the series may change. */
+/** Apart from the metadata, only the series may change. */
 export function validateEventUpdate(event: Event, old: Event): FieldError[] {
   return [
     ...validateCommon(commonOf(event)),

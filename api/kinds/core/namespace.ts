@@ -34,7 +34,7 @@ const namespaceFinalizer = 'kubernetes';
 
 /**
  * Adds a label with the namespace's name, so that selectors can match it.
- * The finalizer is set on create, not on every read.
+ * The finalizer is not set here but in `prepareForCreate`, because defaulting also runs on every read.
  */
 function namespaceDefaults(namespace: Namespace): void {
   const meta = namespace.metadata;

@@ -94,7 +94,7 @@ function hostPathDefaults(source: HostPathVolumeSource): void {
 /** 0644 */
 const defaultMode = 420;
 
-/** Secrets, ConfigMaps, downward API and projected volumes. */
+/** Defaults the file mode of Secret, ConfigMap, downward API and projected volumes. */
 function modeDefaults(source: { defaultMode?: number }): void {
   source.defaultMode ??= defaultMode;
 }

@@ -49,7 +49,10 @@ function settleAppArmor({ spec, metadata }: Pod, { warn }: WriteContext): void {
   }
 }
 
-/** Adds `matchLabelKeys` with the pod's own values to the selectors, so that schedulers need not know the field. */
+/**
+ * Merges `matchLabelKeys` and `mismatchLabelKeys`, with the pod's own label values, into the selectors of its affinity
+ * terms. So schedulers can ignore these two fields.
+ */
 function mergeLabelKeys({ spec, metadata }: Pod): void {
   const labels = metadata?.labels ?? {};
   const requirements = (keys: readonly string[] | undefined, operator: string): LabelSelectorRequirement[] =>

@@ -25,7 +25,7 @@ const conflictingScopes = [
   ['BestEffort', 'NotBestEffort'],
   ['Terminating', 'NotTerminating'],
 ] as const;
-/** scopes without values */
+/** scopes that take no values, so a selector must use them with the operator `Exists` */
 const plainScopes = new Set([
   'BestEffort',
   'NotBestEffort',

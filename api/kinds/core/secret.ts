@@ -62,7 +62,7 @@ const validateSecretUpdate = (secret: Secret, old: Secret): FieldError[] => [
   ...validateSecret(secret).filter((error) => !/^metadata\.(?!annotations\[)/.test(error.field)),
 ];
 
-/** Moves `stringData`, which is write-only, into `data`. It wins over existing keys. */
+/** Moves `stringData`, which is write-only, into `data`. Its values overwrite those of the same keys in `data`. */
 function secretDefaults(secret: Secret): void {
   secret.type ||= 'Opaque';
   const { stringData } = secret;

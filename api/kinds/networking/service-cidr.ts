@@ -22,7 +22,7 @@ function validateCidrs({ spec }: ServiceCIDR): FieldError[] {
   return errors;
 }
 
-/** An update may only add a CIDR of the other IP family. */
+/** The only change that an update may make is to append a second CIDR, of the other IP family. */
 function validateCidrsUpdate(cidr: ServiceCIDR, old: ServiceCIDR): FieldError[] {
   const after = cidr.spec?.cidrs ?? [];
   const before = old.spec?.cidrs ?? [];

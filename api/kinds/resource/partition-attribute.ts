@@ -8,7 +8,7 @@ const identifier = '[A-Za-z_][A-Za-z0-9_]*';
 const domainBytesMax = 63;
 const idBytesMax = 32;
 
-/** Drivers may omit their own domain from attribute names. */
+/** Finds a device's attribute by its full name. The device may list it without the domain, if that is the driver's. */
 export const namedAttribute = (driver: string, { attributes }: Device, name: string): DeviceAttribute | undefined =>
   attributes?.[name] ?? (name.startsWith(`${driver}/`) ? attributes?.[name.slice(driver.length + 1)] : undefined);
 

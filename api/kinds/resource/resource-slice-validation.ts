@@ -93,17 +93,17 @@ const validateCapacity =
   ({ requestPolicy }: DeviceCapacity, path: string): FieldError[] =>
     requestPolicy && !shared ? [forbidden(`${path}.requestPolicy`, 'allowMultipleAllocations must be true')] : [];
 
-/** Returns the node selection fields that are set, and their errors. A slice sets exactly one of them. */
+/** Returns the node selection fields that are set, and their errors. The caller checks that exactly one is set. */
 function nodeChoice(
   of: ResourceSliceSpec | Device,
   path: string,
-  emptyName: string,
+  emptyNameMessage: string,
 ): { set: string[]; errors: FieldError[] } {
   const { nodeName, nodeSelector, allNodes } = of;
   const set: string[] = [];
   const errors: FieldError[] = [];
   if (nodeName !== undefined) {
-    if (nodeName === '') errors.push(invalid(`${path}.nodeName`, nodeName, emptyName));
+    if (nodeName === '') errors.push(invalid(`${path}.nodeName`, nodeName, emptyNameMessage));
     else {
       set.push('`nodeName`');
       errors.push(...dnsSubdomain(`${path}.nodeName`, nodeName));

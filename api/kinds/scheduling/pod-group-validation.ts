@@ -86,7 +86,7 @@ const offInGroups = [
   'preemptionPolicy',
 ] as const;
 
-/** Removes fields of features that are off, unless the old version has them. */
+/** Removes fields of features that are off, unless the stored group has them. */
 export function dropDisabled<T extends PodGroupSpec | PodGroupTemplate>(group: T, old: T | undefined): void {
   for (const field of offInGroups as readonly (keyof T)[]) if (old?.[field] === undefined) delete group[field];
 }

@@ -18,8 +18,9 @@ function listing(store: ObjectStore, list: ObjectStore['list']): ObjectStore {
 }
 
 /**
- * Lists policies and webhooks from files before those from the API. Only those from files apply to writes of policies
- * and webhooks, because a broken policy or webhook from the API could otherwise block the write that fixes it.
+ * Lists policies and webhooks from files before those from the API. When a request writes a policy or webhook, only
+ * those from files apply to it, because a broken policy or webhook from the API could otherwise block the write that
+ * fixes it.
  */
 export function hookSource(store: ObjectStore, manifests: (() => AdmissionManifests) | undefined): HookSource {
   if (manifests === undefined) return (request) => (isExempt(request) ? undefined : store);

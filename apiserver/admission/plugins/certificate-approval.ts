@@ -5,7 +5,7 @@ import type { Authorizer } from '../../authorization/authorizer.ts';
 import { isFor, refusal } from '../admission.ts';
 import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
-/** Approving a request also needs a permission for the signer. */
+/** To approve or deny a CSR, a user also needs the `approve` permission on its signer. */
 export const certificateApproval = (authorizer: Authorizer): AdmissionPlugin => ({
   name: 'CertificateApproval',
   resources: ['certificatesigningrequests.certificates.k8s.io'],

@@ -8,7 +8,9 @@ import type { Authorizer } from '../../authorization/authorizer.ts';
 import { isFor, refusal } from '../admission.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../objects/admission-plugin.ts';
 
-/** Writing a certificate needs a permission for the signer. */
+/**
+ * To write a request's certificate or conditions through `/status`, a user needs the `sign` permission on its signer.
+ */
 export const certificateSigning = (authorizer: Authorizer): AdmissionPlugin => ({
   name: 'CertificateSigning',
   resources: ['certificatesigningrequests.certificates.k8s.io', 'podcertificaterequests.certificates.k8s.io'],

@@ -15,7 +15,7 @@ function withoutOwnership({ metadata, ...rest }: KubeObject): KubeObject {
   return { ...rest, metadata: kept };
 }
 
-/** Writing a trust bundle of a signer needs a permission for the signer. */
+/** To write a trust bundle that names a signer, a user needs the `attest` permission on that signer. */
 export const clusterTrustBundleAttest = (authorizer: Authorizer): AdmissionPlugin => ({
   name: 'ClusterTrustBundleAttest',
   resources: ['clustertrustbundles.certificates.k8s.io'],

@@ -6,7 +6,7 @@ import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
 const betaAnnotation = 'volume.beta.kubernetes.io/storage-class';
 
-/** Sets the default class in claims without one. An empty name means no class. */
+/** Sets the default class in claims without one. An explicit `storageClassName: ""` requests no class, and is kept. */
 export const defaultStorageClass = (store: ObjectStore): AdmissionPlugin => ({
   name: 'DefaultStorageClass',
   resources: ['persistentvolumeclaims'],

@@ -2,7 +2,7 @@ import type { Service } from '../../../api/types/core-v1.ts';
 import { isFor, refusal } from '../admission.ts';
 import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
-/** Refuses external addresses, with which a Service could intercept the traffic of others (CVE-2020-8554). */
+/** Refuses new `externalIPs`, with which a Service could intercept traffic to those addresses (CVE-2020-8554). */
 export const denyServiceExternalIps: AdmissionPlugin = {
   name: 'DenyServiceExternalIPs',
   resources: ['services'],

@@ -5,7 +5,10 @@ import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 const isExtended = (name: string): boolean =>
   name.includes('/') && !name.includes('kubernetes.io/') && !name.startsWith('requests.');
 
-/** Nodes with devices have taints with the devices' names. This adds tolerations to pods that request such devices. */
+/**
+ * Adds a toleration for each extended resource that a pod requests, such as `example.com/gpu`. Administrators can taint
+ * nodes with the resource's name, so that only such pods run there.
+ */
 export const extendedResourceToleration: AdmissionPlugin = {
   name: 'ExtendedResourceToleration',
   resources: ['pods'],

@@ -4,7 +4,10 @@ import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
 const hostname = 'kubernetes.io/hostname';
 
-/** Allows required anti-affinity only per node, because otherwise one pod could block a whole zone. */
+/**
+ * Allows required anti-affinity only with the hostname as topology key, because otherwise one pod could block a whole
+ * zone.
+ */
 export const limitPodHardAntiAffinityTopology: AdmissionPlugin = {
   name: 'LimitPodHardAntiAffinityTopology',
   resources: ['pods'],

@@ -30,7 +30,7 @@ function isForbidden(key: string): boolean {
   return !kubeletLabels.has(key) && !isWithin(namespace, 'kubelet.kubernetes.io', 'node.kubernetes.io');
 }
 
-/** Returns the sorted forbidden labels that a kubelet has changed. */
+/** Returns the sorted keys of the forbidden labels that a kubelet adds, changes or removes. */
 export function forbiddenLabels(now: Labels = {}, before: Labels = {}): string[] {
   const keys = new Set([...Object.keys(now), ...Object.keys(before)]);
   const valueOf = (labels: Labels, key: string): string | undefined =>

@@ -14,7 +14,10 @@ const mountsCertificateOf = ({ spec }: Pod, signerName: string): boolean =>
     projected?.sources?.some(({ podCertificate }) => podCertificate?.signerName === signerName),
   ) === true;
 
-/** Lets a kubelet request certificates only for its own pods, and only from signers that those pods use. */
+/**
+ * Lets a kubelet request certificates only for its own pods, and only from signers that those pods use or that the
+ * authorizer explicitly allows.
+ */
 export async function checkPodCertificate(
   store: ObjectStore,
   authorizer: Authorizer,

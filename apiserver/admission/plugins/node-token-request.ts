@@ -25,7 +25,7 @@ async function driverOf(store: ObjectStore, pod: Pod, volume: Volume): Promise<s
   return found?.spec?.csi?.driver ?? '';
 }
 
-/** True if a part of the pod needs tokens for this audience. */
+/** True if one of the pod's projected volumes or CSI drivers needs tokens for this audience. */
 async function needsAudience(store: ObjectStore, pod: Pod, audience: string): Promise<boolean> {
   for (const volume of pod.spec?.volumes ?? []) {
     const tokens = volume.projected?.sources?.flatMap(({ serviceAccountToken }) => serviceAccountToken ?? []) ?? [];
@@ -38,7 +38,10 @@ async function needsAudience(store: ObjectStore, pod: Pod, audience: string): Pr
   return false;
 }
 
-/** Lets a kubelet request tokens only for its own pods, and only for audiences that those pods need. */
+/**
+ * Lets a kubelet request tokens only for its own pods, and only for audiences that those pods need or that the
+ * authorizer explicitly allows.
+ */
 export async function checkNodeToken(
   store: ObjectStore,
   authorizer: Authorizer,

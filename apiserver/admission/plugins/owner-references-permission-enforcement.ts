@@ -36,8 +36,8 @@ function ownerAccessCheck({ apiVersion, kind, name }: OwnerReference, namespace:
 }
 
 /**
- * Setting an owner needs the permission to delete the object.
- * Blocking the owner's deletion needs the permission to finalize the owner.
+ * To change an existing object's owners, a user needs the permission to delete the object. To set `blockOwnerDeletion`,
+ * a user needs the permission to update the owner's `finalizers` subresource.
  */
 export const ownerReferencesPermissionEnforcement = (authorizer: Authorizer): AdmissionPlugin => ({
   name: 'OwnerReferencesPermissionEnforcement',

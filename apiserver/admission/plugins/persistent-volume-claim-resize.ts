@@ -10,7 +10,7 @@ const classOf = ({ metadata, spec }: PersistentVolumeClaim): string =>
 const sizeOf = ({ spec }: PersistentVolumeClaim): bigint =>
   quantityList(spec?.resources?.requests).get('storage')?.nano ?? 0n;
 
-/** Allows larger claims only if their class supports expansion. */
+/** Lets a claim's requested size grow only if the claim is bound and its class allows expansion. */
 export const persistentVolumeClaimResize = (store: ObjectStore): AdmissionPlugin => ({
   name: 'PersistentVolumeClaimResize',
   resources: ['persistentvolumeclaims'],

@@ -17,7 +17,7 @@ function parse(text: string): Map<string, string> | undefined {
   return labels;
 }
 
-/** Restricts a namespace's pods to the nodes that its annotation selects. */
+/** Restricts a namespace's pods to the nodes that the namespace's annotation selects. */
 export const podNodeSelector = (store: ObjectStore): AdmissionPlugin => {
   const selectorOf = async ({ namespace }: AdmissionRequest): Promise<Map<string, string>> => {
     const found = await store.get('', 'namespaces', '', namespace);

@@ -17,7 +17,7 @@ function list(value: unknown, field: string): readonly string[] {
 const text = (value: unknown, fallback: string): string =>
   typeof value === 'string' ? value : value === undefined || value === null ? fallback : JSON.stringify(value);
 
-/** Throws for unknown fields, because a typo would disable an exemption. */
+/** Throws for unknown fields, because a typo would otherwise silently disable a default or an exemption. */
 function checkFields(object: Readonly<Record<string, unknown>>, known: readonly string[], where: string): void {
   const unknown = Object.keys(object).find((field) => !known.includes(field));
   if (unknown !== undefined) throw new Error(`unknown field "${where}${unknown}"`);

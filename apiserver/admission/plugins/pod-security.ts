@@ -199,7 +199,7 @@ class PodSecurity implements AdmissionPlugin {
     this.#evaluate(request, policy, pod, true);
   }
 
-  /** Workloads only get warnings. The level is enforced later, on their pods. */
+  /** Workloads only get warnings and audit annotations. The level is enforced later, on their pods. */
   async #controller(request: AdmissionRequest, template: PodTemplateSpec | undefined): Promise<void> {
     if (template === undefined || this.#isExempt(request)) return;
     const { policy } = await this.#policyFor(request);

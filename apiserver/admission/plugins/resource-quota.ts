@@ -18,7 +18,10 @@ export type ChangeStatus = (
   change: (current: KubeObject) => KubeObject,
 ) => Promise<void>;
 
-/** The maximum number of writes that wait for a quota. Further ones are refused, and clients retry. */
+/**
+ * The maximum number of writes that wait for a quota. The limit is per namespace, and further writes fail with an
+ * internal error.
+ */
 const waitersMax = 2_000;
 
 /**

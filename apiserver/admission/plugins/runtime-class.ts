@@ -25,7 +25,7 @@ function setScheduling(request: AdmissionRequest, pod: Pod, { scheduling }: Runt
   if (tolerations.length > 0) pod.spec.tolerations = tolerations;
 }
 
-/** Adds the overhead and the node selector of a pod's RuntimeClass. */
+/** Adds the overhead, node selector and tolerations of a new pod's RuntimeClass to the pod. */
 export const runtimeClass = (store: ObjectStore): AdmissionPlugin => {
   const classOf = async (request: AdmissionRequest, pod: Pod): Promise<RuntimeClass | undefined> => {
     const name = pod.spec?.runtimeClassName;

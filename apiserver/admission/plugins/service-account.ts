@@ -137,7 +137,7 @@ class ServiceAccountAdmission implements AdmissionPlugin {
     if (!pod.spec.imagePullSecrets?.length && secrets.length > 0) pod.spec.imagePullSecrets = structuredClone(secrets);
   }
 
-  /** Checks again, because a webhook may have changed the account. */
+  /** Checks again, because a webhook may have changed which account the pod names. */
   async validate(request: AdmissionRequest): Promise<void> {
     const isDebug = request.operation === 'UPDATE' && request.subresource === 'ephemeralcontainers';
     if (!isNewPod(request) && !(isDebug && isFor(request, '', 'pods'))) return;

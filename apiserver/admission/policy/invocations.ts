@@ -67,7 +67,10 @@ const paramNamespace = (info: ResourceInfo, ref: ParamRef, request: AdmissionReq
 
 const withKind = (object: KubeObject, { apiVersion, kind }: ParamKind): KubeObject => ({ ...object, apiVersion, kind });
 
-/** Returns the parameters; a single undefined means to evaluate once without any. Throws if the binding is invalid. */
+/**
+ * Returns the parameter objects. `[undefined]` means that the policy runs once without parameters. Throws if the
+ * binding is invalid.
+ */
 const paramsOf = async (
   paramKind: ParamKind | undefined,
   info: ResourceInfo | undefined,

@@ -25,7 +25,7 @@ export interface MutatingProgram {
 
 const programs = new WeakMap<object, MutatingProgram>();
 
-/** Compiles a policy. The result is cached for each version of the policy. */
+/** Compiles a policy. The result is cached per policy object, so an updated policy is compiled again. */
 export const compileMutatingPolicy = (policy: MutatingAdmissionPolicy): MutatingProgram => {
   const known = programs.get(policy);
   if (known !== undefined) return known;
@@ -74,7 +74,7 @@ const patched = (object: KubeObject, operations: readonly Record<string, unknown
   return result as KubeObject;
 };
 
-/** Returns the object after one mutation, in the policy's version. It has no side effects. */
+/** Returns the object after one mutation, in the API version that the policy sees. It has no side effects. */
 export const mutateOnce = (
   program: MutatingProgram,
   { kind, expression }: CompiledMutation,

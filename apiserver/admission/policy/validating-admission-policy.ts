@@ -33,7 +33,7 @@ const codes: Readonly<Record<string, number>> = {
 /** the maximum number of failed validations in the audit log */
 const auditedFailuresMax = 50;
 
-/** Returns the name of the request, or else of the object. */
+/** Returns the name for error messages: the one in the request's URL, or else the object's name or generateName. */
 export const shownName = ({ name, object }: AdmissionRequest): string =>
   name || object?.metadata?.name || object?.metadata?.generateName || 'Unknown';
 

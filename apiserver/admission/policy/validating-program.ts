@@ -23,7 +23,7 @@ export interface ValidatingProgram {
   readonly annotations: readonly { readonly key: string; readonly expression: Expression }[];
 }
 
-/** The result of a validation. The message is '' if it succeeded. */
+/** The result of one run of a policy. `failures` also has entries for validations that passed; their message is ''. */
 export interface Verdict {
   readonly failures: readonly { readonly message: string; readonly reason: string }[];
   readonly annotations: readonly { readonly key: string; readonly value: string; readonly error: string }[];
@@ -34,7 +34,7 @@ const annotationBytesMax = 10 * 1024;
 
 const programs = new WeakMap<object, ValidatingProgram>();
 
-/** Compiles a policy. The result is cached for each version of the policy. */
+/** Compiles a policy. The result is cached per policy object, so an updated policy is compiled again. */
 export const compileValidatingPolicy = (policy: ValidatingAdmissionPolicy): ValidatingProgram => {
   const known = programs.get(policy);
   if (known !== undefined) return known;

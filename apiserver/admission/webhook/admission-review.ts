@@ -66,7 +66,7 @@ const decodePatch = (patch: unknown): unknown => {
   throw new UndecodablePatch(`json: cannot unmarshal ${type} into Go value of type jsonpatch.Patch`);
 };
 
-/** `response.patch` is not valid JSON. */
+/** `response.patch` does not decode to a JSON array. */
 export class UndecodablePatch extends Error {
   override readonly name = 'UndecodablePatch';
 }

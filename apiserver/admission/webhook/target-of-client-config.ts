@@ -12,7 +12,7 @@ const serviceTypes: ReadonlySet<string> = new Set(['ClusterIP', 'NodePort', 'Loa
 
 const identity = (): Readonly<Record<string, string>> => ({ 'user-agent': 'kube-apiserver-admission' });
 
-/** Returns a ready endpoint of the Service, or else its cluster IP. Throws if it has neither. */
+/** Returns a ready endpoint of the Service, or its cluster IP if it has no EndpointSlices at all. Throws otherwise. */
 const resolveService = async (
   { namespace, name, port = portDefault }: ServiceReference,
   store: ObjectStore,
@@ -25,7 +25,7 @@ const resolveService = async (
   const servicePort = ports.find((candidate) => candidate.port === port);
   if (servicePort === undefined) throw new Error(`no service port ${port} found for service "${name}"`);
   const slices = slicesOf(await store.list('discovery.k8s.io', 'endpointslices', namespace), name);
-  // always the first callable endpoint, to reuse its connection
+  // always take the first endpoint that egress allows, so that calls reuse its connection
   const endpoint = await callableEndpoint(readyEndpoints(slices, servicePort.name ?? ''), namespace, egress);
   if (endpoint !== undefined) return endpoint;
   if (slices.length > 0 || !clusterIP || clusterIP === 'None') {
