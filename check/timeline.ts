@@ -92,7 +92,7 @@ export class Timeline {
 
   /**
    * Returns the state as if every lease existed and nothing was compacted.
-   * Revisions do not show those; other checks do.
+   * Revisions record neither leases nor compactions, so other checks cover them.
    */
   view(revision: number): View {
     return {

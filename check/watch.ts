@@ -143,7 +143,7 @@ function* prevKv({ watch, delivered, truth }: Watched): Generator<string> {
   }
 }
 
-/** Every event matches a true one, and comes after the call of its write. */
+/** Every delivered event is in the true history, and arrives only after a client has requested its write. */
 function* genuine({ delivered, truth: { timeline, claims } }: Watched): Generator<string> {
   for (const { event, time } of delivered) {
     const revision = event.kv.modRevision;

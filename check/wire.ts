@@ -53,7 +53,7 @@ interface WireStep {
   readonly responseDeleteRange?: WireAnswer;
   readonly responseTxn?: WireAnswer;
 }
-/** The fields of all answers together. */
+/** The fields of all of etcd's response types, merged into one type. */
 export interface WireAnswer {
   readonly header?: { readonly revision: number };
   readonly prevKv?: WireKv;

@@ -4,8 +4,8 @@ const endQuietly = (): never => process.exit(0);
 
 /**
  * Prints help texts and versions from a small bundle (dist/help.cjs), which starts faster than the full program. Every
- * `import()` fails there. So this returns false if a command has to run or has reported an error, before any side
- * effect. The full program then parses the same arguments again.
+ * `import()` fails there. So a command that has to run, or that throws, ends before any side effect, and this returns
+ * false. The full program then parses the same arguments again.
  */
 export async function printHelp(argv: readonly string[]): Promise<boolean> {
   process.stdout.on('error', endQuietly); // `kuorum up --help | head -1` closes the pipe

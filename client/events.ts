@@ -24,7 +24,8 @@ export type EventType = 'Normal' | 'Warning';
 
 export interface EventRecorder {
   /**
-   * Records an event. It never throws and never waits. `ref` is the kind of the object, and `fieldPath` a part of it.
+   * Records an event. It never throws and never waits. `ref` is the kind of the object, and `fieldPath` names a part of
+   * the object, such as a container.
    */
   event(
     ref: ResourceRef,

@@ -68,7 +68,7 @@ async function run(spec: ExecSpec, input: object, isInteractive: boolean): Promi
   }
 }
 
-/** The error does not quote the output, which may hold a secret. */
+/** Parses the program's output. The error for invalid JSON does not quote the output, which may hold a secret. */
 function statusIn(output: string, command: string): Credential | undefined {
   try {
     return (JSON.parse(output) as { status?: Credential }).status;

@@ -28,7 +28,10 @@ export interface InformerFilter {
 }
 
 export interface InformerOptions<T extends KubeObject> extends InformerFilter, ResourceOptions {
-  /** reduces cached objects. It must keep apiVersion, kind and metadata's name, namespace, uid and resourceVersion */
+  /**
+   * shrinks each object before it is cached. It must keep apiVersion, kind and metadata's name, namespace, uid and
+   * resourceVersion
+   */
   readonly transform?: (object: T) => T;
   /**
    * For resources that are new in Kubernetes: treat the resource as empty if the server does not serve it.

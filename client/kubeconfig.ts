@@ -56,8 +56,8 @@ export class KubeconfigError extends Error {
 }
 
 /**
- * Reads the connection of a kubeconfig's current context (or of `contextName`). Relative file names are relative to the
- * file, as in kubectl. Throws KubeconfigError naming the file and what is missing in it.
+ * Reads the connection of a kubeconfig's current context (or of `contextName`). Relative paths are resolved from the
+ * kubeconfig's folder, as in kubectl. Throws KubeconfigError naming the file and what is missing in it.
  */
 export function loadKubeconfig(path: string, contextName?: string): ClientConfig {
   return parseKubeconfig(textOf(path), path, contextName);

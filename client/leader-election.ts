@@ -50,7 +50,9 @@ const jitterFactor = 1.2;
  * succeed without a quorum, such as when the whole cluster stops.
  */
 const witnessedReleaseMs = 1000;
-/** client-go's default duration; we never extend a lease beyond it */
+/**
+ * client-go's default duration. `#durationFactor` never stretches a lease beyond it, but a configured one may be longer
+ */
 const durationMsMax = 15_000;
 /** each quick renewal multiplies `#durationFactor` by this */
 const durationFactorDecay = 0.95;

@@ -16,7 +16,7 @@ const watchSecondsMin = 300;
 const watchIdleMsMax = 130_000;
 
 /**
- * Receives lists, and each change after a list once and in order.
+ * Receives the pages of a list, and then every later change, in order and exactly once.
  * If a method returns a promise, the next call waits for it.
  */
 export interface Follower<T> {
@@ -76,7 +76,10 @@ export class ListWatch<T extends KubeObject> {
     this.#backoff = new Backoff(backoffBounds, this.#random);
   }
 
-  /** The version up to which the follower has seen changes; Infinity while there is no watch. */
+  /**
+   * The resource version up to which the follower has seen changes. Infinity while no watch is open, so that
+   * `ResourceClient.tellSeen` ignores this ListWatch.
+   */
   get seen(): number {
     return this.#isWatching ? Number(this.#resourceVersion) : Infinity;
   }
@@ -89,7 +92,7 @@ export class ListWatch<T extends KubeObject> {
         if (this.#resourceVersion === '') await this.#list(signal);
         const startedMs = this.#clock.monotonicMs();
         await this.#watch(signal);
-        // Reset the backoff only after a watch that lasted, so that we do not spin if the server ends watches at once.
+        // Reset the backoff only if the watch lasted over a second, so that we do not spin if watches end at once.
         if (this.#clock.monotonicMs() - startedMs > 1_000) {
           this.#backoff.reset();
           continue;

@@ -93,7 +93,7 @@ export class Transport {
 
   /**
    * A login may wait for the user, so it does not count towards the request's timeout.
-   * After a 401, tries once more with a new token.
+   * After a 401, this method tries once more with a new token.
    */
   async #afterLogin(request: TransportRequest, credentials: CredentialSource): Promise<unknown> {
     for (let attempt = 1; ; attempt++) {

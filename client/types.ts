@@ -102,8 +102,8 @@ export interface ResourceClient<T extends KubeObject> {
   watch(options: WatchOptions): AsyncIterable<WatchEvent<T>>;
   /**
    * Registers a function that returns the resource version that an informer has seen (Infinity while it does not
-   * watch). The client sends the oldest such version with each write, and the server refuses the write if the cluster
-   * was restored to a snapshot after that version. Returns a function that unregisters `seen`.
+   * watch). The client sends the oldest such version with each write, and the server refuses the write if that version
+   * dates from before the cluster's last restore. Returns a function that unregisters `seen`.
    */
   tellSeen?(seen: () => number): () => void;
 }

@@ -144,7 +144,8 @@ export class WorkQueue {
   }
 
   /**
-   * Enqueues all delayed keys, because their delays may depend on the wall clock. Processing a key early is harmless.
+   * Called when the clock is advanced. Enqueues all delayed keys, because their delays may depend on the wall clock.
+   * Processing a key early is harmless.
    */
   #addDelayed(): void {
     const delayed = [...this.#delayed];

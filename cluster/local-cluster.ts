@@ -35,7 +35,7 @@ const quiet = (): void => {};
 /**
  * A cluster on this machine: a folder, and processes that outlive the one that started them. Components are named as in
  * `kuorum status`: `replica-1`, `front`, `node-1`.
- * Commands that may run at the same time are serialized by changes/cluster-lock.ts.
+ * This class takes no lock: callers serialize changes with members/changes/cluster-lock.ts.
  */
 export class Cluster {
   readonly layout: Layout;
@@ -201,7 +201,7 @@ export class Cluster {
       const { removeAsRoot } = await import('../node/namespaces/container-files.ts');
       await removeAsRoot(nodes);
     }
-    // delete the state file last, because an interrupted deletion needs it to begin again
+    // delete the state file last, so that an interrupted deletion can be repeated
     for (const path of [...own.map((name) => join(dataDir, name)), stateFile])
       rmSync(path, { recursive: true, force: true });
   }

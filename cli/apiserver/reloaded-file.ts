@@ -16,9 +16,9 @@ export interface ReloadedFileOptions<T> {
   readonly log: Log;
   /** false if the file is read only once */
   readonly reloads?: boolean;
-  /** rejects if the changed content must not take effect yet. It is then called again in each period */
+  /** called before changed content takes effect. If it rejects, the old content stays, and the next poll retries */
   readonly admit?: ((text: string) => Promise<void>) | undefined;
-  /** a multiple of 100 ms; default 5 s */
+  /** the interval between polls of the file: a multiple of 100 ms; default 5 s */
   readonly periodMs?: number;
 }
 
@@ -32,7 +32,7 @@ export class ReloadedFile<T> {
   readonly #read: (path: string) => string;
   #text: string;
   #value: T;
-  /** the changed content that `admit` has not accepted yet, with the last reason */
+  /** the changed content that `admit` has not accepted yet, with the message of its last rejection */
   #waiting: { readonly text: string; readonly value: T; obstacle?: string } | undefined;
   #isAdmitting = false;
 

@@ -15,7 +15,7 @@ interface Pair {
   readonly key: string;
 }
 
-/** How many years a self-signed certificate lasts, as in kube-apiserver. */
+/** The lifetime of a self-signed certificate, as in kube-apiserver. */
 const selfSignedYears = 1;
 
 async function pathsFrom(values: FlagValues): Promise<Pair> {

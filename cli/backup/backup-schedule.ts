@@ -30,11 +30,13 @@ export interface Backup {
   readonly ahead: readonly string[];
 }
 
-/** `kuorum-20260102T030405Z.db`, which sorts by time. A second file of the same second gets a number. */
+/**
+ * `kuorum-20260102T030405Z.db`, which sorts by time. Further files with the same timestamp get `-1`, `-2` and so on.
+ */
 const namePattern = /^kuorum-\d{8}T\d{6}Z(-\d+)?\.db$/;
 const partPattern = /^kuorum-\d{8}T\d{6}Z(-\d+)?\.db\.(\d+)-[0-9a-f]+\.part$/;
 
-/** Returns a name that sorts after all existing ones, also within a second. It never reuses a name. */
+/** Returns an unused name with the current time, which sorts after existing names with the same timestamp. */
 function nextName(names: readonly string[]): string {
   const stamp = `kuorum-${rfc3339(systemClock.nowMs()).replace(/[-:]/g, '')}`;
   const numbers = names.filter((name) => namePattern.test(name) && name.startsWith(stamp)).map(numberOf);

@@ -45,7 +45,7 @@ function refuseRunning(layout: Layout): void {
   );
 }
 
-/** Makes a new store for each replica beside the old one. It replaces the old ones only when all new ones are ready. */
+/** Makes a new store for each replica beside the old one. The caller swaps them in once all are ready. */
 async function makeStores(layout: Layout, backup: string, options: RestoreClusterOptions): Promise<Restored[]> {
   const salt = randomBytes(16).toString('hex');
   const made: Restored[] = [];

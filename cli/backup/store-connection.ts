@@ -15,7 +15,7 @@ import { refuseWorker } from '../../cluster/cluster.ts';
 export interface StoreAddress {
   /** `http://h:1`, `https://h:1`, or `h:1` */
   readonly endpoints: readonly string[];
-  /** PEM. The connection uses TLS if one of them is present or the URL begins with https */
+  /** PEM. An endpoint without a scheme uses TLS if `ca` or `cert` is present */
   readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string };
   /** the user, if the store has authentication enabled */
   readonly user?: { readonly name: string; readonly password: string };

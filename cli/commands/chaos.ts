@@ -99,7 +99,7 @@ async function runWith(command: readonly string[], settings: ChaosSettings, flag
       print(`Data and logs are kept in ${cluster.layout.dataDir}\nTo repeat this run: ${settings.repeat}`);
     return verdict === 'incomplete' ? refuse(problems[0]!.split('\n')[0]!) : exitCodes[verdict];
   } finally {
-    // do not kill descendants at exit: the user's commands may have started components of their cluster
+    // do not kill descendants at exit: they may include components of the user's running cluster
     if (!isOwn) guard.release();
     if (!keepsData) await cluster.remove();
   }

@@ -111,7 +111,7 @@ async function startWithoutHealing(dataDir: string, component: string): Promise<
   const missing = layout.replicas.some(({ name }) => name === begun.component) ? missingMajority(layout) : undefined;
   if (missing !== undefined) print(`${begun.component} is waiting for other replicas: ${missing}`);
   const ms = await endStart(layout, begun);
-  // record the first start, so that a missing log is detected from now on
+  // record the first start, so that a missing Raft log counts as data loss from now on
   await changeCluster(dataDir, (now) => Promise.resolve(noteStarted(now)));
   print(`${plainName(begun.component)} ready after ${(ms / 1000).toFixed(2)} s`);
 }

@@ -20,7 +20,8 @@ export function commandName(program = process.argv[1] ?? ''): string {
 }
 
 /**
- * Returns a line with the log export URL, which may come from the environment alone. Empty if logs are not exported.
+ * Returns a line with the log export URL, which can be set by an environment variable without any flag. Empty if logs
+ * are not exported.
  */
 function logsLine({ config }: Layout): string[] {
   try {

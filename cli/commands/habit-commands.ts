@@ -35,7 +35,7 @@ async function printCompletions(program: Command, words: readonly string[]): Pro
   for (const word of complete(program, words, components)) print(word);
 }
 
-/** Registers the commands that people expect of any such tool. */
+/** Registers `version`, `completion`, and hidden commands that print hints for users of kind, k3d and minikube. */
 export function registerStandardCommands(program: Command): void {
   const versionCommand = program.command('version').description('print the version');
   examples(versionCommand, 'kuorum version');

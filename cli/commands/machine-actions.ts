@@ -76,7 +76,10 @@ async function checkFlags(layout: Layout): Promise<void> {
   if (components.flags) await (await import('../components/cluster-flags.ts')).checkClusterFlags(layout, components);
 }
 
-/** Waits until the link processes have chosen the voters, then returns which failures the cluster tolerates. */
+/**
+ * Waits up to `settleMs` for the link processes to choose the Raft voters, then returns which failures the cluster
+ * tolerates.
+ */
 const lossesOnceSettled = (dataDir: string): Promise<string> =>
   longWaits.during('the machines to choose their voters', pollLosses(dataDir));
 

@@ -37,7 +37,7 @@ export async function deleteCluster(folder: string, printsResult = true): Promis
   const projects = [folder, originOf(dataDir).links ?? folder].filter(
     (each) => linkTarget(each) !== undefined && isSameFile(resolveDataDir(each), dataDir),
   );
-  // a halted machine may be a copy of another machine, and that original must stay in the cluster
+  // a halted machine may be a copy of another one, so do not advise removing its name from the cluster
   const isHalted = haltOf(dataDir) !== undefined;
   const { config } = await withClusterLock(dataDir, async () => {
     const layout = loadStateOrDefaults(dataDir);
@@ -64,8 +64,8 @@ export async function deleteCluster(folder: string, printsResult = true): Promis
 }
 
 /**
- * Deletes the remains of a cluster that no longer exists, or that belongs to another project.
- * Returns false if there are none.
+ * Deletes the remains of a cluster that no longer exists, or links to another project's cluster. Returns false if the
+ * folder has neither.
  */
 async function deleteRemains(folder: string): Promise<boolean> {
   const original = originalOf(folder);

@@ -49,7 +49,7 @@ async function keepFailure(
   }
 }
 
-/** Prints the output of `kuorum why` now, because the cluster is deleted after the command exits. */
+/** Prints what `kuorum why` would show. The user cannot run it later, because `run` deletes the cluster. */
 async function showProblems(kubeconfig: string): Promise<void> {
   const client = createKubeClient(loadUsersCluster([kubeconfig]).config);
   const text = await readCluster(client, 'default')

@@ -15,7 +15,7 @@ export interface ScaleOptions {
   readonly dryRun?: boolean;
 }
 
-/** Changes the numbers of replicas and nodes. A stopped cluster runs only for the change. */
+/** Changes the numbers of replicas and nodes. A stopped cluster is started for the change and stopped again. */
 export async function scale(dataDir: string, { replicas, nodes, drainTimeout, dryRun }: ScaleOptions): Promise<void> {
   if (replicas === undefined && nodes === undefined)
     throw new UserError('name the new size: --replicas, --nodes or both');

@@ -82,7 +82,7 @@ async function settingsOf(
   const { ignore, jobs, time, patience } = flags;
   const note = (text: string): void => say(pc.dim(text));
   const timeoutMs = patience === undefined ? undefined : timeOf('--patience', patience, 100, dayMs);
-  // plans mostly wait, so run several at once. But without /proc, an operator that is starved of CPU looks idle
+  // plans mostly wait, so run several at once. Without /proc run only one: a CPU-starved operator would look idle
   const jobsDefault = hasProc ? Math.min(jobsDefaultMax, availableParallelism() + 1) : 1;
   return {
     command,

@@ -91,7 +91,7 @@ async function watchStatus(cluster: Cluster, signal: AbortSignal, isService: boo
 interface Running {
   readonly cluster: Cluster;
   readonly interrupted: AbortSignal;
-  /** true if the cluster ran before this command, which therefore does not stop it */
+  /** true if the cluster was already running. Interrupting the start then does not stop it */
   readonly ranBefore: boolean;
   /** the faults of components; undefined if the user interrupted the start */
   readonly faults: readonly string[] | undefined;

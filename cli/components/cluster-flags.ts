@@ -111,7 +111,7 @@ function valuesOf(component: keyof typeof settable, known: readonly Flag[], flag
 }
 
 /**
- * Refuses unknown flags and invalid values before the cluster's files exist.
+ * Refuses unknown flags and invalid values. It works even if the cluster's files do not exist yet.
  * Returns a message for each flag without an effect.
  */
 export async function checkClusterFlags(layout: Layout, options: ComponentOptions): Promise<string[]> {

@@ -21,12 +21,12 @@ import { runUntilSignal } from '../../cluster/process.ts';
 export interface Outside {
   /** the socket of the process that pulls images */
   readonly pullsThrough: string;
-  /** the socket and port for exec, attach and port-forward. On this machine, clients may connect to another port */
+  /** the runtime's Unix socket for exec, attach and port-forward, and the host's TCP port that is relayed to it */
   readonly streaming: { readonly path: string; readonly port: number };
 }
 const variable = 'KUORUM_CRI_OUTSIDE';
 
-/** Returns the connections if `runCriAsUser` started this runtime. */
+/** Returns the sockets to the host's network. Undefined unless `runCriAsUser` started this process. */
 export const outside = (): Outside | undefined =>
   process.env[variable] === undefined ? undefined : (JSON.parse(process.env[variable]) as Outside);
 
@@ -70,7 +70,7 @@ export function placesOfUser({ XDG_DATA_HOME, XDG_RUNTIME_DIR, HOME }: NodeJS.Pr
 }
 
 /**
- * Runs `kuorum cri` as root in namespaces of this user.
+ * Runs `kuorum cri` for an unprivileged user, as root inside a user namespace.
  * Containers keep running after it exits. `flags` are all flags except `--listen` and `--root`.
  */
 export async function runCriAsUser({ folder, endpoint }: CriPlaces, flags: readonly string[], log: Log): Promise<void> {

@@ -1,7 +1,7 @@
 import { foreignLogFlags, withoutEffect, type ForeignFlag } from '../flags/foreign-flag.ts';
 
 const noPort = 'this process serves no port';
-const ownCode = 'each controller works on several objects at a time';
+const alwaysConcurrent = 'each controller works on several objects at a time';
 
 /**
  * Flags of cloud-controller-manager that `kuorum cloud-controller-manager` accepts without effect, so that manifests
@@ -10,8 +10,8 @@ const ownCode = 'each controller works on several objects at a time';
 export const foreignCloudFlags: readonly ForeignFlag[] = [
   ...withoutEffect('the provider reads its own settings', 'text', 'cloud-config', 'external-cloud-volume-plugin'),
   ...withoutEffect('the provider decides that', 'boolean', 'allow-untagged-cloud'),
-  ...withoutEffect(ownCode, 'number', 'concurrent-node-syncs', 'concurrent-node-status-updates'),
-  ...withoutEffect(ownCode, 'number', 'concurrent-node-lifecycle-syncs', 'concurrent-service-syncs'),
+  ...withoutEffect(alwaysConcurrent, 'number', 'concurrent-node-syncs', 'concurrent-node-status-updates'),
+  ...withoutEffect(alwaysConcurrent, 'number', 'concurrent-node-lifecycle-syncs', 'concurrent-service-syncs'),
   ...withoutEffect('controllers follow each change at once', 'duration', 'node-sync-period', 'min-resync-period'),
   ...withoutEffect('all controllers start at once', 'duration', 'controller-start-interval'),
   ...withoutEffect('all controllers use --kubeconfig', 'boolean', 'use-service-account-credentials'),

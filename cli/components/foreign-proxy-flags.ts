@@ -3,13 +3,13 @@ import { foreignLogFlags, withoutEffect, type ForeignFlag } from '../flags/forei
 const noIpvs = 'there is no mode ipvs';
 const noSysctls = "the proxy leaves the kernel's settings as they are";
 const noThrottle = 'requests to the API server are not throttled';
-const follows = 'the proxy follows each change at once';
+const noResync = 'the proxy follows each change at once';
 
 /** Flags of kube-proxy that `kuorum proxy` accepts without effect, so that manifests for kube-proxy work. */
 export const foreignProxyFlags: readonly ForeignFlag[] = [
   ...withoutEffect('the proxy listens on no address of Services', 'text', 'bind-address'),
   ...withoutEffect('the health port has to be free', 'boolean', 'bind-address-hard-fail'),
-  ...withoutEffect(follows, 'duration', 'config-sync-period', 'iptables-min-sync-period', 'iptables-sync-period'),
+  ...withoutEffect(noResync, 'duration', 'config-sync-period', 'iptables-min-sync-period', 'iptables-sync-period'),
   ...withoutEffect(noSysctls, 'number', 'conntrack-max-per-core', 'conntrack-min', 'oom-score-adj'),
   ...withoutEffect(noSysctls, 'boolean', 'conntrack-tcp-be-liberal'),
   ...withoutEffect(noSysctls, 'duration', 'conntrack-tcp-timeout-close-wait', 'conntrack-tcp-timeout-established'),

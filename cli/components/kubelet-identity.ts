@@ -30,7 +30,7 @@ function configFrom(path: string): ClientConfig {
   }
 }
 
-/** Returns the bootstrap kubeconfig with the issued certificate. */
+/** Returns a kubeconfig with the bootstrap server and CA. `pem` is the path of the issued certificate and its key. */
 const kubeconfigText = ({ servers, ca }: ClientConfig, pem: string): string =>
   `${JSON.stringify(
     {

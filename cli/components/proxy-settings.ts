@@ -13,7 +13,7 @@ export interface ProxySettings {
   readonly nodeName: string;
   readonly podCidrs: readonly string[];
   readonly nodePortAddresses: readonly string[];
-  /** absent: the best one that is installed */
+  /** undefined: nftables if it is installed, else iptables */
   readonly mode: ProxyMode | undefined;
   readonly masqueradesAll: boolean;
   /** such as `0.0.0.0:10256`, or '' for none */

@@ -62,7 +62,7 @@ export function clusterReplicas(dataDir: string, teaches: boolean): ReplicaSourc
   const actions: readonly ReplicaAction[] = teaches ? replicaActions : [];
   return {
     async read() {
-      const cluster = Cluster.open(dataDir); // `kuorum scale` may have changed it
+      const cluster = Cluster.open(dataDir); // `kuorum scale` may have changed the layout
       return replicasOf(await cluster.status(), actions, (name) => cluster.isCutOff(name));
     },
     async act(action, name) {

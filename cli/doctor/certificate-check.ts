@@ -8,7 +8,7 @@ import type { Finding } from '../../base/system/finding.ts';
 
 const clockLeewayMs = 60_000;
 
-/** Finds files with a future date, which means that the clock is wrong. */
+/** Reports a wrong clock if the cluster's state file has a modification time in the future. */
 export function checkClock({ stateFile }: Layout, nowMs = systemClock.nowMs()): Finding {
   const now = rfc3339(nowMs);
   const written = existsSync(stateFile) ? statSync(stateFile).mtimeMs : 0;

@@ -54,7 +54,7 @@ async function checkCluster(layout: Layout, hasData: boolean): Promise<Finding[]
   return [...findings, ...own, ...(await checkOtherMachines(layout))];
 }
 
-/** Compares this machine with the others. It queries them even if the cluster is stopped on this machine. */
+/** Checks that the cluster's other machines answer, even if the cluster is stopped on this machine. */
 async function checkOtherMachines(layout: Layout): Promise<Finding[]> {
   if (layout.config.machines === undefined) return [];
   const dismissal = removalReasonOf(layout.config);

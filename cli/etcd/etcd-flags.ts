@@ -135,7 +135,7 @@ export const etcdFlagGroups: readonly FlagGroup[] = [
 
 export const etcdFlags: readonly TableFlag[] = etcdFlagGroups.flatMap(({ flags }) => flags);
 
-/** Flags of 3.4 and 3.5 with their current names. */
+/** Flags of etcd 3.4 and 3.5 with their current names. */
 export const olderNames: Readonly<Record<string, string>> = {
   'experimental-corrupt-check-time': 'corrupt-check-time',
   'experimental-compact-hash-check-time': 'compact-hash-check-time',
@@ -159,7 +159,7 @@ export const olderNames: Readonly<Record<string, string>> = {
   'experimental-distributed-tracing-sampling-rate': 'distributed-tracing-sampling-rate',
 };
 
-/** Flags of 3.4 and 3.5 that are feature gates now. */
+/** Flags of etcd 3.4 and 3.5 that are feature gates now. */
 export const olderGates: Readonly<Record<string, string>> = {
   'experimental-initial-corrupt-check': 'InitialCorruptCheck',
   'experimental-compact-hash-check-enabled': 'CompactHashCheck',

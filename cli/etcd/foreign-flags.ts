@@ -94,7 +94,7 @@ const ignored: readonly ForeignFlag[] = (
 
 export const foreignFlags: readonly ForeignFlag[] = [...accepted, ...refused, ...ignored];
 
-/** The known feature gates. `only` is the one value that Kuorum accepts, if any, and `why` explains it. */
+/** The known feature gates. If `only` is set, Kuorum refuses the other value, with `why` as the reason. */
 export const featureGates: Readonly<Record<string, { readonly only?: boolean; readonly why: string }>> = {
   InitialCorruptCheck: { why: '' },
   CompactHashCheck: { why: '' },

@@ -72,7 +72,7 @@ function fromEnvironment(environment: Environment, line: readonly GivenFlag[], n
   return given;
 }
 
-/** Returns the gate that an older flag sets. Users must not set both the flag and the gate. */
+/** Converts an older flag to `Gate=true|false`. `resolveFlags` refuses such flags together with --feature-gates. */
 function gateOf(name: string, text: string): string {
   return `${olderGates[name]}=${String(readFlag({ name, type: 'boolean' }, text))}`;
 }

@@ -7,8 +7,8 @@ const daysPerYear = 365;
 const fileNames = { cert: 'cert.pem', key: 'key.pem' };
 
 /**
- * Returns a self-signed certificate, and keeps it in `dir` for later starts. It encrypts the connection, but does not
- * prove the server's identity.
+ * Returns the paths of a self-signed certificate and its key in `dir`, and creates both if necessary. The certificate
+ * encrypts the connection, but does not prove the server's identity.
  */
 export async function selfSigned(
   dir: string,
@@ -17,7 +17,7 @@ export async function selfSigned(
   names = fileNames,
 ): Promise<{ cert: string; key: string }> {
   const paths = { cert: join(dir, names.cert), key: join(dir, names.key) };
-  // older versions left empty files after a power failure
+  // treat empty files as missing, because a power failure may have left them
   if (Object.values(paths).every((path) => statSync(path, { throwIfNoEntry: false })?.size)) return paths;
   const { createCa, issueCertificate } = await import('../../cluster/state/pki/certificate.ts');
   const days = years * daysPerYear;

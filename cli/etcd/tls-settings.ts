@@ -53,7 +53,7 @@ function pair(values: FlagValues, certFlag: string, keyFlag: string): { cert: st
 const hostsOf = (urls: readonly string[]): string[] =>
   urls.filter((url) => url.startsWith('https:')).map((url) => addressOf(url).host);
 
-async function pathsFrom(values: FlagValues, port: Port): Promise<(TlsPaths & { ownMaking: boolean }) | undefined> {
+async function pathsFrom(values: FlagValues, port: Port): Promise<(TlsPaths & { isSelfSigned: boolean }) | undefined> {
   const { prefix, urls, dataDir } = port;
   const named = pair(values, `${prefix}cert-file`, `${prefix}key-file`);
   const auto = values.boolean(`${prefix}auto-tls`);
@@ -63,12 +63,12 @@ async function pathsFrom(values: FlagValues, port: Port): Promise<(TlsPaths & { 
     crl: values.optional(prefix === '' ? 'client-crl-file' : 'peer-crl-file'),
     client: prefix === '' ? undefined : pair(values, 'peer-client-cert-file', 'peer-client-key-file'),
   };
-  if (named !== undefined) return { ...named, ...common, ownMaking: false };
+  if (named !== undefined) return { ...named, ...common, isSelfSigned: false };
   if (needs === undefined) return undefined;
   if (!auto) throw new UserError(`${needs} needs --${prefix}cert-file and --${prefix}key-file`);
   const dir = join(dataDir, 'fixtures', prefix === '' ? 'client' : 'peer');
   const made = await selfSigned(dir, hostsOf(urls), values.number('self-signed-cert-validity'));
-  return { ...made, crl: common.crl, ownMaking: true };
+  return { ...made, crl: common.crl, isSelfSigned: true };
 }
 
 /**
@@ -80,11 +80,11 @@ export async function tlsFrom(values: FlagValues, port: Port, log: Log): Promise
   const protocol = protocolFrom(values);
   const allowed = allowedFrom(values, port.prefix);
   if (paths === undefined) return undefined;
-  const { ownMaking, ...files } = paths;
+  const { isSelfSigned, ...files } = paths;
   try {
     const tls = await tlsFromFiles(files, log, allowed);
     const requireClientCert = files.ca !== undefined || values.boolean(`${port.prefix}client-cert-auth`);
-    return { ...tls, ...protocol, requireClientCert, ...(ownMaking && { trustsAnybody: true }) };
+    return { ...tls, ...protocol, requireClientCert, ...(isSelfSigned && { trustsAnybody: true }) };
   } catch (error) {
     throw new UserError(`--${port.prefix}cert-file: ${messageOf(error)}`);
   }

@@ -6,8 +6,8 @@ import { logFolderFault, refuse } from '../../cluster/files.ts';
 
 /**
  * Puts the write-ahead log into a separate folder. `<data-dir>/raft/wal` becomes a link to it, so that all programs
- * that read a data directory (recovery, verification, a start without the flag) find the log. An existing log is never
- * ignored, because the member would forget its votes.
+ * that read a data directory (recovery, verification, a start without the flag) find the log. Throws if the data
+ * directory already keeps a log elsewhere, because the member would forget its votes.
  */
 export function linkWalDir(dataDir: string, walDir: string): void {
   const inside = join(dataDir, 'raft', 'wal');

@@ -1,4 +1,4 @@
-/** Images for clusters of several machines. Only users of such a cluster load this code. */
+/** Copies images to the other machines of a cluster. It is imported lazily, only for multi-machine clusters. */
 import { execFile } from 'node:child_process';
 import { createWriteStream, statSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';

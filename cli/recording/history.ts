@@ -11,7 +11,7 @@ export interface ObjectChange {
   readonly verb: 'created' | 'changed' | 'deleted' | 'was there';
   readonly object: KubeObject;
   readonly before: KubeObject | undefined;
-  /** the name of the program, as in managedFields */
+  /** the field manager that made the change, as named in managedFields */
   readonly by: string | undefined;
 }
 

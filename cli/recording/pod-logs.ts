@@ -5,7 +5,7 @@ import { pods, resourcePath } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { RecordedFile } from './recording-file.ts';
 
-/** Limits on the container logs in a recording. Pods that are not ready come first. */
+/** Limits on the container logs in a recording. Above `podsMax`, pods that are not ready have priority. */
 const podsMax = 200;
 const containerBytesMax = 256 * 1024;
 const concurrency = 8;

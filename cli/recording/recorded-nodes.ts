@@ -14,8 +14,8 @@ export interface LogQuery {
 }
 
 /**
- * Selects lines of a log whose lines begin with their time, as a kubelet does. `sinceSeconds` counts from the
- * recording's end.
+ * Selects lines of a log whose lines begin with their time, as a kubelet does. `queryOf` converts `sinceSeconds` to
+ * `sinceTime`, counting back from the time of the recording.
  */
 export function selectLines(text: string, { timestamps, tailLines, sinceTime, limitBytes }: LogQuery): string {
   const lines = text.split('\n').filter((line) => line !== '');

@@ -65,7 +65,7 @@ async function* blocksOf(files: Iterable<RecordedFile>, mtime: number): AsyncGen
     try {
       const { size } = await handle.stat();
       yield* headerOf(path, size, mtime);
-      // read only `size` bytes, because a log may grow meanwhile
+      // read only the `size` bytes that the header announces, even if the file grows meanwhile
       if (size > 0) yield* handle.createReadStream({ end: size - 1, autoClose: false }) as AsyncIterable<Buffer>;
       yield Buffer.alloc(paddingOf(size));
     } finally {

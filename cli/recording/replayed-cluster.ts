@@ -60,7 +60,7 @@ export interface ReplayOptions {
   readonly revision?: number | undefined;
 }
 
-/** Runs the recorded cluster in this process: its store and an API server, but nothing that would change it. */
+/** Runs the recorded cluster in this process: its store and an API server, but no controllers, scheduler or nodes. */
 export async function startReplayed({ folder, dataDir, about, port, revision }: ReplayOptions): Promise<Layout> {
   const base = parseClusterConfig('', 'replay');
   const nodes = { ...base.nodes, count: 0 };

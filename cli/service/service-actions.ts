@@ -60,7 +60,7 @@ function checkMayChange(isSystem: boolean): void {
     throw new UserError('--system needs root. Leave it out for a unit of your own user');
 }
 
-/** Writes and enables a unit that runs the cluster. A system unit runs it as the owner of its folder. */
+/** Writes and enables a unit that runs the cluster. A system unit runs as the user who owns `dataDir`. */
 export function install(dataDir: string, { system = false, unit, dryRun }: ServiceOptions): void {
   const { name } = loadState(dataDir).config;
   const { uid } = statSync(dataDir);

@@ -16,7 +16,7 @@ const connectTimeoutMsMax = 9_000;
 /** the maximum number of times that a closing or overloaded server may refuse one request */
 const refusalsMax = 3;
 
-/** TLS connections to one server. Another one opens only if no open connection can take a request. */
+/** TLS connections to one server. A new connection opens only if no open connection can take a request. */
 export class Http2Connections {
   readonly #url: URL;
   readonly #config: ClientConfig;

@@ -244,7 +244,7 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
     if (this.#isClosing) this.#closeSoon();
   }
 
-  /** The server finishes its current requests and takes no new ones. */
+  /** Handles GOAWAY: the server finishes the requests up to `lastStreamId`, so later ones fail as not sent. */
   #goAway(lastStreamId: number): void {
     this.#isClosing = true;
     for (const exchange of this.#exchanges.values()) {

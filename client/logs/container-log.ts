@@ -12,7 +12,7 @@ export class Position {
     return this.#lastMs === -Infinity;
   }
 
-  /** The server's `sinceTime` has a resolution of one second. */
+  /** The time of the last line read, in whole seconds, which is the resolution of the server's `sinceTime`. */
   get sinceTime(): string {
     return rfc3339(this.#lastMs);
   }

@@ -39,7 +39,7 @@ async function deletedPodsOn(client: KubeClient, node: string): Promise<readonly
   return answer?.items ?? [];
 }
 
-/** Returns the nodes in the scope: one for `node/NAME`. */
+/** Returns the nodes to ask: only the named one for `node/NAME`, otherwise all. */
 async function nodeNames(client: KubeClient, { fieldSelector }: PodScope): Promise<string[]> {
   const only = /^spec\.nodeName=(.*)$/.exec(fieldSelector ?? '')?.[1];
   if (only !== undefined) return [only];

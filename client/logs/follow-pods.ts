@@ -23,7 +23,7 @@ export interface NewSource {
 
 /**
  * Returns the logs of a pod that are not read yet. If a container restarts twice between two updates, the result
- * includes the run in between. It excludes runs before the first one that we saw.
+ * includes the run in between. A container that we see for the first time contributes only its current run.
  */
 export function newSources({ current, previous }: PodSources, known: ReadonlyMap<string, boolean>): NewSource[] {
   const hasSeen = ({ podUid, container }: LogSource): boolean =>

@@ -27,7 +27,7 @@ export interface PodScope {
   readonly includes?: (pod: Pod) => boolean;
 }
 
-/** Means that the query names no object that has pods. */
+/** Thrown if the resource type is unknown, or the object has no selector for pods. */
 export class PodScopeError extends Error {
   override name = 'PodScopeError';
 }

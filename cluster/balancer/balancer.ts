@@ -17,7 +17,7 @@ export interface BalancerOptions {
   readonly port: number;
   /** a second address with the same port, for other machines */
   readonly outerHost?: string;
-  /** a unix socket for the nodes' own networks, which cannot reach `host` */
+  /** a unix socket for nodes that run in their own network namespace, from where `host` is unreachable */
   readonly socket?: string;
   /** returns the API servers on `host`. Called for each connection */
   readonly backends: () => readonly BackendPlace[];
@@ -114,8 +114,8 @@ class TcpBalancer {
 
   #accept(client: Socket): void {
     this.#renewBackends();
-    const waits = (): void => this.#prober?.hurry();
-    new PassedConnection(client, this.#options.host, waits).passTo(chooseBackend(this.#backends, this.#next++));
+    const onWaiting = (): void => this.#prober?.hurry();
+    new PassedConnection(client, this.#options.host, onWaiting).passTo(chooseBackend(this.#backends, this.#next++));
   }
 
   /** Moves or cuts the connections of an API server that does not answer pings, if another server does answer. */

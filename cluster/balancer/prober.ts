@@ -13,11 +13,11 @@ const restingRoundsPerReadiness = 5;
 const readyTimeoutMs = 1000;
 /** The timeout of a ping. /version does not need the store, so an API server that misses it is busy, paused or dead. */
 const pingTimeoutMs = 350;
-/** A probe that has timed out keeps its connection this long. */
+/** An unanswered probe is aborted after this time. Until then it keeps its connection, even after its timeout. */
 const lateMsMax = 10_000;
 /**
  * The probe timeout for an API server on another machine, where a new connection takes four round trips. If that
- * machine goes silent, the link detects it sooner.
+ * machine goes silent, the link process detects that before this timeout.
  */
 const remoteTimeoutMs = 3000;
 

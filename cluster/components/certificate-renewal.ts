@@ -28,7 +28,10 @@ async function renew({ dataDir }: Layout, log: Log): Promise<void> {
   }
 }
 
-/** Renews the certificates of a running cluster. Only the balancer does this, because there is only one balancer. */
+/**
+ * Renews the certificates of a running cluster. It runs in the balancer, because each machine has exactly one such
+ * process.
+ */
 export function certificateRenewal(layout: Layout, log: Log, everyMs = periodMs): Part {
   let renewing: Promise<void> | undefined;
   const cancel = systemClock.every(everyMs, () => {

@@ -7,7 +7,7 @@ import { servingPair } from '../state/pki/renewed-pair.ts';
 
 /**
  * Returns the kubelet's server settings. It listens on any free port, and reports that in the node's status.
- * Undefined if an older version created the cluster.
+ * Undefined if the component has no serving certificate, as in clusters of older versions.
  */
 export async function kubeletServerOf(
   layout: Layout,

@@ -92,8 +92,8 @@ async function routerSockets(layout: Layout, log: Log): Promise<Part[]> {
 }
 
 /**
- * Serves Services and Ingresses by their names under .localhost.
- * If the port cannot be opened, the balancer still works.
+ * Serves Services and Ingresses by their names under .localhost. If the port cannot be opened, this only logs a
+ * warning.
  */
 async function namesPort(layout: Layout, log: Log): Promise<Part[]> {
   const { serveNamesPort } = await import('../balancer/names/names-port.ts');

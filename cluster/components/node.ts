@@ -22,7 +22,8 @@ import type { Part } from '../processes/lifecycle/process-life.ts';
 const instantNode = { capacity: { cpu: '1000', memory: '10Ti', pods: '250' }, adaptPod: withoutDelays };
 
 /**
- * Starts a node as a process in this machine's network: one with simulated pods, or with another runtime's containers.
+ * Returns the kubelet options of a node in this machine's network. Its pods are simulated, or run in an external CRI
+ * runtime.
  */
 async function simulatedNode(layout: Layout, node: NodePlace, settings: KubeletSettings, log: Log) {
   const { runtimeForNode } = await import('../processes/runtime/choose-runtime.ts');
@@ -131,7 +132,7 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
   return { parts, podsEndMs: shutdownMs(settings) };
 }
 
-/** Connects this process' network, which is the node's, to this machine. */
+/** Connects the node's network namespace, in which this process runs, to this machine's network. */
 async function routerOf({ runDir, config }: Layout, { name }: NodePlace): Promise<Part> {
   const { startNodeRouter } = await import('../../node/router/node-router.ts');
   const router = await startNodeRouter({ runDir, name, apiPort: config.port });

@@ -116,7 +116,7 @@ function controllersAfter(started: Promise<void>, start: () => Promise<Part[]>):
 }
 
 /**
- * Returns the front proxy's settings. Undefined if an older version created the cluster; the next `kuorum up` then adds
+ * Returns the front proxy's settings. Empty if an older version created the cluster; the next `kuorum up` then adds
  * the certificate.
  */
 async function frontProxyOf(
@@ -139,7 +139,7 @@ async function frontProxyOf(
 }
 
 /**
- * Returns the settings for calling kubelets. Undefined if an older version created the cluster, in which kubelets had
+ * Returns the settings for calling kubelets. Empty if an older version created the cluster, in which kubelets had
  * no port.
  */
 async function kubeletClientOf(layout: Layout, log: Log): Promise<Pick<ApiServerOptions, 'kubeletClient'>> {

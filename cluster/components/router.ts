@@ -19,7 +19,7 @@ import { exitOnUncaughtError, runUntilSignal } from '../processes/lifecycle/proc
 
 /**
  * Runs the process that connects the pods of real nodes with the API, DNS and outside networks.
- * It runs in the network that surrounds all nodes.
+ * It runs in the outer network namespace, which all nodes route through.
  */
 export async function runRouter(dataDir: string): Promise<void> {
   process.title = `kuorum ${routerName}`;

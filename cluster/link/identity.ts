@@ -8,7 +8,8 @@ import type { KeyPair } from '../state/pki/certificate.ts';
 import { readPair } from '../state/pki/cluster-pki.ts';
 
 /**
- * A machine's key. The certificate only transports the key in TLS, so its names and validity period are not checked.
+ * A machine's key pair. `key` is the hash of the public key, and identifies the machine. The certificate only
+ * transports the public key in TLS, so its names and validity period are not checked.
  */
 export interface Identity {
   readonly key: string;
@@ -23,7 +24,7 @@ export const newSecret = (): string => randomBytes(32).toString('base64url');
 
 const keyIn = ({ publicKey }: X509Certificate): string => hashOf(publicKey.export({ type: 'spki', format: 'der' }));
 
-/** Returns the key that the other side has proven it owns, or ''. */
+/** Returns the hash of the public key that the peer has proven it owns, or '' without a readable certificate. */
 export function keyOfRemote(socket: TLSSocket): string {
   try {
     const certificate = socket.getPeerX509Certificate();

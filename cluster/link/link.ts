@@ -58,7 +58,7 @@ export interface LinkOptions {
   hasVote?(): boolean;
   /** called repeatedly while another machine claims that a recovery has removed this machine */
   onRecovered?(sender: Machine, agoMs: number): void;
-  /** called when a machine that a recovery has removed reports that it still serves */
+  /** called when a machine reports that it still serves, although a recovery has removed it */
   onOverruled?(name: string): void;
   /** called when the table has changed, or a machine has started or stopped answering */
   onChange(): void;
@@ -143,7 +143,9 @@ export class Link {
     return why;
   }
 
-  /** Tells a machine that has adopted a recovery's table that the former majority still serves. */
+  /**
+   * Tells a machine on the side of a `kuorum recover` that the majority, which the recovery assumed lost, still serves.
+   */
   async overrule({ key }: Machine): Promise<void> {
     const socket = await this.#dial(key);
     sendMessage(socket, { service: 'overrule', name: this.#name });

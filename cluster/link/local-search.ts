@@ -15,7 +15,7 @@ const echoesMax = 8;
 /** Queries and echoes differ, so that two links never echo each other. */
 const queryOf = (key: string): string => `kuorum? ${key}`;
 const echoOf = (key: string): string => `kuorum! ${key}`;
-/** Searches use the next port, because VXLAN uses the UDP port with the link's own number. */
+/** Searches use the link's port number + 1, because VXLAN takes the UDP port with the same number. */
 const searchPortOf = (linkPort: number): number => (linkPort % 65_535) + 1;
 
 /**

@@ -4,8 +4,8 @@
  */
 export const silentTicks = 5;
 /**
- * `silentTicks` doubles after each short silence, up to this maximum. Each silence causes new TLS handshakes, whose
- * load would otherwise keep a busy machine silent.
+ * `Presence.silentTicks` doubles after each short silence, up to this maximum, because each silence causes new TLS
+ * handshakes, whose load would otherwise keep a busy machine silent.
  */
 const silentTicksMax = 4 * silentTicks;
 const pauseTicksMax = 10;

@@ -235,7 +235,7 @@ export class RemoteMachine {
     const host = remoteHostOf(socket);
     const ageMs = Math.round(systemClock.monotonicMs() - twin.startedMs);
     sendMessage(socket, { twin: { host: remoteHostOf(twin.socket), ageMs } });
-    // wait for a confirmation. Without one, the refused connection was only a stale connection of an earlier process
+    // report a copy only if it confirms the refusal. Otherwise this was a stale connection of an earlier process
     await readMessage(socket, handshakeTimeoutMs);
     this.#options.onCopy(host);
   }

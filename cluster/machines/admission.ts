@@ -38,7 +38,7 @@ export interface Admission {
   readonly pki: Readonly<Record<string, string>>;
 }
 
-/** The parts that the services of a machine share. */
+/** The state that all services and duties of this machine's link process share. */
 export interface Host {
   readonly link: Link;
   readonly identity: Identity;

@@ -14,8 +14,8 @@ import type { Host } from './admission.ts';
 const servedFileOf = ({ dataDir }: Layout): string => linkFileOf(dataDir, 'served');
 
 /**
- * Records that the cluster serves while a machine with a replica is unreachable. That machine may run `kuorum recover`
- * meanwhile, and the record shows that the majority was not lost.
+ * Saves the current time if the cluster serves although a machine with a replica is unreachable. That machine may run
+ * `kuorum recover` meanwhile, and the record shows that the majority was not lost.
  */
 export async function noteServing({ layout, link }: Host): Promise<void> {
   const isAway = (machine: Machine): boolean => machine.replicas.length > 0 && !link.isUp(machine);
@@ -48,7 +48,7 @@ export async function answerRecovery({ layout, link }: Host, sender: Machine, re
   );
 }
 
-/** Stops this machine, because the majority that its recovery assumed lost is still serving. */
+/** Stops this machine after `name` has reported that the majority, which a recovery assumed lost, is still serving. */
 export function yieldToMajority({ layout, link }: Host, name: string): void {
   // keep running if the recovered cluster has gained new voters, because it has its own majority then
   if (otherMachines(link.table).filter(isVoting).length > (layout().replicas.length > 0 ? 0 : 1)) return;

@@ -1,6 +1,6 @@
 /**
- * A duty is a background task of a machine's link. Each duty checks the table first, so it costs an idle cluster
- * nothing. Each is safe to repeat.
+ * A duty is a background task of a machine's link. Each duty first checks locally whether it has work, so it costs an
+ * idle cluster little. Each is safe to repeat.
  */
 import { sleep, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';

@@ -25,7 +25,7 @@ import { stopComponents } from '../processes/stop-components.ts';
 import { startOne } from '../plan/start/start-one.ts';
 import { saveInvitation } from './invitations.ts';
 
-/** How a machine appears to the others. */
+/** The user's choice of the name, port and addresses by which other machines know this one. */
 export interface MachineChoices {
   readonly name?: string | undefined;
   readonly port?: number | undefined;

@@ -125,7 +125,8 @@ async function withPort<T>(identity: Identity, listening: Listening, ask: (place
 }
 
 /**
- * If this file exists, the cluster may already know this folder's key. It contains the hash of the token that was used.
+ * This file is written before the `admit` request, so if it exists, the cluster may already know this machine's key. It
+ * contains the hash of the token that was used.
  */
 const askedFileOf = (dataDir: string): string => linkFileOf(dataDir, 'asked');
 

@@ -63,7 +63,10 @@ const unlessEnds = <T>(child: ChildProcess, wait: (resolve: (value: T) => void) 
     wait(resolve);
   });
 
-/** The VXLAN device in the network around this machine's nodes. It and its routes vanish when this process ends. */
+/**
+ * The VXLAN device in the outer network namespace, which this machine's nodes route through. It and its routes vanish
+ * when this process ends.
+ */
 export class PodDevice {
   readonly #outer: number;
   readonly #holder: ChildProcess;
@@ -76,7 +79,9 @@ export class PodDevice {
     this.#socket = socket;
   }
 
-  /** `outer` is a process in that network. `onPacket` gets the packets that leave it. */
+  /**
+   * `outer` is the PID of a process in the outer namespace. `onPacket` gets the packets that are routed to the device.
+   */
   static async create(outer: number, onPacket: (packet: Buffer) => void): Promise<PodDevice> {
     const holder = inNewNetwork(outer, ['sh', '-c', 'echo; exec cat'], 'ignore');
     const sender = inNewNetwork(outer, [process.execPath, '-e', handSocketOver], 'ipc');

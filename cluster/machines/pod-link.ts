@@ -1,7 +1,7 @@
 /**
- * Carries the packets of pods and nodes between machines. A VXLAN device beside the nodes hands them to a UDP socket of
- * this process, which sends them over the link. The kernel would drop VXLAN packets for its own network, so the device
- * and the socket each have their own network namespace:
+ * Carries the packets of pods and nodes between machines. A VXLAN device in the router's namespace hands them to a UDP
+ * socket of this process, which sends them over the link. The kernel would drop VXLAN packets for its own network, so
+ * the device's UDP endpoint and this process' socket each have their own network namespace:
  *
  *     node-1 ── router's network: kuorum-link ┄┄ device's network ── socket's network ┄┄ this process ═══▶ other machine
  */

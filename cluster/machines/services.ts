@@ -1,4 +1,6 @@
-/** A machine's services for the machines in its table, for its own commands, and for unknown clients. */
+/**
+ * The request handlers of the link process. Other machines call them over TLS, and local commands over a Unix socket.
+ */
 import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
 import { listenUnix, socketIn } from '../../base/net/unix-socket.ts';
@@ -34,8 +36,8 @@ export type Service = (socket: Socket, from: Machine, opening: OpeningMessage) =
 const simulatedSocket = ({ runDir }: Layout): string => socketIn(runDir, 'simulated');
 
 /**
- * Returns the socket through which a node's pods are reached. If the kubelet is down, its pods may still run, and this
- * is the router's socket.
+ * Returns the socket through which a node's pods are reached. If the kubelet is down, it returns the router's socket,
+ * because the pods may still run.
  */
 function socketOfNode(layout: Layout, name: string): string | undefined {
   const node = layout.nodes.find((each) => each.name === name);
@@ -76,14 +78,16 @@ export function servicesOf(host: Host, images: ImageFetcher, pods: PodLink): Map
   );
 }
 
-/** A key that is not in the table can only join. */
+/**
+ * Serves a peer whose key is not in the table of machines. It may call only `offer` and `admit`, the steps of a join.
+ */
 export function serveUnknownPeer(host: Host, socket: Socket, key: string, opening: OpeningMessage): void {
   const work = opening['service'] === 'offer' ? offer : opening['service'] === 'admit' ? admit : undefined;
   if (work === undefined) socket.destroy();
   else void answerCall(socket, () => work(host, key, opening));
 }
 
-/** Passes the streams of this machine's commands and components to services, its own or those of other machines. */
+/** Accepts connections from local commands and components, and routes each to a service on this or another machine. */
 export async function serveCommands({ link, layout }: Host, serve: Service): Promise<Part> {
   const pass = async (socket: Socket): Promise<void> => {
     const { to, request } = (await readMessage(socket, handshakeTimeoutMs)) as { to: string; request: Request };

@@ -58,7 +58,7 @@ export const archivesOf = (layout: Layout): Archive[] =>
     .filter((name) => name.endsWith('.json'))
     .flatMap((name) => readLinkFile<Archive>(join(folderOf(layout), name)) ?? []);
 
-/** Deletes the archives that have only these names. */
+/** Deletes each archive whose image names are all in `names`. */
 export function forgetArchives(layout: Layout, names: readonly string[]): void {
   for (const { id } of archivesOf(layout).filter((archive) => archive.names.every((name) => names.includes(name)))) {
     for (const ending of ['json', 'tar'] as const) rmSync(fileOf(layout, id, ending), { force: true });

@@ -19,12 +19,12 @@ import { ImageFetcher } from './shared-images.ts';
 import type { Service } from './services.ts';
 
 /** Starts the parts of the process that connects this machine with the others. */
-export async function startLink(first: Layout, log: Log): Promise<Part[]> {
-  const { dataDir, config } = first;
+export async function startLink(initialLayout: Layout, log: Log): Promise<Part[]> {
+  const { dataDir, config } = initialLayout;
   if (config.machines === undefined) throw new UserError('this cluster has one machine; `kuorum invite` adds another');
   refuseRemoved(config);
   const identity = await ensureIdentity(join(dataDir, linkName));
-  const layout = latestLayout(first);
+  const layout = latestLayout(initialLayout);
   const serve: Service = (socket, from, opening) => {
     const service = services.get(String(opening['service']));
     if (service === undefined) socket.destroy();
@@ -40,7 +40,7 @@ export async function startLink(first: Layout, log: Log): Promise<Part[]> {
     await mirror.follow(layout());
     if (isReady)
       noteAnswering(
-        first,
+        initialLayout,
         link.table.machines.filter((machine) => link.isUp(machine)),
       );
   };

@@ -131,7 +131,7 @@ export class ChangeLease {
     if (!(await this.#replace(value))) await this.#take();
   }
 
-  /** Writes this change's name under a new lease, if the key still has the value `before`. */
+  /** Writes this holder into the key under a new lease, if the key's value is still `before` (undefined: no key). */
   async #replace(before: Buffer | undefined, timeoutMs?: number): Promise<boolean> {
     const admin = new StoreAdmin(this.#layout, timeoutMs);
     const { ID } = await admin.call<{ ID: bigint }>('Lease/LeaseGrant', { TTL: ttlSeconds });

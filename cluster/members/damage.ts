@@ -59,7 +59,7 @@ export function noteHealing(layout: Layout, replica: string, healing: Healing | 
   if (healing !== all[replica]) writeWholeSync(fileOf(layout), JSON.stringify({ ...all, [replica]: healing }, null, 2));
 }
 
-/** One of two replicas is not a majority, so healing needs at least three. */
+/** Healing needs at least three replicas: with two, the undamaged one is not a majority. */
 export const canHeal = (layout: Layout): boolean =>
   layout.config.healReplicas && hasOwnStore(layout.config) && allReplicas(layout).length >= 3;
 

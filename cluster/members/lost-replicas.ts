@@ -9,8 +9,8 @@ import { canHeal, damageToHeal, isRejoining } from './damage.ts';
 import { replicaRoles, votersElsewhere, votersOf } from './replica-roles.ts';
 
 /**
- * True if the replica has a log. `holdsMember` also checks the store, but a member can rebuild the store from its log,
- * and a restored member has a store before it has a log.
+ * True if the replica has a Raft log. Unlike `holdsMember`, it ignores the store: a member can rebuild the store from
+ * its log, and a restored member has a store before it has a log.
  */
 export const hasLog = ({ dir }: ReplicaPlace): boolean => existsSync(join(dir, 'raft'));
 

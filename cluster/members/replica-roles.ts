@@ -36,7 +36,7 @@ export const votersElsewhere = ({ config }: Layout): string[] =>
     .filter(isVoting)
     .flatMap(({ replicas }) => replicas.map((number) => `replica-${number}`));
 
-/** Returns the names of the ordinary members. */
+/** Returns the names of the voting replicas of all machines. Local replicas with a special role do not count. */
 export function votersOf(layout: Layout): string[] {
   const roles = replicaRoles(layout);
   const own = staysLearner(layout) ? [] : layout.replicas.map(({ name }) => name);

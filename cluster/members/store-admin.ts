@@ -12,9 +12,12 @@ import type { ReachedMember, StoreConnector } from './store-reach.ts';
 
 const callTimeoutMs = 8000;
 const pauseMs = 200;
-/** Long enough to add a learner, and for a member to count as healthy, which requires being connected for 5 s. */
+/** The time limit for retries. Adding a learner may need it: members count as healthy only after 5 s of connection. */
 const defaultTimeoutMs = 30_000;
-/** The timeout without progress. It is long, because a learner shows no progress while it receives a snapshot. */
+/**
+ * How long a learner may make no progress. It is long, because a learner shows no progress while it receives a
+ * snapshot.
+ */
 const catchUpTimeoutMs = 600_000;
 
 export const hexId = (id: bigint): string => id.toString(16).padStart(16, '0');

@@ -43,8 +43,8 @@ export async function adoptKeys(layout: Layout): Promise<void> {
 /** How long the lease is kept after a reload: long enough for the machine's other replicas to poll the file twice. */
 const siblingsMs = 10_000;
 /**
- * How long to wait for the lease. Short, because a waiting replica does not notice that another one has already
- * admitted the keys.
+ * How long to wait for the lease. It is short, because only a new attempt notices that another replica of this machine
+ * has admitted the keys meanwhile.
  */
 const turnMs = 2000;
 

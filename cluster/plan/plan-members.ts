@@ -191,7 +191,9 @@ function tidy(observed: ObservedMembers, { machines }: Machines): Step[] {
   return [...orderOfRemoval(observed, left).map(removeElsewhere), ...(promoted.length > 0 ? [record] : [])];
 }
 
-/** Removes all but one of this machine's replicas, because with several votes its failure could cost the majority. */
+/**
+ * Removes all but one of this machine's replicas, because losing a machine with several votes could cost the majority.
+ */
 function keepOneReplica(observed: ObservedMembers, own: Machine): Step[] {
   const voters = votersIn(observed);
   const kept = replicasOf(own).find(

@@ -13,7 +13,10 @@ export interface UpgradePlanInput {
   readonly leader: string | undefined;
   /** the healthy replicas of other machines */
   readonly reached?: readonly string[];
-  /** the replicas that vote according to the store. After an interrupted promotion, the table of machines lacks some */
+  /**
+   * the replicas that vote according to the store. After an interrupted promotion, the table of machines still lists
+   * some of them as learners
+   */
   readonly voting?: readonly string[];
   /** restarts replicas even if the others are not a majority */
   readonly allowsOutage: boolean;

@@ -17,9 +17,9 @@ import type { Wanted } from './wanted.ts';
 export interface Plan {
   readonly wanted: Wanted;
   readonly steps: readonly Step[];
-  /** tells the user about requested changes that the steps do not make */
+  /** warnings for the user: settings that need a restart, and nodes that stop without a drain */
   readonly notes: readonly string[];
-  /** the components that are not running yet; they are stopped again if the plan fails */
+  /** the components that are stopped before the plan runs. If it fails, those that it has started are stopped again */
   readonly stopped: readonly string[];
   /** true if the cluster runs already, except for the components that the plan adds */
   readonly ranBefore: boolean;

@@ -46,7 +46,7 @@ export async function withRun<T>(
     outcome: new StartOutcome({ members: voters, quorum: quorumOf(layout.config, voters), isNew, progress }),
     starts: new Map(),
     oldData: new Map(),
-    // release the lease first, because the holder of the lock may be waiting for it, which would deadlock
+    // release the lease first, because the lock's holder may be waiting for the lease, which would deadlock
     withLock: (locked) => (withLock ? lease.release().then(() => withLock(locked)) : locked()),
     client: () => (connected ??= adminClient(layout, servers, 'kuorum-up')),
     heal: () => heal({ ...run, progress: quiet }),
@@ -130,7 +130,7 @@ async function performStart({ steps, stopped, voters }: Plan, run: Run): Promise
   try {
     for (const step of steps) {
       if (kindOf(step).changesMembers !== true) {
-        await run.lease.release(); // membership steps are consecutive, so the lease is not needed here
+        await run.lease.release(); // only membership steps need the lease, and they are consecutive
         if ((await performStep(step, run)) === skipTheRest) break;
       } else if (!faults.has(membersFault)) {
         run.options.signal?.throwIfAborted();

@@ -23,7 +23,7 @@ export interface UpOptions extends ClusterPlace, Choices {
 const anyPort = 0;
 
 /**
- * Returns the folder for `up`. With a name or a port, it uses the current folder, even inside a project that has a
+ * Returns the folder for `up`. With --name or --port, it uses the current folder, even inside a project that has a
  * cluster.
  */
 export const folderToStart = (options: UpOptions): FoundFolder =>
@@ -66,8 +66,8 @@ function fileOf(options: UpOptions, place: FoundFolder, last: string | undefined
 }
 
 /**
- * Flags override cluster.yaml.
- * An existing cluster takes the keys that have changed in the file, and keeps all other values.
+ * Returns the configuration that `up` should apply. Flags override cluster.yaml. An existing cluster takes the keys
+ * that have changed in the file since its last start, and keeps all other values.
  */
 export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: string): WantedByUser {
   const existing = findState(dataDir)?.config;

@@ -40,14 +40,18 @@ export const pauseComponent = (layout: Layout, component: string): Promise<numbe
 export const resumeComponent = (layout: Layout, component: string): Promise<number> =>
   signalAll(layout, component, 'SIGCONT');
 
-/** nginx also uses this signal to stop its workers gracefully. A process without a handler ignores it. */
+/**
+ * Tells a replica to stop its controllers and API server. SIGWINCH is harmless if it arrives before the handler is
+ * installed, because its default action is to be ignored.
+ */
 const endClientsSignal = 'SIGWINCH';
 const endClientsTimeoutMs = 30_000;
 const pollMs = 50;
 
 /**
- * Asks a running replica to finish its requests and to run only its member of the store.
- * Resolves when it has done that.
+ * Asks a running replica to stop its controllers and API server gracefully, and to keep only its store member. Resolves
+ * when the replica confirms that or stops running, or silently after `endClientsTimeoutMs`. Does nothing for a replica
+ * of an older version.
  */
 export async function endClients(layout: Layout, replica: string): Promise<void> {
   if (buildOf(layout, replica) === undefined) return;
@@ -59,7 +63,7 @@ export async function endClients(layout: Layout, replica: string): Promise<void>
   }
 }
 
-/** Lets a replica's own process answer `endClients`. */
+/** Installs the handler for `endClients` in a replica's process. It runs `end`, then confirms that in the run file. */
 export function onEndClients(layout: Layout, replica: string, end: () => Promise<void>): void {
   process.once(endClientsSignal, () => void end().then(() => noteEnd(layout, replica, { hasNoClients: true })));
 }

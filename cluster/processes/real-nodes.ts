@@ -49,7 +49,7 @@ const machineFolderVariables = ['TMPDIR', 'TMP', 'TEMP', 'XDG_RUNTIME_DIR'];
 export function programText({ words, environment }: ComponentProgram, logFile: string): string {
   const exports = Object.entries(environment)
     .filter(([name]) => !machineFolderVariables.includes(name) && /^[A-Za-z_]\w*$/.test(name))
-    // the shell has the variables of the command that started its namespaces
+    // unset explicitly, because the shell inherits the variables of the command that created the namespaces
     .map(([name, value]) => (value === undefined ? `unset ${name}` : `export ${name}=${shellQuote(value)}`));
   return [
     `unset ${machineFolderVariables.join(' ')} NODE_EXTRA_CA_CERTS`,
@@ -63,7 +63,7 @@ const pollsMax = 1000;
 const begunFileOf = ({ runDir }: Layout): string => join(runDir, `${routerName}.begun`);
 
 /**
- * Returns the shell program that runs the router process in the network around all nodes, and restarts it whenever it
+ * Returns the shell program that runs the router process in the outer network namespace, and restarts it whenever it
  * exits.
  */
 const routerText = (layout: Layout): string => `again=false
@@ -135,7 +135,7 @@ export async function startComponent(layout: Layout, component: string): Promise
   mkdirSync(imagesFolder(), { recursive: true, mode: 0o700 });
   const { name, dir, addresses, podCidr } = node;
   const namespaces = namespacesOf(layout);
-  const first = await namespaces
+  const init = await namespaces
     .ensureNode({
       name,
       files: dir,
@@ -161,6 +161,6 @@ export async function startComponent(layout: Layout, component: string): Promise
       KUORUM_IMAGES: imagesFolder(),
     },
   };
-  const pid = await first.run('kubelet', programText(inNode, logFileOf(layout, component)));
+  const pid = await init.run('kubelet', programText(inNode, logFileOf(layout, component)));
   noteStart(layout, component, pid, logBytes);
 }

@@ -11,7 +11,8 @@ const defaultGraceMs = 10_000;
 
 /**
  * Stops components, and kills those that still run after `graceMs`.
- * Stopping a node ends all its processes. Stopping the last node also removes the namespaces around all nodes.
+ * Stopping a node ends all its processes. Stopping the last node also removes the outer namespaces, in which the router
+ * runs.
  */
 export async function stopComponents(
   layout: Layout,
@@ -41,7 +42,9 @@ export async function stopComponents(
   await endUnusedNamespaces(layout, graceMs);
 }
 
-/** Ends the router and the namespaces around all nodes, unless a node runs in them. */
+/**
+ * Stops the router and removes the outer namespaces that all nodes share, unless a node still has its own namespaces.
+ */
 export async function endUnusedNamespaces(layout: Layout, graceMs = defaultGraceMs): Promise<void> {
   const namespaces = namespacesOf(layout);
   if (layout.nodes.some(({ name }) => namespaces.initOf(name).pid !== undefined)) return;
@@ -58,7 +61,7 @@ for _ in $(seq 50); do
   sleep 0.1
 done`;
 
-/** Ends a node's containers, through its kubelet if that is still running. */
+/** Sends SIGTERM to the containers of a node whose kubelet is down, and waits up to 5 s for them to exit. */
 async function endContainers(node: InitProcess): Promise<void> {
   const pid = await node.run('end', askToEnd);
   if (pid !== undefined) await untilGone(pid);

@@ -25,7 +25,7 @@ export interface ControllerSettings {
   /** a node without a heartbeat for this long becomes Unknown; default 40 s */
   readonly nodeMonitorGraceMs: number;
   readonly nodeMonitorPeriodMs: number;
-  /** the number of nodes per second in a zone whose pods may be evicted */
+  /** the eviction rate limit of each zone, in nodes per second */
   readonly nodeEvictionRate: number;
   /** the delay before pods of a missing node are deleted */
   readonly podGcQuarantineMs: number;
@@ -38,7 +38,7 @@ export interface ControllerSettings {
   readonly quotaSyncPeriodMs: number;
   /** the PEM of the CA that signs CertificateSigningRequests; without it, none are signed */
   readonly clusterSigning?: { readonly cert: string; readonly key: string };
-  /** the longest lifetime of such certificates */
+  /** the maximum lifetime of the certificates that `clusterSigning` signs */
   readonly clusterSigningSeconds: number;
   readonly csrCleanerPeriodMs: number;
   /**

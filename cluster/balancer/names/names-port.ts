@@ -82,7 +82,7 @@ const listenAtV6 = (server: Server, port: number, log: Log): Promise<TcpServer |
     second.listen({ port, host: hostV6, ipv6Only: true }, () => resolve(second));
   });
 
-/** `load` starts the server at the first request. */
+/** Opens the port that serves Services by host name. It calls `load` at the first request to create the handler. */
 export async function serveNamesPort(
   layout: Layout,
   log: Log,

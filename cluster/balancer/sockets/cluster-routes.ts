@@ -2,8 +2,8 @@ import { BlockList, isIPv6 } from 'node:net';
 import { familyItems } from '../../../base/net/ip-block.ts';
 
 /**
- * A `real` node has its own network. An `external` one uses a container runtime of this machine, such as containerd, so
- * this machine reaches its pods directly.
+ * A `real` node runs containers in its own network namespace. An `external` one uses a container runtime of this
+ * machine, such as containerd, so this machine reaches its pods directly.
  */
 export type NodeKind = 'real' | 'simulated' | 'external';
 

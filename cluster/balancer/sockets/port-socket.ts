@@ -20,7 +20,7 @@ const hostV6 = '::1';
 const portsMax = 1000;
 /**
  * The maximum number of ports on nodes' addresses.
- * They have a separate limit, because each NodePort needs one for each node.
+ * They have a separate limit, because each NodePort opens a port for each node.
  */
 const portsOfNodesMax = 4000;
 /** The maximum number of connections across all ports. */

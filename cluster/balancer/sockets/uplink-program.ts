@@ -42,7 +42,7 @@ export function planUplink({ pid, isRoot, hasIpv6 }: UplinkSituation, has = isIn
       ...(hasIpv6 && { lack: 'pods cannot ping IPv6 addresses outside, because slirp4netns does not support it' }),
     });
   }
-  // if root starts pasta, it switches to another user, who may not enter the network namespace
+  // pasta, when started by root, switches to another user, who may not enter the network namespace
   if (!isRoot && has('pasta')) {
     const addresses = ['--config-net', '-a', linkAddress, '-n', '24', '-g', linkGateway, '--no-map-gw'];
     const ofIpv6 = hasIpv6 ? ['-a', linkAddressV6, '-g', gatewayOfPasta] : ['-4'];
@@ -82,8 +82,8 @@ table ${family} kuorum-uplink {
 }`;
 
 /**
- * Returns a shell script for the network namespace around all nodes. Forbidden ranges are unreachable, and all other
- * packets leave with the source address of the interface `outward`.
+ * Returns a shell script for the outer network namespace, which all nodes route through. Forbidden ranges are
+ * unreachable, and all other packets leave with the source address of the interface `outward`.
  */
 export function routesOutward({ podCidr, serviceCidr, nodeCidr }: ClusterRanges): string {
   const ofCluster = [podCidr, serviceCidr, nodeCidr].flatMap(familyItems);

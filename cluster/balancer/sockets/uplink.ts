@@ -20,9 +20,9 @@ kill $reader 2>/dev/null
 exit $code`;
 
 /**
- * Connects the network namespace around all nodes to this machine's network for UDP and ping, which `outward-socket.ts`
- * does not carry. It runs a userspace network program (pasta or slirp4netns), and restarts that program whenever the
- * namespace is recreated.
+ * Connects the outer network namespace, which all nodes route through, to this machine's network for UDP and ping,
+ * which `outward-socket.ts` does not carry. It runs a userspace network program (pasta or slirp4netns), and restarts
+ * that program whenever the namespace is recreated.
  */
 export class Uplink {
   readonly #layout: Layout;

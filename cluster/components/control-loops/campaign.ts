@@ -76,7 +76,7 @@ function cloudTask(layout: Layout): Pick<ControlLoopTask, 'cloud'> {
   };
 }
 
-/** The user's overrides. */
+/** The user's overrides for the controllers and the scheduler. */
 export interface LoopSettings extends Pick<ControlLoopTask, 'controllers' | 'schedulerName' | 'schedulerFile'> {
   readonly controllerSettings?: ControlLoopTask['settings'];
 }

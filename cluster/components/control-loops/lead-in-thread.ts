@@ -17,7 +17,10 @@ const builtThread = (): string => join(dirname(ownProgram().file), '..', 'bin', 
 const resourceLimits = { maxYoungGenerationSizeMb: 12 };
 
 export interface ThreadOptions {
-  /** How long after the term's end another replica may take over. A thread that still runs by then is killed. */
+  /**
+   * How long the thread gets to stop after `signal` aborts. It is then terminated, because another replica may take
+   * over.
+   */
   readonly graceMs: number;
   readonly log: Log;
   /** requests the thread's metrics */
@@ -27,8 +30,8 @@ export interface ThreadOptions {
 }
 
 /**
- * Runs a control loop in a separate thread until `signal` ends its term, so that its computations never delay
- * heartbeats and answers of this process. Resolves when the thread has ended, and rejects if it ends by itself.
+ * Runs a control loop in a separate thread until `signal` ends its term, so that its computations never delay this
+ * process' Raft heartbeats and API responses. Resolves when the thread has ended, and rejects if it ends by itself.
  */
 export async function leadInThread(task: ControlLoopTask, signal: AbortSignal, options: ThreadOptions): Promise<void> {
   const { graceMs, log, file = builtThread() } = options;

@@ -6,7 +6,7 @@ import type { ThreadMessage, ThreadMetrics } from './task.ts';
 /** If the thread is busy for longer, the scrape omits its metrics. */
 const answerMsMax = 2_000;
 
-/** Asks the thread of a control loop for its metrics, if this replica has one. */
+/** Asks the thread of a control loop for its metrics, if this replica runs that thread. */
 export class LoopMonitor {
   readonly #lease: string;
   readonly #clock: Clock;

@@ -29,7 +29,10 @@ export interface CloudTask {
   /** a provider's file; absent for the built-in local provider */
   readonly provider?: string;
   readonly apiPort: number;
-  /** the socket of the process that listens on this machine; absent if all pods are simulated */
+  /**
+   * the socket through which the provider asks the balancer to open ports on this machine; absent if all pods are
+   * simulated
+   */
   readonly portsSocket?: string;
 }
 

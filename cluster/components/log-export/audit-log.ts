@@ -11,7 +11,10 @@ import type { Layout } from '../../state/layout/layout.ts';
 import { logFileOf } from '../../processes/processes.ts';
 import { auditLogOf } from './log-names.ts';
 
-/** Records all changes by anybody, and reads of Secrets, but not the heartbeats of the cluster itself. */
+/**
+ * Records writes, and gets and lists of Secrets. Leaves out Leases, Events, node and pod status, and the authentication
+ * and authorization APIs.
+ */
 const defaultPolicy = {
   apiVersion: 'audit.k8s.io/v1',
   kind: 'Policy',

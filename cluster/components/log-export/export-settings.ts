@@ -53,7 +53,10 @@ const settingIn =
 const isDisabled = (environment: Environment): boolean =>
   environment['OTEL_SDK_DISABLED']?.toLowerCase() === 'true' || environment['OTEL_LOGS_EXPORTER'] === 'none';
 
-/** Like OpenTelemetry's exporters, appends `/v1/logs` to the general endpoint, but uses the logs endpoint as it is. */
+/**
+ * Returns the URL for logs. Like OpenTelemetry's exporters, it appends `/v1/logs` to the general endpoint, but uses the
+ * logs endpoint as it is.
+ */
 function urlOf({ endpoint }: ClusterConfig['otlp'], environment: Environment): string | undefined {
   const ofAll = endpoint || environment['OTEL_EXPORTER_OTLP_ENDPOINT'];
   const own = endpoint ? undefined : environment['OTEL_EXPORTER_OTLP_LOGS_ENDPOINT'];

@@ -1,7 +1,9 @@
 import { statSync } from 'node:fs';
 import { namesIn } from '../../state/folders/folder-content.ts';
 
-/** A change within this time after the last one may not change the folder's mtime. */
+/**
+ * A listing is cached only if the mtime is older than this, because a second change soon after may get the same mtime.
+ */
 const settledMs = 1000;
 
 /** Caches folder listings by mtime, because a node has many log folders and they rarely change. */

@@ -85,5 +85,5 @@ export function readNextChunk(log: GrowingLog, position: Position | undefined, n
   return undefined;
 }
 
-/** True if a chunk has the maximum size. A line that does not end within such a chunk is too long. */
+/** True if a chunk has the maximum size. Callers export such a chunk whole, even if its last line is unfinished. */
 export const isFull = ({ bytes }: Chunk): boolean => bytes.length === chunkBytesMax;

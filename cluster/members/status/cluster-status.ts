@@ -58,7 +58,7 @@ export interface ClusterStatus {
   readonly pulls: readonly PullProgress[];
   /**
    * the process that connects this machine with the others.
-   * This and the next two are absent for a cluster of one machine
+   * This and the next three are absent for a cluster of one machine
    */
   readonly link?: ProcessStatus;
   readonly machines?: readonly MachineStatus[];
@@ -108,7 +108,8 @@ export interface ReplicaStatus extends ProcessStatus {
   readonly problems: readonly string[];
   readonly apiReady: boolean;
   /**
-   * the replacement of its member because of damage; null if there was none in the last day, and no old data is left
+   * the last replacement of its damaged member. Null if there was none, or if it ended over a day ago and its old data
+   * is gone
    */
   readonly healing: HealingStatus | null;
   /**
@@ -140,8 +141,8 @@ export interface NodeStatus extends ProcessStatus {
   readonly ready: string | null;
   readonly runtime: string | null;
   /**
-   * why the node simulates containers although the user did not ask for that, and which features its real containers
-   * lack
+   * why the node has fallen back to simulated containers, or which features its real containers lack; null if neither
+   * applies
    */
   readonly runtimeNote: string | null;
 }
@@ -164,7 +165,7 @@ function agentFor(ca: string): Agent {
 
 /**
  * Asks /readyz of the API server at `port`, which may be the balancer's.
- * Resolves with the answer's text if it is not ready.
+ * Resolves with undefined if it is ready, and otherwise with the response body or the connection error.
  */
 export function apiReadiness(layout: Layout, port: number, timeoutMs = askTimeoutMs): Promise<string | undefined> {
   const agent = agentFor(readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8'));
@@ -274,7 +275,7 @@ async function askApi(client: KubeClient): Promise<ApiView> {
   };
 }
 
-/** Returns the API's view, or undefined if no API server answers in time. */
+/** Returns the Nodes and the holders of the controllers' Leases, or undefined if no API server answers in time. */
 export async function apiView(layout: Layout): Promise<ApiView | undefined> {
   // a failed first start leaves no kubeconfig
   if (!existsSync(layout.kubeconfig)) return undefined;
@@ -327,7 +328,7 @@ function noteOf(place: NodePlace, node: Node | undefined): string | null {
   return notes.size > 0 ? [...notes].join('; ') : null;
 }
 
-/** `node` is its object in the API. */
+/** Returns a node's status. `node` is its Node object, if the API has returned one. */
 export function nodeStatus(layout: Layout, place: NodePlace, node: Node | undefined): NodeStatus {
   const process = processStatus(layout, place.name);
   return { ...process, ...reportOf(node), runtimeNote: process.state === 'stopped' ? null : noteOf(place, node) };

@@ -5,7 +5,7 @@ import { answerOf } from '../../link/asked.ts';
 import type { Reports } from './machine-report.ts';
 import { type KeyHashes, unencrypted } from './shared-settings.ts';
 
-/** The clock skew that causes a warning. Equals the default duration of the controllers' Leases. */
+/** The clock skew that causes a warning. Equals the default of `timeouts.lease`. */
 const clockGapMsMax = 5000;
 
 const keysFor = (keys: KeyHashes, resource: string): readonly string[] =>

@@ -26,7 +26,7 @@ export interface MachineReport {
   readonly nodes: readonly NodeStatus[];
   /** absent if the machine runs an older version */
   readonly facts?: MachineFacts;
-  /** how far its clock is at least ahead of the asking machine's clock; negative if it is behind */
+  /** its clock minus the asking machine's clock, as the smallest skew that the round trip allows */
   readonly clockAheadMs?: number;
 }
 

@@ -10,7 +10,7 @@ import { ApiError, controllerOf, keyOf } from '../../../client/types.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import type { ReportProgress } from '../../members/set-aside.ts';
 
-/** Marks a node that a drain has cordoned. The user's own cordons have no mark, and stay. */
+/** Marks a node that a drain has cordoned. Nodes that the user has cordoned have no mark, so they stay cordoned. */
 const drainAnnotation = 'kuorum.dev/draining';
 
 export const isDraining = ({ metadata }: Node): boolean => metadata?.annotations?.[drainAnnotation] !== undefined;

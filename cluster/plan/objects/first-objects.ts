@@ -14,8 +14,8 @@ const pauseMs = 1_000;
 const mayWorkLater = (error: unknown): boolean => error instanceof ApiError && (error.code === 0 || error.code >= 500);
 
 /**
- * Retries a step while the API server does not answer it: a slow machine can be overloaded in a cluster's first
- * seconds.
+ * Retries a step while the API server is unreachable or answers 5xx: a slow machine can be overloaded in a cluster's
+ * first seconds.
  */
 export async function untilAnswered(step: () => Promise<void>, clock = systemClock): Promise<void> {
   const endMs = clock.monotonicMs() + timeoutMs;

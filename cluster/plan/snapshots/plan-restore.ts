@@ -16,7 +16,7 @@ const nodesPrefix = '/registry/minions/';
 const podsPrefix = '/registry/pods/';
 export const leasesPrefix = '/registry/leases/';
 
-/** These keys record which parts of the cluster are running now. */
+/** A restore leaves these keys alone, because they record which parts of the cluster are running now. */
 const alwaysCurrent: readonly RegExp[] = [
   /^\/registry\/(masterleases\/|create-fence$)/,
   /^\/registry\/leases\/(kube-node-lease|kube-system)\//,

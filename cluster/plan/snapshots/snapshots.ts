@@ -97,7 +97,7 @@ export class Snapshots {
     }
   }
 
-  /** Returns the version of the last write, or 0 if there was nothing to write. */
+  /** Writes the snapshot's objects back. Returns the revision of the last write, or 0 if there was nothing to write. */
   async #write(snapshot: StoredState): Promise<number> {
     const { removed, written } = planRestore(await readState(this.#store), snapshot);
     const lease = written.some(({ expires }) => expires) ? await this.#store.leaseGrant(eventSeconds) : undefined;

@@ -63,7 +63,7 @@ export function readinessChecks(layout: Layout, client: KubeClient): (name: stri
     }
     if (name === routerName) return undefined;
     if (name === linkName) return linkReadiness(layout);
-    // do not check the others before there is an API server, because checks would slow its start
+    // do not check the balancer and the nodes before an API server is ready, because that would slow its start
     if (!isServed) return 'no API server is ready';
     if (name === 'front') return apiReadiness(layout, layout.config.port);
     return name === fleetName ? fleetReadiness(layout, client) : nodeReadiness(client, name);

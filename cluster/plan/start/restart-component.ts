@@ -83,8 +83,8 @@ export function checkNodesSeeProgram(layout: Layout): void {
 }
 
 /**
- * Ends a running component and starts it with this program. A node's containers keep running. Without `lease`, it
- * restarts the component even if that causes an outage.
+ * Stops a running component and starts it from this command's installation. A node's containers keep running. Without
+ * `lease`, it restarts the component even if that causes an outage.
  */
 export async function restartComponent(layout: Layout, name: string, lease: ChangeLease | undefined): Promise<void> {
   const isReplica = layout.replicas.some((replica) => replica.name === name);

@@ -69,7 +69,7 @@ export const addLearner: StepKind<{ replica: string }> = {
         `${replica} is a member, but its data is gone. Replace it with \`kuorum replace ${replica}\``,
       );
     }
-    setReplicaRole(layout, replica, 'joins'); // tells the process to join, and a later `up` to finish this work
+    setReplicaRole(layout, replica, 'joins'); // makes the replica join, and a later `up` finish this step
     if (known === undefined && hasLog(place)) {
       // its member was removed while it joined
       await stopComponents(layout, [replica]);
@@ -104,7 +104,7 @@ async function recordHealing({ layout, client, options, say }: Run, name: string
 
 /**
  * Promotes learners when all have caught up, so that the store has an even number of voters only for a moment.
- * On several machines, a newcomer stays a learner until a link has chosen it.
+ * On several machines, a newcomer stays a learner until a link process chooses it as a voter (`isChosen`).
  */
 export const promote: StepKind<{ replicas: readonly string[]; isChosen?: true }> = {
   changesMembers: true,

@@ -6,7 +6,7 @@ import type { ReportProgress } from '../../members/set-aside.ts';
 import type { Start } from '../start/start-one.ts';
 import type { Progress, StartOutcome } from '../start-outcome.ts';
 
-/** Runs some work while no other command changes this machine. */
+/** Runs `work` under the cluster's lock, so that no other command on this machine changes the cluster meanwhile. */
 export type WithLock = <T>(work: () => Promise<T>) => Promise<T>;
 
 export interface RunOptions {

@@ -16,7 +16,10 @@ export function setCutOff(layout: Pick<Layout, 'runDir'>, replica: string, isCut
   else rmSync(file, { force: true });
 }
 
-/** Returns a function that says whether this process' replica is cut off now. It starts connected. */
+/**
+ * Returns a function that says whether this process' replica is cut off now. It first clears any earlier cut-off, so a
+ * replica always starts connected.
+ */
 export function followCutOff(layout: Pick<Layout, 'runDir'>, replica: string): () => boolean {
   setCutOff(layout, replica, false);
   let isCut = false;

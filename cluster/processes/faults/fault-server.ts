@@ -58,7 +58,7 @@ export const addressFile = 'fault-points.addr';
 
 /**
  * Returns the platform for a store member, with fault injection. With `GOFAIL_HTTP=host:port` it serves the fault
- * points, and writes the real address to `<dataDir>/fault-points.addr` (processes that share one environment must use
+ * points, and writes the bound address to `<dataDir>/fault-points.addr` (processes that share one environment must use
  * port 0). While `isCutOff` returns true, the member gets no messages from the others and sends none.
  */
 export async function memberPlatformWithFaults(

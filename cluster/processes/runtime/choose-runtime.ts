@@ -27,7 +27,7 @@ export interface RuntimeChoice {
 }
 
 interface Surroundings {
-  /** the preference of `auto` */
+  /** the runtime that `nodes.runtime: auto` prefers */
   readonly auto?: AutoRuntime;
   readonly socket?: string;
   readonly probe?: () => Promise<OciProbe>;

@@ -19,7 +19,7 @@ export interface RefusedRules {
   readonly reason: string;
 }
 
-/** The results of a node's checks of this machine. */
+/** What a temporary trial node has found out about this machine's support for containers. */
 export interface TrialReport {
   /** why an image cannot be mounted */
   readonly layersError?: string | undefined;

@@ -1,4 +1,6 @@
-/** The machines of a cluster that has more than one, or has invited one. docs/internals/machines.md has the design. */
+/**
+ * A machine of a cluster that has several, or that has invited a second one. docs/internals/machines.md has the design.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { UserError, messageOf } from '../../../base/user-error.ts';
@@ -137,7 +139,8 @@ export const removedKeysMax = 200;
 const recoveryLead = 1_000_000;
 
 /**
- * True if the version has jumped so far that only a recovery explains it. Older versions leave no other trace of one.
+ * True if the version has jumped so far that only a recovery explains it. It does not rely on `recovery`, which older
+ * versions do not set.
  */
 export const isRecoveredFrom = (before: MachineTable, after: MachineTable): boolean =>
   after.version - before.version > recoveryLead / 2;

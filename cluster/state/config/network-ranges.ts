@@ -69,8 +69,8 @@ export function completeNetwork<N extends NetworkRanges>(network: N): N {
 }
 
 /**
- * Returns the network with these ranges for pods or Services. Its other ranges stay if they have the same IP families.
- * The nodes' range is chosen again, unless the user has set it.
+ * Returns the network with these ranges for pods or Services. The remaining ranges stay if their IP families match the
+ * new ones, and otherwise get defaults. An automatically chosen node range is chosen again.
  */
 export function withRanges<N extends NetworkRanges>(
   network: N,

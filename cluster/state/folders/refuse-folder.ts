@@ -67,8 +67,8 @@ export function memberFolderFault(folder: string, options: BootstrapOptions): st
 }
 
 /**
- * Returns a warning if there is unused data of an etcd. Kuorum 0.1.0 created its own store beside such data, and such a
- * member keeps using its own store.
+ * Returns a warning if the folder holds both a Kuorum member and a real etcd's data, which the member ignores. Kuorum
+ * 0.1.0 could create such folders.
  */
 export function unusedData(folder: string, options: BootstrapOptions): string | undefined {
   const dir = resolve(folder);

@@ -14,8 +14,7 @@ export function kubeconfigPaths(environment: NodeJS.ProcessEnv = process.env): s
 }
 
 /**
- * Returns the file to write, like kubectl and kind: the first one that exists, or the last.
- * Earlier files override later ones.
+ * Returns the file to write, like kubectl and kind: the first one that exists, or else the last.
  */
 export const placeToWrite = (paths: readonly string[]): string =>
   paths.find((path) => existsSync(path)) ?? paths.at(-1) ?? '';

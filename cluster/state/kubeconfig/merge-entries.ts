@@ -91,7 +91,7 @@ function write(document: Document, source: string): string {
 }
 
 /**
- * Returns the other cluster's entry that a merge would overwrite.
+ * Describes the other cluster's entry that a merge would overwrite.
  * Undefined if the names are free or belong to this cluster.
  */
 export function takenBy(

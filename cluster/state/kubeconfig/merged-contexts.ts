@@ -31,7 +31,7 @@ function mergedInto({ mergedFile }: Layout): readonly MergedContext[] {
   try {
     return JSON.parse(readFileSync(mergedFile, 'utf8')) as MergedContext[];
   } catch {
-    return []; // a user has damaged the file, so the entries stay in the kubeconfigs
+    return []; // the list is damaged, so merged entries are neither renewed nor removed
   }
 }
 

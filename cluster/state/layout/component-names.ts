@@ -1,6 +1,6 @@
 /**
- * The balancer and the router keep their older names in files and in JSON. Commands print the current names, and accept
- * both. `kuorum logs` accepts only the older names, because the current ones may be names of pods.
+ * Files and JSON call the balancer `front` and the router `boundary`. Commands print `balancer` and `router`, and
+ * accept both forms. `kuorum logs` accepts only `front` and `boundary`, because the others may be names of pods.
  */
 const plainNames = new Map([
   ['front', 'balancer'],

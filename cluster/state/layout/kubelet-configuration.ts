@@ -82,7 +82,7 @@ export function readKubeletConfiguration({ nodes, flags }: ClusterConfig): Docum
 const copyIn = ({ dir }: NodePlace): string => join(dir, 'kubelet-config.yaml');
 
 /**
- * Copies the file for a node, which may not be able to see the original.
+ * Writes the KubeletConfiguration into the node's folder, because the node may not be able to see the user's file.
  * The copy also preserves the settings that the node started with.
  */
 export function keepKubeletConfiguration({ config }: Layout, node: NodePlace): void {

@@ -43,7 +43,7 @@ interface StateFile {
   readonly started?: readonly string[];
   /** true if the replicas' stores come from a backup, so that each had one before its first start */
   readonly restored?: boolean;
-  /** the preference of `nodes.runtime: auto`; absent means containerd, as in older versions */
+  /** the runtime that `nodes.runtime: auto` prefers; absent means containerd, as in older versions */
   readonly auto?: AutoRuntime;
   /** the number of replicas that formed the store, which determines its id; absent means `config.replicas` */
   readonly founders?: number | undefined;
@@ -81,7 +81,9 @@ function writeState(dataDir: string, state: StateFile): void {
   writeWholeSync(join(dataDir, 'cluster.json'), `${JSON.stringify(state, null, 2)}\n`);
 }
 
-/** Replicas beyond `config.replicas` stay in the layout until they have left the store. */
+/**
+ * Writes cluster.json. Replicas beyond `config.replicas` stay in the returned layout until they have left the store.
+ */
 export function saveState(
   config: ClusterConfig,
   started = startedReplicas(config.dataDir),

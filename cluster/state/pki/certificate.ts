@@ -50,8 +50,8 @@ export interface Validity {
 }
 
 /**
- * Returns a new certificate's validity period. It also covers the period of the certificate that it replaces, because
- * this machine's clock may be wrong.
+ * Returns a new certificate's validity period. This machine's clock may be wrong, so the period starts no later than
+ * that of `replaced`, and also ends no earlier if `replaced` is not valid yet.
  */
 function validity(days: number, replaced?: Validity): { notBefore: Date; notAfter: Date } {
   const now = machineTimeMs(systemClock);

@@ -69,7 +69,7 @@ export function leafCertificatesOf({
         { ca: 'etcd-ca', subject: { commonName: name, names: loopback, usages: ['client', 'server'] } },
       ]),
     ),
-    // older kubeadm versions use this group too. With it, kubelets need not ask an API server to authorize each request
+    // with system:masters, as in older kubeadm versions, kubelets need not ask an API server to authorize requests
     'apiserver-kubelet-client': client('kube-apiserver-kubelet-client', 'system:masters'),
   };
   return {

@@ -41,7 +41,8 @@ function folderOfFile(file: string | undefined, project: string): FoundFolder {
 
 /**
  * Returns the cluster of a parent folder.
- * The search ends at the top of a Git repository, before the home folder, and at folders of other users.
+ * The search ends at the top of a Git repository, before the home folder, and at folders that are world-writable or
+ * belong to another user.
  */
 function folderAbove(): FoundFolder | undefined {
   for (let below = resolve('.'); !existsSync(join(below, '.git')); below = dirname(below)) {

@@ -1,6 +1,6 @@
 /**
- * A project's `.kuorum` has no keys and no files of containers, which git, image builds and file watchers would pick
- * up. It has only
+ * A project's `.kuorum` holds only links, so that git, image builds and file watchers pick up no keys or container
+ * files:
  *
  *     .gitignore
  *     cluster.json → ~/.local/state/kuorum/clusters/shop-1a2b3c/cluster.json

@@ -41,9 +41,9 @@ const portsOf = ({ spec }: Service): string[] =>
   (spec?.ports ?? []).map(({ port, protocol = 'TCP' }) => `${port}/${protocol}`);
 
 /**
- * Returns a Service's current address, or else one that no other Service uses. With more than 200 load balancers,
- * Services that have no port in common share an address. `chosen` maps Service keys to assigned addresses that their
- * status may not show yet.
+ * Returns a Service's current address, or else one that no other Service uses. When all addresses are in use, Services
+ * that have no port in common share an address. `chosen` maps Service keys to assigned addresses that their status may
+ * not show yet.
  */
 export function balancerAddress(
   service: Service,

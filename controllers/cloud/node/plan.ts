@@ -1,5 +1,5 @@
 /**
- * The changes that a node needs to match its machine.
+ * Plans the changes that make a Node match the provider's metadata. Example (input → result):
  *
  *     taint uninitialized, metadata {example://vm-7, zone a}  →  providerID, label topology.kubernetes.io/zone=a, no taint
  */
@@ -12,7 +12,7 @@ export const uninitializedTaint = 'node.cloudprovider.kubernetes.io/uninitialize
 const isUninitialized = ({ spec }: Node): boolean =>
   spec?.taints?.some(({ key }) => key === uninitializedTaint) === true;
 
-/** True until the provider has initialized the node. */
+/** True while the node has the uninitialized taint or no providerID. */
 export const needsMetadata = (node: Node): boolean => isUninitialized(node) || !node.spec?.providerID;
 
 /** Returns the node's labels. They include the deprecated beta labels, which programs from before 2019 read. */

@@ -15,7 +15,7 @@ import { balancerFinalizer, balancerInput, hasFinalizer, nodeSetText, nodesFor, 
 /** The delay before the first retry after a failure; it grows with each further one. */
 const retryMs = { first: 5_000, last: 300_000 };
 
-/** Creates a load balancer for each Service that wants one, and deletes the others. */
+/** Creates a load balancer for each Service that wants one, and deletes it when the Service no longer does. */
 export function serviceController(context: ControllerContext, provider: LoadBalancers): Controller {
   const balancers = new ServiceBalancers(context, provider);
   return reconciler(context, {

@@ -5,14 +5,14 @@ export const balancerFinalizer = 'service.kubernetes.io/load-balancer-cleanup';
 const excludedLabel = 'node.kubernetes.io/exclude-from-external-load-balancers';
 const leavingTaint = 'ToBeDeletedByClusterAutoscaler';
 
-/** Services with a class belong to another implementation. */
+/** Services with a `loadBalancerClass` belong to another implementation. */
 export const wantsBalancer = ({ spec, metadata }: Service): boolean =>
   spec?.type === 'LoadBalancer' && spec.loadBalancerClass === undefined && !metadata?.deletionTimestamp;
 
 export const hasFinalizer = ({ metadata }: Service): boolean =>
   metadata?.finalizers?.includes(balancerFinalizer) === true;
 
-/** Returns a string that changes exactly when the load balancer must change. */
+/** Returns a string that changes whenever a change of the Service may affect its load balancer. */
 export const balancerInput = ({ spec, metadata }: Service): string =>
   JSON.stringify([spec, metadata?.annotations, metadata?.deletionTimestamp, metadata?.uid]);
 

@@ -24,8 +24,8 @@ export const isPending = (request: CertificateSigningRequest): boolean =>
   !isDecided(request) && !request.status?.certificate && request.spec.signerName === signers.kubeletClient;
 
 /**
- * Returns the permissions that would allow an approval, in the order in which we check them: for a renewal, then for a
- * first certificate.
+ * Returns the permissions that would allow an approval, in the order in which we check them: `selfnodeclient` for a
+ * renewal, then `nodeclient`.
  */
 export function approvalPermissionsOf(
   request: CertificateSigningRequest,
