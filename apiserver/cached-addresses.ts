@@ -23,7 +23,10 @@ export interface CachedAddressesOptions {
   readonly podCidr?: string | undefined;
 }
 
-/** Looks up the cluster's addresses in this server's watch caches. It computes derived data on first use. */
+/**
+ * Looks up the cluster's addresses in this server's watch caches. It indexes nodes and pods only after the first call
+ * of `ready`.
+ */
 export class CachedAddresses implements KnownAddresses {
   readonly #options: CachedAddressesOptions;
   readonly #addresses: ClusterAddresses;

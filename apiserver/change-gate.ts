@@ -88,7 +88,7 @@ export class ChangeGate {
     return [{ path: changeGatePath, match: 'exact', methods: ['PUT', 'DELETE'], handle }];
   }
 
-  /** Resolves when no change is in flight. */
+  /** Closes the gate. Resolves when no write is in flight, or after `drainMsMax`. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#cancelOpening();

@@ -61,7 +61,7 @@ function refuse(ctx: RequestContext, error: unknown, log: Log): void {
   }
 }
 
-/** Handles requests, and answers each one, also after an error. */
+/** Creates the request handler. It answers every request: a thrown error becomes a Status response. */
 function createHandler(routing: Routing): (ctx: RequestContext, reply: HttpReply) => Promise<void> {
   const { auth, services, metrics, checks, serverAddress, catalog, enables, fairness, gate, aggregator, log } = routing;
   const shown = onlyEnabled(() => catalog.served, enables);

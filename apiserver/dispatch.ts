@@ -39,7 +39,7 @@ const writeTurns = new SharedTurns();
 const notInstalled = 'the request has been made before all known HTTP paths have been installed, please try again';
 const readMethods: readonly string[] = ['GET', 'HEAD'];
 
-/** Routes by their paths, the longest match first. */
+/** Finds the route for a path. An exact match wins, then the longest prefix. */
 class RouteTable {
   readonly #exact = new Map<string, NonResourceRoute>();
   readonly #prefixes: readonly NonResourceRoute[];
@@ -142,7 +142,8 @@ async function answerResource(options: DispatchOptions, ctx: RequestContext): Pr
 }
 
 /**
- * Waits until all CRDs are loaded. An earlier 404 for an existing owner could make garbage collectors delete objects.
+ * Waits until all CRDs are loaded, or throws 503. Answering before that could yield a 404 for an owner that exists, and
+ * garbage collectors would delete its dependents.
  */
 export async function catchUp(catalog: ResourceCatalog): Promise<void> {
   if (!(await catalog.synced())) throw unavailable(notInstalled);

@@ -8,7 +8,10 @@ import { EtcdError } from './storage/etcd-client.ts';
 const retryDelayMs = 100;
 const fullStoreDelayMs = 5_000;
 
-/** Runs the hooks one after another, each until it succeeds, and reports their state as health checks. */
+/**
+ * Runs the first hook, then all others concurrently. Retries each until it succeeds, and reports their state as health
+ * checks.
+ */
 export class HookRunner {
   readonly #hooks: readonly PostStartHook[];
   readonly #done = new Set<string>();

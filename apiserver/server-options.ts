@@ -60,7 +60,7 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   readonly limits?: {
     readonly readsMax: number;
     readonly changesMax: number;
-    /** if false, only these two limits apply, and requests do not wait */
+    /** if false, only `readsMax` and `changesMax` apply, and requests above them are refused instead of queued */
     readonly fairness: boolean;
   };
   /** the timeout for requests that are not streams; default 60 s */

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 
 /**
- * Returns a controller that aborts with the first of `signals`.
+ * Returns a controller that aborts as soon as any of `signals` aborts.
  * Unlike AbortSignal.any, it leaves no listener on long-lived signals after `unlink`.
  */
 export function linkedAbort(signals: readonly (AbortSignal | undefined)[]): {

@@ -16,7 +16,7 @@ export interface Clock {
   after(delayMs: number, action: () => void): () => void;
   /** runs `action` every `periodMs` until cancelled; the first run may be slightly late */
   every(periodMs: number, action: () => void): () => void;
-  /** runs `action` in the next turn of the event loop, after what is ready now */
+  /** runs `action` in the next turn of the event loop, after the callbacks that are already due */
   soon(action: () => void): void;
   /** the machine's wall clock, which `advanceWallClock` leaves alone; see machineTimeMs */
   machineMs?(): number;
@@ -31,7 +31,7 @@ export interface Clock {
 
 /**
  * The time for certificates and tokens.
- * It ignores `advanceWallClock`, because other programs check them against the machine's clock.
+ * It ignores `advanceWallClock`, because other programs check their validity against the machine's clock.
  */
 export const machineTimeMs = (clock: Pick<Clock, 'nowMs' | 'machineMs'>): number =>
   clock.machineMs?.() ?? clock.nowMs();
@@ -51,7 +51,7 @@ export const wallOffsetMs = (clock: Clock): number => clock.nowMs() - elapsedMs(
 /** A smaller change of the offset is only noise from reading two clocks one after the other. */
 const jumpMsMin = 1000;
 
-/** Returns by how much the clock was set between two readings of `wallOffsetMs`. */
+/** Returns how far the wall clock jumped between two readings of `wallOffsetMs`; 0 for less than `jumpMsMin`. */
 export const jumpBetween = (beforeMs: number, afterMs: number): number =>
   Math.abs(afterMs - beforeMs) < jumpMsMin ? 0 : Math.round(afterMs - beforeMs);
 
@@ -59,7 +59,8 @@ const originReadings = 5;
 
 /**
  * The wall clock's time when the monotonic clock began. `performance.timeOrigin` is off by however long a busy machine
- * delayed the start of the process, so this uses the fastest of several readings of both clocks.
+ * delayed the start of the process, so this reads both clocks several times, and uses the reading that took the least
+ * time.
  */
 export function wallOrigin({ monotonicMs, nowMs }: Pick<Clock, 'monotonicMs' | 'nowMs'>): number {
   const readings = Array.from({ length: originReadings }, () => {

@@ -22,7 +22,7 @@ export class LineWriter {
   /** the part of the lines that is being written */
   #chunk: Uint8Array = new Uint8Array();
   #isWriting = false;
-  /** true while a write is in progress; false while it waits for the next attempt */
+  /** true while a call of `fs.write` is pending. Unlike `#isWriting`, it is false during the pause before a retry */
   #isUnderWay = false;
 
   constructor(fd: number) {

@@ -46,8 +46,8 @@ function targetTo(name: string, format: LogFormat | undefined): Target {
 type Bindings = Readonly<Record<string, unknown>>;
 
 /**
- * pino writes a field again for each child that sets it, but a JSON object must not repeat a key.
- * Here the last value wins.
+ * A logger that writes each field once, with its last value. pino alone would repeat a field for each child logger that
+ * sets it, but a JSON object must not repeat a key.
  */
 class BoundLog implements Log {
   readonly #root: Logger;

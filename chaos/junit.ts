@@ -1,7 +1,7 @@
 /** The parts of JUnit XML that chaos and shake share. */
 import { escapeText } from '../base/text/html-page.ts';
 
-/** XML has no way to write control characters. */
+/** Escapes text for XML. Control characters become `?`, because XML cannot represent them. */
 export const xml = (text: string): string => escapeText(text).replace(/[^\P{Cc}\n\t]/gu, '?');
 
 /** Returns a file with one suite. `counts` has its attributes, and `lines` are its elements before the output. */

@@ -31,7 +31,7 @@ export interface ChaosOptions extends RunEnvironment {
   /** reduced to the faults that the cluster supports */
   readonly scenario: Scenario;
   readonly seed: number;
-  /** Infinity: until the command or the list of faults ends */
+  /** the length of the run; Infinity to run until the command or the list of faults ends */
   readonly durationMs: number;
   /** the load: the user's command, or our own clients, or neither */
   readonly command: readonly string[];
@@ -73,7 +73,7 @@ class ChaosRun {
     return this.#runner?.records ?? [];
   }
 
-  /** Rejects soon after an interruption. */
+  /** Runs the set-up, the faults and the checks. Rejects soon after an interruption. */
   async perform(): Promise<void> {
     const { signal, sampler, client, tell } = this.run;
     sampler.start();
@@ -186,7 +186,10 @@ async function recordingOf(options: ChaosOptions, { run, checks }: ChaosRun): Pr
   }
 }
 
-/** Runs a scenario, and heals all its faults. A cluster of our own has stopped at the end, but its data remains. */
+/**
+ * Runs a scenario, and heals all its faults. If chaos has started the cluster, it stops the cluster at the end, but
+ * keeps its data.
+ */
 export async function runChaos(options: ChaosOptions, cluster: ChaosCluster): Promise<ChaosOutcome> {
   const { scenario, seed, command, repeat, signal } = options;
   const startedAt = rfc3339(systemClock.nowMs());

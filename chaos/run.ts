@@ -74,7 +74,7 @@ export class Run {
     this.sampler.forgetPast();
   }
 
-  /** Resolves with false unless these replicas have a leader within a minute, and the Kubernetes API is ready. */
+  /** Waits until these replicas have a leader and the Kubernetes API is ready. Resolves with false after a minute. */
   async untilServing(names = this.cluster.names): Promise<boolean> {
     const sinceMs = this.nowMs();
     const rest = RestClient.of(this.cluster.layout.kubeconfig);

@@ -15,7 +15,8 @@ export async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal, gr
 }
 
 /**
- * Resolves with false if `holds` has not returned true within the time, or before an abort. An error counts as false.
+ * Polls `holds` until it returns true. Resolves with false if the time runs out or the signal aborts first. A thrown
+ * error counts as false.
  */
 export async function until(
   holds: () => boolean | Promise<boolean>,

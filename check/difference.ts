@@ -14,10 +14,13 @@ export function sameKv(a: Kv | undefined, b: Kv | undefined): boolean {
   );
 }
 
-/** Ignores prevKv, because not every watch asks for it. */
+/** True if two events are equal. Ignores prevKv, because not every watch asks for it. */
 export const sameEvent = (a: Event, b: Event): boolean => a.type === b.type && sameKv(a.kv, b.kv);
 
-/** Compares the order within a revision too, because members apply a transaction's steps one after another. */
+/**
+ * Describes how two lists of events differ; undefined if they are equal. Their order matters, because members apply a
+ * transaction's steps one after another.
+ */
 export function eventsDifference(expected: readonly Event[], found: readonly Event[]): string | undefined {
   if (expected.length === found.length && expected.every((event, i) => sameEvent(event, found[i]!))) return undefined;
   const at = expected.findIndex((event, i) => found[i] === undefined || !sameEvent(event, found[i]));

@@ -285,7 +285,8 @@ export interface LockTaken {
   readonly name: string;
   readonly key: Key;
   /**
-   * the revision of the response, or a later one. The key may be gone by a later revision, so `created` identifies it
+   * the revision of the response, or a later one. If it is a later one, the key may already be gone, so `created`
+   * identifies the key
    */
   readonly revision: number;
   /** the key's create revision */

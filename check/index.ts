@@ -22,7 +22,7 @@ export type { Violation } from './report.ts';
 
 export interface CheckOptions {
   /**
-   * The maximum number of operations for which the search also runs; 0 for never.
+   * The maximum number of operations in a history for which the linearizability search also runs; 0 for never.
    * If the revisions alone cannot decide, the limit is ten times as high.
    */
   readonly searchOperationsMax?: number;
@@ -42,7 +42,10 @@ export interface CheckStats {
   readonly watches: number;
   readonly watchEvents: number;
   readonly revisions: number;
-  /** The results of both methods. `skipped` and `undecided` are not violations. */
+  /**
+   * The results of the check by revisions and of the linearizability search. `skipped` and `undecided` are not
+   * violations.
+   */
   readonly byRevision: 'checked' | 'undecided';
   readonly search: 'ok' | 'violation' | 'undecided' | 'skipped';
   readonly searchSteps: number;

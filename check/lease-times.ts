@@ -5,7 +5,10 @@ import type { History, LeaseName, Operation, Time } from './history.ts';
 export interface Grant {
   readonly lease: LeaseName;
   readonly operation: Operation;
-  /** The earliest time at which the lease can have expired. If times are unknown, this is the call of the grant. */
+  /**
+   * The earliest time at which the lease can have expired. If the history has no `unitsPerSecond`, this is the time at
+   * which the grant was called.
+   */
   readonly endEarliest: Time;
 }
 

@@ -5,8 +5,9 @@ import type { History, LeaseName, Operation, Request, StateError } from './histo
 import type { LeaseTimes } from './lease-times.ts';
 
 /**
- * Checks the errors about compactions and leases, which revisions do not show. Each rule reports only responses that no
- * order of operations can explain, so there are no false positives. The linearizability search applies the exact rules.
+ * Checks the responses that depend on compactions and leases, because the recorded revisions show neither. Each rule
+ * reports only responses that no order of operations can explain, so there are no false positives. The linearizability
+ * search applies the exact rules.
  */
 export class Refusals {
   readonly #leases: LeaseTimes;

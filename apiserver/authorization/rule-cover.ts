@@ -88,7 +88,7 @@ const isCovered = (rule: PolicyRule, held: readonly PolicyRule[]): boolean => {
   return true;
 };
 
-/** Returns the first permissions of `wanted` that `held` does not include, each as a separate rule. */
+/** Returns up to `missingMax` permissions of `wanted` that `held` does not include, each as a separate rule. */
 export function missingRights(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): PolicyRule[] {
   const missing: PolicyRule[] = [];
   for (const rule of wanted) {

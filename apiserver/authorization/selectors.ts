@@ -32,7 +32,7 @@ function valid<T>(read: () => readonly T[]): readonly T[] {
   }
 }
 
-/** Returns the selectors for a webhook. */
+/** Converts a request's selectors to the form that a SubjectAccessReview for a webhook has. */
 export function reviewSelectors({ fieldSelector = '', labelSelector = '' }: RequestSelectors): ReviewSelectors {
   const fields = valid(() => fieldRequirements(fieldSelector)).map(({ field, equals, value }) => ({
     key: field,

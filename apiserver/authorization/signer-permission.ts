@@ -14,10 +14,7 @@ const info = (verb: string, name: string): RequestInfo => ({
   name,
 });
 
-/**
- * True if the user may approve, sign or attest for this signer, or for its whole domain.
- * Never throws: errors mean false.
- */
+/** True if the user may approve, sign or attest for this signer, or for all signers of its domain. */
 export async function maySign(
   authorizer: Authorizer,
   user: User,

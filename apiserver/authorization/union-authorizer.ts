@@ -25,7 +25,10 @@ export const healthAuthorizer: Authorizer = {
   }),
 };
 
-/** Combines authorizers. The first that allows or denies decides; otherwise the result has all reasons. */
+/**
+ * Combines authorizers. The first that allows or denies decides; if none does, the request is not allowed, and the
+ * result lists the reasons of all of them.
+ */
 export class UnionAuthorizer implements Authorizer {
   readonly #authorizers: readonly Authorizer[];
 

@@ -11,7 +11,7 @@ const periodMs = 30_000;
  * coordinate if they share a store.
  */
 const markKey = 'compact_rev_key';
-/** No key has this mod revision, because the first write gets revision 2. */
+/** No key has this mod revision, because the first write to a store gets revision 2. */
 const impossibleRevision = 1;
 
 const isOfKind = (error: unknown, kind: EtcdError['kind']): boolean =>

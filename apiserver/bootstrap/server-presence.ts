@@ -23,7 +23,10 @@ const periodMs = 5_000;
  * To wake them less often, all servers renew at the same multiples of this period.
  */
 const renewEveryMs = 10_000;
-/** Returns the number of the renewal period. A timer that fires just before a period starts counts for that period. */
+/**
+ * Returns the number of the renewal period. A time shortly before the start of a period counts as part of it, because
+ * timers may fire early.
+ */
 const renewalOf = (nowMs: number): number => Math.floor((nowMs + periodMs / 2) / renewEveryMs);
 
 const isLoopback = (host: string): boolean => host.startsWith('127.') || host === '::1';
@@ -49,7 +52,7 @@ export interface PresenceOptions {
 export class ServerPresence {
   readonly #options: PresenceOptions;
   #lease: string | undefined;
-  /** the last round that succeeded */
+  /** the number of the renewal period in which the lease was last renewed */
   #renewal = -Infinity;
   #cancel: (() => void) | undefined;
   #running: Promise<void> = Promise.resolve();

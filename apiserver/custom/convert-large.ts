@@ -5,9 +5,9 @@ import { runStepOnThread } from '../thread/object-thread.ts';
 export interface ConversionInput {
   readonly into: 'shown' | 'stored';
   readonly json: string;
-  /** the version for clients */
+  /** the API version in which clients see the object */
   readonly version: string;
-  /** identifies its definition */
+  /** identifies the object's CustomResourceDefinition */
   readonly definition: string;
 }
 
@@ -17,7 +17,7 @@ interface Definition {
   readonly definition: object;
 }
 
-/** Converts a custom object on a thread, between its stored form and a version for clients. */
+/** Converts a custom object on another thread, between its stored form and the version that clients see. */
 export async function convertLarge(
   json: string,
   into: ConversionInput['into'],

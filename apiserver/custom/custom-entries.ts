@@ -131,7 +131,7 @@ type ConvertLarge = (
   place: { readonly version: string; readonly identity: string; readonly definition: object },
 ) => Promise<KubeObject>;
 
-/** `convertLarge` converts objects on a thread; absent if that is impossible. */
+/** `convertLarge` converts large objects on another thread. Omit it if the definition has a conversion webhook. */
 export function customEntries(
   definition: CustomResourceDefinition,
   converter: VersionConverter,

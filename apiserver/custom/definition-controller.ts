@@ -89,7 +89,10 @@ export class DefinitionController {
     }
   }
 
-  /** Checks all definitions. Returns the delay in ms before the next check, if nothing changes earlier. */
+  /**
+   * Checks all definitions. Returns the delay in ms before the next check, or undefined if none is needed until a
+   * definition changes.
+   */
   async #pass(): Promise<number | undefined> {
     const { storage } = this.#options;
     const all = [...storage.store.cache.range(storage.prefix)].map(

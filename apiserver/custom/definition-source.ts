@@ -21,11 +21,13 @@ export interface DefinitionSourceOptions {
   readonly log: Log;
 }
 
-/** after this time, we use the cached definitions, because the store may have no quorum */
+/**
+ * how long to wait for the cache to catch up with the store, which may have no quorum; then we use the cache as it is
+ */
 const catchUpTimeoutMs = 500;
 /** how long requests wait for the first definitions; then clients must retry */
 const syncTimeoutMs = 500;
-/** stale cached specs are dropped once the cache holds this many more than twice the number of definitions */
+/** `#specs` is pruned when its size exceeds twice the number of definitions plus this slack */
 const specsSlack = 64;
 const none: CustomEntries = { entries: [], discovered: [] };
 

@@ -19,14 +19,14 @@ export const nameConverter: VersionConverter = {
 
 export interface StoredFormOptions {
   readonly group: string;
-  /** the version for clients */
+  /** the API version in which clients see the objects */
   readonly version: string;
   /** the version in the store */
   readonly storage: string;
   /** the kinds of all versions */
   readonly kinds: ReadonlyMap<string, CustomKind>;
   readonly converter: VersionConverter;
-  /** converts a large object on the thread; absent if that is impossible */
+  /** converts a large object on another thread; absent if the definition has a conversion webhook */
   readonly convertLarge?: LargeConverter;
 }
 

@@ -27,7 +27,10 @@ interface ReviewResponse {
 /** `stable.example.com/v1, Kind=CronTab` */
 const shownKind = (object: KubeObject): string => `${object.apiVersion ?? ''}, Kind=${object.kind ?? ''}`;
 
-/** Converts many objects at once with a webhook, which may change everything except an object's identity. */
+/**
+ * Converts many objects at once with a webhook, which may change everything except the kind and the metadata. Of the
+ * metadata, it may change only labels and annotations.
+ */
 export class WebhookConverter implements VersionConverter {
   readonly #webhook: WebhookConversion;
   readonly #store: ObjectStore;

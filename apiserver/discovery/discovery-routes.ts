@@ -11,7 +11,7 @@ import { apiGroup, apiGroupList, apiResourceList, apiVersions, type Served } fro
 export interface DiscoveryOptions {
   /** the resources that the server serves now, in the order in which to list them, with preferred versions first */
   readonly served: () => Served;
-  /** resolves when the served resources are as new as the store */
+  /** resolves when the list of served resources has caught up with the store */
   readonly catchUp?: () => Promise<void>;
   /** the `host:port` at which clients reach this server */
   readonly serverAddress: string;
@@ -26,7 +26,7 @@ type Format = 'plain' | AggregatedVersion;
 
 /**
  * Returns the first format of the Accept header that we can write, or undefined.
- * We never write protobuf here, so JSON takes its place.
+ * We write only JSON here, so entries that ask for protobuf are skipped.
  */
 export function negotiate(accept: string | undefined, hasAggregated: boolean): Format | undefined {
   for (const range of parseAccept(accept)) {
@@ -67,7 +67,7 @@ function sendTagged(ctx: RequestContext, contentType: string, { body, etag }: Ta
   else ctx.reply.send(200, contentType, body);
 }
 
-/** Like Kubernetes, responds with a Status below the built-in groups, and elsewhere in plain text. */
+/** Like Kubernetes, responds with a Status for paths under a built-in API group, and in plain text for other paths. */
 function sendNotFound({ served }: DiscoveryOptions, ctx: RequestContext): void {
   const [, root, group] = ctx.info.path.split('/');
   const isBuiltIn = builtInGroups.has(group ?? '') && served().some((info) => info.group === group);
@@ -112,7 +112,7 @@ async function answer(
     return;
   }
   const isRoot = path === '/api' || path === '/apis';
-  // Otherwise an intermediate cache could give one client's format to another.
+  // Without this header, an HTTP cache could give one client's format to another.
   ctx.reply.header('vary', 'Accept');
   const format = negotiate(ctx.headers.accept, isRoot);
   if (format === undefined) throw newNotAcceptable(['application/json']);

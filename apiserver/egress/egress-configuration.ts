@@ -156,7 +156,7 @@ function connectionOf(selection: unknown): ConnectProxy | 'direct' {
   };
 }
 
-/** Throws an Error with the reason if it is invalid. */
+/** Converts a parsed EgressSelectorConfiguration. Throws an Error with the reason if the document is invalid. */
 export function readEgressConfiguration(document: unknown): EgressSelector {
   const { apiVersion, kind: found, egressSelections } = fieldsOf(document);
   if (!isObject(document) || !isSet(found)) {

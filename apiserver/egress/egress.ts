@@ -16,7 +16,7 @@ export class DialRefused extends Error {
   override readonly name = 'DialRefused';
 }
 
-/** Connections stay open for the next request; idle ones keep no process alive. */
+/** Connections stay open for the next request. Idle ones do not keep this process from exiting. */
 const reusable: AgentOptions = {
   keepAlive: true,
   /** the limit of concurrent connections to one server; further requests wait, which counts toward their timeout */
@@ -73,7 +73,7 @@ export class Egress {
   readonly #agents = new Map<string, Map<ConnectProxy | undefined, HttpAgent>>();
   #known: KnownAddresses | undefined;
 
-  /** contains the proxy variables */
+  /** the environment variables, from which `HTTPS_PROXY` and `NO_PROXY` are read */
   readonly environment: NodeJS.ProcessEnv;
 
   constructor(selector: EgressSelector = {}, environment = process.env) {
@@ -87,7 +87,8 @@ export class Egress {
   }
 
   /**
-   * Returns the proxy for a destination; undefined for a direct connection. A loopback `host` bypasses a local proxy.
+   * Returns the proxy for a destination; undefined for a direct connection. If the proxy is on this machine,
+   * connections to a loopback `host` are direct.
    */
   proxyTo(destination: Destination | undefined, host = ''): ConnectProxy | undefined {
     const way = destination && this.#selector[destination];
@@ -107,7 +108,7 @@ export class Egress {
     return this.#known.refusalAt(canonical, isOwnAddress);
   }
 
-  /** Call it before you open or reuse a connection to `host`. Rejects with a DialRefused. */
+  /** Rejects with a DialRefused if `host` is a forbidden IP address. Call it before you open or reuse a connection. */
   async allow(host: string): Promise<void> {
     const bare = unbracketed(host);
     const address = canonicalAddress(bare);
@@ -116,7 +117,9 @@ export class Egress {
     if (refusal !== undefined) throw new DialRefused(refusal);
   }
 
-  /** Returns the options for a request, with reusable connections. Rejects with a DialRefused. */
+  /**
+   * Returns the options for a request, with reusable connections. Rejects with a DialRefused if the host is forbidden.
+   */
   async towards(
     server: { readonly host: string; readonly protocol: string },
     destination: Destination,

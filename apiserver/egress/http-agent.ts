@@ -11,7 +11,7 @@ type AgentOptions = Omit<Agent.Options, 'connect'> & {
   readonly usesEnvironment?: boolean;
 };
 
-/** as in Go */
+/** the same limit as in Go's HTTP client */
 const redirectsMax = 10;
 const redirectCodes: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 

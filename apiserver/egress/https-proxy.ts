@@ -6,7 +6,7 @@ import type { TunnelTarget } from './tunnel.ts';
 
 /**
  * Returns the proxy that `HTTPS_PROXY` names for a server; undefined for a direct connection.
- * Throws if we cannot use it.
+ * Throws for a SOCKS proxy.
  */
 export function httpsProxy(target: TunnelTarget, environment: NodeJS.ProcessEnv): ConnectProxy | undefined {
   const host = isIPv6(target.host) ? `[${target.host}]` : target.host;

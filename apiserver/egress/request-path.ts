@@ -19,7 +19,7 @@ export function requestUrl(url: string): string {
   return `${origin}${requestPath(decodedPath(pathname))}`;
 }
 
-/** Decodes a path, and keeps invalid escapes. */
+/** Decodes a path. A path with an invalid escape is returned unchanged. */
 function decodedPath(pathname: string): string {
   try {
     return decodeURIComponent(pathname);

@@ -30,8 +30,8 @@ export interface HostPort {
 }
 
 /**
- * Returns the first callable endpoint from index `start` on; undefined if there are no endpoints. Throws a DialRefused
- * if none is callable.
+ * Returns the first endpoint that we may connect to, searching from index `start` and wrapping around; undefined if
+ * there are no endpoints. Throws a DialRefused if all are forbidden.
  */
 export async function callableEndpoint(
   ready: readonly ReadyEndpoint[],

@@ -51,7 +51,7 @@ export class UndiciAgent {
     return request(url, { ...options, dispatcher: this.dispatcher });
   }
 
-  /** Rejects with the reason, which fetch hides behind "fetch failed". */
+  /** Like fetch, but rejects with the underlying error instead of the generic "fetch failed". */
   async fetch(url: string, init: RequestInit): Promise<Response> {
     try {
       return await fetch(url, { ...init, dispatcher: this.dispatcher });

@@ -25,7 +25,7 @@ export interface WebhookTarget {
   /** the name that the server's certificate must have; default: the URL's host */
   readonly serverName?: string;
   readonly insecure?: boolean;
-  /** returns the identifying headers for each request, because a token file can change */
+  /** returns the headers that authenticate us; called for each request, because a token file can change */
   readonly identity?: () => Readonly<Record<string, string | readonly string[]>>;
 }
 

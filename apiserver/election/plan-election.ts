@@ -72,8 +72,8 @@ function isNeeded(lease: Lease | undefined, candidates: readonly Candidate[], no
 }
 
 /**
- * Makes the best candidate the leader: at once if there is no leader, or else by asking the current holder to step
- * down.
+ * Makes the best candidate the leader: at once if there is no leader, or else by setting `preferredHolder`, which asks
+ * the current holder to step down.
  */
 function specFor(lease: Lease | undefined, strategy: string, best: string | undefined, nowMs: number): Lease['spec'] {
   const fresh = { strategy, renewTime: rfc3339Micro(nowMs), leaseDurationSeconds: answerMs / 1000 };

@@ -17,7 +17,7 @@ export interface ComputedResource {
   list(): Promise<KubeObject[]>;
 }
 
-/** GET of one or all of them. */
+/** Answers a get or a list of a computed resource. */
 export async function readComputed(
   ctx: RequestContext,
   info: ResourceInfo,

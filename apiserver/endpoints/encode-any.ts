@@ -20,7 +20,7 @@ function yamlOf(object: KubeObject): string {
   }
 }
 
-/** Encodes any object, unchanged. */
+/** Encodes an object of any kind in the form's media type, without converting it to another version or a table. */
 export function encodeAny(object: KubeObject, form: Form): string | Uint8Array {
   if (form.mediaType === 'application/vnd.kubernetes.protobuf') {
     const gvk = { ...parseGroupVersion(object.apiVersion ?? ''), kind: object.kind ?? '' };

@@ -9,8 +9,8 @@ import type { Form } from './negotiation.ts';
 import type { ResourceRequest } from './resource-request.ts';
 
 /**
- * `read` returns the object in the body. `make` returns the object that results from the body, with defaults and
- * managers.
+ * `read` returns the object in the body. `make` returns the object that the create, patch or apply produces, with
+ * defaults and managedFields.
  */
 export interface BodyStep extends StepResource {
   readonly step: 'read' | 'make';
@@ -61,7 +61,9 @@ async function run(
 /** Returns the object in a large body. */
 export const readLarge = (request: ResourceRequest): Promise<KubeObject> => run('read', request, undefined);
 
-/** Returns the object that results from a large body or from a patch of a large object, with defaults and managers. */
+/**
+ * Returns the object that results from a large body or from a patch of a large object, with defaults and managedFields.
+ */
 export const buildLargeObject = (request: ResourceRequest, live?: KubeObject): Promise<KubeObject> =>
   run('make', request, live);
 

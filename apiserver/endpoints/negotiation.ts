@@ -8,7 +8,7 @@ export type MediaType = 'application/json' | 'application/yaml' | 'application/v
 /** The format of a response. */
 export interface Form {
   readonly mediaType: MediaType;
-  /** the form of the objects */
+  /** whether objects are sent whole, as a Table, or as PartialObjectMetadata */
   readonly as: 'object' | 'table' | 'partial';
   readonly pretty: boolean;
   /** The client does not need managedFields. The JSON of lists and watches leaves them out. */

@@ -48,7 +48,7 @@ export interface ResourceRequest {
   readonly services: EndpointServices;
 }
 
-/** Returns the location of a request's object. */
+/** Returns the resource, storage, namespace and name of a request's object. */
 export const placeOf = ({ ctx, entry, storage }: ResourceRequest): ObjectPlace => ({
   entry,
   storage,

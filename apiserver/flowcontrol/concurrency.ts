@@ -17,7 +17,7 @@ function sharesOf({ spec }: PriorityLevelConfiguration): number {
   return spec?.limited?.nominalConcurrencyShares ?? sharesDefault;
 }
 
-/** `total` is the number of the server's seats. */
+/** Returns the limits of each level. `total` is the number of the server's seats. */
 export function seatLimits(levels: readonly PriorityLevelConfiguration[], total: number): SeatLimits[] {
   const sum = levels.reduce((all, level) => all + sharesOf(level), 0);
   return levels.map((level) => {

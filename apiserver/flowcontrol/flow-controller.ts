@@ -70,7 +70,7 @@ export class FlowController {
     this.#options = options;
   }
 
-  /** Starts to lend and borrow seats. */
+  /** Starts to redistribute seats among the levels periodically. */
   start(): void {
     this.#cancel = this.#options.clock.every(borrowPeriodMs, () => this.borrow());
   }

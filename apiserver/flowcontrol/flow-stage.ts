@@ -5,7 +5,7 @@ import type { Classified, FlowController } from './flow-controller.ts';
 import type { Rejection } from './priority-level.ts';
 
 const retryAfterSeconds = 1;
-/** a quarter of the request timeout */
+/** how long a request may wait in a queue: a quarter of the default request timeout */
 const waitMsDefault = 15_000;
 
 /** Like kube-apiserver, responds with plain text instead of a Status. */

@@ -19,12 +19,12 @@ interface Lateness {
   readonly lateMs: number;
   /**
    * The event loop's own work causes at most this much of the delay. Other threads and processes cause the rest.
-   * Undefined if the last measurement is too old to tell.
+   * Undefined while the process is idle, because samples are then too far apart to tell.
    */
   readonly ownMs: number | undefined;
 }
 
-/** Calls `record` with how late periodic work begins: often in a busy process, seldom in an idle one. */
+/** Calls `record` with how late a periodic timer fires. It samples often in a busy process, seldom in an idle one. */
 function watchLateness(record: (lateness: Lateness) => void): void {
   const readCpuMs = mainThreadCpu() ?? ((): number => performance.eventLoopUtilization().active);
   let cpuMs = readCpuMs();

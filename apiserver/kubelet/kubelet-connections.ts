@@ -38,7 +38,7 @@ export class KubeletConnections {
     this.#store = store;
   }
 
-  /** Throws if there is no such node, or its status has no address. */
+  /** Returns where a node's kubelet listens. Throws if there is no such node, or its status has no address. */
   async locate(nodeName: string): Promise<NodeLocation> {
     const { preferredAddressTypes: preferred = preferredAddressesDefault, port = kubeletPortDefault } = this.#settings;
     const location = await locateNode(this.#store, nodeName, { preferred, port });
@@ -68,7 +68,7 @@ export class KubeletConnections {
     return agent;
   }
 
-  /** Throws a StatusError if the kubelet does not respond. The body may pause indefinitely. */
+  /** Sends a GET to a kubelet. Throws a StatusError if the request fails. There is no timeout for the response. */
   async ask(
     { host, port }: NodeLocation,
     path: string,

@@ -1,4 +1,4 @@
-/** The contract between the writes of objects and the rules in admission/. */
+/** The interface between the code that writes objects and the admission plugins in admission/. */
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { User } from '../../api/meta/user.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';

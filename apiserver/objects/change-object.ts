@@ -13,14 +13,17 @@ import { inRequestedVersion, toStored } from './stored-version.ts';
 import { validateChange } from './validate.ts';
 
 export interface ChangeOptions extends Prepared {
-  /** Does the same as `make` for a large object on another thread, and also adds the defaults and managers. */
+  /**
+   * Replaces `changeObject`'s `make` for a large object. It runs on another thread, and also adds the defaults and
+   * managedFields.
+   */
   makeLarge?(current: KubeObject): Promise<KubeObject>;
   /** checks the new object, and may change it */
   accept?(next: KubeObject, current: KubeObject): void;
 }
 
 /**
- * Turns the current version into the next one, and starts again if another client has changed the object. `make` gets
+ * Updates a stored object with `make`, and retries if another client has changed the object in between. `make` gets
  * the current version, which it must not change, and returns a new object.
  */
 export async function changeObject(
@@ -61,7 +64,7 @@ interface NextVersion extends Change {
   readonly last?: KubeObject;
 }
 
-/** Returns undefined if nothing has changed. */
+/** Runs defaulting, admission and validation, and returns the change to store; undefined if nothing has changed. */
 async function nextVersion(
   write: ObjectWrite,
   before: PreviousObject,
@@ -118,7 +121,7 @@ async function checkedInPlace(
   return complete;
 }
 
-/** True if a deleted object has no finalizers left, so that this update removes it. */
+/** True if an object is marked for deletion and has no grace period or finalizers left, so that it can be removed. */
 export function isGone(entry: ResourceEntry, object: KubeObject): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds = 0, finalizers = [] } = object.metadata ?? {};
   if (!deletionTimestamp || deletionGracePeriodSeconds > 0 || finalizers.length > 0) return false;

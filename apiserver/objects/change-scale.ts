@@ -56,7 +56,9 @@ function replicasPathOf(entry: ResourceEntry): ReplicasPath {
 
 const noAdmission = new AdmissionChain([]);
 
-/** Sets an object's replicas to those of the next Scale, and returns the new Scale. */
+/**
+ * Sets an object's replicas to those of the Scale that `nextScale` returns. Returns the Scale of the changed object.
+ */
 export async function changeScale(
   write: ObjectWrite,
   access: ScaleAccess<KubeObject>,

@@ -79,7 +79,7 @@ function withName(object: KubeObject, name: string): KubeObject {
   return copy;
 }
 
-/** Returns undefined if the name exists. */
+/** Writes the new object to the store. Returns undefined if the name is already taken. */
 async function store(write: ObjectWrite, object: KubeObject): Promise<CachedObject | undefined> {
   const { entry, services, storage, namespace, dryRun } = write;
   const key = keyOf(entry, storage.prefix, namespace, object.metadata?.name ?? '');

@@ -106,7 +106,7 @@ function withTarget(pod: Pod, nowMs: number): Pod {
   return { ...pod, status: { ...pod.status, conditions: others } };
 }
 
-/** Writes the reason into the pod's status, and deletes the pod. */
+/** Adds the DisruptionTarget condition to the pod's status, and deletes the pod. */
 async function removeNow(write: ObjectWrite, wanted: DeleteOptions): Promise<void> {
   const { entry, services, storage, name, dryRun } = write;
   let options = wanted;

@@ -18,7 +18,9 @@ import type { ObjectServices, ObjectWrite } from './object-write.ts';
 const listsMax = 4_096;
 
 interface KnownList {
-  /** The cache that `changes` refers to. The reference is weak, because a changed definition gets a new cache. */
+  /**
+   * The cache that `changes` refers to. The reference is weak, so that a cache can be freed after its CRD has changed.
+   */
   readonly cache: WeakRef<WatchCache>;
   readonly changes: number;
   readonly objects: readonly KubeObject[];

@@ -19,7 +19,7 @@ import { groupResourceOf, gvkOf } from '../registry/resource-names.ts';
 const generatedNameLengthMax = 63;
 const suffixLength = 5;
 
-/** Returns a name that begins with `generateName`, shortened so that the result is a valid DNS label. */
+/** Returns a name that begins with `generateName`, shortened so that the result has at most 63 characters. */
 export const generatedName = (base: string): string =>
   base.slice(0, generatedNameLengthMax - suffixLength) + nameSuffix(suffixLength);
 
@@ -73,8 +73,8 @@ const subresourceFields: Readonly<Record<string, string>> = {
 
 /**
  * Prepares a changed object: restores the fields that the request may not change. A write to the main resource may
- * change everything except the status. A write to `status` or `finalize` may change only its own field and the
- * metadata.
+ * change everything except the status. A write to `status` or `finalize` may change only the metadata and one field
+ * (see `subresourceFields`).
  */
 export function prepareChange(
   entry: ResourceEntry,

@@ -6,7 +6,9 @@ import type { ResourceInfo } from '../../api/schema/resources.ts';
  * reviews.
  */
 export interface ObjectStore {
-  /** lists from the watch cache when it is filled. Never change the objects, because they are shared */
+  /**
+   * lists from the watch cache, and throws until the cache is filled. Never change the objects, because they are shared
+   */
   list(group: string, resource: string, namespace?: string): Promise<readonly KubeObject[]>;
   get(group: string, resource: string, namespace: string, name: string): Promise<KubeObject | undefined>;
   /** like `get`, but only from the watch cache, which may lack a very new object. Throws until the cache is filled */

@@ -45,9 +45,9 @@ export interface ObjectWrite extends ObjectPlace {
   readonly dryRun: boolean;
   /** true for server-side apply, which must keep managedFields even if they make the object too large */
   readonly keepsManagers?: boolean;
-  /** the request's options for webhooks and policies. Their kind depends on the operation */
+  /** the request's CreateOptions, UpdateOptions or DeleteOptions, which webhooks and policies see */
   readonly options?: KubeObject;
-  /** the length of the request's body. Another thread handles large ones */
+  /** the length of the request's body. Another thread handles large bodies */
   readonly bodyBytes: number;
   warn(text: string): void;
   /** adds to the audit event of the request */

@@ -13,7 +13,7 @@ export class Reinvocation {
   readonly #due = new Set<string>();
   readonly #outputs = new Map<string, unknown>();
 
-  /** Begins the second round, and returns true if it is needed. */
+  /** Begins the second round if one is needed and has not run yet. Returns true if it began. */
   beginsAgain(): boolean {
     if (!this.#wanted || this.#again) return false;
     this.#again = true;
@@ -32,7 +32,7 @@ export class Reinvocation {
     this.#outputs.set(plugin, structuredClone(object));
   }
 
-  /** Returns true in the second round for policies and webhooks that have seen all changes. */
+  /** Returns true in the second round for a policy or webhook that need not run again. */
   skips(key: string): boolean {
     return this.#again && !this.#due.has(key);
   }

@@ -16,7 +16,7 @@ export function sharesParts({ sharedParts }: ResourceEntry, object: KubeObject):
   return taker !== undefined && taker === owner;
 }
 
-/** Makes both fields share one object again. */
+/** Makes both paths of the kind's `sharedParts` refer to one object again, after a copy through JSON. */
 export function shareParts({ sharedParts }: ResourceEntry, object: KubeObject): void {
   if (sharedParts === undefined) return;
   const [taker, owner] = sharedParts;

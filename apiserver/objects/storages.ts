@@ -76,7 +76,7 @@ export class Storages {
     return storage;
   }
 
-  /** Keeps the storage of these custom resources, and drops all others. */
+  /** Keeps or creates the storage of these custom resources, and drops that of all other custom resources. */
   retain(custom: readonly ResourceEntry[]): void {
     const kept = new Set(custom.map((entry) => `${entry.storage}@${entry.info.version}`));
     for (const [key, { storage }] of this.#custom) {

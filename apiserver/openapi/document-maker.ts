@@ -9,7 +9,7 @@ import { KeptObjects } from '../thread/kept-objects.ts';
 
 export type DocumentForm = 'v3' | 'v2' | 'v2-protobuf';
 
-/** A resource with the hash of its schema instead of the schema, which can be long. */
+/** A resource without its schema, which can be long. The field `schema` holds the schema's hash instead. */
 export interface DescribedResource {
   readonly info: ResourceInfo;
   readonly schema?: string;
@@ -21,14 +21,17 @@ export type DocumentInput =
 
 export interface DocumentOutput {
   readonly body?: Uint8Array<ArrayBuffer>;
-  /** the hashes of schemas that the thread needs first */
+  /** the hashes of the schemas that the caller must send to the thread before it asks again */
   readonly missing?: readonly string[];
 }
 
 export class DocumentMaker {
   readonly #schemas: KeptObjects<object>;
 
-  /** `charactersMax` limits the cached schemas, besides those of the last document */
+  /**
+   * `charactersMax` limits the total JSON length of the cached schemas. Those that the latest document needs are never
+   * evicted, even if they exceed the limit.
+   */
   constructor(charactersMax?: number) {
     this.#schemas = new KeptObjects((schema) => schema, charactersMax);
   }

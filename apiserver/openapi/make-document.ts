@@ -5,7 +5,7 @@ import type { DescribedResource, DocumentForm, DocumentInput, DocumentOutput } f
 import { serverThread } from '../thread/server-thread.ts';
 import { documentV3, type Served } from './documents.ts';
 
-/** a document whose custom schemas are shorter than this is created on the main thread */
+/** a v3 document whose custom schemas are shorter than this in total is created on the main thread */
 const longCharacters = 64 * 1024;
 
 /**
@@ -22,7 +22,10 @@ function described(info: ResourceInfo): DescribedResource {
   return { info: { ...info, custom: { ...info.custom, schema: undefined } }, schema: contentHash(schema) };
 }
 
-/** Creates the body of an OpenAPI document. Long ones are created on a thread, which gets each schema once. */
+/**
+ * Creates the body of an OpenAPI document. All v2 documents and long v3 documents are created on a thread, which gets
+ * each schema once.
+ */
 export async function makeDocument(form: DocumentForm, resources: Served): Promise<string | Uint8Array> {
   const schemas = resources.flatMap((info) => schemaOf(info) ?? []);
   const characters = schemas.reduce((sum, schema) => sum + contentLength(schema), 0);

@@ -9,7 +9,7 @@ import { makeDocument } from './make-document.ts';
 import { openapiV2AnsweredType, openapiV2ProtobufType } from './v2-protobuf.ts';
 
 export interface OpenApiOptions {
-  /** the paths of other servers' group versions */
+  /** returns the index entries for the group versions that extension API servers serve */
   readonly elsewhere?: () => Record<string, { serverRelativeURL: string }>;
   readonly served: () => Served;
   /** resolves when the served resources include all definitions in the store */
@@ -18,7 +18,7 @@ export interface OpenApiOptions {
 
 /** The limit of cached documents, one per group version. */
 const cachedDocumentsMax = 64;
-/** the maximum total size of the cached documents, not counting the newest */
+/** the maximum total size of the cached documents; the newest one stays even if it alone exceeds this */
 const cachedBytesMax = 64 * 1024 * 1024;
 const yearSeconds = 365 * 24 * 3600;
 
@@ -114,7 +114,7 @@ async function sendDocument(options: OpenApiOptions, cache: DocumentCache, ctx: 
   await sendTagged(ctx, hash, json, () => cache.get('v3', hash, resources, path));
 }
 
-/** Older names of the protobuf format, which older clients try. */
+/** The media types under which clients request the protobuf format. */
 const protobufNames = [
   openapiV2ProtobufType,
   openapiV2AnsweredType,

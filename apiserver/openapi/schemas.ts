@@ -101,7 +101,7 @@ export class SchemaBuilder {
   readonly #made = new Map<string, Schema>();
   readonly #custom = new Map<string, () => Schema>();
 
-  /** `kinds` has the kinds of each type by its full name. */
+  /** `kinds` maps the full name of a type to the kinds that have this type. */
   constructor(
     dialect: Dialect,
     kinds: ReadonlyMap<string, readonly GroupVersionKind[]>,

@@ -1,11 +1,13 @@
-/** Encodes an OpenAPI v2 document in protobuf. Maps become lists of named values, and free-form values YAML text. */
+/**
+ * Encodes an OpenAPI v2 document in protobuf. Maps become lists of named values, and free-form values become YAML text.
+ */
 import { loadProto, type ProtoCodec } from '../../wire/proto/load.ts';
 import { exactJson } from '../../api/meta/large-integer.ts';
 import { openapiV2Proto } from '../../wire/proto/openapi-v2.ts';
 import type { DocumentV2, Operation, Parameter, PathItem, Schema } from './openapi-types.ts';
 
 export const openapiV2ProtobufType = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
-/** The type's name in responses. An @ is not allowed in a media type, and Go's parser refuses it. */
+/** The media type in responses. It has a dot instead of the @, because Go's parser refuses an @ in a media type. */
 export const openapiV2AnsweredType = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf';
 
 type Message = Record<string, unknown>;

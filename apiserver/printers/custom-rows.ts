@@ -18,7 +18,7 @@ function cellOf(value: unknown, type: string, nowMs: number): Cell {
   return Number.isNaN(Date.parse(value)) ? '<invalid>' : since(value, nowMs);
 }
 
-/** Returns the columns after the name. */
+/** Returns a custom resource's columns. A row has the object's name, then the value at each column's JSONPath. */
 export function customRows({ columns }: ResourceInfo): Columns<KubeObject> {
   const paths = columns
     .slice(1)

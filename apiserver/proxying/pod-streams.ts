@@ -25,7 +25,9 @@ const refusalBytesMax = 8 * 1024;
 
 type Target = Omit<UpgradeRequest, 'method' | 'headers'>;
 
-/** A GET with a WebSocket also runs commands, so it needs the permission to create (since 1.35). */
+/**
+ * A WebSocket request is a GET, but it can run commands, so it also needs the verb `create` (since Kubernetes 1.35).
+ */
 async function mayCreate({ ctx, services }: ResourceRequest): Promise<void> {
   if (ctx.info.verb !== 'create') await services.authorize(ctx, 'create');
 }
@@ -103,7 +105,10 @@ async function dialSpdy(egress: Egress, target: Target, protocol: string): Promi
   throw new Error(`unable to upgrade connection: ${text.trim()}`);
 }
 
-/** Handles pods/portforward. Old WebSocket clients list the ports in the query; others send a port with each stream. */
+/**
+ * Handles pods/portforward. Old WebSocket clients list the ports in the query; other clients send a port with each
+ * stream.
+ */
 export const podPortForward: VerbHandler = async (request) => {
   const { ctx } = request;
   await mayCreate(request);

@@ -57,7 +57,9 @@ function blockList(family: 'ipv4' | 'ipv6', nets: readonly Net[]): BlockList {
   return list;
 }
 
-/** Addresses that pods never have: loopback, link-local (where clouds provide secrets) and unspecified ones. */
+/**
+ * Addresses that pods never have: loopback, link-local (where clouds provide secrets), multicast and unspecified ones.
+ */
 const nonPodRanges = {
   ipv4: blockList('ipv4', [
     ['0.0.0.0', 8],
@@ -102,7 +104,9 @@ export async function podTarget({ ctx, entry, storage, services }: ResourceReque
   return { scheme, authority: chosen === undefined ? bare : hostPort(address, chosen), isKubelet: false };
 }
 
-/** Returns the name of the requested port. Throws if the Service does not have the number. */
+/**
+ * Returns the name of the requested port. If `port` is a number, throws unless the Service has a port with that number.
+ */
 async function portNameOf({ ctx, entry, storage }: ResourceRequest, name: string, port: string): Promise<string> {
   if (!/^[+-]?\d+$/.test(port)) return port;
   const found = await storage.store.read(keyOf(entry, storage.prefix, ctx.info.namespace, name));
@@ -154,7 +158,8 @@ export async function nodeTarget(request: ResourceRequest): Promise<ProxyTarget>
   if (port === '' || port === String(location.port)) {
     return { scheme: 'https', authority: hostPort(location.host, location.port), isKubelet: true };
   }
-  // allow other ports only at addresses that a pod could have, or clients could reach this machine's loopback ports
+  // Allow other ports only at addresses that a pod could have. Otherwise clients could reach this machine's loopback
+  // ports.
   const addresses = await lookup(location.host, { all: true }).catch(() => []);
   if (!addresses.every(({ address }) => isPodAddress(address))) throw newBadRequest('address not allowed');
   return { scheme, authority: hostPort(location.host, port), isKubelet: false };

@@ -8,7 +8,9 @@ export interface CustomEntries {
   readonly entries: readonly ResourceEntry[];
   /** discovery shows these once the definition is established */
   readonly discovered: readonly ResourceInfo[];
-  /** resources whose versions are not served. The server must still be able to delete their objects */
+  /**
+   * the resources of definitions that serve no version at all. The server must still be able to delete their objects
+   */
   readonly hidden?: readonly ResourceEntry[];
 }
 
@@ -39,7 +41,7 @@ export class ResourceCatalog {
     this.#source = source;
   }
 
-  /** Call this before a 404, because another server may already serve the resource. */
+  /** Waits for the latest definitions. Call it before a 404, because another server may already serve the resource. */
   catchUp(): Promise<void> {
     return this.#source.catchUp();
   }

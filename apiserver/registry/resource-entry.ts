@@ -37,7 +37,7 @@ export interface ResourceEntry extends Kind {
   readonly typed?: TypedSchema;
   /** all versions of a custom resource */
   readonly siblings?: () => readonly ResourceEntry[];
-  /** set for the kind of a CustomResourceDefinition */
+  /** set for a custom resource; absent for a built-in kind */
   readonly custom?: CustomResource;
 }
 

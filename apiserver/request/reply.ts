@@ -1,6 +1,6 @@
 /** A streamed body, for watches and logs. */
 export interface ReplyStream {
-  /** the bytes that the client has not read yet. The stream does not limit them, so each writer must */
+  /** the bytes that the client has not read yet. The stream has no limit, so each writer must apply its own */
   readonly pendingBytes: number;
   /** true if the client gets each write as a separate message, so writes must not be joined */
   readonly isMessages?: boolean;

@@ -14,7 +14,7 @@ export interface AuditTrail {
 
 /** A connection whose client requests a protocol other than HTTP. */
 export interface UpgradeOffer {
-  /** Takes over the connection. Then no HTTP response is possible. */
+  /** Takes over the connection. After this call, no HTTP response is possible. */
   take(): { readonly request: IncomingMessage; readonly socket: Duplex; readonly head: Buffer };
 }
 

@@ -29,7 +29,7 @@ export class CacheFollower {
 
   /**
    * Builds the derived data and subscribes to the cache. It does so again after the cache was refilled, because a
-   * refill may skip events. The old data stays until the cache is ready.
+   * refill may skip events. While the cache is not ready, it keeps the old data.
    */
   follow(): void {
     if (this.#isCurrent || !this.#cache.ready) return;

@@ -19,7 +19,7 @@ export class CachedObject {
   readonly lease: string;
   /** the size of the stored form, for memory limits; 0 if it does not come from the store */
   readonly storedBytes: number;
-  /** the key that encrypted the stored value; undefined if unknown */
+  /** the provider and name of the encryption key of the stored value; undefined if unknown */
   readonly form: string | undefined;
   /** undefined until it is needed */
   #object: KubeObject | undefined;

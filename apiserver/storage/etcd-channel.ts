@@ -10,7 +10,7 @@ export const etcdWire = loadProto(etcdCoreProto);
 
 /** The time that a member has to answer a status call, or to send anything else. */
 const pingTimeoutMs = 1_000;
-/** the upper limit of the ping timeout, which is extended while this process gets little CPU time */
+/** the upper limit of the ping timeout, which is extended while bytes arrive or this process gets little CPU time */
 const pingTimeoutMsMax = 30_000;
 /**
  * The version that we assume if a member denies the status call. It is the oldest etcd release that restricts this call
@@ -120,7 +120,7 @@ export class EtcdChannel {
     }
   }
 
-  /** Closes the connection unless a call waits for a response. Watches move to the current member. */
+  /** Closes the connection unless a unary call waits for a response. Its watches then reopen at the member in use. */
   leave(): void {
     if (this.#unaryCalls === 0) this.reset();
   }

@@ -13,7 +13,7 @@ export interface KeyValue {
   readonly version: number;
   /** '0' without a lease */
   readonly lease: string;
-  /** the key that encrypted the value; '' if it is plain; absent if the store does not encrypt */
+  /** the provider and name of the value's encryption key; '' if it is plain; absent if the store does not encrypt */
   readonly form?: string;
   /** the reason why the value could not be decrypted */
   readonly unreadable?: string;
@@ -60,7 +60,7 @@ export type Operation =
 
 /**
  * If all guards hold, all operations happen at one revision. Otherwise nothing is written, and the result's `current`
- * holds the guarded keys as they are now.
+ * holds the present values of the guarded keys.
  */
 export interface GuardedWrite {
   readonly guards: readonly Guard[];
@@ -95,7 +95,7 @@ export interface WatchObserver {
 }
 
 export interface StoreWatch {
-  /** requests a call of `progress`; several requests can share one */
+  /** requests a call of the observer's `progress`; one call may answer several requests */
   requestProgress(): void;
   cancel(): void;
 }

@@ -32,7 +32,7 @@ export class EtcdEndpoints {
   #silentPings = 0;
   /** the number of consecutive pings while we use our own member */
   #ownPings = 0;
-  /** true if the current member has a leader. Without a quorum, no member has one, and we try them in turn */
+  /** false from a switch to another member until a ping shows that the member in use has a leader */
   #isSettled = true;
 
   constructor(
@@ -52,7 +52,10 @@ export class EtcdEndpoints {
     void this.#pingMembers();
   }
 
-  /** True if the only member is in another process, so that waiting for it is all we can do. */
+  /**
+   * True if the store has only one member and that member runs in another process. We cannot fail over, so we wait
+   * longer for it.
+   */
   get hasNoChoice(): boolean {
     return this.#channels.length === 1 && this.#inUse.isRemote;
   }

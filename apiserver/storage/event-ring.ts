@@ -17,7 +17,8 @@ export const agePeriodMs = 15_000;
 /** Events expire after 75 s, as in kube-apiserver. That is longer than the time between two bookmarks. */
 const freshPeriods = 5;
 /**
- * A ring keeps up to this many events and bytes even after they expire, so that watches of quiet resources can resume.
+ * A ring keeps up to this many events and bytes even after the events expire, so that watches of quiet resources can
+ * resume.
  */
 const oldEventsMax = 100;
 const oldBytesMax = 512 * 1024;

@@ -52,7 +52,7 @@ export interface GrpcEtcdClientOptions {
   /** an HTTP proxy for the connections to all other members */
   readonly proxy?: ConnectProxy;
   readonly log?: Log;
-  /** the timeout of a call with retries at all members; default 10 s */
+  /** the total timeout of a call, including its retries at all members; default 10 s */
   readonly callTimeoutMs?: number;
   /** true to refuse all calls once the store has lost writes that we saw */
   readonly checksHistory?: boolean;
@@ -255,7 +255,7 @@ export class GrpcEtcdClient implements EtcdClient {
     this.#endpoints.close();
   }
 
-  /** A `repeatable` call may be sent again even if it may have happened. */
+  /** Makes a unary call, with retries and failover. After a lost response, only a `repeatable` call is sent again. */
   async #call(path: string, request: Uint8Array, repeatable: boolean): Promise<Uint8Array> {
     const deadlineMs = systemClock.monotonicMs() + this.#callTimeoutMs;
     let delayMs = retryDelayMs;

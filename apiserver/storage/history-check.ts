@@ -4,7 +4,7 @@ import { EtcdError, type KeyValue, type RangeRequest, type RangeResponse } from 
 type Put = Pick<KeyValue, 'key' | 'modRevision' | 'value'>;
 
 const retryDelayMs = 200;
-/** A paused etcd can answer one read from old data, so one failed check proves nothing. */
+/** An etcd member that was paused can answer one read from old data, so one failed check proves nothing. */
 const failuresMax = 2;
 
 /**

@@ -8,7 +8,8 @@ export const isKineError = (error: unknown): boolean =>
   error instanceof Error && /unsupported operations in txn request|not implemented by kine/.test(error.message);
 
 /**
- * kine reports itself as etcd, so we probe with a read-only transaction that kine rejects.
+ * True if the store is kine (an etcd shim for SQL databases). kine reports itself as etcd, so we probe with a read-only
+ * transaction that kine rejects.
  * False if the store does not respond.
  */
 export async function isKine(transport: Pick<EtcdTransport, 'unary'>, timeoutMs: number): Promise<boolean> {

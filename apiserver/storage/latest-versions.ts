@@ -25,7 +25,7 @@ const comparisonsMax = 100;
 /**
  * Confirms the latest versions of single objects with a quorum, without transferring them: the store compares their
  * revisions with those of the cache, in one transaction for many callers. Callers that arrive during a transaction wait
- * for the next, because the running one may already have its response.
+ * for the next one, because the running one may miss writes that finished just before they arrived.
  */
 export class LatestVersions {
   readonly #client: EtcdClient;

@@ -10,6 +10,6 @@ export interface ObjectCodec {
   /** Converts stored objects together, in place or by returning new objects. Throws StatusError. */
   fromStored(objects: KubeObject[]): KubeObject[] | Promise<KubeObject[]>;
   toStored(object: KubeObject): KubeObject | Promise<KubeObject>;
-  /** Like `fromStored`, for the JSON of a large object, on the thread. Absent if that is impossible. */
+  /** Like `fromStored`, for the JSON of a large object, on a worker thread. Absent if conversion needs a webhook. */
   fromLarge?(json: string): Promise<KubeObject>;
 }

@@ -8,8 +8,8 @@ const busyBytes = 16 * 1024;
 const sentBytesPerMs = 125;
 
 /**
- * Makes unary calls over a network. Their timeout excludes the transfer time: on a slow link, a large page is slow, and
- * so are the calls that wait behind it.
+ * Makes unary calls over a network. Their timeout excludes the transfer time: on a slow link, a large page takes long
+ * to arrive, and delays the responses behind it.
  */
 export class TransferAwareCalls {
   readonly #transport: EtcdTransport;

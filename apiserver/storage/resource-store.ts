@@ -97,7 +97,7 @@ export class ResourceStore {
     }
   }
 
-  /** Returns undefined if the key already exists. */
+  /** Returns undefined if the key already exists, or if a guard of the reserved keys failed. */
   async create(
     key: string,
     object: KubeObject,
@@ -148,7 +148,7 @@ export class ResourceStore {
   /**
    * Reads the object, calls `change`, and writes if there was no other write in between; otherwise it starts again. It
    * first uses the cached version. If `change` throws with that one, it tries again with the latest version before it
-   * reports the error. The object keeps its lease unless it gets another one.
+   * reports the error. The object keeps its lease unless `lease` is given.
    */
   async update(
     key: string,

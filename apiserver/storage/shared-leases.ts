@@ -53,7 +53,7 @@ export class SharedLeases {
     if (shared === undefined || now >= shared.untilMs || shared.objects >= leaseObjectsMax) {
       const lease = this.#client.leaseGrant(ttlSeconds + leaseReuseSeconds);
       const made = { lease, untilMs: now + leaseReuseSeconds * 1000, objects: 0 };
-      // its writers get the error; the next one requests another lease
+      // if the grant fails, the writes that wait for it get the error, and the next write requests another lease
       lease.catch(() => this.#forget(ttlSeconds, made));
       this.#current.set(ttlSeconds, made);
       shared = made;

@@ -1,7 +1,7 @@
 import type { ListReader } from './list-reader.ts';
 import type { ResourceStore } from './resource-store.ts';
 
-/** The storage of a resource. All versions of the resource share it. */
+/** The storage of a resource. All versions of a built-in resource share one. */
 export interface Storage {
   /** `/registry/pods/` */
   readonly prefix: string;

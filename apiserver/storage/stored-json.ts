@@ -35,8 +35,8 @@ function typeOfStart(start: string): StoredJson['type'] | undefined {
 
 /**
  * Encodes an object for the store: its JSON without the resourceVersion, followed by the mark of this write (see
- * write-mark.ts). The first fields have a fixed order, so that clients' JSON can be made from it by inserting the
- * resourceVersion, and by leaving out managedFields.
+ * write-mark.ts). The first fields have a fixed order, so that the JSON for clients can be made without parsing: by
+ * inserting the resourceVersion and, if a client asks for that, cutting out managedFields.
  *
  *     {"kind":"Pod","apiVersion":"v1","metadata":{"managedFields":[…],"name":"a",…},…}␊␉␠␠␉…
  */

@@ -46,7 +46,8 @@ export function withMark(json: string, random: Random = systemRandom): Uint8Arra
 }
 
 /**
- * Returns the length of the JSON before the mark. Undefined without one, or if the JSON is not the one that we wrote.
+ * Returns the length of the JSON before the mark. Undefined without a mark, or if the JSON is not the one that we
+ * wrote.
  */
 export function markedJsonBytes(value: Uint8Array): number | undefined {
   const end = value.length - markBytes;

@@ -85,7 +85,8 @@ export class SpdyClient {
   }
 
   /**
-   * Answers a ping, unless output is waiting. Otherwise a peer that never reads could fill the memory with responses.
+   * Answers a ping, unless the socket has buffered more than `frameBytesMax`. Otherwise a peer that never reads could
+   * fill the memory with responses.
    */
   #answerPing(payload: Buffer): void {
     if (this.#socket.writableLength <= frameBytesMax) this.#socket.write(controlFrame(frameType.ping, payload));

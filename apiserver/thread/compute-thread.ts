@@ -50,7 +50,7 @@ export class ComputeThread<Input, Output> {
     return this.#worker !== undefined;
   }
 
-  /** Throws the program's exceptions, and ThreadEnded. */
+  /** Runs a call on the thread. Rejects with the program's exception, or with ThreadEnded. */
   run(input: Input): Promise<Output> {
     clearTimeout(this.#idle);
     const worker = (this.#worker ??= this.#start());

@@ -1,4 +1,4 @@
-/** the maximum number of JSON characters to cache, not counting the objects that the latest call needs */
+/** the maximum number of JSON characters to cache; objects that the latest call needs stay even if they exceed it */
 const charactersMax = 64 * 1024 * 1024;
 
 interface Kept<T> {
@@ -29,7 +29,7 @@ export class KeptObjects<T> {
     return this.#kept.get(key)?.value;
   }
 
-  /** If there are too many, evicts the oldest objects that are not `wanted` now. */
+  /** Evicts the oldest objects that are not `wanted`, until the total JSON length is within the limit. */
   trim(wanted: ReadonlySet<string>): void {
     let characters = 0;
     for (const kept of this.#kept.values()) characters += kept.characters;

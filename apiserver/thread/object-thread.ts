@@ -8,14 +8,14 @@ import { serverThread } from './server-thread.ts';
 
 /** The output of one step. It carries the object as a JSON string. */
 export interface StepOutput {
-  /** for the client */
+  /** warnings for the client */
   readonly warnings: readonly string[];
   /** JSON; undefined if the object was refused */
   readonly object?: string;
   readonly refusal?: Status;
   /** true if the fields in the kind's `sharedParts` refer to the same object */
   readonly sharesParts?: boolean;
-  /** a check found the same content as in the current version */
+  /** true if the step `check` found that the object equals its current version */
   readonly isUnchanged?: boolean;
   /** the thread did nothing, because it needs the definition first */
   readonly lacksDefinition?: boolean;

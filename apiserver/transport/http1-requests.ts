@@ -45,9 +45,9 @@ export interface Http1Options {
 }
 
 /**
- * Listens on the port and serves HTTP/1.1. fastify reads bodies up to the size limit and closes idle connections. It
- * has only one route, even for /healthz and /metrics, because HTTP/2 requests bypass fastify, and requests of both
- * protocols must pass the same stages.
+ * Listens on the port and serves HTTP/1.1. fastify reads bodies up to the size limit and closes idle connections.
+ * fastify has only one catch-all route, which also serves /healthz and /metrics, because HTTP/2 requests bypass
+ * fastify, and requests of both protocols must pass the same stages.
  */
 export class Http1Requests {
   readonly #app: FastifyInstance;

@@ -32,7 +32,7 @@ interface ApiHead extends RequestHead {
 
 /**
  * Fields for which only the first value is used, as in Node's HTTP/1.1.
- * Others are joined; `cookie` has its own separator.
+ * The values of other fields are joined; `cookie` has its own separator.
  */
 const singleFields: ReadonlySet<string> = new Set(
   `authorization content-length content-type from host if-modified-since if-unmodified-since max-forwards referer

@@ -21,7 +21,7 @@ export class SlowReaders {
   readonly #answers = new Set<OpenAnswer>();
   #cancel = (): void => {};
 
-  /** `limitMs` is the lowest limit of any answer */
+  /** Starts the periodic check. `limitMs` is the lowest `timeoutMs` that any response can have. */
   start(limitMs: number): void {
     if (!Number.isFinite(limitMs)) return;
     this.#cancel = systemClock.every(Math.min(limitMs / checksPerLimit, periodMsMax), () => this.#check());

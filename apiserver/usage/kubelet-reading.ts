@@ -1,6 +1,6 @@
 /** The CPU and memory usage in a kubelet's response to GET /metrics/resource. */
 export interface Use {
-  /** since the start */
+  /** the total CPU time since the container or node started */
   readonly cpuSeconds: number;
   readonly memoryBytes: number;
   /** when the CPU time was read, in milliseconds since 1970 */

@@ -16,7 +16,7 @@ const newForMs = 10_000;
 const windowMsMax = 60_000;
 /**
  * The time between two readings if there is no recent one.
- * It exceeds the second for which a kubelet caches its response.
+ * It must exceed 1 s, because a kubelet caches its response that long.
  */
 const firstWindowMs = 1_100;
 /** How many kubelets are asked at a time. */

@@ -37,7 +37,10 @@ function usageOf(before: Use | undefined, now: Use): Usage | undefined {
   return { nanoCores, memoryBytes: now.memoryBytes, atMs: now.atMs, windowMs };
 }
 
-/** Returns the usage of a node and its containers between two readings. Containers without a window are omitted. */
+/**
+ * Returns the usage of a node and its containers between two readings. Omits containers whose window is unknown or
+ * shorter than `windowMsMin`.
+ */
 export function usageBetween(before: KubeletReading, now: KubeletReading): NodeUsage {
   const containers = [...now.containers].flatMap(([key, use]): [string, Usage][] => {
     const usage = usageOf(before.containers.get(key), use);

@@ -121,7 +121,10 @@ export class UsageReader {
   }
 }
 
-/** Returns nothing if one of the pod's containers was not measured, because a partial sum would be wrong. */
+/**
+ * Returns the usage of a pod's running containers. The list is empty if one of them was not measured, because a partial
+ * sum would be wrong.
+ */
 function measuredUse(pod: Pod, node: NodeUsage | undefined): readonly ContainerUsage[] {
   const { namespace = '', name = '' } = pod.metadata ?? {};
   const running = runningIn(pod);

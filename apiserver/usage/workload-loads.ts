@@ -41,7 +41,7 @@ const part = ({ nanoCores, bytes }: Partial<Use>, pods: number): Partial<Use> =>
 });
 
 /**
- * Shares the load that users give to a workload between its ready pods, as a load balancer does.
+ * Divides the load in a workload's annotation among its ready pods, as a load balancer does.
  * It caches its results, so create one for each request:
  *
  *     Deployment web (kuorum.dev/load: cpu=2)  →  ReplicaSet  →  4 ready pods, each with half a CPU
@@ -102,7 +102,7 @@ export class WorkloadLoads {
     return found;
   }
 
-  /** Returns the load of the highest owner that has one. */
+  /** Returns the load of the topmost controller in the object's owner chain that has a load annotation. */
   #loadOf(object: KubeObject, namespace: string, owners: number): Promise<Load | undefined> {
     const reference = controllerOf(object);
     if (reference === undefined || owners === 0) return Promise.resolve(undefined);

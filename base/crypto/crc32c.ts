@@ -1,4 +1,4 @@
-/** CRC-32C (Castagnoli, RFC 3720 appendix B.4), eight bytes per step. node:zlib has only the other polynomial. */
+/** CRC-32C (Castagnoli, RFC 3720 appendix B.4), eight bytes per step. node:zlib has only plain CRC-32. */
 
 const polynomial = 0x82f63b78;
 const lanes = 8;

@@ -11,7 +11,7 @@ export function readPublicKey(der: Uint8Array): KeyObject | undefined {
   }
 }
 
-/** Verifies RSASSA-PSS with any salt, ECDSA signatures in DER, and Ed25519, which has a hash of its own. */
+/** Verifies a signature: RSASSA-PSS with any salt length, ECDSA in DER, or Ed25519, which does its own hashing. */
 export function hasSigned(key: KeyObject, text: string, signature: Uint8Array): boolean {
   const hash = key.asymmetricKeyType === 'ed25519' ? null : 'sha256';
   const pss = { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_AUTO };

@@ -4,7 +4,7 @@
 import { createSecureContext } from 'node:tls';
 import type { SecureContext, SecureContextOptions, Server } from 'node:tls';
 
-/** A TLS option for clients' connections and contexts. */
+/** The TLS option that lets a chain end at a trusted intermediate certificate. Pass it to every TLS client. */
 export const allowPartialTrustChain = true;
 
 /**

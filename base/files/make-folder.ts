@@ -1,6 +1,6 @@
 /**
- * `mkdir -p`. Node's recursive mkdir loops forever if the system returns ENOENT for a folder whose parent exists, as
- * below /proc. Other processes may create the same folders meanwhile.
+ * `mkdir -p`. We avoid Node's recursive mkdir, which loops forever if the system returns ENOENT for a folder whose
+ * parent exists, as below /proc. It is safe if other processes create the same folders at the same time.
  */
 import { mkdirSync, statSync } from 'node:fs';
 import { mkdir, stat } from 'node:fs/promises';

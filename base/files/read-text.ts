@@ -6,7 +6,7 @@ export const mebibyte = 1024 * 1024;
 const partBytes = 64 * 1024;
 
 /**
- * Reads a file that a user has named, as `yamlText` decodes it.
+ * Reads a file that a user has named, and decodes it with `yamlText`. Throws if it exceeds `bytesMax`.
  * It counts the bytes while it reads, because a pipe or device has no size.
  */
 export function readText(path: string, bytesMax: number): string {

@@ -60,7 +60,7 @@ export function headerBlock(headers: Readonly<Record<string, string>>, isFirst: 
 
 /** Splits the bytes of a connection into frames. */
 export class SpdyFrameReader {
-  /** The pieces of an unfinished frame. They are joined only once, because a frame may come byte by byte. */
+  /** The pieces of an unfinished frame. They are not joined for each chunk, because a frame may come byte by byte. */
   #pieces: Buffer[] = [];
   #unreadBytes = 0;
   #wantedBytes = headBytes;

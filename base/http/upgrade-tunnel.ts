@@ -107,7 +107,8 @@ export async function joinStreams(a: Duplex, b: Duplex): Promise<void> {
 }
 
 /**
- * Hop-by-hop headers, which are not forwarded. `connection` and `upgrade` are not here, because the upgrade needs them.
+ * Headers that apply only to the client's own request, and are not forwarded. `connection` and `upgrade` are not here,
+ * because the upgrade needs them.
  */
 const notForwarded: ReadonlySet<string> = new Set([
   'host',

@@ -26,8 +26,9 @@ function isExempt(host: string, port: string, entry: string): boolean {
 }
 
 /**
- * Returns the URL of the proxy for `target` that `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` or their lower-case forms
- * name, by the rules of Go's programs. Loopback addresses have none. Throws if the variable is not a valid proxy URL.
+ * Returns the URL of the proxy for `target`, or undefined for a direct connection. It reads `HTTPS_PROXY`, `HTTP_PROXY`
+ * and `NO_PROXY` or their lower-case forms, as Go does. Loopback addresses never use a proxy. Throws if the variable is
+ * not a valid proxy URL.
  */
 export function environmentProxy(target: URL, environment: NodeJS.ProcessEnv = process.env): string | undefined {
   const nameOf = (upper: string): string => (environment[upper] ? upper : upper.toLowerCase());
@@ -38,7 +39,7 @@ export function environmentProxy(target: URL, environment: NodeJS.ProcessEnv = p
   const exempt = (environment[nameOf('NO_PROXY')] ?? '').toLowerCase().split(',');
   if (text === '' || host === 'localhost') return undefined;
   if (['127.0.0.0/8', '::1', ...exempt].some((entry) => isExempt(host, port, entry.trim()))) return undefined;
-  // SOCKS proxies always resolve the names
+  // `socks5h` equals `socks5` here, because we always let a SOCKS proxy resolve host names
   const url = text.includes('://') ? text.replace(/^socks5h:/i, 'socks5:') : `http://${text}`;
   if (/^(https?|socks5):/i.test(url) && URL.canParse(url)) return url;
   // do not print the value, which may contain a password

@@ -1,6 +1,6 @@
 /**
- * Unix sockets at paths of any length. The kernel's limit is 107 bytes (macOS 103), and a cluster's folder can be
- * longer. Then Linux can reach the socket through a descriptor of its folder.
+ * Unix sockets at paths of any length. The kernel's limit is 107 bytes (macOS 103), and the path of a cluster's folder
+ * can be longer. In that case, on Linux, we reach the socket through a descriptor of its folder.
  *
  *     /a/very/long/folder/front.sock  →  /proc/self/fd/21/front.sock
  */
@@ -30,7 +30,7 @@ export function connectUnix(path: string, options: Omit<IpcNetConnectOpts, 'path
   } catch (error) {
     return new Socket().destroy(error as Error);
   }
-  // Node.js calls connect(2) before it returns
+  // Node.js calls connect(2) before it returns, so the folder's descriptor can be closed at once
   const socket = connect({ ...options, path: short.path });
   short.done();
   return socket;
@@ -66,7 +66,7 @@ export async function listenUnix(server: Server, path: string): Promise<() => vo
 /** The path of the socket `name` in a cluster's folder `run`. */
 export const socketIn = (runDir: string, name: string): string => join(runDir, `${name}.sock`);
 
-/** Like `listenUnix`, but its stop also closes the server and all connections. */
+/** Like `listenUnix`, but the returned `stop` also closes the server and all connections. */
 export async function serveUnix(server: Server, path: string): Promise<{ stop(): Promise<void> }> {
   const open = new Set<Socket>();
   server.on('connection', (client) => {

@@ -59,8 +59,8 @@ async function delegatedIn(folder: string): Promise<string[]> {
 }
 
 /**
- * True for a cgroup with processes, such as a container's root cgroup. Its children cannot have limits.
- * The exception is the machine's root cgroup, which has no `cgroup.type`.
+ * True for a cgroup with processes, such as a container's root cgroup: its children cannot have limits. False for the
+ * machine's root cgroup, which is exempt from that rule and has no `cgroup.type`.
  */
 const isOccupied = (folder: string): Promise<boolean> =>
   Promise.all(['cgroup.type', 'cgroup.procs'].map((file) => readFile(join(folder, file), 'utf8'))).then(

@@ -31,8 +31,8 @@ export interface Guard {
 }
 
 /**
- * Makes all processes that this one starts from now on, and their descendants, end with it, even after SIGKILL. If this
- * process still runs `cleanUpMs` after a signal, it exits with `exitCode`. The caller must handle the signals, and
+ * Makes all processes that this one starts from now on, and their descendants, end with it, even if it gets SIGKILL. If
+ * this process still runs `cleanUpMs` after a signal, it exits with `exitCode`. The caller must handle the signals, and
  * should exit sooner.
  */
 export function killDescendantsOnExit(exitCode: number): Guard {

@@ -6,7 +6,7 @@ interface Installer {
   readonly command: string;
   /** the packages whose names differ from Debian's */
   readonly names: Readonly<Record<string, string>>;
-  /** goes before each name */
+  /** a prefix for each package name */
   readonly prefix?: string;
   readonly isForUsers?: boolean;
 }
@@ -27,8 +27,8 @@ const installers: readonly Installer[] = [
 ];
 
 /**
- * Returns the command for this machine, such as `sudo dnf install crun iproute`. `packages` are Debian's names, with
- * spaces between them.
+ * Returns the command that installs packages on this machine, such as `sudo dnf install crun iproute`. `packages` are
+ * Debian's names, with spaces between them.
  */
 export function installCommand(
   packages: string,

@@ -7,7 +7,7 @@ export const searchPath = (): string =>
 
 export const searchFolders = (): string[] => [...new Set(searchPath().split(':').filter(isAbsolute))];
 
-/** Returns the paths of all different programs with this name, in the order of `searchPath`. */
+/** Returns the paths of all programs with this name, in the order of `searchPath`. Links to one file count once. */
 export function programPaths(name: string): string[] {
   const byFile = new Map<string, string>();
   for (const path of searchFolders().map((folder) => join(folder, name))) {
@@ -35,6 +35,6 @@ export const mountEnvironment = { LIBMOUNT_FORCE_MOUNT2: 'always' } as const;
 
 /**
  * A shell command that loads the rules from its stdin.
- * Node.js gives child processes a socket as stdin, which nft 1.0.9 refuses.
+ * Node.js gives child processes a socket as stdin, which nft 1.0.9 refuses, so `cat` turns it into a pipe.
  */
 export const nftFromInput = 'cat | nft -f -';

@@ -58,7 +58,7 @@ export class JsonCursor {
     } while (depth > 0);
   }
 
-  /** `line 2:7` */
+  /** Returns the line and column of a position, such as `line 2:7`. */
   placeOf(pos: number): string {
     const before = this.text.slice(0, pos);
     const lineStart = before.lastIndexOf('\n') + 1;

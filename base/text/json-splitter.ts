@@ -15,7 +15,7 @@ export class JsonTooLongError extends Error {
   override name = 'JsonTooLongError';
 }
 
-/** as in Go */
+/** the maximum nesting depth, as in Go */
 const depthMax = 10_000;
 
 /** Checks the next character and returns the state after it. Throws if the character is not allowed. */
@@ -180,7 +180,7 @@ export class JsonSplitter {
   #parts: Uint8Array[] = [];
   #bytes = 0;
 
-  /** `bytesMax` is the limit of a value */
+  /** `bytesMax` is the maximum size of one top-level value */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }

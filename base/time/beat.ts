@@ -55,7 +55,7 @@ export class Beat {
     };
   }
 
-  /** Keeps the process alive only while a task needs the timer. */
+  /** Lets the timer keep the process alive only while there is a task with `holds`. */
   #hold(): void {
     if (this.#holding > 0) this.#timer?.ref();
     else this.#timer?.unref();

@@ -23,7 +23,10 @@ export class DeadlineTimer {
     this.#expire = expire;
   }
 
-  /** Adds a deadline. It is fast enough for each request: usually just a comparison with the nearest deadline. */
+  /**
+   * Adds a deadline. It is cheap enough to call for each request: usually it is just a comparison with the nearest
+   * deadline.
+   */
   expect(deadlineMs: number): void {
     if (deadlineMs >= this.#atMs || this.#stopped) return;
     this.#cancel();

@@ -38,7 +38,7 @@ export class LongWaits {
     }
   }
 
-  /** Reports all current waits in one line. */
+  /** Reports the unreported waits in one line. An outer wait is reported only if no inner wait is active. */
   #report(due: Wait): void {
     if (due.isTold) return;
     const inner = [...this.#waits].filter(({ isOuter }) => !isOuter);

@@ -18,7 +18,7 @@ export class Slices {
     this.#endMs = clock.monotonicMs() + sliceMs;
   }
 
-  /** True if the slice has lasted long enough; then `await next()`. */
+  /** True if the slice has used up its time. The caller should then `await next()`. */
   get isOver(): boolean {
     return this.#clock.monotonicMs() >= this.#endMs;
   }
@@ -63,7 +63,7 @@ export const waitForExclusiveTurn = (): Promise<void> => heavyWork.next();
 export class SharedTurns {
   readonly #clock: SliceClock;
   readonly #waiting: (() => void)[] = [];
-  /** the end of this turn's time; undefined before its first work */
+  /** when this turn's time budget ends; undefined until work starts in this turn */
   #endMs: number | undefined;
   #isBeginning = false;
 
@@ -71,7 +71,7 @@ export class SharedTurns {
     this.#clock = clock;
   }
 
-  /** Returns undefined if the work can start at once. */
+  /** Returns a promise that resolves when the work may start, or undefined if it can start at once. */
   begin(): Promise<void> | undefined {
     if (this.#endMs === undefined) this.#open();
     else if (this.#isBeginning || this.#waiting.length > 0 || this.#isOver) {

@@ -16,9 +16,9 @@ interface Sighting {
 }
 
 /**
- * Lets durations that begin at a stored time run on the monotonic clock. The wall clock gives the age of a time only
- * when we first see it, and a time in the future is treated as now.
- * When the clock is set later, the time moves with it:
+ * Keeps the age of a stored timestamp correct when the wall clock is set. The age comes from the wall clock only when
+ * we first see the timestamp, and a timestamp in the future counts as now. If the clock is set after that, the
+ * corrected timestamp moves by the same amount:
  *
  *     wall clock    12:00:10   12:00:20   set back   09:00:30
  *     stored        12:00:00   12:00:00              12:00:00

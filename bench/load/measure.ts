@@ -14,7 +14,7 @@ export interface Workload<Subject> {
   readonly inFlight: number;
   /** the calls per second at which latency is measured; absent if only throughput matters */
   readonly rate?: number;
-  /** the maximum number of calls in one phase, for calls that leave something behind */
+  /** the maximum number of calls in one phase, for calls that add objects or revisions */
   readonly callsMax?: number;
   /**
    * true if it measures the first `callsMax` calls after a start, without a warm-up.

@@ -3,7 +3,7 @@ import { cpus, totalmem } from 'node:os';
 import type { Failover } from '../workloads/kill-leader.ts';
 import type { Repeated } from './rounds.ts';
 
-/** The target of a measurement. */
+/** One of the stores or clusters that a run measures and compares. */
 export interface Side {
   readonly api: 'etcd' | 'kubernetes';
   /** `kuorum`, `etcd`, or the addresses of a cluster that somebody else runs */
@@ -21,7 +21,7 @@ export interface Measurement extends Side, Partial<Repeated> {
   readonly error?: string;
 }
 
-/** `kuorum bench -o json` prints it. */
+/** The result of a whole run, as `kuorum bench -o json` prints it. */
 export interface BenchResult {
   readonly command: string;
   readonly version: string;

@@ -44,7 +44,7 @@ async function missingPermissions(client: KubeClient, namespace: string, signal:
 }
 
 /**
- * Rejects if admission would block the namespace's deletion, or a controller has added a quota that is too small.
+ * Rejects if admission would block the namespace's deletion, or if a controller has added a quota that is too small.
  * Neither can be checked before the namespace exists.
  */
 async function checkNamespace(client: KubeClient, namespace: string, rounds: number): Promise<void> {

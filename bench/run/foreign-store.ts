@@ -1,4 +1,4 @@
-/** Measures a store that somebody else runs. The run must leave it writable, and without our keys. */
+/** Measures a store that somebody else runs. The run must not fill its quota, and must remove all our keys. */
 import { messageOf } from '../../base/message-of.ts';
 import { nameSuffix } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -51,7 +51,8 @@ async function spaceOf(target: StoreTarget, url: string): Promise<Space> {
 }
 
 /**
- * Returns how many writes fit in each of `phases` phases, so that they take at most half of the free space.
+ * Returns how many writes fit in each of `phases` phases, so that all writes together take at most half of the free
+ * space.
  * Throws if too few fit.
  */
 export function writesPerPhase({ usedBytes, quotaBytes }: Space, phases: number): number {

@@ -27,7 +27,7 @@ async function killLeaders(run: BenchRun, sides: readonly Side[], groups: readon
     const puts = run.measurements.find((one) => sideName(one) === sideName(side) && !one.isCold);
     return puts?.perSecond ?? Infinity;
   });
-  // halve the highest rate, because these puts go through the followers, which is slower
+  // halve the throughput of the slowest store, because these puts go through the followers, which is slower
   const perSecond = rateFor(kill.perSecond, Math.min(...highest) / 2);
   const { signal, progress } = run.settings;
   for (const side of chosen) {

@@ -15,8 +15,8 @@ export interface TemporaryTargets<Started, Subject> {
 
 /**
  * Measures the workloads on all sides in turn. The sides run at the same time, so that they get the same rates under
- * the same conditions. Each round of a cold workload gets new processes, and those of the last one serve the warm
- * workloads.
+ * the same conditions. Each round of a cold workload gets new processes, and the processes of the last round also serve
+ * the warm workloads.
  */
 export async function measureTemporary<Started, Subject extends Measurable>(
   run: BenchRun,

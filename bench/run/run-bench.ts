@@ -18,7 +18,7 @@ import { measureOwnClusters } from './measure-clusters.ts';
 import { measureOwnStores } from './measure-stores.ts';
 
 export interface BenchOptions extends RunSettings {
-  /** for the report */
+  /** the command line, which the report shows */
   readonly command: string;
   /** the sizes of temporary stores, and of temporary clusters */
   readonly storeSizes: readonly number[];
@@ -78,8 +78,8 @@ async function measureAll(run: BenchRun, options: BenchOptions): Promise<void> {
 }
 
 /**
- * Runs all measurements of `kuorum bench`, or those until the signal aborts.
- * It leaves no process, folder, key or object behind.
+ * Runs all measurements of `kuorum bench`, and stops early if the signal aborts. It removes its processes, folders,
+ * keys and objects, and lists in `leftovers` any keys and objects that it could not remove.
  */
 export async function runBench(options: BenchOptions): Promise<BenchResult> {
   const { command, durationMs, storeSizes, clusterSizes, etcd, store, cluster, signal } = options;

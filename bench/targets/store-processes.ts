@@ -114,7 +114,7 @@ export class StoreProcesses {
 
   /** Starts a process with the members' environment. The caller must end it. */
   spawn(file: string, args: readonly string[], logFile: string): ChildProcess {
-    // a user's ETCD_DATA_DIR and the like belong to another store
+    // drop the user's ETCD_* variables, such as ETCD_DATA_DIR, because they are meant for another store
     const inherited = Object.entries(process.env).filter(([name]) => !/^ETCD_(?!GRPC_SERVER$)/.test(name));
     const env = { ...componentEnvironment, ...Object.fromEntries(inherited), ...this.#options.env };
     const log = openSync(logFile, 'a');
@@ -140,7 +140,7 @@ export class StoreProcesses {
     if (!answer.ok) throw new Error(`arming ${point} of ${name}: ${answer.status} ${await answer.text()}`);
   }
 
-  /** Returns the leader that all responding members report. Undefined if they disagree. */
+  /** Returns the leader that all members report. Undefined if they disagree, or if one does not respond. */
   async leader(): Promise<StoreMember | undefined> {
     const answers = await Promise.all(this.members.map((member) => member.client.status().catch(() => undefined)));
     const leaders = new Set(answers.map((answer) => answer?.leader ?? 0n));
@@ -149,7 +149,10 @@ export class StoreProcesses {
     return this.members[answers.findIndex((answer) => answer?.header?.memberId === id)];
   }
 
-  /** Waits until all members answer, follow one leader and have applied the same entries. */
+  /**
+   * Waits until all members answer, follow one leader and are within 100 applied entries of each other. Returns the
+   * leader.
+   */
   async healthy(timeoutMs = startTimeoutMs): Promise<StoreMember> {
     const deadline = systemClock.monotonicMs() + timeoutMs;
     for (; systemClock.monotonicMs() < deadline; await sleep(pollMs)) {

@@ -20,7 +20,7 @@ export interface StoreTarget extends Measurable {
   readonly prefix: string;
 }
 
-/** Returns the keys that begin with a prefix that ends with `/`. */
+/** Returns the range of all keys that begin with `prefix`, which must end with `/`. */
 export const keysBelow = (prefix: string): { key: Uint8Array; rangeEnd: Uint8Array } => ({
   key: Buffer.from(prefix),
   rangeEnd: Buffer.from(`${prefix.slice(0, -1)}0`),

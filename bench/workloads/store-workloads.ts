@@ -38,7 +38,8 @@ const cold = { callsMax: coldCalls, isCold: true } as const;
 const writing = { callsMax: writesMax };
 
 /**
- * The workloads of `kuorum bench`. Concurrent puts come before sequential ones, because they warm a store up sooner.
+ * The workloads of `kuorum bench`. Concurrent puts come before sequential ones, because concurrent puts warm a store up
+ * sooner.
  */
 export const storeWorkloads: readonly StoreWorkload[] = [
   workload('first 3,000 puts', puts(), { ...cold, inFlight: 16 }),
@@ -51,7 +52,7 @@ export const storeWorkloads: readonly StoreWorkload[] = [
   workload('watch events of 1,000 keys', watches(watchers, watchers), { ...writing, inFlight: 64, rate: 1000 }),
 ];
 
-/** `npm run bench` adds these. */
+/** `npm run bench` adds this workload and `furtherWorkloads` to those of `kuorum bench`. */
 export const singleColdPuts = workload('first 3,000 puts', puts(), { ...cold, inFlight: 1 });
 export const furtherWorkloads: readonly StoreWorkload[] = [
   workload('first 3,000 transactions', transactions, { ...cold, inFlight: 16 }),

@@ -17,7 +17,7 @@ function writesByObject(writes: readonly KubeWrite[]): Map<string, Map<number, K
   return objects;
 }
 
-/** Returns the highest number of a write that was answered before `beforeMs`, or 0 if there is none. */
+/** Returns the highest number of a write that was acknowledged before `beforeMs`, or 0 if there is none. */
 function lastDone(writes: Numbered, beforeMs: number): number {
   let last = 0;
   for (const { number, outcome, endMs } of writes.values()) {

@@ -13,7 +13,8 @@ const convergeMs = 30_000;
 const readMs = 20_000;
 
 /**
- * Waits until all members have applied the same revision, and returns their hashes. Omits members that do not answer.
+ * Waits until all members have applied the same revision, and returns their hashes. After a timeout, it reports a
+ * problem, and returns the hashes of the members that answer.
  */
 export async function memberStates(cluster: LoadedCluster): Promise<{ states: MemberState[]; problems: string[] }> {
   const clients = cluster.layout.replicas.map((replica) => new StoreClient(cluster.layout, replica));

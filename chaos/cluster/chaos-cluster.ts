@@ -27,7 +27,7 @@ export interface ChaosClusterOptions {
   readonly movesPodsSoon: boolean;
   /** true if each replica gets a disk whose power can be cut */
   readonly hasLoopDisks: boolean;
-  /** another version of Kuorum, see `otherVersion`. Every second replica begins with it */
+  /** another version of Kuorum, see `otherVersion`. Every second replica runs that version at first */
   readonly mixWith?: string | undefined;
   readonly dataDir: string;
   readonly signal: AbortSignal;
@@ -156,7 +156,7 @@ export class ChaosCluster {
     return new NodeShell(this.layout, node);
   }
 
-  /** Resolves when the node is ready. */
+  /** Starts a node, and resolves when it is ready. */
   async startNode(name: string): Promise<void> {
     if (!this.#closed) await this.#cluster.startComponent(name);
   }
@@ -172,7 +172,10 @@ export class ChaosCluster {
     return place;
   }
 
-  /** Returns how often the replica was started. The number identifies its current process. */
+  /**
+   * Returns how often the replica was restarted by `start`, `replace` or `heal`. The number identifies its current
+   * process.
+   */
   runOf(name: string): number {
     return this.#starts.get(name) ?? 0;
   }

@@ -8,7 +8,7 @@ import { hasLoopDevices } from '../../node/kubelet/volumes/loop-device.ts';
 const imageBytes = 2 * 1024 ** 3;
 /**
  * EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH: the file system stops at once, and writes neither data nor its
- * journal. Node.js has no ioctl.
+ * journal. It is a Perl script, because Node.js has no ioctl.
  */
 const shutdown = 'open(my $d, "<", $ARGV[0]) or die $!; my $f = pack("L", 2); ioctl($d, 0x8004587d, $f) or die $!';
 /** The weakest guarantees of ext4: neither a rename nor a commit of the journal writes a file's data. */
@@ -56,7 +56,7 @@ export class LoopDisk {
     return this.#inTurn(async () => {
       await run('perl', '-e', shutdown, this.#dir);
       await this.#unmount();
-      // another mount namespace may still hold the old file system, and write to its image later
+      // mount a copy, because another mount namespace may still hold the old file system and write to its image later
       await run('cp', '--sparse=always', this.#image, `${this.#image}.new`);
       renameSync(`${this.#image}.new`, this.#image);
       await this.#mount();

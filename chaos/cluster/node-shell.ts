@@ -15,22 +15,23 @@ let programs = 0;
 
 /** Runs programs in a node with real containers: in its network and PID namespaces. */
 export class NodeShell {
-  readonly #first: InitProcess;
+  readonly #init: InitProcess;
   readonly #apiPort: number;
 
   constructor(layout: Layout, node: string) {
-    this.#first = namespacesOf(layout).initOf(node);
+    this.#init = namespacesOf(layout).initOf(node);
     this.#apiPort = layout.config.port;
   }
 
   /** False if the node simulates its pods, or does not run. */
   get exists(): boolean {
-    return this.#first.pid !== undefined;
+    return this.#init.pid !== undefined;
   }
 
   /**
-   * Drops all packets between the node and the others.
-   * The API server and the kubelet reach each other through the node's loopback, so their ports there are blocked too.
+   * Drops all packets between this node and the rest of the cluster.
+   * The API server and the kubelet reach each other through the node's loopback, so their ports are blocked on the
+   * loopback too.
    */
   async cut(): Promise<void> {
     const ports = `{ ${this.#apiPort}, ${kubeletPort} }`;
@@ -77,12 +78,12 @@ export class NodeShell {
   /** Runs a shell program in the node, and returns its output. Throws if it fails. */
   async #run(program: string): Promise<string> {
     const name = `chaos-${process.pid}-${++programs}`;
-    const path = join(this.#first.folder, name);
+    const path = join(this.#init.folder, name);
     const code = `${path}.code`;
     const steps = ['PATH=$PATH:/usr/sbin:/sbin', `${program} >${name}.output 2>&1`, `echo $? >${name}.code`];
-    await this.#first.run(name, steps.join('\n'));
+    await this.#init.run(name, steps.join('\n'));
     while (!existsSync(code) || !readFileSync(code, 'utf8').endsWith('\n')) {
-      if (this.#first.pid === undefined) throw new Error('the node has ended');
+      if (this.#init.pid === undefined) throw new Error('the node has ended');
       await sleep(pollMs);
     }
     const text = readFileSync(`${path}.output`, 'utf8');

@@ -125,8 +125,8 @@ interface Damage {
 }
 
 /**
- * Checks that the member refuses the file and names the offset.
- * Then restores the file from a copy, as the error advises.
+ * Starts the member with the damaged file, and checks that it exits and names the file and offset. Then undoes the
+ * damage and starts it again. Returns a description of the problem, if there is one.
  */
 async function healDamaged(
   { cluster }: InjectionContext,
@@ -151,7 +151,10 @@ async function healDamaged(
 
 const flipped = 'a bit of it is flipped';
 
-/** Flips a bit in an acknowledged record that intact records follow. A crash cannot cause such damage. */
+/**
+ * Flips a bit in an acknowledged record in the middle of the log, with intact records after it. A crash cannot cause
+ * such damage.
+ */
 function flipInLog({ planned }: InjectionContext, file: string): { detail: string; undo: () => void } {
   const lastSound = Math.floor(recordsEnd(file, readFileSync(file)) / 2);
   if (lastSound < segmentHeaderBytes + 2 * recordHeaderBytes) throw new NotNowError(`${file} is too short`);
@@ -188,7 +191,10 @@ export const lastingDamage: Inject = async (strike) => {
   }));
 };
 
-/** Flips a bit in a snapshot. If the member's database is newer, it does not need the file and may start. */
+/**
+ * Flips a bit in a snapshot. If the member's database is newer than the snapshot, the member does not need the file and
+ * may start.
+ */
 export const flippedSnapshot: Inject = (strike) =>
   damageStopped(strike, 'snap', (victim, file) => {
     const at = Math.floor(strike.planned.strength * statSync(file).size);
@@ -218,7 +224,7 @@ export const tornSnapshot: Inject = (strike) =>
     };
   });
 
-/** Leaves an incomplete record, as a crash during a write does. The member must repair it itself. */
+/** Leaves an incomplete record, as a crash during a write does. The member must repair its log without help. */
 export const tornLog: Inject = (strike) =>
   damageStopped(strike, 'wal', (victim, file) => {
     const bytes = readFileSync(file);

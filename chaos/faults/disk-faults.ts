@@ -21,7 +21,7 @@ export const arm = (
   terms: string | undefined,
 ): Promise<void> => orNotNow(cluster.faultPoint(victim, point, terms));
 
-/** Delays every sync of the log. A restart of the process ends the fault. */
+/** Delays every sync of the log. The fault also ends if the process restarts. */
 export const slowDisk: Inject = async (strike) => {
   const victim = victimOf(strike);
   const ms = 100 + Math.round(strike.planned.strength * 900);

@@ -24,7 +24,7 @@ const againMs = 2000;
 
 /** The loop of a run: it carries out the faults of a plan, one by one unless they overlap. */
 export class FaultRunner {
-  /** the entries of the scenario whose fault has begun */
+  /** the scenario's entries whose fault has been injected at least once */
   readonly happened = new Set<FaultEntry>();
   /** why an entry's fault was last skipped */
   readonly skipped = new Map<FaultEntry, string>();
@@ -85,12 +85,15 @@ export class FaultRunner {
     await Promise.all(this.#recoveries);
   }
 
-  /** Returns the targets, or why there are none. A fault whose time or target the user has chosen waits for them. */
+  /**
+   * Returns the targets, or why there are none. If the fault is part of an ordered list or names its target, waits a
+   * while for a target to become available.
+   */
   async #victims(planned: PlannedFault): Promise<readonly string[] | string> {
     const { cluster, sampler, scenario } = this.#run;
     const { signal } = this.#options;
     const serves = (name: string): boolean => this.struck.includes(name) || sampler.serves(name);
-    // a cluster survives only the loss of a minority
+    // first let the replicas recover from earlier faults, because a cluster survives only the loss of a minority
     if (!isTimedAndHarmless(planned)) await until(() => cluster.names.every(serves), recoveryMs, signal);
     let victims: readonly string[] | string = 'the API does not list pods';
     const choose = async (): Promise<boolean> => {
@@ -123,8 +126,8 @@ export class FaultRunner {
   }
 
   /**
-   * Injects a fault. If the scenario lists it and it is impossible right now, retries it, because the run is incomplete
-   * without it.
+   * Injects a fault. A fault of an ordered list that is impossible right now is retried, because the run would be
+   * incomplete without that fault.
    */
   async #attempt(planned: PlannedFault, victims: readonly string[], number = 1): Promise<void> {
     await this.#strike(planned, victims);

@@ -13,7 +13,7 @@ export interface FaultSettings extends Placed {
   readonly namespace?: string;
   /** the number of pods, by default 1 */
   readonly count?: number | 'all';
-  /** since the start of the run */
+  /** the fault's start time, counted from the start of the run */
   readonly atMs?: number;
   readonly durationMs?: TimeRange;
   readonly weight: number;

@@ -10,8 +10,8 @@ import { cutPods, killPods, pausePods } from './pod-faults.ts';
 import { changeVersion, cutReplicaPower, jumpClock, kill, pause, replace, stop } from './process-faults.ts';
 
 /**
- * - `own-cluster`: chaos has started it, with proxies between the replicas and with fault points, and may damage its
- *   data
+ * - `own-cluster`: chaos has started the cluster itself, with proxies between the replicas and with fault points, and
+ *   may damage its data
  * - `loop-disks`: the replicas' folders are on loop devices
  * - `other-version`: `--mix-with`
  * - `containers`: pods are not simulated
@@ -24,7 +24,7 @@ export interface FaultKind {
   readonly hits: 'one' | 'all' | 'minority' | 'node' | 'pods';
   /** the default, if the scenario sets no duration */
   readonly durationMs: TimeRange;
-  /** absent if it loses no data and works in any cluster */
+  /** what the fault requires of the cluster; absent if it loses no data and works in any cluster */
   readonly needs?: readonly Need[];
   /** the smallest cluster in which this fault is possible and differs from others; by default 1 */
   readonly replicasMin?: number;

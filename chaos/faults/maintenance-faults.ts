@@ -37,7 +37,7 @@ const defragmentation: Maintenance = {
   },
 };
 
-/** Calls `onSent` just before the call is sent. */
+/** Runs the maintenance operation on the victim. Calls `onSent` just before its call is sent. */
 async function runAtVictim(
   maintenance: Maintenance,
   strike: InjectionContext,

@@ -37,7 +37,10 @@ const otherReplicaOf = (strike: InjectionContext): string => {
 
 const dropBothWays = onLinks((strike) => bothWays(strike.victims, others(strike)), 'drop');
 
-/** In a cluster without our proxies, the replica drops the messages itself. */
+/**
+ * Cuts the victims off from the other replicas. In a cluster without our proxies, the replica drops the messages
+ * itself.
+ */
 export const partition: Inject = async (strike) => {
   const { cluster } = strike;
   if (cluster.network !== undefined) return dropBothWays(strike);

@@ -32,7 +32,7 @@ const put = (client: GrpcClient, timeoutMs: number): Promise<unknown> =>
 
 /**
  * With `--auth`, permissions change all the time.
- * A write that is refused for that reason has gone through the log like any other.
+ * A write that is refused because of such a change has still gone through the Raft log, so it counts as answered.
  */
 function ignoreAuthChange(error: unknown): void {
   if (!messageOf(error).includes('revision of auth store is old')) throw error;

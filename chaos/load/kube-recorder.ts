@@ -57,8 +57,8 @@ export class KubeRecorder {
   }
 
   /**
-   * Sends a request and counts it. Returns undefined if there is no response, or if the response leaves the outcome
-   * unknown (5xx).
+   * Sends a request and counts it. Returns undefined if there is no response, or if its status is 5xx or 429. The
+   * outcome then counts as unknown.
    */
   async ask(
     rest: RestClient,

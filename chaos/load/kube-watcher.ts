@@ -17,7 +17,7 @@ const goneStatus = 410;
  */
 const connectionSeconds = 4;
 
-/** Watches all ConfigMaps. If its connection ends, it continues at the same version. */
+/** Watches the load's ConfigMaps. If its connection ends, it resumes from the last version that it has seen. */
 export class KubeWatcher implements KubeLoadClient {
   readonly #context: KubeLoadContext;
   readonly #rest: RestClient;

@@ -178,7 +178,7 @@ export class Lister implements KubeLoadClient {
   async run(): Promise<void> {
     const { recorder, names, periodMs } = this.#context;
     while (!this.#stopped) {
-      // older objects no longer change
+      // record only the most recently named objects, because most older ones no longer change
       await recorder.list(this.#rest, [...names].slice(-3 * objectsPerWriter));
       await pause(periodMs * 8, this.#context.stopping);
     }

@@ -98,7 +98,7 @@ export class Load {
     this.#watching.push(...this.#etcdWatchers.map(begin));
   }
 
-  /** Returns the version at which watches begin. */
+  /** Creates the namespace and the counters. Returns the version at which watches begin. */
   async #prepareKube(): Promise<number> {
     const rest = RestClient.of(this.#options.cluster.layout.kubeconfig);
     const deadline = performance.now() + settleMs;
@@ -145,8 +145,8 @@ export class Load {
   }
 
   /**
-   * Stops all clients once the cluster works again, all objects have been read a last time, and the watches have
-   * reached the last write. Returns the problems that remain after a minute.
+   * Stops the clients, makes a last write to each API, and reads the ConfigMaps once more. Stops the watchers once they
+   * have seen the last write. Returns the problems that remain after a minute per API.
    */
   async finish(): Promise<string[]> {
     this.#stopping.abort();

@@ -69,7 +69,7 @@ export class TruthWatch {
           resolve();
         },
       );
-      // the replica may be paused, so switch to another one
+      // a silent replica may be paused, so switch to another one after a timeout
       const silence = setTimeout(() => open.cancel(), silentMsMax);
       this.#cancel = () => open.cancel();
       if (this.#stopped) open.cancel();

@@ -33,7 +33,7 @@ export class WatchLoadClient {
   #seen = 0;
   #at: number;
   #stopped = false;
-  /** true if the open watch must stay open */
+  /** true once `comeTo` has begun: the current watch then stays open after its planned time */
   #stays = false;
   #open: { readonly watch: Watch; readonly stream: OpenWatch } | undefined;
   #cancel = (): void => {};

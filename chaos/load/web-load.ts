@@ -85,7 +85,9 @@ const clients: DaemonSet = {
 };
 const service: Service = { metadata, spec: { selector: labels, ports: [{ port: 80, targetPort: 8080 }] } };
 
-/** A Deployment of real containers with a Service, which must answer while any one node fails. */
+/**
+ * A Deployment of real containers with a Service, which must answer again once its pods have moved off a failed node.
+ */
 export class WebLoad {
   readonly #client: KubeClient;
   readonly #rest: RestClient;

@@ -25,7 +25,7 @@ export const plainViolation =
 /** Runs our own clients as the load, and checks everything that they observed. */
 export class ClientLoad implements Part {
   readonly load: Load;
-  /** both are known after `finish` */
+  /** `figures` and `history` are set by `finish` */
   figures: ClientFigures | undefined;
   history: History | undefined;
   readonly #run: Run;

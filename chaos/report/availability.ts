@@ -33,10 +33,16 @@ function* gaps(times: readonly number[]): Generator<Outage> {
   for (let i = 1; i < times.length; i++) yield { fromMs: times[i - 1]!, toMs: times[i]! };
 }
 
-/** The longest outage that passes. Faults are much shorter than this, and always leave or restore a majority. */
+/**
+ * The longest outage that is not a violation. Faults are much shorter than this, and always leave or restore a
+ * majority.
+ */
 const outageMaxMs = 60_000;
 
-/** `allowedMs` is the time for which the user's faults or pauses may stop writes. */
+/**
+ * Describes each outage that is longer than `outageMaxMs` plus `allowedMs`. `allowedMs` covers the fault durations and
+ * the pauses between calls that the user has chosen.
+ */
 export const tooLong = (api: string, { outages }: Availability, allowedMs = 0): string[] =>
   outages
     .filter((outage) => lengthOf(outage) > outageMaxMs + allowedMs)
@@ -47,7 +53,7 @@ export const tooLong = (api: string, { outages }: Availability, allowedMs = 0): 
 
 const lengthOf = ({ fromMs, toMs }: Outage): number => toMs - fromMs;
 
-/** Only the time after `fromMs` counts, because clients still connect before the first fault. */
+/** Only the time after `fromMs` counts, because before the first fault the clients may still be connecting. */
 export function availabilityOf(done: readonly Done[], endMs: number, fromMs = 0): Availability {
   const all = [...gaps(acknowledgedAt(done, fromMs, endMs))];
   const outages = all.filter((gap) => lengthOf(gap) > outageMinMs);

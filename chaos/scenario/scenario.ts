@@ -23,7 +23,7 @@ export interface ReadyExpectation extends Placed {
 }
 export interface RunExpectation extends Placed {
   readonly run: string;
-  /** how long the command is repeated; absent: it runs once */
+  /** how long a failing command is retried after each fault; absent: no retries */
   readonly withinMs?: number;
 }
 export type Expectation = WritesExpectation | ReadyExpectation | RunExpectation;
@@ -86,7 +86,8 @@ function lackOf({ fault, target }: FaultEntry, { replicas, nodes, lacks }: Clust
 
 /**
  * Returns the scenario without the faults that the cluster does not support, and reports which ones it has dropped.
- * Throws a UserError if such a fault is part of an ordered list or names a target, or if only extra faults remain.
+ * Throws a UserError if an unsupported fault is part of an ordered list or names a target, or if only extra faults
+ * remain.
  */
 export function fitScenario(scenario: Scenario, offer: ClusterCapabilities, tell: (text: string) => void): Scenario {
   const faults = scenario.faults.filter((entry) => lackOf(entry, offer) === undefined);

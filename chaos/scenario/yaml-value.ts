@@ -65,7 +65,7 @@ export class YamlValue {
     return isMap(this.#node);
   }
 
-  /** `problem` follows the key in the message, such as "must be a list". */
+  /** Throws a UserError that names file, line and key, followed by `problem`, such as "must be a list". */
   refuse(problem: string): never {
     throw new UserError(`${this.place}: ${this.#name} ${problem}`.slice(0, problemCharactersMax), 2);
   }

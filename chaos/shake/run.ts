@@ -97,7 +97,7 @@ export interface Run {
   readonly durationMs: number;
   /**
    * the first step that ended in a different state from the reference.
-   * A run without faults continues, and has the differences of all steps
+   * A run without faults continues after a mismatch, so it has the last such step and the differences of all steps
    */
   readonly mismatch?: { readonly step: number; readonly differences: readonly Difference[] };
 }

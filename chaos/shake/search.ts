@@ -48,7 +48,10 @@ export class LateChange extends Error {
 const symptomOf = ({ differences }: Mismatch): string => differences[0]!.symptom;
 const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
-/** Matches an id or a short prefix. A full id must not match the ids of later occurrences, which begin with it. */
+/**
+ * Matches a whole id, or a prefix of at most three of its colon-separated parts. A full id must not match the ids of
+ * later occurrences, which begin with it.
+ */
 const matchesId = ({ id }: Plan, wanted: string): boolean =>
   id === wanted || (id.startsWith(`${wanted}:`) && wanted.split(':').length < 4);
 
@@ -181,7 +184,9 @@ export class Search {
     else this.#decide(plan, outcome === 'slow' ? 'passed' : outcome);
   }
 
-  /** Runs a plan alone and with the long timeouts, while a clean run waits equally long. */
+  /**
+   * Runs a plan alone and with the long timeouts (`timeoutMs`, `retryTimeoutMs`), while a clean run waits equally long.
+   */
   async #repeat(plan: Plan, first: Mismatch): Promise<Run> {
     const recording = this.#settings.recordingOf(plan.id);
     const repeat = (): Promise<Run> => this.#experiment({ faults: [plan.fault], isRepetition: true, recording }, true);

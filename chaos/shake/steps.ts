@@ -23,7 +23,7 @@ export interface Step {
 }
 
 export interface Scenario {
-  /** exists before the operator starts */
+  /** the objects that exist before the operator starts */
   readonly setup: readonly Manifest[];
   readonly steps: readonly Step[];
   /** `namespace/name` of the operator's ServiceAccount; undefined for full permissions */
@@ -59,7 +59,7 @@ function namesIn(folder: string): string[] {
       ? numberOf(name) >= 0
       : (numberOf(name) >= 0 && /\.(ya?ml|json)$/i.test(name)) ||
         (isManifestName(name) && !/^package(-lock)?\.json$/.test(name));
-  // editors keep their own files there, and Emacs leaves a dangling link
+  // skip hidden files: editors keep their own files in the folder, and Emacs leaves a dangling link
   const names = readdirSync(folder).filter((name) => !name.startsWith('.') && isStep(name));
   if (names.length === 0) throw new UserError(`${folder} has no manifests, such as 00-crd.yaml and 01-apply.yaml`);
   return names.sort((a, b) => numberOf(a) - numberOf(b) || (a < b ? -1 : 1));
@@ -94,7 +94,7 @@ function accountIn(setup: readonly Manifest[]): string | undefined {
 
 /**
  * Returns the Deployment that runs with the operator's ServiceAccount.
- * If the setup has no role bindings, it is found by its name.
+ * If there is none, returns a Deployment with `operator` or `controller` in its name.
  */
 function ownDeployment(setup: readonly Manifest[], account: string | undefined): Deployment | undefined {
   const accounts = account === undefined ? accountsWithRights(setup) : [account];
@@ -152,7 +152,7 @@ export async function readScenario(folder: string, account: string | undefined, 
   for (const [index, { name, action, objects }] of files.entries()) {
     const isInstall = numberOf(name) <= 0 && actionOf(name) === undefined;
     const isFirst = action === 'apply' && steps.length === 0;
-    // the last file is always a step, even if it has such kinds, because the operator may watch them
+    // the last file is always a step, even if it has kinds that match `installing`, because the operator may watch them
     const mayInstall = isFirst && actionOf(name) === undefined && index < files.length - 1;
     const own: Manifest[] = [];
     for (const object of objects) {

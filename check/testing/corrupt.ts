@@ -77,7 +77,9 @@ export function mutateRandomOperation<H extends History>(random: Random, history
   return replaced(history, i, hasOutcome ? { ...operation, return: operation.return ?? Infinity } : operation);
 }
 
-/** Returns the history with one wrong answer, and that operation's id, or undefined if the change fits no operation. */
+/**
+ * Returns the history with one wrong answer, and that operation's id, or undefined if `change` applies to no operation.
+ */
 export function injectWrongAnswer<H extends History>(
   random: Random,
   history: H,

@@ -48,7 +48,7 @@ interface HttpResult {
   readonly body: string;
 }
 
-/** Returns the status code, the result of an access review, or the impersonated identity. */
+/** Reduces a response to a verdict: its status code, an access review's result, or the impersonated identity. */
 function verdictOf({ path }: Call, { code, body }: HttpResult): string {
   // on non-resource paths, the two servers accept different methods, so we only compare whether access is allowed
   if (code !== 403 && !/^\/apis?\/.*v1\//.test(path)) return code === 400 ? '400' : 'yes';
@@ -70,7 +70,7 @@ export class CasePlayer {
     this.#session.destroy();
   }
 
-  /** Creates the objects that requests name. */
+  /** Creates the objects that the generated requests refer to. */
   async prepare(): Promise<void> {
     const create = (path: string, name: string, spec?: object): Promise<string> =>
       this.#must({ method: 'POST', path, body: { metadata: { name }, spec } });

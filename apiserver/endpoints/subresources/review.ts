@@ -9,7 +9,7 @@ import { writeOptions } from '../request-options.ts';
 
 /** POST of a review, which is answered with its status and never stored. */
 export async function review(ctx: RequestContext, info: ResourceInfo, endpoint: ReviewEndpoint): Promise<void> {
-  // a review is not stored, so it has no columns
+  // a review is not stored, so it cannot be shown as a Table
   const form = { ...negotiateOrThrow(ctx, undefined, false), as: 'object' as const };
   if (ctx.user === undefined) throw newUnauthorized();
   const object = objectOf(ctx, info, writeOptions(ctx, 'CreateOptions'));

@@ -23,7 +23,7 @@ const partialKind = { group: 'meta.k8s.io', version: 'v1', kind: 'PartialObjectM
 const jsonFrame = (type: EventType, json: string): Uint8Array =>
   encoder.encode(`{"type":"${type}","object":${json}}\n`);
 
-/** Encodes events in the client's format. If all clients get the same bytes, they are made only once. */
+/** Encodes events in the client's format. Watches with the same format share the encoded bytes, except for Tables. */
 export class WatchFrames {
   readonly #ctx: RequestContext;
   readonly #entry: ResourceEntry;
@@ -71,7 +71,7 @@ export class WatchFrames {
     return frame(encodeWatchEvent(type, object, isPartial ? partialKind : gvkOf(this.#entry)));
   }
 
-  /** Makes a Table. Only the first one of a watch has columns. */
+  /** Makes a Table. Only the first Table of a watch has column definitions. */
   #table(object: KubeObject): KubeObject {
     const noHeaders = !this.#isFirst;
     this.#isFirst = false;

@@ -89,7 +89,7 @@ function* initialFrames(start: Start, options: ListOptions, frames: WatchFrames)
   if (start.marksInitialEnd && options.allowWatchBookmarks) yield () => frames.bookmark(start.after, true);
 }
 
-/** Waits until the cache has reached the first version of the watch. */
+/** Waits until the cache is recent enough for the watch to start. */
 async function prepare({ storage }: ResourceRequest, options: ListOptions): Promise<void> {
   const { cache } = storage.store;
   const { resourceVersion } = options;

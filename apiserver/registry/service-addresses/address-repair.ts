@@ -3,7 +3,10 @@ import type { IPAddress } from '../../../api/types/networking-v1.ts';
 import { addToGroup } from '../../../base/grouped.ts';
 import { canonical, clusterIpsOf, isManaged, isReservedFor } from './address-object.ts';
 
-/** A real kube-apiserver reserves an address before it writes the Service, and gives up after this time. */
+/**
+ * A real kube-apiserver reserves an address before it writes the Service, and abandons the write after this time. So a
+ * younger reservation without a Service may still get one.
+ */
 const unfinishedMs = 60_000;
 
 export interface AddressRepair {
@@ -13,7 +16,8 @@ export interface AddressRepair {
 }
 
 /**
- * Finds Services whose address is not reserved, so that another one could get it, and reservations without a Service.
+ * Finds Services whose address is not reserved, so that another Service could get it, and reservations without a
+ * Service.
  * Both happen if users change IPAddresses, or if another API server stops between writing the IPAddress and the
  * Service.
  */

@@ -67,7 +67,7 @@ const keepsFamilies = (spec: ServiceSpec, before: ServiceSpec | undefined): bool
 
 /**
  * Adds the policy and families. `served` are the families of the cluster's ranges, the default first.
- * Throws if the Service requests others.
+ * Throws if the Service requests another family.
  */
 export function settleIpFamilies(service: Service, old: Service | undefined, served: readonly string[]): void {
   const { spec } = service;

@@ -184,7 +184,7 @@ export class ServiceAddresses implements Allocator {
     return undefined;
   }
 
-  /** Chooses the node ports, and returns those of the Service. */
+  /** Checks the requested node ports and allocates the missing ones. Returns all node ports in `spec.ports`. */
   #settleNodePorts(service: Service, before: Service | undefined, taken: ReadonlySet<number>): Set<number> {
     const ports = service.spec?.ports ?? [];
     const own = new Set(nodePortsOf(before));
@@ -246,7 +246,10 @@ export class ServiceAddresses implements Allocator {
     throw newInternalError('failed to allocate a nodePort: range is full');
   }
 
-  /** `freeAt` is the revision at which the new ports were free. */
+  /**
+   * Returns the guards and operations that reserve the Service's new addresses and ports, and release those that it no
+   * longer has. `freeAt` is the revision at which the new ports were free.
+   */
   #difference(service: Service, before: Service | undefined, freeAt: number): ReservedKeys {
     const guards: Guard[] = [];
     const operations: Operation[] = [];

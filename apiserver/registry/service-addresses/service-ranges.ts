@@ -37,7 +37,10 @@ export class ServiceRange {
     return this.family === 'IPv6' || offset < this.#block.size - 1n;
   }
 
-  /** Addresses below this offset are only for Services that request them explicitly. */
+  /**
+   * Addresses below this offset are for Services that request them explicitly. Other Services get one only if the rest
+   * of the range is full.
+   */
   get staticBand(): number {
     if (this.size <= 16) return 0;
     return Math.min(256, Math.max(16, Math.floor(this.size / 16)));

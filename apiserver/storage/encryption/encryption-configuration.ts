@@ -163,7 +163,10 @@ export const transformerFor = (
 ): ValueTransformer | undefined =>
   transformers.get(keyOf(resource)) ?? transformers.get(`*.${resource.group}`) ?? transformers.get('*.*');
 
-/** Throws an Error with the field path and the reason, but never with secrets. */
+/**
+ * Returns the transformers of a parsed configuration. If it is invalid, throws an Error with the field path and the
+ * reason, but never with secrets.
+ */
 export function readEncryptionConfiguration(document: unknown): Transformers {
   if (!isObject(document)) throw new Error('an EncryptionConfiguration is expected');
   const { apiVersion, kind, resources } = document;

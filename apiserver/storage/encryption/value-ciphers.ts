@@ -18,7 +18,7 @@ const cbcBlockBytes = 16;
 const boxNonceBytes = 24;
 const boxTagBytes = 16;
 
-/** Nonce, ciphertext and tag. It also authenticates the key in the store. */
+/** AES-GCM. A sealed value is nonce, ciphertext and tag. The tag also covers the value's key in the store. */
 export function aesGcm(key: Uint8Array): ValueCipher {
   const algorithm = `aes-${(key.length * 8) as 128 | 192 | 256}-gcm` as const;
   return {
@@ -45,7 +45,7 @@ export function aesGcm(key: Uint8Array): ValueCipher {
   };
 }
 
-/** Initialization vector, and ciphertext with PKCS#7 padding. This cipher has no authentication. */
+/** AES-CBC, without authentication. A sealed value is the initialization vector and the PKCS#7-padded ciphertext. */
 export function aesCbc(key: Uint8Array): ValueCipher {
   const algorithm = `aes-${key.length * 8}-cbc`;
   return {

@@ -1,6 +1,7 @@
 /**
- * Compares `kuorum apiserver` on three members of `kuorum etcd` with kube-apiserver on three of etcd. They take turns,
- * with default settings. It uses the generator and the workloads of `kuorum bench`, and some more.
+ * Compares `kuorum apiserver` on three members of `kuorum etcd` with kube-apiserver on three of etcd. Both run with
+ * default settings, and are measured in turn. It uses the load generator and the workloads of `kuorum bench`, and some
+ * more workloads.
  *
  *     npm run bench -- api [--rounds 3] [--seconds 2] [--only PART-OF-NAME ...]
  */

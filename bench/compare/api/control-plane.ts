@@ -49,7 +49,7 @@ export class ControlPlane {
     const server = await startKubeApiserver({
       program: store.peer === 'kuorum' ? 'kuorum' : realProgram('kube-apiserver'),
       folder: mkdtempSync(join(store.folder, 'apiserver-')),
-      // our API server connects to the first URL first
+      // list the leader first, because our API server prefers the first URL
       etcdServers: [...new Set([leader, ...store.members])].map(({ clientUrl }) => clientUrl),
     });
     this.servers.push(server);

@@ -16,12 +16,13 @@ import { Results } from '../report/comparison.ts';
 const { values: flags } = parseArgs({
   options: {
     seconds: { type: 'string', default: '60' },
-    // Certificates, caches and first objects are ready by then. V8 still optimizes code for some minutes
+    // seconds before the measurement. Certificates, caches and first objects are ready by then, but V8 optimizes code
+    // for some more minutes
     settle: { type: 'string', default: '30' },
     replicas: { type: 'string', default: '3' },
     nodes: { type: 'string', default: '2' },
     runtime: { type: 'string', default: 'auto' },
-    // V8 compiles and collects garbage at different times in each start
+    // several starts give a better figure, because V8 compiles and collects garbage at different times in each
     starts: { type: 'string', default: '1' },
   },
 });

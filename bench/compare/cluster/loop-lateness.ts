@@ -11,10 +11,10 @@ const portStep = 10;
  */
 export const latenessMetrics = { 'own lateness': delayNames[1], lateness: delayNames[0] };
 
-/** Maps each bucket's bound to how often the delay was below it, for all replicas together. */
+/** Maps each bucket's upper bound in seconds to the number of delays up to that bound, summed over all replicas. */
 export type Buckets = Map<number, number>;
 
-/** Reads how late the event loops of all replicas were since their start. */
+/** Reads the histogram of the event loop delays of all replicas since their start. */
 export async function latenessOf(
   metric: string,
   { port, kubeconfig }: LocalCluster,

@@ -5,7 +5,7 @@
  *   npm run bench -- size [--nodes 500] [--times 10]
  *
  * For each simulated node there are six pods and eighteen ConfigMaps.
- * Prints the figures of both sizes, and the second divided by the first.
+ * Prints the figures of both sizes, and the ratio of the larger size's figure to the smaller size's.
  */
 import { parseArgs } from 'node:util';
 import { sleep, systemClock } from '../../../base/clock.ts';

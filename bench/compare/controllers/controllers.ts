@@ -5,9 +5,10 @@
  *   npm run bench -- controllers [--rounds 1] [--nodes 1000] [--pods 3000] [--objects 10000] [--lost 100] [--whole]
  *   [--limited]
  *
- * With --whole, the real ones work on a real kube-apiserver and etcd, and CPU time and memory are those of the whole
- * control planes. The real ones send only 20 requests per second by default, which would take an hour here, so they run
- * without that limit unless you pass --limited. It needs kube-controller-manager and kube-scheduler (npm run peers).
+ * With --whole, the real controllers and scheduler work on a real kube-apiserver and etcd, and CPU time and memory are
+ * those of the whole control planes. The real ones send only 20 requests per second by default, which would take an
+ * hour here, so they run without that limit unless you pass --limited. It needs kube-controller-manager and
+ * kube-scheduler (npm run peers).
  */
 import { parseArgs } from 'node:util';
 import { createKubeClient } from '../../../client/kube-client.ts';

@@ -4,8 +4,8 @@
  *
  *   npm run bench -- scheduler [--nodes 1000] [--pods 900] [--kinds plain,spread,anti]
  *
- * The real one sends only 50 requests per second by default, so it also runs without that limit. kube-scheduler must be
- * in PATH.
+ * The real one sends only 50 requests per second by default, so it is also measured without that limit. It is skipped
+ * if kube-scheduler is not installed.
  */
 import { parseArgs } from 'node:util';
 import { LoggedProcess } from '../../../testing/logged-process.ts';

@@ -1,7 +1,7 @@
 /**
  * `npm run figures` runs the benchmarks of measurements.ts one at a time, and writes their figures into the README and
- * docs/reference/benchmarks.md. It skips those whose raw file is of the current commit, so it resumes after an
- * interruption. With `-- --pages` it measures nothing.
+ * docs/reference/benchmarks.md. It skips benchmarks whose raw file was measured at the current commit, so it resumes
+ * after an interruption. With `-- --pages` it measures nothing.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';

@@ -2,7 +2,7 @@ import type { CpuProfile } from './cpu-profiler.ts';
 
 export interface Share {
   readonly name: string;
-  /** the share of the process' working time */
+  /** the share of the time in which the process was not idle */
   readonly percent: number;
 }
 

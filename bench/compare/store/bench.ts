@@ -6,10 +6,10 @@
  *   npm run bench -- [--rounds 5] [--minutes 18] [--only PART-OF-NAME ...] [--quick] [--etcd PATH] [--no-big]
  *                    [--tls both|on|off] [--seconds 2]
  *
- * It first measures stores with a million keys, and then the workloads. Each round has new processes. A round of the
- * workloads is skipped if it would end after `--minutes`. `--seconds` is the length of each phase. `--quick` runs one
- * round of the main workloads with phases of 1.5 s. It skips the big stores unless `--only` names them, and then fills
- * them with only 100,000 keys.
+ * It first measures stores with a million keys, and then the workloads. Each round has new processes. A later round of
+ * the workloads is skipped if it would end after `--minutes`. `--seconds` is the length of each phase. `--quick` runs
+ * one round of the main workloads with phases of 1.5 s. It skips the big stores unless `--only` names them, and then
+ * fills them with only 100,000 keys.
  */
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../../base/clock.ts';
@@ -53,7 +53,7 @@ const withTls = { both: [false, true], on: [true], off: [false] }[flags.tls];
 if (withTls === undefined) throw new Error('--tls both|on|off');
 const etcd = flags.etcd ?? realEtcd();
 
-/** `--only puts` and `--only put` both match. */
+/** True if `--only` selects the workload. A singular matches too: `put, 1` selects `puts, 1 in flight`. */
 const isNamed = (name: string): boolean =>
   flags.only.some((part) => name.includes(part) || name.replace('s,', ',').includes(part));
 const isWanted = (name: string, isMain: boolean): boolean =>

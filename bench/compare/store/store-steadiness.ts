@@ -38,7 +38,10 @@ async function load(group: StoreProcesses): Promise<{ perSecond: number; failed:
 const compactEveryMs = 10_000;
 const keptRevisions = 300_000;
 
-/** Compacts the store until `ending`. Otherwise the load reaches the quota of 2 GiB within five minutes. */
+/**
+ * Compacts the store periodically until `ending` aborts. Otherwise the load reaches the quota of 2 GiB within five
+ * minutes.
+ */
 async function compactNowAndThen(group: StoreProcesses, ending: AbortSignal): Promise<void> {
   while (!ending.aborted) {
     await sleep(compactEveryMs, systemClock, ending).catch(() => {});

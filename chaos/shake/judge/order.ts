@@ -2,7 +2,7 @@
 import type { Fault } from '../run.ts';
 import type { Plan } from './plans.ts';
 
-/** One run that tries plans of the same fault type. It may still be in progress. */
+/** A turn is one run that tries several plans of the same fault type. It may still be in progress. */
 export interface Turn {
   readonly plans: readonly Plan[];
   /** the plan that has shown a symptom, and whether no earlier plan has shown that symptom */

@@ -90,7 +90,7 @@ function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
 /**
  * Ranks a restart whose cache shows the state at `moment`. Old state is dangerous if it makes the operator delete an
  * object that is needed now. So the best moments lie in a step with such a deletion, or at the end of the step before.
- * Restarts after later steps rank better, because more objects can be lost.
+ * Restarts after later steps run sooner, because more objects can be lost.
  */
 function oldStateRank(run: Run, step: number, moment: PastState, of: Watched | undefined, naming: Naming): number {
   const objectsAfter = (one: number) => run.steps[one]?.objects ?? [];
@@ -128,7 +128,8 @@ function oldStatePlans(run: Run, step: number, steps: readonly Step[], naming: N
       const isOfSteps = steps.some(({ objects }) => objects.some(({ kind }) => kind === one.kind));
       if (changed.includes(one) && (isOfSteps || then === step - 1))
         plans.push(plan({ step: then }, one, isOfSteps ? 0 : 3));
-      // skip the last turn, whose state is about the same as at the end of the step
+      // a `turn` is a significant change (`Change.isTurn`). Skip the last one, whose state is about the same as at the
+      // end of the step
       const turns = isOfSteps ? Math.min(occurrencesMax, (turnsOf(run, then, one) ?? 0) - 1) : 0;
       for (let turn = 1; turn <= turns; turn++) plans.push(plan({ step: then, turn }, one, turn / 8));
     }
@@ -166,7 +167,7 @@ export function plansOf(runs: readonly Run[], steps: readonly Step[], naming: Na
       ...stalePlans(run, index + 1, step),
     ]),
   ]);
-  // a write that only some clean runs have may not happen in the run with the fault
+  // rank a plan last if only some clean runs yield it, because its write may not happen in the run with the fault
   return [...grouped(all, ({ id }) => id).values()]
     .map((same) => ({ ...same[0]!, rank: same[0]!.rank + (same.length < runs.length ? 10 : 0) }))
     .sort((a, b) => a.rank - b.rank);

@@ -69,8 +69,9 @@ export function referenceOf(runs: readonly Run[], ignored: readonly Ignored[]): 
 }
 
 /**
- * Returns lines that list the fields that differ between clean runs. They are not compared, but the cause may be a race
- * in the operator. Omits passwords and certificates, which are expected to differ.
+ * Returns lines that list the fields that differ between clean runs. These fields are not compared. The user should see
+ * them, because the cause may be a race in the operator. Omits passwords and certificates, which are expected to
+ * differ.
  */
 export function describeUncomparedFields({ chance }: Reference): string[] {
   const fields = [...chance.keys()].filter((key) => !/^Secret \S+ data\.|\.caBundle$/.test(key));
@@ -107,7 +108,7 @@ function fieldDifferences(
       ? `${id} is deleted, but never goes away`
       : `${id} has ${path} ${shown(id, path, is)} instead of ${shown(id, path, should)}`;
     const rank = isStuck ? 1 : path.startsWith('status') ? 5 : path.startsWith('metadata') ? 4 : 2;
-    // a condition's messages only explain its status
+    // list a condition's message and reason after its status, because they only explain it
     return [
       { symptom: `${id} ${path}`, text, isFinal: false, rank: rank + (/\.(message|reason)$/.test(path) ? 0.25 : 0) },
     ];

@@ -9,7 +9,7 @@ export type State = ReadonlyMap<string, readonly Fields[]>;
 
 /** How the operator names its objects, as learned from clean runs. */
 export interface Naming {
-  /** names that all clean runs have */
+  /** names that both of the first two clean runs create, or that exist from the start */
   readonly stable: ReadonlySet<string>;
   /** the prefixes of the other names, the longest first */
   readonly prefixes: readonly string[];
@@ -95,7 +95,7 @@ function aliasesOf(objects: readonly KubeObject[], naming: Naming): Map<string, 
   return aliases;
 }
 
-/** `written` are the kinds that the operator writes. */
+/** Returns the objects in the form in which runs are compared. `written` are the kinds that the operator writes. */
 export function stateOf(objects: readonly KubeObject[], naming: Naming, written: ReadonlySet<string>): State {
   const aliases = aliasesOf(objects, naming);
   const compared = objects.filter(({ kind = '' }) => written.has(kind) || !derived.test(kind));

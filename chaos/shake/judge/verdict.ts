@@ -23,7 +23,7 @@ export function firstVerdicts(faults: readonly Fault[], run: Pick<Run, 'injected
 /** `slow`: the plan has passed, but the operator needed more time than the first run had allowed. */
 export type Verdict = 'failed' | 'passed' | 'slow' | 'not reached';
 
-/** Judges the repetition of a suspect plan, which has run alone and with the long timeouts. */
+/** Judges the repetition of a suspect plan, which has run alone and with `timeoutMs` in place of `settleMs`. */
 export function verdict(
   { injected, mismatch, steps }: Pick<Run, 'injected' | 'mismatch' | 'steps'>,
   settleMs: number,

@@ -23,14 +23,14 @@ import type { Testbed } from './testbed.ts';
 import { Traffic } from './traffic.ts';
 
 export interface ExperimentOptions {
-  /** absent in the first clean runs, which must be healthy instead */
+  /** what the run is compared with; absent in the first clean runs, which are only checked for a healthy state */
   readonly reference?: Reference;
   /** in the order of their steps */
   readonly faults?: readonly Fault[];
   readonly timing: Timing;
   /** the ignored fields for the first clean runs. Later runs take them from the reference */
   readonly ignored?: readonly Ignored[];
-  /** true if a wrong state must last for the long timeouts */
+  /** true if a wrong state counts as a mismatch only after `timeoutMs` or `retryTimeoutMs`, instead of `settleMs` */
   readonly isRepetition?: boolean;
   /** the run ends with this step. With a reference and without a fault, it waits there for late changes */
   readonly lastStep?: number;
@@ -225,8 +225,8 @@ export class Experiment {
   }
 
   /**
-   * Performs a step with retries, and resolves with the API's error if that persists. A step may depend on the
-   * operator's webhooks, finalizers or objects.
+   * Performs a step, and resolves with the API's error if four attempts fail. Retries are needed because a step may
+   * depend on the operator's webhooks, finalizers or objects.
    */
   async #perform(step: Step): Promise<string | undefined> {
     const { history } = this.#testbed;

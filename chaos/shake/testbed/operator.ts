@@ -14,7 +14,8 @@ export interface OperatorOptions {
 const logCharactersMax = 2 * 1024 * 1024;
 
 /**
- * Our own marker lines, and stack frames of JavaScript, Java, Go and Python, which would crowd out the error message.
+ * Lines to skip, because they would crowd out the error message: empty lines, our own marker lines, and stack frames of
+ * JavaScript, Java, Go and Python.
  */
 const noise = /^(\s*$|--- kuorum shake|\s+at |\t\S+\.go:\d|\S+\.\S+\(.*\)$|\s+File ")/;
 
@@ -91,8 +92,8 @@ export class Operator {
   kill(): void {
     const { pids } = this;
     this.#process = undefined;
-    // signal both process groups and descendants: only the group has orphans, and only the tree has those that left the
-    // group
+    // signal both process groups and descendants: orphaned processes are found only through their group, and processes
+    // that left the group only as descendants
     signalAll(
       pids.flatMap((pid) => [-pid, pid]),
       'SIGKILL',

@@ -45,7 +45,10 @@ const hopByHop =
 const forwardedHeaders = (headers: Headers): Headers =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => !hopByHop.test(name)));
 
-/** Node.js joins repeated headers with commas, which would merge two `Impersonate-Group` headers into one group. */
+/**
+ * Returns the headers with a list of values for each name. Node.js joins repeated headers with commas, which would
+ * merge two `Impersonate-Group` headers into one group.
+ */
 export function distinctHeaders(rawHeaders: readonly string[]): Headers {
   const values = new Map<string, string[]>();
   for (let index = 0; index < rawHeaders.length; index += 2) {

@@ -4,7 +4,7 @@ import { idOf, namedOf } from '../judge/state.ts';
 import type { Change, History } from './history.ts';
 import type { Traffic } from './traffic.ts';
 
-/** The tick length grows with the quiet time, because each check of the threads costs CPU time. */
+/** The tick length grows with the quiet time, because checking for runnable threads at each tick costs CPU time. */
 const tickMsAfter = (quietMs: number): number => Math.min(250, Math.max(40, quietMs / 4));
 /** The quiet time that each repeated request adds. */
 const requestMs = 25;

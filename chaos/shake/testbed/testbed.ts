@@ -165,8 +165,8 @@ export class Testbed {
   }
 
   /**
-   * Gives the operator an empty temporary folder at each start, as a container has. controller-runtime looks for its
-   * certificate there.
+   * Gives the operator an empty temporary folder at each start, as a container has. Puts the webhook certificate into
+   * it, at the path where controller-runtime looks.
    */
   #newFiles(): void {
     const certificates = join(this.#folder, 'tmp', 'k8s-webhook-server', 'serving-certs');

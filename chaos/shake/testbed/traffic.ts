@@ -116,7 +116,7 @@ export class Traffic {
     return deletersOf(changes);
   }
 
-  /** Requests that the API has refused so far, and will refuse again. */
+  /** Requests that the API has refused and that have not succeeded since. Reads count only after a second refusal. */
   get refusals(): string[] {
     return [...this.#refusals.values()].flatMap((text) => text ?? []);
   }
