@@ -10,7 +10,7 @@ const eventsMax = 10;
 const lineMax = 1000;
 const marks = { broken: '✗', warning: '!', note: '·' } as const;
 
-/** Strings from the cluster must not control the terminal. */
+/** Truncates a line, and makes it safe to print: strings from the cluster must not send escapes to the terminal. */
 const clean = (line: string): string =>
   printable(plainText(line.length > lineMax ? `${line.slice(0, lineMax)}…` : line));
 
@@ -43,7 +43,7 @@ function affectedText(finding: Finding): string {
     .join(', ');
 }
 
-/** Returns a problem for a terminal. `paint` may colour the first line. */
+/** Formats a finding for a terminal. `paint` may colour the first line. */
 export function findingText(finding: Finding, nowMs: number, paint = (line: string): string => line): string {
   const { severity, namespace, what, why, advice, field, since, isCauseKnown, events, log } = finding;
   const place = [namespace && `in ${namespace}`, since && `for ${ageText(nowMs - Date.parse(since))}`]

@@ -17,7 +17,7 @@ const hiddenLengthMin = 4;
 const decoded = (data: Readonly<Record<string, string>> = {}): [string, string][] =>
   Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]);
 
-/** Returns none if the object is absent, or the user may not read it. */
+/** Reads a ConfigMap or Secret. Returns an empty list if it is absent, or the user may not read it. */
 async function readSource(
   client: KubeClient,
   namespace: string,

@@ -13,9 +13,8 @@ import { informerOf, watch } from './watch.ts';
 import type { Selection, Source } from './watch.ts';
 
 /**
- * Most controllers make the cluster match what the objects of one kind ask for. Their files say at the top which
- * objects these are and which changes wake the controller, and then what happens. This one gives each team's namespace
- * a quota:
+ * Most controllers make the cluster match what the objects of one kind ask for. Such a controller declares the kind,
+ * the changes that wake it, and a `reconcile` function. This one gives each team's namespace a quota:
  *
  *     export const teamQuotaController = (context: ControllerContext): Controller =>
  *       reconciler(context, {

@@ -12,7 +12,7 @@ import { templateHash } from './deployment/template-hash.ts';
 
 /**
  * On a revision, this label contains the hash from the revision's name.
- * On a pod, it contains the name of the pod's revision.
+ * On a StatefulSet's pod, it contains the name of the pod's revision, and on a DaemonSet's pod, the hash.
  */
 export const revisionLabel = 'controller-revision-hash';
 const nameMax = 223;

@@ -32,7 +32,7 @@ export interface Watch<T extends KubeObject> {
   readonly wakes: (object: T, before?: T) => Keys;
 }
 
-/** Wakes a reconciler on changes to objects that it neither reconciles nor owns. */
+/** Wakes a reconciler on changes to the objects of `selection`. `wakes` returns the keys to enqueue. */
 export const watch = <T extends KubeObject>(
   selection: Selection<T>,
   { on = ['added', 'updated', 'deleted'], when = () => true, wakes }: Watch<T>,

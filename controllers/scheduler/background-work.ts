@@ -1,4 +1,4 @@
-/** Work that continues while the caller does something else. */
+/** Tracks promises that run in the background, so that the caller can limit their number or wait for them. */
 export class BackgroundWork {
   readonly #running = new Set<Promise<void>>();
 

@@ -19,7 +19,7 @@ export interface ChooseOptions {
   readonly random: Random;
   /** the first node to check; it changes, so that no node is always preferred */
   readonly startAt?: number;
-  /** higher-priority pods without a node yet, which count on their nominated nodes */
+  /** pods of equal or higher priority without a node yet, which count on their nominated nodes */
   readonly expected?: readonly Nomination[];
   readonly filters?: readonly FilterPlugin[];
   readonly scores?: readonly ScorePlugin[];
@@ -30,7 +30,10 @@ export interface ChooseOptions {
 const sampledMin = 100;
 const sampledPercentMin = 5;
 
-/** The scheduler stops after this many feasible nodes: all of 100, 420 of 1,000, a tenth of 5,000. */
+/**
+ * The scheduler stops after this many feasible nodes: by default 100 in a cluster of 100 nodes, 420 in one of 1,000,
+ * and 500 in one of 5,000.
+ */
 export function feasibleNodesToFind(nodes: number, percentage = 0): number {
   if (nodes < sampledMin) return nodes;
   const percent = percentage || Math.max(sampledPercentMin, 50 - Math.floor(nodes / 125));

@@ -30,7 +30,7 @@ function agentOf({ urlPrefix, tls }: ExtenderSettings): HttpAgent | HttpsAgent {
   });
 }
 
-/** enough for the nodes of a large cluster, which an extender may return whole */
+/** enough for the nodes of a large cluster, which an extender may return as complete Node objects */
 const answerBytesMax = 256 * 1024 * 1024;
 const tooLong = (bytesMax: number): Error => new Error(`the answer of an extender is longer than ${bytesMax} bytes`);
 
@@ -75,7 +75,7 @@ export class Extender {
     return { nodes: kept, failed };
   }
 
-  /** Returns scores by node, which already have the extender's weight. */
+  /** Returns scores by node, already multiplied by the extender's weight. */
   async prioritize({ pod }: PodInfo, nodes: readonly NodeInfo[]): Promise<ReadonlyMap<string, number>> {
     const { prioritizeVerb, weight } = this.settings;
     if (prioritizeVerb === undefined) return new Map();

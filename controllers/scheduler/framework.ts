@@ -82,7 +82,10 @@ export interface FilterPlugin<S = unknown> {
   update?(state: S, node: NodeInfo, other: PodInfo, sign: 1 | -1): void;
   /** the changes that may help a refused pod */
   readonly wakenBy: readonly ClusterChange[];
-  /** False if this change of another pod cannot help the refused one. Without it, every such change wakes the pod. */
+  /**
+   * False if this change of another pod cannot help the refused one. If a plugin lacks this method, every such change
+   * wakes the pod.
+   */
   isHelpedBy?(refused: PodInfo, other: PodInfo, view: ClusterView): boolean;
 }
 export interface ScorePlugin<S = unknown> {
@@ -102,13 +105,13 @@ export type ClusterChange =
   /** also reported when a pod finishes or lowers its requests */
   | 'pod-removed'
   | 'storage-changed'
-  /** also reported when a ResourceClaim changes */
+  /** a ResourceClaim, DeviceClass, ResourceSlice or DeviceTaintRule has changed */
   | 'devices-changed'
   | 'namespace-changed';
 
 export interface ClusterEvent {
   readonly change: ClusterChange;
-  /** the added or removed pod; absent if it can be any */
+  /** the added or removed pod; absent if the event is not about a specific pod */
   readonly pod?: PodInfo;
 }
 

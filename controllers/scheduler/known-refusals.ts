@@ -33,8 +33,8 @@ export function queueingHintOf(
 const plainVolumes = ['emptyDir', 'configMap', 'secret', 'projected', 'downwardAPI', 'hostPath'] as const;
 
 /**
- * Returns the same string for pods that all filters treat equally; undefined for pods with claims or disks, which are
- * never equal.
+ * Returns the same string for pods that all filters treat equally; undefined for pods with claims or disks, whose
+ * results are not cached.
  */
 function equivalenceKeyOf({ pod: { spec }, traits, requests, hostPorts }: PodInfo): string | undefined {
   const isPlain = (volume: Volume): boolean => plainVolumes.some((source) => volume[source] !== undefined);
@@ -56,7 +56,7 @@ function equivalenceKeyOf({ pod: { spec }, traits, requests, hostPorts }: PodInf
 
 /**
  * Caches the result for pods that fit on no node, until the cluster changes.
- * Of 900 equivalent pods, only one is checked against the nodes, and the others reuse its result.
+ * Equivalent pods, such as those of a ReplicaSet, reuse the result of the first one.
  */
 export class KnownRefusals {
   #state = '';

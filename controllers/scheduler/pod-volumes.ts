@@ -163,7 +163,7 @@ export function decideClaims({ waiting }: PodVolumes, node: Node): ClaimDecision
   const missing = waiting.filter(({ claim }) => chosen(claim) !== undefined);
   const decisions: ClaimDecision[] = missing.map(({ claim }) => ({ claim }));
   const open = waiting.filter(({ claim }) => chosen(claim) === undefined);
-  // small claims first, so that they leave the large volumes to others
+  // match small claims first, as Kubernetes does
   for (const one of open.sort((a, b) => compareQuantities(sizeOf(a.claim), sizeOf(b.claim)))) {
     const { claim, volumes } = one;
     const volume = matchingVolume(claim, volumes, { node, taken });

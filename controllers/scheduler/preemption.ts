@@ -27,7 +27,7 @@ export interface Candidate extends Preemption {
 
 export const preemptionReason = 'PreemptionByScheduler';
 
-/** False for plugins that check only the node, so evictions cannot change their result. */
+/** True if evictions can change the plugin's result; false for plugins that check only the node. */
 const looksAtPods = ({ wakenBy }: FilterPlugin): boolean => wakenBy.includes('pod-removed');
 const looksAtNodeOnly = (plugin: FilterPlugin): boolean => !looksAtPods(plugin);
 
@@ -105,7 +105,7 @@ export function ineligible({ pod }: PodInfo, view: ClusterView, nominated: strin
 
 export interface PreemptionOptions {
   readonly startAt?: number;
-  /** higher-priority pods without a node yet, which count on their nominated nodes */
+  /** pods of equal or higher priority without a node yet, which count on their nominated nodes */
   readonly expected?: readonly Nomination[];
   readonly filters?: readonly FilterPlugin[];
   readonly bounds?: PreemptionBounds;

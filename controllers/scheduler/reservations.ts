@@ -65,7 +65,7 @@ export class Reservations {
     return held.length === 0 ? undefined : new Reservations(held, clock, log);
   }
 
-  /** Waits for permission, and prepares the node. */
+  /** Waits until all plugins permit the binding, then runs their `preBind` steps. */
   async prepare(): Promise<void> {
     const { signal } = this.#abort;
     const cancel = this.#clock.after(permitMsMax, () => this.cancel('timed out waiting for permission'));

@@ -10,7 +10,10 @@ export interface QueueOptions {
   readonly unschedulableMsMax?: number;
 }
 
-/** True if the event may make a refused pod fit. Equal pods share one function, so it runs once per event. */
+/**
+ * True if the event may make a refused pod fit. Equivalent pods share one function, so it runs once per event for all
+ * of them.
+ */
 export type QueueingHint = (event: ClusterEvent) => boolean;
 
 /** the limit of recorded events while a pod is in flight; after more, the pod is tried again anyway */

@@ -1,2 +1,2 @@
-/** `12345` → `12,345`. `toLocaleString` would first load the browser's locale data. */
+/** `12345` → `12,345`. Avoids `toLocaleString`, whose first call loads the browser's locale data. */
 export const countText = (count: number): string => String(count).replaceAll(/\B(?=(\d{3})+$)/g, ',');

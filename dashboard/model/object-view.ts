@@ -69,6 +69,6 @@ export interface ObjectView {
   /** the first few of its descendants; those that need attention come first */
   readonly children: readonly Relative[];
   readonly childCount: number;
-  /** it has pods, so it has logs */
+  /** true if the object is a pod or has pods */
   readonly hasLogs: boolean;
 }

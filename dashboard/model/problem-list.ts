@@ -22,7 +22,7 @@ export interface ProblemList {
 }
 
 /**
- * Returns the problems of `next` in the order in which the page shows them. While the first objects arrive, new
+ * Returns the problems of a new list in the order in which the page shows them. While the first objects arrive, new
  * problems come last, so that entries do not move while the user reads.
  * Later the order changes only when a problem appears or is resolved.
  */

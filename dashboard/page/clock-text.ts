@@ -2,7 +2,7 @@ const two = (value: number): string => String(value).padStart(2, '0');
 
 /**
  * Returns the local time of an RFC 3339 time as `14:05:09`.
- * The first call of `toLocaleTimeString` would take a browser 20 ms.
+ * Avoids `toLocaleTimeString`, whose first call takes a browser 20 ms.
  */
 export function clockText(at: string): string {
   const time = new Date(at);

@@ -3,7 +3,7 @@ import type { KindInfo } from '../../diagnosis/model/kinds.ts';
 import { ask, welcome } from './live.ts';
 import { changeQuery, namespace } from './route.ts';
 
-/** The kinds in the order in which people look for them. The others are below "More". */
+/** The kinds in the order in which people look for them. The navigation lists all other kinds after these. */
 export const groups: readonly { readonly title: string; readonly kinds: Readonly<Record<string, string>> }[] = [
   {
     title: 'Workloads',

@@ -30,7 +30,7 @@ const theme = EditorView.theme({
   },
 });
 
-/** Puts an editor for YAML into `parent`. Tab indents; after Escape, it leaves the editor. */
+/** Puts an editor for YAML into `parent`. Tab indents. Escape followed by Tab moves the focus out of the editor. */
 export const yamlEditor = (parent: HTMLElement, text: string, label: string): EditorView =>
   new EditorView({
     parent,

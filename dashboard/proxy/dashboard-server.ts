@@ -26,7 +26,10 @@ export interface DashboardOptions {
   readonly onLoad?: () => void;
 }
 
-/** Scripts and styles come only from here. Text from the cluster can never run as code, even if the page has a bug. */
+/**
+ * The content security policy. It allows scripts only from this server, so text from the cluster can never run as code,
+ * even if the page has a bug.
+ */
 const policyFor = (port: number, nonce: string): string =>
   [
     "default-src 'none'",

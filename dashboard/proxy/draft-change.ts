@@ -9,7 +9,7 @@ import type { AnyObject } from '../../diagnosis/model/object.ts';
 import type { ApiAccess } from './api-access.ts';
 import type { Handler } from './exchange.ts';
 
-/** Appears in managedFields, so that others see where a change comes from. */
+/** Appears in managedFields, so that users can see that the dashboard made a change. */
 const fieldManager = 'dashboard';
 const revisionKey = 'deployment.kubernetes.io/revision';
 const hashLabel = 'pod-template-hash';

@@ -4,7 +4,7 @@ import type { InputOf, TopicName, ValueOf } from '../model/messages.ts';
 export interface Exchange<T extends TopicName> {
   /** aborts when the page ends the exchange or goes away */
   readonly signal: AbortSignal;
-  /** Resolves when the connection has room for more, so that a slow page slows down its source. */
+  /** Resolves when the connection has room for more, so awaiting it applies backpressure when the page reads slowly. */
   readonly send: (value: ValueOf<T>) => Promise<void>;
   /** calls `listener` with each new input of the page */
   readonly onMore: (listener: (input: InputOf<T>) => void) => void;

@@ -16,7 +16,7 @@ export interface PageFile {
   readonly content: Buffer;
   /** true if each response with this file gets a new nonce for styles */
   readonly hasNonce: boolean;
-  /** compressed at the first request */
+  /** returns the gzipped content, which the first call computes and caches */
   gzipped(): Promise<Buffer>;
 }
 

@@ -10,7 +10,7 @@ const columns = [
   { name: 'Age', description: '', type: 'time', isWide: false },
 ] as const;
 
-/** The objects of a kind as they were. The API server has no tables of the past. */
+/** Builds a table of a kind's objects at `atMs` from the record, because the API server has no tables of the past. */
 export function pastTable(record: ClusterRecord, kind: string, namespace: string, atMs: number): TableSource {
   const rows = new Map<string, TableRow>();
   for (const recorded of record.objects.values()) {

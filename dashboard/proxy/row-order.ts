@@ -21,7 +21,7 @@ export const isSelector = (filter: string): boolean => /^[^\s]*[=!]|\s(not)?in\s
 
 const compare = <T extends number | string>(a: T, b: T): number => (a < b ? -1 : a > b ? 1 : 0);
 
-/** Numbers come before strings. Ages are in the order of their times. */
+/** Numbers come before strings. The cells of an Age column hold RFC 3339 times, which sort as strings. */
 function compareKeys(a: number | string, b: number | string): number {
   if (typeof a === 'number') return typeof b === 'number' ? a - b : -1;
   return typeof b === 'number' ? 1 : compare(a, b);
@@ -42,7 +42,7 @@ export function arrangeRows(
   if (sortBy === undefined) return found.sort((a, b) => compare(nameKeyOf(a), nameKeyOf(b)));
   // -1 is the column of namespaces
   const cellOf = (row: TableRow): Cell => (sortBy === -1 ? row.namespace : (row.cells[sortBy] ?? ''));
-  // most columns repeat a few values
+  // cache the sort keys, because most columns repeat a few values
   const keys = new Map<Cell, number | string>();
   const keyOf = (cell: Cell): number | string => {
     const key = keys.get(cell) ?? (typeof cell === 'number' ? cell : orderKey(String(cell ?? '')));

@@ -54,7 +54,7 @@ class LogReader {
     }
   }
 
-  /** Adds new pods while the page is open. */
+  /** Starts reading the containers that are not being read yet, such as those of new pods. */
   #findSources(): void {
     for (const recorded of podsOwnedBy(this.#record, this.#request)) {
       const pod = this.#record.versionAt(recorded) as Pod | undefined;
@@ -85,7 +85,7 @@ class LogReader {
     }
   }
 
-  /** Resolves with the time of the last line, at which the next reading continues. */
+  /** Reads a container's log until the stream ends. Resolves with the last line's time, for the next call's `since`. */
   async #follow(source: Source, since: string): Promise<string> {
     const { namespace, previous } = this.#request;
     const query = new URLSearchParams({

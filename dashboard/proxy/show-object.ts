@@ -175,7 +175,7 @@ export const showObject =
       own = now === undefined ? missing : ownView(now, request);
       bell.ring();
     };
-    // the record answers at once, but hides the values of Secrets
+    // show the recorded version until the list arrives, except for Secrets, whose values the record hides
     const recorded = kind === 'secrets' ? undefined : record.named(request);
     const known = recorded && record.versionAt(recorded);
     if (known !== undefined) note(known);

@@ -15,7 +15,10 @@ const recheckMs = 5000;
 
 const momentOf = (at: string): number => (at === '' ? Infinity : Date.parse(at));
 
-/** Returns the problems of the cluster's replicas, as they were at most a few seconds ago. */
+/**
+ * Returns a getter for the last known problems of the cluster's replicas. A call also starts a refresh in the
+ * background, at most once per `recheckMs`.
+ */
 function replicaWatch(source: ReplicaSource | undefined): () => readonly Problem[] {
   let found: readonly Problem[] = [];
   let readMs: number = -Infinity;

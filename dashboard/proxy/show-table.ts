@@ -9,7 +9,10 @@ import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import { TableList } from './table-list.ts';
 import type { TableSource } from './table-list.ts';
 
-/** Changes within this time reach the page together. A long table, which takes longer to sort, is sent less often. */
+/**
+ * Changes within this time reach the page together. The pause grows to `quietFactor` times the time for sorting and
+ * sending, so a long table is sent less often.
+ */
 const quietMsMin = 100;
 const quietFactor = 8;
 const windowRowsMax = 1000;

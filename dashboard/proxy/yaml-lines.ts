@@ -6,14 +6,17 @@ import type { AnyObject } from '../../diagnosis/model/object.ts';
 const linesBefore = 3;
 const linesMax = 14;
 
-/** Omits managedFields. An update without them leaves them unchanged. */
+/**
+ * Returns the YAML without managedFields. It is safe to edit and send back, because the server keeps omitted
+ * managedFields.
+ */
 export function yamlOf({ apiVersion, kind, metadata = {}, ...rest }: AnyObject): string {
   const { managedFields: _, ...shown } = metadata;
   return writeYaml({ apiVersion, kind, metadata: shown, ...rest }, { lineWidth: 0 });
 }
 
 /**
- * Returns the lines of a field, the first one counted from 1.
+ * Returns the numbers of a field's first and last line, counted from 1.
  * For a missing field, it returns the lines of the nearest existing parent.
  */
 export function linesOfField(

@@ -197,7 +197,7 @@ export async function createNamespace(admin: RestClient, name: string): Promise<
   await create(admin, `/api/v1/namespaces/${name}/serviceaccounts`, { metadata: { name: 'default' } });
 }
 
-/** Adds an event about a pod of the workload. */
+/** Adds a Warning event about each pod of the workload `app`. */
 export async function addEvent(
   admin: RestClient,
   {

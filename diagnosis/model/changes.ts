@@ -33,7 +33,7 @@ export interface ChangeList {
   readonly hasMore: boolean;
   /** the past before this is unknown */
   readonly since: string;
-  /** false while the changes before the dashboard's start are read */
+  /** false while the proxy is still reading the changes from before the dashboard's start */
   readonly isComplete: boolean;
 }
 

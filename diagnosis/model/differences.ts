@@ -90,7 +90,8 @@ interface Owner {
 }
 
 /**
- * Follows a path in the fields of a manager: `{"f:spec": {"f:containers": {"k:{\"name\":\"web\"}": {"f:image": {}}}}}`.
+ * True if a manager's `fieldsV1` contains the path. Such fields look like this: `{"f:spec": {"f:containers":
+ * {"k:{\"name\":\"web\"}": {"f:image": {}}}}}`.
  */
 function owns(fields: object | undefined, steps: readonly Step[]): boolean {
   let here = fields as Record<string, object> | undefined;
@@ -116,7 +117,7 @@ function managerOf(object: AnyObject, steps: readonly Step[]): string | undefine
   return owners.sort((a, b) => (b.time ?? '').localeCompare(a.time ?? ''))[0]?.manager;
 }
 
-/** Returns the fields that differ, those of the spec first. Fields that change with every write do not count. */
+/** Returns the fields that differ, those of the status last. Fields that change with every write do not count. */
 export function differencesOf(before: AnyObject, after: AnyObject, textOf = yamlValue): Difference[] {
   const found: Difference[] = [];
   compare(before, after, [], (steps, old, now) => {

@@ -29,7 +29,7 @@ export interface NodeVerdict {
   readonly reasons: readonly string[];
 }
 
-/** The parts arrive one after the other. */
+/** The proxy sends the evidence several times, each time with more of these fields. */
 export interface Evidence {
   readonly excerpt?: readonly YamlLine[];
   /** where the field can be changed: in the Deployment, not in its pod */
@@ -58,7 +58,7 @@ export function fieldInTemplate(owner: AnyObject | undefined, field: string | un
 export function withMistake(cause: Cause, mistake: Mistake | undefined): Cause {
   if (mistake === undefined) return cause;
   if (cause.isAdviceFinal === true) return { ...cause, why: `${mistake.why} ${cause.why}`, isVague: false };
-  // the advice for a probe or a limit stays, because the mistake may be unrelated
+  // keep the advice of a specific cause, such as a failed probe or a memory limit, because the mistake may be unrelated
   const isReplaced = cause.isVague === true || (cause.log === undefined && mistake.field !== undefined);
   const both = isGuess(mistake.advice) ? [cause.advice, mistake.advice] : [mistake.advice, cause.advice];
   return {

@@ -39,7 +39,7 @@ export interface ReplicasView {
   readonly actions: readonly ReplicaAction[];
 }
 
-/** Returns how many replicas may fail before writes stop. */
+/** Returns how many more replicas may fail without stopping writes; negative if the majority is already lost. */
 export function failuresLeft(replicas: readonly ReplicaView[]): number {
   const majority = Math.floor(replicas.length / 2) + 1;
   return replicas.filter(({ term, isCutOff }) => term !== null && !isCutOff).length - majority;

@@ -48,7 +48,7 @@ export interface Recorded {
   version: string;
   brief: Brief;
   needsCheck: boolean;
-  /** only of pods, so that selectors need not unpack them */
+  /** set only for pods, so that a selector can be matched without unpacking the pod */
   labels: Labels | undefined;
   /** the newest version, or the last one before the deletion */
   newest: Packed | PackedTogether;
@@ -60,8 +60,8 @@ let lastChangeId = 0;
 const bytesOf = ({ before }: Change): number => changeBytesEach + (before?.length ?? 0);
 
 /**
- * Prepends the changes of `past` to the history of `object`.
- * The newest version of `past` is the oldest version of `object`.
+ * Prepends the changes of `past` to the history of `object`. It assumes that the newest version of `past` is the oldest
+ * version of `object`.
  */
 function joinPast(object: Recorded, past: Recorded): void {
   let text = unpack(object.newest);
@@ -164,7 +164,7 @@ export class ClusterRecord {
     return this.#versions.get(kind) ?? 0;
   }
 
-  /** Returns the object as it was; undefined if it did not exist. */
+  /** Returns the object as it was at `atMs`, by default now; undefined if it did not exist at that time. */
   versionAt(object: Recorded, atMs = Infinity): AnyObject | undefined {
     if (object.isDeleted && (object.lastChange?.atMs ?? 0) <= atMs) return undefined;
     if (object.createdMs > atMs) return undefined;

@@ -19,7 +19,7 @@ export interface PackedTogether {
   readonly index: number;
 }
 
-/** zlib looks back this far. */
+/** zlib's window size: it uses only this many bytes at the end of a dictionary. */
 const windowBytes = 32 * 1024;
 const level = 4;
 /** Separates the strings that are compressed together. Compact JSON never contains a line break. */

@@ -9,7 +9,10 @@ import type { ClusterRecord, Recorded } from './cluster-record.ts';
 /** Says whether a record has all objects of a kind in a namespace; '' means all namespaces. */
 export type HasAllObjects = (kind: string, namespace: string) => boolean;
 
-/** Views of the same moment can share the objects that they have read: each pending pod reads all nodes. */
+/**
+ * A cache of unpacked objects that views of the same moment share, because the check of each pending pod reads all
+ * nodes.
+ */
 export type Unpacked = Map<string, unknown>;
 
 /** A read-only view of the record at one moment, for the functions that find causes. */

@@ -1,6 +1,6 @@
 /**
- * A cluster of one replica and two nodes, each with its own containerd. Kubelets, proxy and nameserver are the real
- * ones or ours. Call this in a separate network namespace, because the proxy writes firewall rules.
+ * A cluster of one replica and two nodes, each with its own containerd. Kubelets, proxy and nameserver can each be
+ * Kuorum's or the upstream program. Call this in a separate network namespace, because the proxy writes firewall rules.
  */
 import { execFile, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';

@@ -11,7 +11,7 @@ import { buildImages } from '../testing/image-layout.ts';
 import { findPeer } from '../../testing/peers.ts';
 import type { TestOutcome } from './report.ts';
 
-/** The programs in the suite's image, by their names among the peers. */
+/** The programs in the suite's image: the name for `findPeer` → the file name in the image. */
 const programs = {
   'conformance-runner': 'kubeconformance',
   ginkgo: 'ginkgo',

@@ -6,9 +6,12 @@ import { buildImages } from '../testing/image-layout.ts';
 import type { Image } from '../testing/image-layout.ts';
 import { findPeer } from '../../testing/peers.ts';
 
-/** The programs in the images. `npm run peers -- conformance` builds all but busybox. */
+/** The programs in the images. `npm run peers -- conformance` builds them. */
 const programs = ['agnhost', 'nonewprivs', 'resource-consumer', 'consume-cpu', 'sample-apiserver', 'etcd-3.7'] as const;
-/** This machine's tools, which need their libraries. Debian's busybox lacks them, or options that tests use. */
+/**
+ * Tools that are copied from this machine with their libraries, because Debian's busybox lacks these tools, or options
+ * of them that tests use.
+ */
 const tools = ['bash', 'curl', 'dig', 'getent', 'nc', 'printenv', 'wget'] as const;
 /** Further tools in agnhost, which tests use to inspect nodes and the network. */
 const hostTools = ['ip', 'iperf', 'nsenter', 'socat', 'ss'] as const;

@@ -1,6 +1,9 @@
 import { grouped } from '../../base/grouped.ts';
 
-/** Ginkgo's report of one test (`--ginkgo.json-report`). The suite's own nodes have no container hierarchy. */
+/**
+ * Ginkgo's report of one test (`--ginkgo.json-report`). `ContainerHierarchyTexts` is null for the suite's setup and
+ * teardown steps.
+ */
 interface SpecReport {
   readonly ContainerHierarchyTexts: readonly string[] | null;
   readonly LeafNodeText: string;

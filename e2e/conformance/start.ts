@@ -78,7 +78,7 @@ const logs = mkdtempSync(join(tmpdir(), 'kuorum-conformance-'));
 const isListed = (name: string): boolean =>
   sets ? setOf(name) !== undefined : name.includes(flags.feature ? `[Feature:${flags.feature}]` : '[Conformance]');
 
-/** Runs the named tests and returns their results. Without names, lists all tests. */
+/** Runs the named tests and returns their results. Without `run`, it only lists the tests, in a dry run. */
 async function runTests(
   program: string,
   run?: { kubeconfig: string; names: readonly string[] },
@@ -123,7 +123,7 @@ const escaped = (name: string): string => name.replace(/[\\^$.*+?()[\]{}|]/g, '\
 const knownOutcomes = (): TestOutcome[] =>
   existsSync(out) ? (JSON.parse(readFileSync(out, 'utf8')) as { tests: TestOutcome[] }).tests : [];
 
-/** Returns a test that has not run, with the reason if this cluster cannot run it. */
+/** Returns the outcome of a test that has not run, with the reason if it needs real containers or is unsupported. */
 function notRun({ name }: TestOutcome): TestOutcome {
   const reason = sets ? whyUnsupported(name) : obstacleOf(name)?.why;
   return reason === undefined

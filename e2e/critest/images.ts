@@ -50,7 +50,10 @@ async function shellLayer(): Promise<(string | ArchiveEntry)[]> {
   ];
 }
 
-/** Returns a web server with the real one's process name and pid file. Tests only need its behaviour. */
+/**
+ * Returns the files of a stand-in for a web server such as nginx: busybox's httpd, with the real server's process name
+ * and pid file.
+ */
 const webServer = (name: string, port: number): (string | ArchiveEntry)[] => [
   'srv/',
   text('srv/index.html', '<h1>It works!</h1>\n'),

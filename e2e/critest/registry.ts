@@ -5,7 +5,7 @@ import type { MadeImage } from '../../node/images/testing/images.ts';
 import { startRegistry } from '../../node/images/testing/registry.ts';
 import type { TestRegistry } from '../../node/images/testing/registry.ts';
 
-/** Starts a registry on loopback that replaces all others. `images` are keyed by repository and tag. */
+/** Starts a registry on loopback that stands in for the public registries. `images` are keyed by repository and tag. */
 export async function registryOf(images: ReadonlyMap<string, MadeImage>): Promise<TestRegistry> {
   const registry = await startRegistry();
   for (const [name, image] of images) registry.putImage(name, image);

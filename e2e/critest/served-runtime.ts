@@ -13,7 +13,7 @@ import { registryOf } from './registry.ts';
 const program = fileURLToPath(new URL('../../bin/kuorum.cjs', import.meta.url));
 
 /**
- * Runs `kuorum cri` during a test, with a registry on loopback that replaces all others.
+ * Runs `kuorum cri` during a test, with a registry on loopback that stands in for the public registries.
  * Resolves with the runtime's endpoint.
  */
 export async function serveRuntime(t: Test): Promise<string> {

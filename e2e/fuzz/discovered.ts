@@ -28,7 +28,7 @@ interface Discovery {
   }[];
 }
 
-/** Returns every resource in a server's discovery, with objects that it should accept. */
+/** Returns every resource in a server's discovery, each with example objects for the fuzzer to mutate. */
 export function targetsOf(
   documents: readonly unknown[],
   namespace: string,

@@ -76,7 +76,7 @@ const id4 = (id: number): Buffer => {
   bytes.writeUInt32BE(id);
   return bytes;
 };
-/** A compressed block of 64 MB of zeros. */
+/** 64 MiB of zeros, compressed. */
 const bomb = deflateSync(Buffer.alloc(64 * 1024 * 1024));
 
 /** Returns random frames of either side of SPDY. The first streams of exec have the numbers 1, 3, 5 and 7. */

@@ -30,7 +30,7 @@ export async function startHostileRuntime(random: () => Random): Promise<Hostile
   server.on('upgrade', (_request, socket: Duplex) => {
     open.add(socket);
     socket.on('error', () => {});
-    socket.once('end', () => socket.destroy()); // otherwise Node.js keeps its half open
+    socket.once('end', () => socket.destroy()); // otherwise Node.js keeps the connection half-open
     socket.once('close', () => open.delete(socket));
     behave(socket, random());
   });

@@ -53,7 +53,7 @@ export class RawClient {
       );
       sent.once('timeout', () => sent.destroy(new Error(`no answer in ${timeoutMs} ms`)));
       sent.on('error', (error) => {
-        // the server closed the connection after the previous answer
+        // send it again if the server closed the reused connection after the previous answer
         if (sent.reusedSocket && (error as NodeJS.ErrnoException).code === 'ECONNRESET') resolve(this.send(raw));
         else reject(error);
       });

@@ -27,7 +27,7 @@ const cpuMsSince = (before?: NodeJS.CpuUsage): number => {
 };
 const checkPeriod = 8;
 
-/** Kinds whose objects make the server refuse or redirect other requests. The fuzzer deletes them at once. */
+/** API groups whose objects make the server refuse or redirect other requests. The fuzzer deletes them at once. */
 const interferingGroups: ReadonlySet<string> = new Set([
   'admissionregistration.k8s.io',
   'apiregistration.k8s.io',

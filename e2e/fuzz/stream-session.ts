@@ -60,7 +60,7 @@ export const streamVariants: readonly Way[] = [
 ];
 
 const closedWithinMs = 20_000;
-/** The maximum memory that may remain after 100 connections, for caches and compiled code. */
+/** How much memory use may grow after the first check for leaks, to allow for caches and compiled code. */
 const keptBytesMax = 64 * 1024 * 1024;
 
 export class StreamSession {

@@ -70,6 +70,6 @@ export const allGroups: readonly KindGroup[] = [
   olderGroup,
 ];
 
-/** The groups that can share a server, by its settings. */
+/** Collects the groups of cases that can share an API server, by their `server` settings. */
 export const byServer = (groups: readonly KindGroup[]): Map<ServerSettings | undefined, KindGroup[]> =>
   grouped(groups, ({ server }) => server);

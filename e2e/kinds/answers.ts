@@ -1,6 +1,6 @@
 /**
  * Recorded answers of a real kube-apiserver, one line of JSON for each case. `npm run one e2e/kinds/record.ts` writes
- * it.
+ * these files.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

@@ -17,7 +17,7 @@ export interface KindCase {
   readonly accept?: string;
 }
 
-/** The settings that both API servers start with. */
+/** The settings with which both our API server and the real kube-apiserver start. */
 export interface ServerSettings {
   /** versions of the API that are off by default, such as `api/beta` */
   readonly served?: string;

@@ -34,7 +34,7 @@ export interface GoFile {
 
 const tagPattern = /(\w+):"((?:[^"\\]|\\.)*)"/g;
 
-/** `Key string`, `metav1.TypeMeta`, `A, B string`, with the tag cut off. */
+/** Parses a line of a struct, such as `Key string`, `metav1.TypeMeta` or `A, B string`, and its tag. */
 function fieldsOf(line: string, markers: readonly string[]): GoField[] {
   const [, code = '', tag = ''] = /^([^`]*?)\s*(?:`(.*)`)?\s*(?:\/\/.*)?$/.exec(line) ?? [];
   const tags = new Map([...tag.matchAll(tagPattern)].map(([, key = '', value = '']) => [key, value]));

@@ -40,7 +40,7 @@ function moduleFolder(module: string, release: string): string {
   return (JSON.parse(answer) as { Dir: string }).Dir;
 }
 
-/** `apps/v1`, `autoscaling/v2`: no beta versions */
+/** Returns the packages of stable versions below `top`, such as `apps/v1` and `autoscaling/v2`. */
 function stablePackages(top: string): string[] {
   const folders = (path: string): string[] =>
     readdirSync(path, { withFileTypes: true })
@@ -87,7 +87,10 @@ export function ownTypes(
 
 const apiType = /io\.k8s\.api\.(\w+)\.(\w+)\.\w+$/;
 
-/** Stable types may have fields of unstable types, such as those of features that are off. Adds only those types. */
+/**
+ * Stable types may have fields of unstable types, such as those of features that are off. Adds these unstable types to
+ * `facts`, but not the rest of their packages.
+ */
 function addReferenced(facts: Record<string, TypeFact>, top: string): void {
   const waiting = Object.values(facts);
   for (let fact = waiting.pop(); fact !== undefined; fact = waiting.pop()) {

@@ -25,7 +25,7 @@ async function getJson<T>(send: Send, path: string, headers?: Record<string, str
   return json as T;
 }
 
-/** `v1`, `apps/v1` and unstable versions, each after the stable ones of its group. */
+/** Returns all served group versions in discovery order, where a group's stable versions precede its unstable ones. */
 async function groupVersions(send: Send): Promise<{ group: string; version: string; path: string }[]> {
   const { groups } = await getJson<{ groups: { name: string; versions: { version: string }[] }[] }>(send, '/apis');
   const named = groups.flatMap(({ name, versions }) =>

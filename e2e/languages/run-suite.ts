@@ -7,7 +7,7 @@ import { execute, kuorumProgram } from '../../testing/local-cluster.ts';
 
 const timeoutMs = 1_700_000;
 
-/** Copies the folder of a language, because its tools write into it. It is deleted after the test. */
+/** Copies the folder of a language, because the language's tools write into it. The copy is deleted after the test. */
 export function copyOf(t: Test, language: string): string {
   const folder = mkdtempSync(join(tmpdir(), `kuorum-${language}-`));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));

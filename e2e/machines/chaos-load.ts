@@ -1,6 +1,6 @@
 /**
  * The clients and checks of `kuorum chaos`, for chaos.ts. It runs in the network of a machine whose link reaches all
- * replicas. Each line of its input names a replica that starts again; the end of the input ends the run.
+ * replicas. Each line of its input names a replica that is restarting; the end of the input ends the run.
  */
 import { createInterface } from 'node:readline';
 import { print } from '../../base/print.ts';

@@ -1,6 +1,6 @@
 /**
  * Applies a series of faults and commands to three machines with voters, while the clients of `kuorum chaos` run on a
- * fourth. Then it checks the clients' histories. The machines are namespaces of this one. Needs root.
+ * fourth. Then it checks the clients' histories. Linux namespaces on this host simulate the machines. Needs root.
  *
  *     npm run chaos:machines -- [--minutes 30] [--seed 1] [--period 50] [--patient] [--only commands|faults]
  *

@@ -1,6 +1,6 @@
 /**
- * Runs conformance tests on two machines with one node each, which are namespaces of this one. Needs root.
- * The options are those of `npm run conformance`:
+ * Runs conformance tests on two machines with one node each. Each machine is simulated by Linux namespaces on this
+ * host. Needs root. The options are those of `npm run conformance`:
  *
  *     npx tsx e2e/machines/conformance.ts --all --focus sig-network --lanes 4 --out FILE
  */

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /**
- * The answers of the current etcd, as text beside the cases, so that machines without etcd can compare with them.
+ * The recorded answers of the current etcd release, so that the parity tests also run on machines without etcd.
  * `KUORUM_REWRITE=1` records them again from an installed etcd.
  *
  *     ## range, limit: below the number of keys

@@ -112,7 +112,7 @@ function podsToDeleteOn(view: DaemonView, { mayRun, mayStay, pods, old, current 
   ];
 }
 
-/** Replaces unavailable old pods at once, and available ones within `maxUnavailable`. */
+/** Replaces unavailable old pods at once, and available ones as long as at most `mayMiss` nodes are unavailable. */
 function planReplacement(view: DaemonView, perNode: readonly Place[], mayMiss: number): DaemonPlan {
   const isUp = isUpIn(view);
   const down = perNode.filter(({ mayRun, old, current }) => mayRun && ![...old, ...current].some(isUp));
@@ -123,7 +123,7 @@ function planReplacement(view: DaemonView, perNode: readonly Place[], mayMiss: n
 
 /**
  * Creates a new pod beside each old one. On nodes that no longer accept new pods, the old pod is deleted when enough
- * others are available: the number of available pods never falls below the number of nodes that need one.
+ * others are available: this deletion never takes the number of available pods below the number of nodes that need one.
  */
 function planSurge(view: DaemonView, perNode: readonly Place[], maxSurge: number, desired: number): DaemonPlan {
   const isUp = isUpIn(view);

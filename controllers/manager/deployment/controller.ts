@@ -93,7 +93,7 @@ class Rollouts {
     return { ms, text: rfc3339(ms) };
   }
 
-  /** Returns the key of a Deployment with the strategy Recreate, which waits until the last old pod has ended. */
+  /** Returns the key of the pod's Deployment if its strategy is Recreate, which waits for all old pods to end. */
   waitingFor(pod: Pod): string | undefined {
     const set = this.#podOwners.of(pod);
     const deployment = set && this.#setOwners.of(set);

@@ -2,7 +2,7 @@ import type { Deployment, ReplicaSet } from '../../../api/types/apps-v1.ts';
 
 export type IntOrPercent = number | string;
 
-/** Returns `25%` of `total`, rounded up or down, or the number itself. */
+/** Returns a number unchanged, and a percentage such as `25%` as that share of `total`, rounded up or down. */
 export function resolveIntOrPercent(value: IntOrPercent, total: number, roundUp: boolean): number {
   if (typeof value === 'number') return value;
   const match = /^(\d+)%$/.exec(value);
@@ -20,7 +20,7 @@ export const sum = (sets: readonly ReplicaSet[], of: (set: ReplicaSet) => number
 
 /**
  * The numbers of pods allowed above and below `spec.replicas`.
- * They are never both 0, because then no rollout could proceed.
+ * If a rolling update sets both to 0, `maxUnavailable` becomes 1, because otherwise no rollout could proceed.
  */
 export function fenceposts(deployment: Deployment): { maxSurge: number; maxUnavailable: number } {
   if (!isRollingUpdate(deployment)) return { maxSurge: 0, maxUnavailable: 0 };

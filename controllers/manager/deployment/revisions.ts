@@ -66,7 +66,7 @@ export function newSetAnnotations(
   return isNew ? { ...annotations, ...sizeAnnotations(deployment) } : annotations;
 }
 
-/** Creates the ReplicaSet of the current template, without a size. */
+/** Builds the ReplicaSet of the current template, with 0 replicas. The caller sets the size. */
 export function newReplicaSet(deployment: Deployment, revision: bigint): ReplicaSet {
   const { metadata, spec, status } = deployment;
   const template = clone(spec?.template ?? {});

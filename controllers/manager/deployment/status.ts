@@ -36,7 +36,7 @@ type NewCondition = Pick<DeploymentCondition, 'status' | 'reason' | 'message'> &
 
 /**
  * Sets a condition. If status and reason are the same, nothing changes.
- * If only the status is the same, its transition time stays.
+ * If only the reason differs, the condition keeps its transition time.
  */
 export function setCondition(
   conditions: readonly DeploymentCondition[],

@@ -12,7 +12,7 @@ export interface RuleView extends DeviceView {
   readonly pods: readonly Pod[];
   readonly claims: readonly ResourceClaim[];
   readonly slices: readonly ResourceSlice[];
-  /** the number of pods evicted since this controller started */
+  /** the number of pods that the rule has evicted since this controller started */
   readonly evictedPods: number;
 }
 
@@ -23,7 +23,7 @@ const namespacesText = (pods: readonly Pod[]): string =>
 const podsEvictedBy = (rule: DeviceTaintRule, view: RuleView): Pod[] =>
   view.pods.filter((pod) => evictionOf(pod, view)?.rules.has(rule.metadata?.uid ?? ''));
 
-/** Says what a rule without an effect would do, for people who try a rule before they use it. */
+/** Says what a rule with the effect None would do with NoExecute, so that users can try a rule as a dry run. */
 function forecast(rule: DeviceTaintRule, view: RuleView): string {
   const effective = { ...rule, spec: { ...rule.spec, taint: { ...rule.spec.taint!, effect: 'NoExecute' } } };
   const pools = grouped(view.slices, ({ spec }) => `${spec.driver}/${spec.pool.name}`);

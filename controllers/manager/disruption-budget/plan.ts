@@ -59,7 +59,7 @@ export function planBudget(view: BudgetView): BudgetPlan {
   };
 }
 
-/** Allows no eviction, because the number of remaining pods is unknown. */
+/** The status after a failed sync. It allows no eviction, because the expected number of pods is unknown. */
 export const failedStatus = (view: BudgetView, message: string): PodDisruptionBudgetStatus => ({
   ...view.budget.status,
   disruptionsAllowed: 0,

@@ -28,7 +28,8 @@ interface Group {
 }
 
 /**
- * Computes the Endpoints object. It leaves out terminating pods, which EndpointSlices include and mark as terminating.
+ * Computes the Endpoints object. Unlike EndpointSlices, it leaves out terminating pods, unless the Service sets
+ * `publishNotReadyAddresses`.
  */
 export function desiredEndpoints(service: Service, pods: readonly Pod[], current: Endpoints | undefined): Endpoints {
   const family = service.spec?.ipFamilies?.[0] ?? 'IPv4';
@@ -105,7 +106,7 @@ function capped(groups: readonly { ports: EndpointPort[]; placed: AddressEntry[]
   };
 }
 
-/** Compares only the fields that matter to readers. */
+/** Compares subsets, labels and annotations. Ignores the trigger time annotation of `a`. */
 export const sameEndpoints = (a: Endpoints | undefined, b: Endpoints): boolean =>
   a !== undefined &&
   semanticEqual(a.subsets, b.subsets) &&

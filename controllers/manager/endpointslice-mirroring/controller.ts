@@ -7,7 +7,7 @@ import { reconciler } from '../reconciler.ts';
 import { watch } from '../watch.ts';
 import { addressesPerSubsetMax, countInvalid, countSkipped, isMirrored, mirroredBy, planMirror } from './plan.ts';
 
-/** Copies manually maintained Endpoints into EndpointSlices, because proxies read only those. */
+/** Copies manually maintained Endpoints into EndpointSlices, because proxies read only EndpointSlices. */
 export function endpointSliceMirroringController(context: ControllerContext): Controller {
   const recorder = context.recorder('endpoint-slice-mirroring-controller');
   const known = context.informers.informer(services).lister;

@@ -34,7 +34,8 @@ const endpointOf = ({ ip, hostname, nodeName, targetRef }: EndpointAddress, read
 });
 
 /**
- * Converts a subset's addresses. Ready ones come first, because surplus addresses are dropped, as are forbidden ones.
+ * Converts a subset's addresses. Drops forbidden addresses and those beyond the limit. Ready ones come first, so that
+ * the limit drops them last.
  */
 const endpointsOf = ({ addresses = [], notReadyAddresses = [] }: EndpointSubset): Endpoint[] =>
   [

@@ -19,7 +19,10 @@ import type { ClassifiedOwner, OwnerState } from './plan.ts';
 const workers = 10;
 /** the size of the cache of missing owners' uids; a uid is never reused, so entries stay valid */
 const absentOwnersMax = 1_000;
-/** how long deletions wait for the first lists, as in kube-controller-manager, because a kind may stay broken */
+/**
+ * how long deletions wait for the first lists, as in kube-controller-manager, because the list of a kind may never
+ * succeed
+ */
 const syncMsMax = 30_000;
 const retryUnsynced = { requeueAfterMs: 200 };
 /**
@@ -238,7 +241,7 @@ class GarbageCollector {
     await this.#patch(ref, live, { finalizers: finalizers.length === 0 ? null : finalizers });
   }
 
-  /** Patches with the version that was read, so that it never overwrites a change in between. */
+  /** Sends the resource version that was read, so that the patch fails if the object has changed since. */
   async #patch(
     ref: ResourceRef,
     { name = '', namespace, uid, resourceVersion }: ObjectMeta,

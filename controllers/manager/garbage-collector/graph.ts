@@ -141,7 +141,7 @@ export class OwnerGraph {
     for (const was of before) {
       const is = owners.find((owner) => owner.uid === was.uid);
       if (!is) this.#unlink(was.uid, node.uid);
-      // An owner no longer waits for this object if it is released or stops blocking.
+      // An owner no longer waits for this object if the reference is removed or loses `blockOwnerDeletion`.
       const isReleased = was.blockOwnerDeletion && !is?.blockOwnerDeletion;
       if (isReleased && this.#nodes.get(was.uid)?.isDeletingDependents) effects.examine.add(was.uid);
     }
@@ -160,8 +160,8 @@ export class OwnerGraph {
   }
 
   /**
-   * Checks a reference whose uid matches but whose name or kind differs.
-   * Such an owner may count as missing, so ask the server.
+   * Queues the dependent for a check with the server if its reference has the owner's uid but another name, kind or API
+   * version, or if the owner is in another namespace. Such an owner may count as missing.
    */
   #checkReference(owner: GraphNode, dependent: GraphNode, effects: Effects): void {
     if (!owner.ref) return;

@@ -22,7 +22,7 @@ import type { TargetScale } from './scale-client.ts';
 import { AutoscalerSelectors, readSelector } from './selector-problem.ts';
 import { ServedKinds } from './served-kinds.ts';
 
-/** Scales workloads by their metrics, every 15 s, and at once when an autoscaler is new or changed. */
+/** Scales workloads by their metrics, every 15 s by default, and at once when an autoscaler is new or changed. */
 export function horizontalPodAutoscalingController(context: ControllerContext): Controller {
   const { concurrentSyncs: workers, syncPeriodMs: requeueAfterMs } = context.settings.autoscaling;
   const autoscalers = new Autoscalers(context);

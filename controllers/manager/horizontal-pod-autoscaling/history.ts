@@ -1,6 +1,6 @@
 /**
- * An autoscaler's recent recommendations and changes. A new leader starts without them, and so keeps the current
- * replicas for the first stabilization window.
+ * An autoscaler's recent recommendations and changes. A new leader starts without them, and so does not scale down
+ * during its first scale-down stabilization window.
  */
 export interface History {
   /** the replicas that the metrics asked for, before limits, the oldest first */
@@ -19,7 +19,7 @@ export interface ScaleChange {
   readonly atMs: number;
 }
 
-/** The longest window and the longest period of a policy that the API accepts. */
+/** Covers the longest stabilization window and the longest policy period that the API accepts. */
 const keptMs = 3_600_000;
 /** Enough for more than one entry a second for an hour. */
 const entriesMax = 4_000;

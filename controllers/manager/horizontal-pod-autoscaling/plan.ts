@@ -93,7 +93,7 @@ export function needsMetrics(autoscaler: HorizontalPodAutoscaler, scale: Scale):
   return current >= minReplicasOf(autoscaler) && current <= (autoscaler.spec?.maxReplicas ?? 0);
 }
 
-/** Collects the changes of one plan. */
+/** Collects the conditions, events and history of one plan. */
 class Draft {
   readonly #view: AutoscalerView;
   conditions: HorizontalPodAutoscalerCondition[];

@@ -123,7 +123,7 @@ function withInterim(conditions: readonly JobCondition[], verdict: Verdict | und
   return [...conditions, condition(type, 'True', verdict.reason, verdict.message, now)];
 }
 
-/** The final status of a Job; undefined until all pods are counted and gone. */
+/** The final status of a Job; undefined while a pod is uncounted or terminating. */
 export function finishedStatus(status: JobStatus, verdict: Verdict, now: string): JobStatus | undefined {
   const uncounted = uidsIn(status, 'succeeded').length + uidsIn(status, 'failed').length;
   if (uncounted > 0 || (status.terminating ?? 0) > 0) return undefined;
@@ -141,8 +141,8 @@ export interface Suspension {
 }
 
 /**
- * The condition after a Job was suspended or resumed; undefined without a change.
- * Time spent suspended does not count toward the deadline.
+ * The event and the status after a Job was suspended or resumed; undefined without a change. Resuming resets
+ * `startTime`, so `activeDeadlineSeconds` counts from zero again.
  */
 export function suspensionOf({ job }: JobView, now: string): Suspension | undefined {
   const { conditions = [], ...status } = job.status ?? {};

@@ -118,8 +118,8 @@ function wantedActive({ job, active, succeeded }: JobView): number {
 }
 
 /**
- * Returns at least `count` pods, least advanced first.
- * In an Indexed Job, these include all pods without a unique index.
+ * Chooses at least `count` pods to delete, preferring those with the least progress. In an Indexed Job, these include
+ * all pods without a valid index, and all but one of the pods that share an index.
  */
 function surplusPods({ job, active, nowMs }: JobView, count: number): Pod[] {
   if (!isIndexed(job)) return count === 0 ? [] : podsToDelete(active, [], count, nowMs);
@@ -153,7 +153,7 @@ function planCreation(view: JobView, count: number): PodsPlan {
 const indexDelayMs = (last: Pod, { nowMs, correct }: JobView): number =>
   backoffRemainingMs({ failures: allFailuresBefore(last) + 1, lastFailureMs: finishedMs(last) }, nowMs, correct);
 
-/** The numbers of active, ready and terminating pods after the plan. */
+/** The numbers of active, ready and terminating pods, for the Job's status. */
 export interface PodCounts {
   readonly active: number;
   readonly ready: number;
@@ -166,7 +166,7 @@ export const countsOf = ({ active, terminating }: JobView): PodCounts => ({
   terminating: terminating.length,
 });
 
-/** True if the Job has all the successes that it needs. */
+/** True if the Job has all the successes that it needs, and no active pods. */
 export function isComplete({ job, succeeded }: JobView, active: number): boolean {
   return active === 0 && succeeded >= (job.spec?.completions ?? 1);
 }

@@ -71,7 +71,10 @@ export function indexOf(job: Job, pod: Pod): number | undefined {
 export const indexesOf = (job: Job, pods: readonly Pod[]): IndexSet =>
   IndexSet.of(pods.flatMap((pod) => indexOf(job, pod) ?? []));
 
-/** A deleted pod counts as failed too, because its kubelet may never report that it terminated. */
+/**
+ * A deleted pod that has not succeeded counts as failed too, because its kubelet may never report that it terminated.
+ * With podReplacementPolicy Failed, only the phase counts.
+ */
 export const isPodFailed = (job: Job, { status, metadata }: Pod): boolean =>
   status?.phase === 'Failed' ||
   (!waitsForFailure(job) && metadata?.deletionTimestamp !== undefined && status?.phase !== 'Succeeded');

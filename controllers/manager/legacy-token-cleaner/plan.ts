@@ -22,8 +22,9 @@ export interface TokenUse {
 }
 
 /**
- * Decides what happens to a token Secret that Kubernetes before 1.24 generated. It is invalidated after a year without
- * use, and deleted after another year. Service accounts list generated Secrets, but not those that users created.
+ * Decides what happens to a token Secret that Kubernetes before 1.24 generated. It is invalidated after `periodMs`
+ * without use, and deleted after another such period. Service accounts list generated Secrets, but not those that users
+ * created.
  */
 export function planTokenCleanup(secret: Secret, use: TokenUse): 'keep' | 'invalidate' | 'delete' {
   const { creationTimestamp, deletionTimestamp, labels, name } = secret.metadata ?? {};

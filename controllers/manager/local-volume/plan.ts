@@ -107,7 +107,10 @@ export const removerOf = (volume: PersistentVolume, nodes: readonly Node[]): Nod
   nodes.find(({ metadata }) => metadata?.name === volume.metadata?.annotations?.[selectedNode]) ??
   nodes.find((node) => isShared(node) && isVolumeReachable(volume, node));
 
-/** Deletes a released volume once the node has deleted its folder, or if the node is gone. */
+/**
+ * Plans the next step in deleting a released volume: first the node is asked to delete the folder, then the volume is
+ * deleted. If the node is gone, the volume is deleted at once.
+ */
 export function planRemoval(volume: PersistentVolume, remover: Node | undefined): Removal {
   const { name = '', annotations, deletionTimestamp } = volume.metadata ?? {};
   const isReleased = volume.status?.phase === 'Released' && volume.spec?.persistentVolumeReclaimPolicy === 'Delete';

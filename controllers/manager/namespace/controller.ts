@@ -13,8 +13,8 @@ import { isEmptied, namespaceConditions } from './plan.ts';
 
 const finalizerName = 'kubernetes';
 /**
- * The delays before a namespace is checked again. It is short because objects with a grace period are gone soon, and
- * longer if all remaining objects have finalizers.
+ * The delays before a namespace is checked again. `soonMs` is the usual one, because objects with a grace period are
+ * gone soon. `laterMs` applies if all remaining objects have finalizers.
  */
 const soonMs = 500;
 const laterMs = 2_000;

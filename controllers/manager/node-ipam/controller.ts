@@ -6,7 +6,7 @@ import { reconciler } from '../reconciler.ts';
 import { RangePool } from './range-pool.ts';
 import type { NodeRanges } from '../controller-context.ts';
 
-/** Finds ranges for a node without any; undefined if there are none at the moment. */
+/** Finds pod CIDRs for a node that has none; undefined if none are available at the moment. */
 export type ChooseRanges = (node: Node) => Promise<readonly string[] | undefined>;
 
 const rangesOf = ({ spec }: Node): readonly string[] => spec?.podCIDRs ?? (spec?.podCIDR ? [spec.podCIDR] : []);

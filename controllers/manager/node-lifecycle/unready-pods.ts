@@ -10,14 +10,14 @@ import { podsByNode } from '../pods-by-node.ts';
 import { reconciler } from '../reconciler.ts';
 import { conditionOf, readyStatus } from './plan.ts';
 
-/** Marks the pods of nodes that are not ready as not ready, so that endpoints do not use them. */
+/** When a node is not ready, sets its pods' Ready condition to False, so that Services send them no traffic. */
 export function unreadyPodsController(context: ControllerContext): Reconciler {
   const { client, clock, informers } = context;
   const recorder = context.recorder('node-controller');
   const podsOn = podsByNode(informers);
   /**
-   * Nodes that reported themselves as not ready. We mark their pods only once, because their kubelet is alive and may
-   * report the pods as ready again.
+   * Nodes that reported themselves as not ready and whose pods are not marked yet. We mark these pods only once,
+   * because their kubelet is alive and may report the pods as ready again.
    */
   const reported = new Set<string>();
 

@@ -56,8 +56,8 @@ function confirmed(
 }
 
 /**
- * Binds claims to volumes. It has one worker, so that no two claims get the same volume. Keys with a slash are claims,
- * others are volumes.
+ * Binds claims to volumes. It has one worker, so that no two claims get the same volume. Keys with a slash name claims,
+ * and the other keys name volumes.
  */
 export function persistentVolumeController(context: ControllerContext): Controller {
   const { client, informers } = context;

@@ -9,7 +9,7 @@ export interface DevicePool {
   readonly slices: readonly ResourceSlice[];
   /** the names of the devices that are allocated to claims */
   readonly inUse: ReadonlySet<string>;
-  /** the capacity of shared devices that claims use, by its name */
+  /** how much capacity the claims consume on shared devices, by the name of the capacity */
   readonly consumed: QuantityList;
 }
 

@@ -88,7 +88,10 @@ const ended = (type: 'Complete' | 'Failed', message: string, now: string): Resou
 export const failedStatus = (message: string, now: string): ResourcePoolStatusRequestStatus =>
   ended('Failed', message, now);
 
-/** Answers a request. Undefined: a pool is incomplete, so the request must wait. `now` is the time in RFC 3339. */
+/**
+ * Answers a request. Returns undefined if a pool is incomplete, so that the request must wait. `now` is the time in RFC
+ * 3339.
+ */
 export function poolsStatus(
   spec: ResourcePoolStatusRequestSpec,
   { slices, claims, rules }: Devices,

@@ -46,7 +46,7 @@ export const isPod = ({ apiGroup, resource }: ResourceClaimConsumerReference): b
   !apiGroup && resource === 'pods';
 
 export interface ClaimPlan {
-  /** the new status, if consumers have gone; without any, the devices are free again */
+  /** the new status, if it changes; when no consumer remains, it has no allocation, which frees the devices */
   readonly status?: ResourceClaim['status'];
   /** nothing is allocated any more, so the finalizer can go */
   readonly release: boolean;

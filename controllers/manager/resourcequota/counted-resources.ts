@@ -3,14 +3,14 @@ import { ResourceInformer } from '../../../client/informer.ts';
 import type { Informer, KubeObject, ResourceRef } from '../../../client/types.ts';
 import type { ControllerContext } from '../controller-context.ts';
 
-/** the shortest time between two searches for an unknown resource */
+/** the shortest time between two API discoveries that an unknown resource triggers */
 const refreshMsMin = 10_000;
 /** the longest wait for a first list: it may never arrive, and the wait blocks one of the few workers */
 const firstListMsMax = 2_000;
 
 interface Watched {
   readonly informer: Informer<KubeObject>;
-  /** resolves after the first list or a timeout, for all callers together */
+  /** resolves after the first list or a timeout; all callers share this one timeout */
   readonly listed: Promise<void>;
   isListed: boolean;
   readonly stop?: () => Promise<void>;

@@ -12,7 +12,7 @@ const description =
   'Contains a CA bundle that can be used to verify the kube-apiserver when using internal endpoints such as the internal service IP or ' +
   'kubernetes.default.svc. No other usage is guaranteed across distributions of Kubernetes clusters.';
 
-/** Returns the wanted ConfigMap; undefined if it has not changed. */
+/** Returns the wanted ConfigMap; undefined if the existing one is up to date. */
 function wantedMap(namespace: string, rootCa: string, existing: ConfigMap | undefined): ConfigMap | undefined {
   const data = { 'ca.crt': rootCa };
   const isSame = existing?.data?.['ca.crt'] === rootCa && Object.keys(existing.data).length === 1;

@@ -13,7 +13,10 @@ import { changed, watch } from '../watch.ts';
 import { conflictsOf, labelledVolume, labelsOf, useOf } from './plan.ts';
 import type { VolumeUse } from './plan.ts';
 
-/** Warns about pods that cannot use the same volume on one node, because SELinux allows only one label for it. */
+/**
+ * Warns about pods that cannot use the same volume on one node, because a mounted volume can have only one SELinux
+ * label.
+ */
 export function seLinuxWarningController(context: ControllerContext): Controller {
   const podLister = context.informers.informer(pods).lister;
   const uses = new VolumeUses(context);

@@ -9,7 +9,10 @@ const noticeMs = 10_000;
 
 const blocksOf = ({ spec }: ServiceCIDR): IpBlock[] => (spec?.cidrs ?? []).flatMap((cidr) => IpBlock.parse(cidr) ?? []);
 
-/** True if Services can get the address from the block: not its first one, nor the broadcast address of IPv4. */
+/**
+ * True if Services can get the address from the block: any address except the block's first and, in IPv4, its broadcast
+ * address.
+ */
 function offers(block: IpBlock, address: string): boolean {
   const offset = block.offsetOf(address);
   if (offset === undefined || offset === 0n) return false;
@@ -28,7 +31,7 @@ export const rangesOverlap = (a: ServiceCIDR, b: ServiceCIDR): boolean =>
 export const isAllocated = ({ metadata }: IPAddress): boolean =>
   metadata?.labels?.['ipaddress.kubernetes.io/managed-by'] === 'ipallocator.k8s.io';
 
-/** True if a Service has an address from this range that no other range covers. */
+/** True if a Service has an address that is in this range and in no other range. */
 function isNeeded(range: ServiceCIDR, ranges: readonly ServiceCIDR[], addresses: readonly IPAddress[]): boolean {
   const others = ranges.filter((other) => other.metadata?.name !== range.metadata?.name);
   const covering = others.flatMap(blocksOf);

@@ -20,7 +20,7 @@ export function identityLabelsToRestore({ metadata }: Pod, ordinal: number): Rec
   return metadata?.labels?.[key] === labels[key] ? undefined : labels;
 }
 
-/** Creates the pod of an ordinal, with a fixed name, a host name under the set's service, and its claims as volumes. */
+/** Builds the pod of an ordinal, with a fixed name, a host name under the set's service, and its claims as volumes. */
 export function memberPod(set: StatefulSet, ordinal: number, revision: string, template: PodTemplateSpec): Pod {
   const { metadata, spec } = podFromTemplate(statefulSets, set, template);
   const name = `${set.metadata?.name ?? ''}-${ordinal}`;
@@ -39,7 +39,7 @@ export function memberPod(set: StatefulSet, ordinal: number, revision: string, t
 const claimName = (set: StatefulSet, claim: PersistentVolumeClaim, ordinal: number): string =>
   `${claim.metadata?.name ?? ''}-${set.metadata?.name ?? ''}-${ordinal}`;
 
-/** Creates the claims of an ordinal's pod from the set's templates. */
+/** Builds the claims of an ordinal's pod from the set's templates. */
 export const memberClaims = (set: StatefulSet, ordinal: number): PersistentVolumeClaim[] =>
   (set.spec?.volumeClaimTemplates ?? []).map((template) => {
     const { metadata, spec } = clone(template);
@@ -56,14 +56,14 @@ const ofSetOrPod =
   (reference: OwnerReference): boolean =>
     refersTo(reference, 'StatefulSet', set.metadata?.name) || refersTo(reference, 'Pod', pod.metadata?.name);
 
-/** True if something else controls the claim. The retention policy does not apply then. */
+/** True if the claim's controller is neither the set nor the pod. The retention policy ignores such a claim. */
 export const hasOtherController = (set: StatefulSet, pod: Pod, claim: PersistentVolumeClaim): boolean =>
   (claim.metadata?.ownerReferences ?? []).some((reference) => reference.controller && !ofSetOrPod(set, pod)(reference));
 
 /**
  * Computes a claim's owners, by which the garbage collector applies the retention policy: the claim is deleted with the
  * set (whenDeleted), or with a pod that was scaled away (whenScaled). Returns undefined if the owners are correct, or
- * managed by others.
+ * if the claim belongs to an earlier set or pod of the same name.
  */
 export function claimOwners(
   set: StatefulSet,
@@ -90,7 +90,10 @@ export function claimOwners(
   return isRight ? undefined : [...others, ...wanted];
 }
 
-/** True if the claim belongs to an earlier pod of the same name. It must be gone before the next pod starts. */
+/**
+ * True if the claim is being deleted, or is owned by a pod named `podName`. Such a claim is left from an earlier pod,
+ * and must be gone before a new pod of that name is created.
+ */
 export const isStaleClaim = (claim: PersistentVolumeClaim, podName: string): boolean =>
   claim.metadata?.deletionTimestamp !== undefined ||
   (claim.metadata?.ownerReferences ?? []).some((reference) => refersTo(reference, 'Pod', podName));

@@ -15,7 +15,7 @@ const claimIndex = 'persistentVolumeClaim';
 /** Returns the claims that a pod references, whether or not it is scheduled. */
 const claimKeysOf = (pod: Pod): string[] => claimNamesOf(pod).map((name) => `${pod.metadata?.namespace}/${name}`);
 
-/** True if the pod's containers have ended, so that it only waits for its removal. */
+/** True if the pod has finished, or is being deleted and runs no container. */
 const isOver = (pod: Pod): boolean =>
   isPodFinished(pod) ||
   (pod.metadata?.deletionTimestamp !== undefined &&

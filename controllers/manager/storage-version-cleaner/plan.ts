@@ -3,7 +3,7 @@ import type { StorageVersion, StorageVersionStatus } from '../../../api/types/ap
 
 /**
  * Returns the status without the reports of API servers that are gone.
- * Undefined: nothing changes. `delete`: no report is left. `now` is the time in RFC 3339.
+ * Returns undefined if nothing changes, and `delete` if no report is left. `now` is the time in RFC 3339.
  */
 export function cleanedStatus(
   { status = {} }: StorageVersion,

@@ -11,7 +11,10 @@ import { watch } from '../watch.ts';
 import { finalStatus, nextMigration, resourceKey, runningStatus, type Outcome } from './plan.ts';
 
 const pageItems = 500;
-/** How long after its creation a migration waits for the server to serve its resource. Then it fails. */
+/**
+ * How long after its creation a migration waits for the server to serve its resource. After this time, the migration
+ * fails.
+ */
 const unservedMsMax = 60_000;
 
 /** True if the server is busy or unreachable, or a list's continue token expired. The migration then restarts later. */

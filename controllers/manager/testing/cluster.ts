@@ -20,7 +20,7 @@ interface ClusterOptions extends Partial<ControllerManagerOptions> {
   readonly nodeMonitorGraceMs?: number;
 }
 
-/** Starts a controller manager on a small API server, with functions that act as the rest of the cluster. */
+/** Starts a controller manager against a fake API server, with functions that act as the rest of the cluster. */
 export async function startCluster(test: Test, { nodeMonitorGraceMs = 60_000, ...options }: ClusterOptions = {}) {
   const server = new FakeApiServer(served);
   const client = createKubeClient({ servers: [await server.listen()] });

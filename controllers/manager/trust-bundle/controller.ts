@@ -10,7 +10,7 @@ import { watch } from '../watch.ts';
 
 const signerName = 'kubernetes.io/kube-apiserver-serving';
 
-/** The bundle for these certificates. Its name changes with them, so that pods never see a mix of old and new. */
+/** The bundle for these certificates. Its name contains their hash, so new certificates get a new bundle. */
 export function bundleOf(trustBundle: string): ClusterTrustBundle {
   const hash = createHash('sha256').update(trustBundle).digest('hex').slice(0, 24);
   return { metadata: { name: `${signerName.replace('/', ':')}:${hash}` }, spec: { signerName, trustBundle } };

@@ -12,7 +12,7 @@ import type { Reservation, ReservePlugin } from '../reservations.ts';
 /** kube-scheduler's default bindTimeoutSeconds */
 const bindMsDefault = 600_000;
 
-/** Binds a pod's claims before the pod. */
+/** Binds a pod's claims to volumes before the pod is bound to its node. */
 export class VolumeBinder implements ReservePlugin {
   readonly name = 'VolumeBinding';
   readonly #client: KubeClient;

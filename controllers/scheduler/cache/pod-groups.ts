@@ -1,4 +1,4 @@
-/** Rules of PodGroups: https://kubernetes.io/docs/concepts/workloads/podgroup-api/ Pure. */
+/** Rules of PodGroups: https://kubernetes.io/docs/concepts/workloads/podgroup-api/ */
 import { goQuote } from '../../../api/meta/go-text.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
@@ -28,8 +28,8 @@ export const isGroupReady = (group: PodGroup, waiting: readonly Pod[], scheduled
 const policyOf = ({ spec }: Pod): string => spec?.preemptionPolicy ?? 'PreemptLowerPriority';
 
 /**
- * Returns why the pods cannot be scheduled together, as Kubernetes' message; undefined if they can. `pods` includes
- * scheduled ones.
+ * Returns why the pods cannot be scheduled together, as Kubernetes' message; undefined if they can. `pods` includes the
+ * group's pods that already have a node.
  */
 export function groupFault(group: PodGroup, pods: readonly Pod[]): string | undefined {
   const all = 'all pods in a single pod group should have the same';

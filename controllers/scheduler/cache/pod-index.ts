@@ -23,7 +23,7 @@ interface CountedQuery {
 
 /**
  * Counts the pods that match a query on each node, and finds the affinity terms that select a pod.
- * Each pod updates the counts, so a query takes the same time for any number of pods.
+ * Adding or removing a pod updates the counts, so a repeated query takes the same time for any number of pods.
  *
  *     pod app=a comes to node a1   →   "app=a" counts 1 more on a1, and in each domain of a1
  */

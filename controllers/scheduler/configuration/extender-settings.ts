@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Section } from './section.ts';
 
-/** A server that takes part in decisions. An absent verb means that it does not take part in that step. */
+/** An HTTP server that takes part in scheduling decisions. It is called only for the steps whose verb is set. */
 export interface ExtenderSettings {
   readonly urlPrefix: string;
   readonly filterVerb?: string;
@@ -15,7 +15,7 @@ export interface ExtenderSettings {
   readonly timeoutMs: number;
   /** true if it caches the nodes, so that their names are enough */
   readonly nodeCacheCapable: boolean;
-  /** true if decisions continue without it while it fails */
+  /** true if the scheduler skips the extender when a call to it fails */
   readonly ignorable: boolean;
   /**
    * The extender is called only for pods that need one of these resources. If the list is empty, it is called for all

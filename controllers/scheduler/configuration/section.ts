@@ -53,7 +53,7 @@ export class Section {
       this.fail(name, `must be a whole number ${max === Infinity ? `of at least ${min}` : `from ${min} to ${max}`}`);
     return value;
   }
-  /** `15s` */
+  /** reads a Go duration such as `15s` */
   durationMs(name: string, fallbackMs: number): number {
     const value = this.text(name, undefined);
     if (value === undefined) return fallbackMs;

@@ -20,7 +20,7 @@ export interface DevicePool {
   readonly state: 'usable' | 'updating' | 'invalid';
   /** slices of devices that the node can use */
   readonly slices: readonly ResourceSlice[];
-  /** all slices of devices, whose allocated devices use up counters */
+  /** the pool's slices of devices for all nodes, because allocations on any node consume the pool's counters */
   readonly allSlices: readonly ResourceSlice[];
   readonly counterSets: ReadonlyMap<string, CounterSet>;
 }

@@ -25,7 +25,7 @@ export interface Need {
 const triesMax = 200_000;
 
 /**
- * Chooses a device for each need, and backtracks when a later need finds none:
+ * Chooses devices for each need, and backtracks when a later need finds none:
  *
  *     a: any GPU   b: a GPU with 80 GB      →   a takes the large one, b finds none, a takes the small one, b the large one
  */

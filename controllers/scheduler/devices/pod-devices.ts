@@ -62,7 +62,7 @@ export function podDevices(pod: Pod, requests: Amounts, devices: ClusterDevices)
   const extended = new Map<string, DeviceClass>();
   const pluginsOnly: string[] = [];
   for (const name in requests) {
-    // ordinary resources have no domain
+    // only the names of extended resources have a domain prefix, such as `example.com/`
     if (!name.includes('/') || !requests[name]) continue;
     const provider = devices.providerOf(name);
     if (provider) extended.set(name, provider);

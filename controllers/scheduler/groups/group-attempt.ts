@@ -1,4 +1,4 @@
-/** Decides about the pods of a group together. Pure: its caller finds the nodes. */
+/** Decides whether enough pods of a group fit. This module has no side effects: its caller finds the nodes. */
 import type { Unschedulable } from '../choose-node.ts';
 import type { PodInfo } from '../framework.ts';
 
@@ -24,7 +24,7 @@ function shortfall({ minCount, scheduled }: GroupCounts, remaining: number): str
 
 /**
  * Yields one pod after another. The caller finds a node for it and reserves its resources, or returns why there is
- * none. The attempt ends as soon as the group can no longer be complete:
+ * none. The attempt ends as soon as the group can no longer reach `minCount`:
  *
  *     minCount 3, room for one:  a → node, b → no room, c → no room, d is not tried
  */

@@ -43,7 +43,7 @@ export interface GroupSchedulerOptions extends GroupPlacementOptions {
   readonly onRetry: () => void;
 }
 
-/** Schedules the pods of a group together, or not at all. */
+/** Schedules the pods of a group together: it binds none unless at least `minCount` of them get a node. */
 export class GroupScheduler {
   readonly #options: GroupSchedulerOptions;
   #startAt = 0;
@@ -94,7 +94,8 @@ export class GroupScheduler {
     }
     const placed = new Set(draft.placed.map(({ info }) => info));
     draft.undo();
-    // no preemption with extenders: its dry run removes the victims from the cache, so it must not wait for a request
+    // No preemption with extenders: the dry run of preemption takes victims out of the live cache, so it must be
+    // synchronous and cannot wait for an extender's answer.
     await this.#refuse(attempt, placed, outcome, interested.length === 0 ? placement : undefined);
   }
 

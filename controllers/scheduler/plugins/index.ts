@@ -16,7 +16,7 @@ import { volumeBinding, volumeBindingScore } from './volume-binding.ts';
 import { volumeRestrictions } from './volume-restrictions.ts';
 import { volumeZone } from './volume-zone.ts';
 
-/** Filters run in this order, and the first reason counts. */
+/** Filters run in this order, and only the first refusal of a node is reported. */
 export const filterPlugins = [
   nodeName,
   nodeUnschedulable,

@@ -91,7 +91,7 @@ interface Draw {
 }
 
 export interface AffinityScoring {
-  /** the score for nodes with a pod whose required affinity selects the new one */
+  /** the score that a domain gets for each existing pod in it whose required affinity selects the new pod */
   readonly requiredWeight: number;
   /** true to ignore the preferred terms of existing pods, unless the new pod has preferred terms too */
   readonly ignoresOthers: boolean;

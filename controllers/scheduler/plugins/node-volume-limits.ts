@@ -61,7 +61,7 @@ function attachedVolumes({ attachments, volumes }: StorageListers): Map<string, 
   return byNode;
 }
 
-/** Accepts nodes that have the drivers of the pod's volumes, and can attach these besides those of its other pods. */
+/** Accepts nodes that have the drivers of the pod's volumes, and whose attach limits leave room for these volumes. */
 export const nodeVolumeLimits: FilterPlugin<State> = {
   name: 'NodeVolumeLimits',
   wakenBy: ['node-added', 'pod-removed', 'storage-changed'],

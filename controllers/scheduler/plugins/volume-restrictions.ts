@@ -5,7 +5,7 @@ interface State {
   readonly namespace: string;
   /** the pod's claims that only one pod may use at a time */
   readonly claims: ReadonlySet<string>;
-  /** the pod's disks that only one pod of a node may write */
+  /** the pod's disks, which it may share with other pods of its node only if all mounts are read-only */
   readonly disks: readonly Volume[];
   /** the number of pods that use one of the claims */
   users: number;

@@ -67,7 +67,7 @@ export function affinityRefusal(cluster: PlainCluster, pod: Pod, node: Node): st
   return isRefused ? 'existing' : undefined;
 }
 
-/** before normalization */
+/** Returns the InterPodAffinity score before normalization. */
 export function affinityScore(cluster: PlainCluster, pod: Pod, node: Node): number {
   const weightedTermsOf = (owner: Pod, withRequired: boolean): { term: PodAffinityTerm; weight: number }[] => {
     const preferred = (side: 'podAffinity' | 'podAntiAffinity', sign: number) =>
@@ -144,7 +144,7 @@ export function spreadRefusal(cluster: PlainCluster, pod: Pod, node: Node): stri
   return undefined;
 }
 
-/** before normalization, if all nodes are feasible */
+/** Returns the PodTopologySpread score before normalization, assuming that all nodes are feasible. */
 export function spreadScore(cluster: PlainCluster, pod: Pod, node: Node): number {
   const constraints = constraintsOf(pod, 'ScheduleAnyway');
   if (!hasKeys(constraints, node)) return 0;

@@ -4,7 +4,7 @@ import { changeQuery, moment } from '../route.ts';
 
 const heightMax = 30;
 
-/** The last hour, with one bar per minute. A click shows the cluster as it was then. */
+/** The last hour, with one bar per minute. A click on a bar shows the cluster at the end of that minute. */
 export function Hour({ minutes }: { minutes: readonly Minute[] }) {
   const most = Math.max(8, ...minutes.map(({ intended, others }) => intended + others));
   const heightOf = (count: number): number => (count === 0 ? 0 : Math.max(2, (count / most) * heightMax));

@@ -4,8 +4,8 @@ const size = 190;
 const radius = 62;
 
 /**
- * Draws the replicas in a ring, with the leader's Raft term in the middle.
- * The lines are the connections that count toward a majority.
+ * Draws the replicas in a ring. A line joins the leader to each replica that is up and not cut off, and so counts
+ * toward a majority.
  */
 export function QuorumRing({ replicas }: { replicas: readonly ReplicaView[] }) {
   const places = replicas.map((replica, i) => {

@@ -4,7 +4,7 @@ import { objectHref } from '../route.ts';
 import { Age } from './age.tsx';
 import { Mark } from './mark.tsx';
 
-/** Objects below another one, indented like a tree. */
+/** The objects that an object owns, directly or indirectly, indented like a tree. */
 export const Relatives = ({ of }: { of: readonly Relative[] }) => (
   <ul class="relatives">
     {of.map(({ link, brief, createdAt, depth }) => (

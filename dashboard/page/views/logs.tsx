@@ -6,7 +6,7 @@ import type { LogLine } from '../../model/log-lines.ts';
 import { subscribe } from '../live.ts';
 import { LogText } from '../parts/log-text.tsx';
 
-/** The page drops older lines. */
+/** The number of lines that the page keeps; it drops older ones. */
 const linesMax = 4000;
 const hues = [205, 330, 95, 265, 30, 165, 300, 60];
 

@@ -95,7 +95,7 @@ class KindFeed implements Follower<AnyObject> {
   }
 }
 
-/** Which kinds the user may see, and where. */
+/** How far the feed has read the cluster, and which kinds the user may see only in one namespace. */
 export interface FeedState {
   /** kinds that the user may see only in the kubeconfig's namespace */
   readonly inNamespace: ReadonlySet<string>;
@@ -139,7 +139,7 @@ export class RecordFeed implements FeedState {
   #isReady = false;
   #hasPast = false;
 
-  /** `pause` runs between slices of a long list. */
+  /** `pause` is awaited between batches of objects, so that a long list does not block other work. */
   constructor(api: ApiAccess, record: ClusterRecord, namespace: string, pause: () => Promise<void>) {
     this.#pause = pause;
     this.#api = api;

@@ -7,7 +7,7 @@ const spare = 0.15;
 const stepsMax = 40;
 
 /**
- * Finds the oldest version up to `high` for which `isThere` is true, in a logarithmic number of steps.
+ * Finds roughly the oldest version up to `high` for which `isThere` is true, in a logarithmic number of steps.
  * It searches back from the newest version in growing steps, because the history is only a small part of all versions.
  */
 export async function oldestOf(high: number, isThere: (version: number) => Promise<boolean>): Promise<number> {
@@ -29,8 +29,8 @@ export async function oldestOf(high: number, isThere: (version: number) => Promi
 }
 
 /**
- * Returns the oldest resource version whose objects the API server can still list, usually that of five minutes ago; 0
- * if the server has no history. Versions are numbers in every server that stores its objects in etcd.
+ * Returns a resource version a little newer than the oldest that the API server can still list, which is usually five
+ * minutes old; 0 if the server has no history. Versions are numbers in every server that stores its objects in etcd.
  */
 export async function oldestVersion({ client }: ApiAccess): Promise<number> {
   const list = (version: string): Promise<KubeList<KubeObject>> =>

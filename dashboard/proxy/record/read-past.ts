@@ -37,7 +37,7 @@ export interface PastRequest {
   readonly transport: Transport;
   readonly kind: string;
   readonly path: string;
-  /** gives an object the fields that items of lists lack */
+  /** adds apiVersion and kind, which the items of a list lack */
   readonly typed: (item: AnyObject) => AnyObject;
   /** resource versions: the oldest one that the store still has, and that of the first list */
   readonly from: number;

@@ -21,7 +21,7 @@ export interface Cause {
   readonly isVague?: boolean;
   /** true for a note that also explains why the object is not in its wanted state, such as a paused rollout */
   readonly explainsState?: boolean;
-  /** true if the advice stays the same, regardless of any mistake found in the container's log */
+  /** true if a mistake found in the container's log must not change the advice */
   readonly isAdviceFinal?: boolean;
   /** the last part of the advice. It stays when a mistake found in the log or the settings replaces the rest */
   readonly lastAdvice?: string;
@@ -90,7 +90,10 @@ export interface EventNote {
 export const lastEvent = (events: readonly EventNote[], ...reasons: readonly string[]): EventNote | undefined =>
   events.findLast(({ reason }) => reasons.includes(reason));
 
-/** A pattern in a message, its description, and the advice. Both may use the pattern's groups: `$1`. */
+/**
+ * A pattern in a message, its description, and the advice. The description and the advice may use the pattern's groups:
+ * `$1`.
+ */
 export type Rule = readonly [pattern: RegExp, what: string, advice: string, field?: string];
 
 /** Returns the cause of the first rule that matches. `prefix` comes before its description. */

@@ -10,7 +10,7 @@ import { imageCause, imageReasons } from './image-causes.ts';
 import { probeCause } from './probe-causes.ts';
 import { requiredBy } from './spec-references.ts';
 
-/** A container, and where its pod describes it. */
+/** A container with its pod, its path in the pod's spec, and its status. */
 export interface PodContainer {
   readonly pod: Pod;
   readonly container: Container;

@@ -11,7 +11,10 @@ import { usersOf } from './volume-causes.ts';
 
 /** A deletion may take this long. For a pod, this time starts after its grace period. */
 export const deletionMsMax = 10_000;
-/** A longer grace period is worth reporting. */
+/**
+ * A deletion is reported if more than this much of its grace period is left, and counts as broken once it is overdue by
+ * this much.
+ */
 const graceMsMax = 120_000;
 const effect = 'cannot be deleted';
 

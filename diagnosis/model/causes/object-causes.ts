@@ -19,7 +19,7 @@ import { podSizeCause, sizeCause } from './size-causes.ts';
 import { claimCause, waitsForPod } from './volume-causes.ts';
 import { workloadCause } from './workload-causes.ts';
 
-/** After this time an object that is not ready counts as broken, even without a known cause. */
+/** An object that has not been ready for this long counts as broken, even without a known cause. */
 const readyMsMax = 300_000;
 
 /** Operators report these reasons for a resource that is not ready on purpose. */
@@ -123,7 +123,10 @@ function unknownCause(object: AnyObject, cluster: ClusterView): Cause {
   );
 }
 
-/** A custom resource may have any shape, and a check that fails on one must not hide the other problems. */
+/**
+ * Runs the check for the object's kind. Catches its errors, because a custom resource may have any shape, and a check
+ * that throws must not hide the other problems.
+ */
 function knownCause(object: AnyObject, cluster: ClusterView): Cause | undefined {
   try {
     return checks[typeOf(object)]?.(object as never, cluster);

@@ -24,7 +24,10 @@ function isChanged({ field, log }: Cause, pod: Pod, template: PodTemplateSpec): 
   return paths.some((path) => !deepEqual(valueAt(pod, path), valueAt(template, path)));
 }
 
-/** A StatefulSet does not replace a pod that is not ready, even after its template was corrected. */
+/**
+ * Adds the advice to delete the pod if it has an outdated template of a StatefulSet. A StatefulSet does not replace a
+ * pod that is not ready, even after the template was corrected.
+ */
 export function withOutdatedAdvice(cause: Cause, pod: Pod, cluster: ClusterView): Cause {
   const owner = pod.metadata?.ownerReferences?.find(({ kind }) => kind === 'StatefulSet');
   const { spec, status } = (owner && cluster.get<StatefulSet>(kindIds.StatefulSet, namespaceOf(pod), owner.name)) ?? {};

@@ -115,7 +115,7 @@ function containersCause(pod: Pod, cluster: ClusterView): Cause | undefined {
     const status = statuses.find(({ name }) => name === container.name);
     return (status && containerCause({ pod, container, path, status, cluster })) ?? [];
   });
-  // a container often fails its probe because another one crashes
+  // report a failed readiness probe last, because a container often fails it when another container crashes
   return causes.find(({ field }) => !field?.endsWith('readinessProbe')) ?? causes[0];
 }
 

@@ -28,7 +28,7 @@ export const routesOf = ({ spec }: Ingress): IngressRoute[] => [
     : []),
 ];
 
-/** Prefers a fault of the object itself to a symptom. */
+/** Picks one cause: a fault of the object itself, else a symptom of another object's fault, else a note. */
 const worstOf = (causes: readonly (Cause | undefined)[]): Cause | undefined =>
   causes.find((cause) => cause !== undefined && cause.follows === undefined && cause.level !== 'good') ??
   causes.find((cause) => cause !== undefined && cause.level !== 'good') ??

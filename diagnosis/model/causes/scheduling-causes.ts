@@ -13,7 +13,10 @@ import type { ClusterView } from './cluster-view.ts';
 const answerMsMax = 10_000;
 const effect = 'cannot start: ';
 
-/** `2 Insufficient cpu` → `2 have too little free cpu`. Unknown reasons keep Kubernetes' wording. */
+/**
+ * Rewords the scheduler's reasons to follow "the node has": `Insufficient cpu` → `too little free cpu`. Unknown reasons
+ * keep Kubernetes' wording.
+ */
 const refusalWords: readonly (readonly [RegExp, string])[] = [
   [/^Insufficient (.+)$/, 'too little free $1'],
   [/^Too many pods$/, 'no place for another pod'],

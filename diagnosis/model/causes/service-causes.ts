@@ -38,7 +38,7 @@ export function nearMiss(selector: LabelMatcher, namespace: string, cluster: Clu
     : `${start} Such pods run in ${namespaceOf(elsewhere)}, but a selector stays in its namespace.`;
 }
 
-/** Returns the workloads whose pods would match. */
+/** Returns the workloads whose pod template matches the selector. */
 export const workloadsOf = (selector: LabelMatcher, namespace: string, cluster: ClusterView): AnyObject[] =>
   workloadKinds
     .flatMap((kind) => listOf(cluster, kind, namespace))

@@ -13,7 +13,7 @@ import { containersIn, requiredBy, servicesIn, settingsOf } from './spec-referen
 import { podSubPathCause } from './sub-path-causes.ts';
 
 /**
- * If a controller has replaced one pod this many times, the pod is failing: a rollout would not replace it so often.
+ * A pod that its controller has replaced this many times is failing, because no rollout replaces it so often.
  */
 const replacementsMax = 10;
 

@@ -90,7 +90,10 @@ export function refusedAdvice(suspect: Suspect, line: string): string {
     : `Look at the Service ${nameOf(service)} first. It has no ready pod.`;
 }
 
-/** Returns the names of Services that do not resolve, because they are misspelt or of another namespace. */
+/**
+ * Returns a mistake for each Service name that does not resolve because it is misspelt, missing, or in another
+ * namespace.
+ */
 export function hostMistakes(suspect: Suspect): Mistake[] {
   const { pod, cluster } = suspect;
   if (!cluster.knows(kindIds.Service, namespaceOf(pod))) return [];

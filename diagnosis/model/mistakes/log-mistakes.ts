@@ -4,7 +4,7 @@ import { grantAdvice } from './grant-advice.ts';
 import { wordsOf } from './suspect.ts';
 import type { Mistake, Suspect } from './suspect.ts';
 
-/** Advice that depends on the pod or the cluster. Undefined if they show that the rule does not apply. */
+/** Advice that depends on the pod or the cluster. Returns undefined if the rule does not apply to this pod. */
 type Advise = (suspect: Suspect, line: string) => string | undefined;
 
 /** A pattern in a line of the log, its meaning, which may use the pattern's groups (`$1`), and the advice. */

@@ -17,7 +17,7 @@ export interface Suspect {
   readonly container: Container;
   /** `spec.containers.0` */
   readonly path: string;
-  /** the end of its log, and the runtime's message; without values of Secrets */
+  /** the end of its log, or the runtime's message if it did not start; without values of Secrets */
   readonly lines: readonly string[];
   /** the ConfigMaps and Secrets that could be read */
   readonly sources: readonly Source[];

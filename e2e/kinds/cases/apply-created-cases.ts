@@ -17,7 +17,7 @@ import {
   spec,
 } from './apply-writer.ts';
 
-/** The managers after creates, updates and patches. */
+/** Cases that check managedFields after creates, updates and patches. */
 export const created: readonly KindCase[] = [
   pods.create('a pod with many fields set', 'rich', richPod),
   pods.patch(

@@ -147,7 +147,7 @@ const kinds: readonly [writer: Writer, what: string, body: Json, other: Json][] 
   ],
   [priorities, 'priority', { value: 5, description: 'd' }, { globalDefault: false, description: 'e' }],
 ];
-/** All other kinds. */
+/** Server-side apply of the kinds that the other apply-*-cases.ts files do not cover. */
 export const others: readonly KindCase[] = [
   ...kinds.flatMap(([writer, what, body, other]) => [
     writer.create(`a ${what}`, 'k-made', body),

@@ -5,7 +5,7 @@ export type Json = Record<string, unknown>;
 const applyType = 'application/apply-patch+yaml';
 const mergeType = 'application/merge-patch+json';
 
-/** Makes requests of different managers for the objects of one kind. */
+/** Builds requests of different field managers for the objects of one kind. */
 export class Writer {
   readonly #path: string;
   readonly #head: object;
@@ -31,7 +31,7 @@ export class Writer {
     return { title, method: 'PATCH', path, contentType: applyType, body: { ...this.#head, ...body, metadata } };
   }
 
-  /** Sends a string unchanged. */
+  /** Like `apply`, but adds no apiVersion, kind or name to the body. A string is sent unchanged. */
   applyText(title: string, name: string, body: unknown, manager = 'one'): KindCase {
     return { title, method: 'PATCH', path: this.#url(name, manager), contentType: applyType, body };
   }

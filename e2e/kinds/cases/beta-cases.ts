@@ -127,7 +127,7 @@ const discoveryCases = [...new Set(served.map(apiVersionOf))].map((version): Kin
   path: `/apis/${version}`,
 }));
 
-/** Beta versions of kinds that are stable. */
+/** Cases for beta and alpha API versions, mostly of kinds that also have a stable version. */
 export const betaGroup: KindGroup = {
   name: 'beta',
   server,

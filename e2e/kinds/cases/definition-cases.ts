@@ -39,7 +39,7 @@ const keyed = {
   'x-kubernetes-list-map-keys': ['k'],
 };
 
-/** Refused definitions. */
+/** Validation of CustomResourceDefinitions. The server refuses most of these. */
 export const definitionGroup: KindGroup = {
   name: 'definitions',
   cases: [

@@ -1,4 +1,7 @@
-/** PodCertificateRequests in v1beta1, which also has an older form of keys. */
+/**
+ * PodCertificateRequests in v1beta1, which also accepts the key in an older form: `pkixPublicKey` with
+ * `proofOfPossession`.
+ */
 import { changed, ResourceCases, type Changes, type KindGroup } from '../kind-case.ts';
 import { unstableServer } from './unstable-server.ts';
 import { podRequest } from './trust-cases.ts';

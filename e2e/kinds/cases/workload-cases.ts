@@ -16,7 +16,7 @@ const claim = {
   metadata: { name: 'data' },
   spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
 };
-/** Mistakes that are possible in each kind. */
+/** Invalid changes that are tried on Deployments, ReplicaSets, StatefulSets and DaemonSets. */
 const mistakes = {
   'no selector': { 'spec.selector': undefined },
   'empty selector': { 'spec.selector': {} },

@@ -3,7 +3,10 @@ import type { Secured } from '../secured.ts';
 import { secured } from '../secured.ts';
 import { op } from '../session.ts';
 
-/** Makes three leases. User u may write all keys of lease 1, but only one of the two keys of leases 2 and 3. */
+/**
+ * Makes three leases. User u may write the key of lease 1. Leases 2 and 3 each have one key that u may write and one
+ * that u may not.
+ */
 async function leases(s: Secured): Promise<void> {
   for (const [ID, keys] of [
     [1n, ['w1']],

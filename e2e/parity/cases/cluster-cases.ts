@@ -2,7 +2,7 @@ import { group } from '../parity-case.ts';
 import type { ParityCase } from '../parity-case.ts';
 import type { Session } from '../session.ts';
 
-/** Records only the members' names and whether they are learners, because URLs differ between servers. */
+/** Calls a method that returns members, and records them without their ids and URLs, which differ between servers. */
 async function members(s: Session, method: string, request: object): Promise<void> {
   const answer = await s.client.call(method, request);
   if ('end' in answer) {
@@ -260,7 +260,7 @@ const alarms = group('alarm', [
   ],
 ]);
 
-/** etcd 3.4 answers alarms without a header */
+/** The alarm cases need etcd 3.6, because 3.4 answers them without a header. */
 const headed = alarms.map((one): ParityCase => ({ ...one, since: '3.6' }));
 
 export const clusterCases = [...cluster, ...maintenance, ...headed];

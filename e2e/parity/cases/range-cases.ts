@@ -33,7 +33,7 @@ const sorted = Object.entries(targets).flatMap(([target, sortTarget]) =>
   ),
 );
 
-/** A case with its request for the keys a to e, which were written at +1 to +5. */
+/** A case with its request for the keys a to e, which were written at the revisions `s.at(1)` to `s.at(5)`. */
 type OnFiveKeys = readonly [string, RangeIn | ((s: Session) => RangeIn), CaseOptions?];
 const onFiveKeys = (subject: string, written: readonly OnFiveKeys[]): ParityCase[] =>
   group(

@@ -14,7 +14,7 @@ export const nowMs = Date.parse('2026-01-02T03:04:05Z');
 export interface PodState {
   /** thousandths of a CPU; absent if the pod has no metrics */
   readonly use?: number;
-  /** thousandths of a CPU; null if the container has none */
+  /** thousandths of a CPU; null if the container has no request */
   readonly request?: number | null;
   readonly phase?: string;
   readonly isReady?: boolean;
@@ -76,7 +76,7 @@ export interface Situation {
   readonly later?: number;
 }
 
-/** Everything that the planner sees. The autoscaler wants half of the pods' requests, and from 1 to 10 replicas. */
+/** Everything that the planner sees. By default, the autoscaler targets 50% CPU utilization, with 1 to 10 replicas. */
 export function viewOf(situation: Situation): AutoscalerView {
   const { pods = [], wanted = pods.length, present = wanted, status, fetched = [], later = 0 } = situation;
   const metrics = situation.spec?.metrics ?? [cpuShare(50)];
