@@ -39,7 +39,7 @@ export class CertificateFolder {
     return pair;
   }
 
-  /** Returns etcd's flags for mutual TLS on both ports with the certificate `name`. */
+  /** Returns etcd's flags for mutual TLS on the client and peer ports, with the certificate `name`. */
   memberFlags(name: string): string[] {
     const files = { 'cert-file': `${name}.crt`, 'key-file': `${name}.key`, 'trusted-ca-file': 'ca.crt' };
     return ['', 'peer-'].flatMap((prefix) => [

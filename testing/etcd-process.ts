@@ -40,7 +40,7 @@ interface MemberSpec {
   readonly dataDir: string;
 }
 
-/** Returns the flags of one member, ours or a real one. */
+/** Returns the flags of one member. They work for both `kuorum etcd` and real etcd. */
 export function flagsOf({ name, url, peerUrl, dataDir }: MemberSpec, cluster: string): string[] {
   const flags = {
     name,

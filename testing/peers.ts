@@ -16,14 +16,16 @@ function isProgram(path: string): boolean {
 /**
  * Returns the path of a real program for comparisons, from PATH or from the folder of `npm run peers`
  * (tools/install-peers.sh). `etcd` and `etcdctl` are the system's own, and names like `etcd-3.7` select a release line.
- * Undefined if it is missing. Tests that need it are skipped by name (see `skipUnlessInstalled`).
+ * Undefined if it is missing; tests that need it are then skipped (see `skipUnlessInstalled`).
  */
 export function findPeer(name: string): string | undefined {
   const folders = [...(process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== ''), peersFolder];
   return folders.map((folder) => join(folder, name)).find(isProgram);
 }
 
-/** Returns the option `skip` for a test that needs all these programs: false, or the missing ones. */
+/**
+ * Returns the option `skip` for a test that needs all these programs: false, or a reason that names the missing ones.
+ */
 export function skipUnlessInstalled(...names: readonly string[]): false | string {
   const absent = names.filter((name) => findPeer(name) === undefined);
   return absent.length > 0 && `${absent.join(' and ')} not installed`;

@@ -41,7 +41,7 @@ async function choose(portsFrom: () => readonly number[]): Promise<number> {
   throw new Error('no free ports');
 }
 
-/** Returns a base port whose block for a cluster (the balancer, and three for each replica) is free. */
+/** Returns a base port whose block for a cluster (one port for the balancer, and three for each replica) is free. */
 export const freePortBlock = (replicas: number): Promise<number> =>
   choose(() => {
     const base = anyBlock();

@@ -70,7 +70,9 @@ function* sources(folder) {
   }
 }
 
-/** Returns the name, size and modification time of each file. A build is up to date while this string is the same. */
+/**
+ * Returns the name, size and modification time of each file, as JSON. A build is up to date while that is unchanged.
+ */
 function fingerprint(files) {
   const states = files.map((file) => {
     const { size, mtimeMs } = statSync(file);

@@ -22,7 +22,10 @@ interface RecordFile {
   readonly isForClients: boolean;
 }
 
-/** Matches the records of kinds that are never stored, or that are stored in another stable version. */
+/**
+ * Matches the records of kinds that are never stored, or that are stored in another stable version. They get no
+ * constant for clients.
+ */
 const servedElsewhere = /^ {2}(stored: false|conversion: \{\n {4}group: '.*',\n {4}version: 'v\d+',)/m;
 
 function readRecord(root: string, path: string): RecordFile[] {

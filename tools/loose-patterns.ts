@@ -3,7 +3,7 @@
  * also accepts 'NotReady'.
  */
 
-/** Assertions whose second argument is such a pattern. */
+/** Matches the start of an assertion whose second argument is a pattern. */
 const call = /\b(?:t|test)\.(?:match|has|hasStrict|rejects|throws|resolveMatch)\(/g;
 /** A comment, a string, a regular expression, an empty pair of brackets, a bracket or a comma. */
 const token =

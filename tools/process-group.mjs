@@ -20,7 +20,10 @@ const versions = [
 
 const withoutGroup = (pid) => ({ cpuMs: () => undefined, kill: () => tryKill(-pid), remove: () => {} });
 
-/** Moves the process into a new cgroup. Returns functions that read its CPU time, kill its processes, and remove it. */
+/**
+ * Moves the process into a new cgroup. Returns functions that read the cgroup's CPU time, kill its processes, and
+ * remove it. If no cgroup can be created, `kill` kills the Unix process group, and the CPU time is undefined.
+ */
 export function processGroup(pid) {
   for (const { parent, cpuMsOf } of versions) {
     try {

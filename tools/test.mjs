@@ -1,10 +1,10 @@
-// Runs test files, short ones several to a process:
+// Runs test files. Short files share a process:
 //
 //     node tools/test.mjs [--suite NAME] [--jobs N] [--repeat N] [--like-macos] [path ...]
 //
 // test-suites.mjs defines the suites. Without `--suite`, a folder argument selects the quick and the long tests in that
-// folder. Many files mostly wait for a cluster, an election or a timeout, so another file starts as long as a CPU is
-// idle.
+// folder. Many files mostly wait for a cluster, an election or a timeout, so the runner starts more files while the
+// CPUs are partly idle.
 import { spawn } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';

@@ -42,7 +42,8 @@ function noticeOf(folder) {
 }
 
 /**
- * Returns the text for the bundled `files`, whose paths start at `root`. Throws if a package has an unknown licence.
+ * Returns the text for the bundled `files`, whose paths are relative to `root`. Throws if a package has an unknown
+ * licence.
  */
 export function thirdPartyNotices(root, files) {
   const folders = new Set(files.map(packageFolder).filter((folder) => folder !== undefined));

@@ -1,4 +1,4 @@
-/** Style as a test: the rules that no linter has. Run: npm run ok tidy */
+/** Checks the style rules that the linter does not cover. Run: npm run ok tidy */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { functionLengths } from './function-lengths.ts';

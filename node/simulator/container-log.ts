@@ -10,8 +10,8 @@ const simulationNotice = 'kuorum-embedded: this container is simulated, no proce
 
 /**
  * Returns the log lines of a simulated process. If no output is known, there is a notice, so that users do not wait
- * for more. `command` is the container's, or [] for the image's own. `because` is why the pod is simulated, unless the
- * user chose that.
+ * for more. `command` is the container's command, or [] if the image's entry point runs. `because` is the reason for
+ * simulating a pod whose user did not ask for simulation; if it is set, the log always begins with it.
  */
 export function loggedLines(
   { lines }: Pick<SimulatedProcess, 'lines'>,

@@ -20,12 +20,14 @@ export interface EarlierPod {
 
 export const newId = (): string => randomBytes(32).toString('hex');
 
-/** No process needs the environment and limits, and the state file should be small. */
+/** Drops the environment and the Linux settings to keep the state file small. No process runs that would need them. */
 export function keptConfig({ envs: _envs, linux: _linux, ...kept }: ContainerConfig): ContainerConfig {
   return kept;
 }
 
-/** Returns the runtime's records of the pod. The images count as pulled. */
+/**
+ * Returns the runtime's records of the pod. Also adds the containers' images to `images`, as if they had been pulled.
+ */
 export function recordsOf(
   { config, runtimeHandler, ips, containers }: EarlierPod,
   images: ImageStore,

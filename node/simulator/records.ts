@@ -19,6 +19,6 @@ export interface ContainerRecord {
   exitCode: number;
   /** when and how the process will end, if that is known */
   ending?: { atMs: number; code: number };
-  /** the number of lines in the log */
+  /** how many of the simulated process's lines have been written to the log */
   linesLogged: number;
 }

@@ -4,11 +4,12 @@
  *     sh -c "echo hello; sleep 2; exit 3"   →  prints "hello", exits with 3 after 2 s
  *     nginx -g "daemon off;"                →  runs until it is stopped
  *
- * Init containers, pods of Jobs and Helm hooks run to completion. There, an unknown program ends with 0 after a second.
+ * Init containers, pods of Jobs and Helm hooks run to completion. In those containers, an unknown program exits with 0
+ * after a second.
  *
  * The annotation `kuorum.dev/simulate` (or `kuorum.dev/simulate.<container>`) sets the behaviour:
  *
- *     exit=1 after=2s      exits with 1 after 2 s (after=0s without it, after=infinity: never)
+ *     exit=1 after=2s      exits with 1 after 2 s (without after=: at once; after=infinity: never)
  *     term=ignore          does not react to SIGTERM, so it is killed when the grace period ends
  *     term=0 stop-after=1s exits with 0, one second after SIGTERM
  *     start=fail pull=fail the container cannot be started, its image cannot be pulled

@@ -50,7 +50,7 @@ export class StateFile<T> {
     });
   }
 
-  /** Writes the last changes. */
+  /** Writes pending changes at once, and waits for all writes. */
   async flush(): Promise<void> {
     if (this.#cancel !== undefined) {
       this.#cancel();

@@ -12,8 +12,9 @@ const readyAtOnce = (container: Container): Container => ({
 });
 
 /**
- * Returns a copy of a simulated pod in which probes and hooks have no delays, and init containers and Jobs end at once.
- * A pod with the annotation `kuorum.dev/simulate` keeps its own times.
+ * Returns a copy of a simulated pod that has no lifecycle hooks, whose startup and readiness probes have no initial
+ * delay, and whose init containers and Job containers exit at once.
+ * A pod with the annotation `kuorum.dev/simulate` keeps the exit times that the annotation sets.
  */
 export function withoutDelays(pod: Pod): Pod {
   const { metadata, spec } = pod;

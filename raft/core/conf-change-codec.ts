@@ -1,7 +1,7 @@
 import type { ConfChange, ConfChangeSingle } from './types.ts';
 
 /**
- * The `data` of a conf-change entry:
+ * The layout of a conf-change entry's `data`. The numbers are the fields' sizes in bytes:
  *
  *     version 1 | transition 1 | count 2 | count × (type 1 | id length 1 | id) | context
  */

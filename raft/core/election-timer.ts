@@ -58,7 +58,7 @@ export class ElectionTimer {
     this.cancelEarly();
   }
 
-  /** True while an early campaign is planned. */
+  /** True while the countdown to an early campaign is running and not paused. */
   get isEarly(): boolean {
     return this.#earlySteps > 0 && this.#graceTicksLeft === 0;
   }
@@ -101,7 +101,7 @@ export class ElectionTimer {
     this.#graceTicksLeft = 0;
   }
 
-  /** the number of ticks until the first tick that can start a campaign */
+  /** the number of ticks until the first tick that can start a campaign or advance the early countdown */
   get ticksAtRest(): number {
     if (this.#graceTicksLeft > 0 || this.#earlySteps > 0) return 1;
     return Math.max(1, this.#timeoutTicks - this.elapsed);

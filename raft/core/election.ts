@@ -166,7 +166,7 @@ function knownCommitted(raft: Raft): Pick<Message, 'commit' | 'commitTerm'> {
  * - a removed member that missed its removal stops asking for votes;
  * - a leader that removed itself may still be counted as a voter, and refuses because its log is longer (in the thesis,
  *   section 4.2.2, such a leader continues to lead);
- * - a learner that does not know of its promotion may have the longest log, so that only it can be elected.
+ * - a learner that does not know of its promotion may have the longest log, and then no other member can be elected.
  */
 export function learnCommitted(raft: Raft, { commit, commitTerm }: Message): void {
   if (commit !== undefined && commitTerm !== undefined && raft.log.matchTerm(commit, commitTerm)) {

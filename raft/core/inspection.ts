@@ -71,7 +71,7 @@ export class Inspection {
     return this.#raft.tracker.progress.get(id)?.match ?? 0;
   }
 
-  /** also works for the entry before the first; undefined outside the log */
+  /** the term of the entry at `index`, which may be `firstIndex - 1`; undefined for other indexes outside the log */
   termAt(index: LogIndex): Term | undefined {
     return this.#raft.log.termAt(index);
   }

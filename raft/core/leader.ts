@@ -18,7 +18,7 @@ export function handleAppendResponse(raft: Raft, message: Message): void {
 
 /**
  * Finds the next entry to probe.
- * The follower has skipped entries that cannot match ours; we skip those that cannot match its own.
+ * The follower has skipped entries that cannot match ours; we skip our entries that cannot match the follower's.
  *
  *     index     1 2 3 4 5 6 7 8 9
  *     leader    1 3 3 3 5 5 5 5 5      append after (9, t5) is refused
@@ -96,7 +96,7 @@ export function tickLeader(raft: Raft): void {
   }
   if (raft.timer.elapsed >= raft.config.electionTicks) {
     raft.timer.elapsed = 0;
-    if (raft.config.checkQuorum && !hearsQuorum(raft)) {
+    if (raft.config.checkQuorum && !checkQuorumAndReset(raft)) {
       becomeFollower(raft, raft.term, '', 'quorum lost');
       return;
     }
@@ -122,8 +122,11 @@ function starvesQuorum({ id: own, tracker, log, stalls }: Raft): boolean {
   return anyIsStarved && tracker.quorumOf((id) => isStarved(tracker.progress.get(id)));
 }
 
-/** True if a quorum has answered since the last check (thesis, section 6.2). */
-function hearsQuorum(raft: Raft): boolean {
+/**
+ * Returns true if a quorum has answered since the last check (thesis, section 6.2). Also resets the peers' activity for
+ * the next check.
+ */
+function checkQuorumAndReset(raft: Raft): boolean {
   const heard = hasHeardQuorum(raft);
   for (const [id, peer] of raft.tracker.progress) peer.restartActivity(id === raft.id);
   return heard;
@@ -141,7 +144,7 @@ export function maybeHeartbeatEarly(raft: Raft): void {
   const { heartbeatTicks } = raft.config;
   if (raft.role !== 'leader' || raft.heartbeatElapsed < heartbeatTicks || !isAtRest(raft)) return;
   if (hasHeardQuorum(raft)) {
-    hearsQuorum(raft);
+    checkQuorumAndReset(raft);
     raft.timer.elapsed = 0;
   }
   broadcastHeartbeat(raft);

@@ -98,7 +98,10 @@ export class MemoryStorage implements LogStorage {
     this.#entries = [{ ...last, data: emptyData }, ...this.#entries.slice(index - base + 1)];
   }
 
-  /** The state was replaced by a snapshot: the log restarts after it. An older snapshot than ours is ignored. */
+  /**
+   * The state was replaced by a snapshot: the log restarts after it. A snapshot that covers only compacted entries is
+   * ignored.
+   */
   applySnapshot(snapshot: SnapshotMeta): void {
     if (snapshot.index <= this.#entries[0]!.index) return;
     this.#entries = [{ index: snapshot.index, term: snapshot.term, type: 'normal', data: emptyData }];

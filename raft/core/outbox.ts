@@ -3,7 +3,7 @@ import type { UnsentMessage } from './message.ts';
 import type { Message, MessageType, NodeId } from './types.ts';
 
 /**
- * Messages that must wait for our disk write, because they make a promise about the disk's content. Besides
+ * Messages that must wait for our disk write, because their receivers rely on our log or vote being durable. Besides
  * acknowledgements and votes, these include vote requests: a request describes our log, and voters rely on that
  * description. If we crashed and lost the unsynced tail after receiving such a vote, we could win the election without
  * all committed entries (sections 5.2 and 5.4.1).

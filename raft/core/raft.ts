@@ -58,7 +58,7 @@ export class Raft {
   isSavingVote = false;
   /** we must campaign as soon as a configuration change is applied */
   campaignOnceApplied = false;
-  /** the leader that closed its connection; cleared when we hear from a leader, or when the early campaigns end */
+  /** the leader that closed its connection; cleared when there is a leader again, or at the election timeout */
   closedLeader: NodeId = '';
   /** the reason of our campaign */
   campaignReason = '';

@@ -21,7 +21,10 @@ function startRead(raft: Raft, from: NodeId, context: string): Refusal | undefin
   return undefined;
 }
 
-/** Counts a response to a heartbeat of this round. Returns true if the read is now confirmed. */
+/**
+ * Counts a response to a heartbeat of this round. Once a quorum has responded, answers the reads of this and all
+ * earlier rounds, and returns true.
+ */
 export function confirmRound(raft: Raft, round: string, by: NodeId): boolean {
   const acks = raft.reads.acknowledge(round, by);
   if (!acks || !raft.tracker.quorumOf((id) => acks.has(id))) return false;

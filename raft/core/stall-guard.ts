@@ -1,8 +1,8 @@
 /** A leader steps down when a majority has received none of its appends for this many election timeouts. */
 const stalledTimeouts = 2;
 /**
- * After stepping down, it does not campaign for this many election timeouts, times the number of its recent stalls. The
- * pause is long because members with slow disks need longer to elect a leader.
+ * After stepping down, it does not campaign for this many election timeouts, times the number of its recent stalls (at
+ * most `doublingsMax`). The pause is long because members with slow disks need longer to elect a leader.
  */
 const abstainedTimeouts = 5;
 /**

@@ -123,7 +123,7 @@ export interface ReadState {
   readonly context: string;
 }
 
-/** The last change of leader with its reason, for logs, metrics and `kuorum status`. */
+/** A change of leader with its reason, for logs, metrics and `kuorum status`. */
 export interface LeaderChange {
   readonly term: Term;
   readonly leader: NodeId;
@@ -250,7 +250,7 @@ export interface RaftStatus {
   /** entries up to here are on our own disk; if it stays behind `lastIndex`, the disk is slow or stuck */
   readonly durable: LogIndex;
   readonly confState: ConfState;
-  /** the leader's view of the other members; empty unless this member leads */
+  /** the leader's view of each member, including itself; empty unless this member leads */
   readonly progress: Readonly<Record<NodeId, ProgressStatus>>;
   readonly leadTransferee: NodeId;
 }

@@ -4,7 +4,10 @@ import { RaftUnavailableError } from './types.ts';
 /** The limit of waiting reads; further ones are refused. */
 const waitersMax = 100_000;
 
-/** Reads that arrived within the same millisecond. They share a promise, because reads often come in bursts. */
+/**
+ * Consecutive reads whose deadlines fall in the same millisecond. They share a promise, because reads often come in
+ * bursts.
+ */
 interface Waiter {
   readonly deadlineMs: number;
   readonly promise: Promise<LogIndex>;

@@ -1,7 +1,8 @@
 import type { Clock } from '../../base/clock.ts';
 
 /**
- * Runs a member's turns: either after all pending callbacks or at once, but never nested.
+ * Runs a member's turns, in each of which it handles one Ready: either after all pending callbacks or at once, but
+ * never nested.
  * Even an empty turn costs an event loop iteration, so callers wake it only when there is work.
  */
 export class TurnScheduler {
@@ -11,7 +12,7 @@ export class TurnScheduler {
   #running = false;
   #stopped = false;
 
-  /** `turn` does not throw */
+  /** `turn` must not throw */
   constructor(clock: Clock, turn: () => void) {
     this.#clock = clock;
     this.#turn = turn;

@@ -45,7 +45,8 @@ export interface PeerAddress {
 }
 
 /**
- * TLS for peer connections, which are plain text without it. If it names a CA, peers need a certificate from that CA.
+ * TLS for peer connections, which are plain text without it. If the settings name a CA, peers need a certificate from
+ * that CA.
  */
 export type TlsFiles = TlsSettings;
 
@@ -56,13 +57,15 @@ export interface RaftNodeOptions {
   readonly dataDir: string;
   /** the URLs on which this node listens for peers */
   readonly listenPeerUrls: readonly string[];
-  /** the URLs at which peers reach this node; it names them in its calls, because peers may not know them yet */
+  /**
+   * the URLs at which peers reach this node; the node sends them with each call, because peers may not know them yet
+   */
   readonly advertisePeerUrls?: readonly string[];
   /** all members of a new cluster; ignored if the data directory already has a log */
   readonly initialMembers: readonly PeerAddress[];
   /** the peers' addresses until `setPeers` changes them; default: those of initialMembers */
   readonly peers?: readonly PeerAddress[];
-  /** removed members, whose connections we refuse with that reason */
+  /** returns true for a removed member; we refuse its connections, and tell it that it was removed */
   readonly isRemoved?: (id: NodeId) => boolean;
   /** called when a peer says that this member was removed; may be called often */
   readonly onRemoved?: () => void;
@@ -118,7 +121,7 @@ export interface NodeStatus extends RaftStatus {
   readonly snapshotIndex: LogIndex;
 }
 
-/** Thrown by propose and readIndex. A client decides by `kind` if it may retry. */
+/** The error of a proposal, a read barrier or a leadership transfer. A client decides by `kind` if it may retry. */
 export class RaftUnavailableError extends Error {
   override name = 'RaftUnavailableError';
   /**

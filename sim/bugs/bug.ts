@@ -30,7 +30,10 @@ export interface Edit {
 
 export const defaultMaxSeeds = 200;
 
-/** Throws if the text does not occur exactly once. Then the code has changed, and the bug needs a new edit. */
+/**
+ * Applies an edit to `source`. Throws if `find` does not occur exactly once. That means the product's code has changed,
+ * and the bug's edit must be updated.
+ */
 export function applyEdit(source: string, { file, find, replace }: Edit): string {
   const occurrences = source.split(find).length - 1;
   if (occurrences !== 1) throw new Error(`${file} has this text ${occurrences} times, not once:\n${find}`);

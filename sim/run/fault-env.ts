@@ -18,7 +18,7 @@ export class FaultEnv {
   readonly clientNames: readonly string[];
   /** members with a flipped bit on their disk, never more than a minority */
   readonly rotten = new Set<Place>();
-  /** members that stay down, because they found their disk damaged or left the cluster */
+  /** members that stay down for good, because they found their disk damaged or left the cluster */
   readonly retired = new Set<Place>();
   readonly #down = new Map<Place, number>();
   readonly #paused = new Map<Place, number>();
@@ -59,7 +59,10 @@ export class FaultEnv {
     return this.members.filter(({ life }) => life === 'running' || life === 'starting');
   }
 
-  /** The voters, according to the running members, without those whose removal was requested. */
+  /**
+   * The voters as known to the running member that has applied the most entries, without those whose removal was
+   * requested.
+   */
   get voters(): readonly SimMember[] {
     const [newest] = this.alive.flatMap(({ status }) => status ?? []).sort((a, b) => b.applied - a.applied);
     const ids = newest?.confState.voters ?? [];

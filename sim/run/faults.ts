@@ -54,8 +54,8 @@ const trapped: readonly DiskOperation[] = ['sync', 'sync', 'sync', 'sync', 'name
 const lateRestartMs = 500;
 
 /**
- * Power fails during or right after the `count`th operation of the disk. The trap stays armed until that operation,
- * even after the fault's planned end. Ending the fault only restarts the member if it has crashed.
+ * Power fails during or right after a disk operation, whose kind and number `strength` selects. The trap stays armed
+ * until then, even after the fault's planned end. Ending the fault only restarts the member if it has crashed.
  */
 function crashAtTrap(env: FaultEnv, member: SimMember, strength: number, countMax: number): () => void {
   const operation = trapped[Math.floor(strength * trapped.length)]!;
@@ -81,7 +81,7 @@ const crashInDiskOperation: Fault = onMember(
 
 /**
  * Cuts a member off until it needs a snapshot. The next member that receives a snapshot loses power while it stores or
- * restores it, which is sometimes slowed down.
+ * restores it, and in half of the cases its disk is also slowed down.
  */
 const crashAmidSnapshot: Fault = (env, planned) => {
   const { pick, strength } = planned;
@@ -200,7 +200,7 @@ function bitFlip(match: RegExp): Fault {
   };
 }
 
-/** A snapshot's file exists only until it is restored, so this waits until a member starts to read one. */
+/** Flips a bit in a snapshot file once a member starts to read it, because the file is deleted after the restore. */
 const flipInSnapshot: Fault = (env, planned) => {
   env.onSnapshotOffered(({ disk }) =>
     disk.trap('read', 1, () => env.sim.after(lateRestartMs, bitFlip(/\.snap$/)(env, planned) ?? nothing)),

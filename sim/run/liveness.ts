@@ -188,7 +188,7 @@ export function checkLeases(parts: LivenessParts): boolean {
 
 /**
  * Checks that the members become equal after the last write.
- * Leases may still end, so it waits for a moment at which all are equal.
+ * Leases may still expire and change the store, so it waits for a moment at which all members are equal.
  */
 export function checkConvergence(parts: LivenessParts): boolean {
   const { env, sim, watchers, bounds } = parts;

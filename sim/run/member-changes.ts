@@ -19,7 +19,10 @@ type MemberList = readonly Listed[];
 
 const idOf = (member: SimMember): bigint => BigInt(`0x${member.id}`);
 
-/** Returns the members as a quorum knows them, from the first member that answers. Undefined if none does. */
+/**
+ * Reads the member list linearizably from the leader, or, if there is none, from the live member that `attempt`
+ * selects. Returns undefined if the call fails.
+ */
 export async function listMembers(env: FaultEnv, attempt: number): Promise<MemberList | undefined> {
   const { sim, admin, alive } = env;
   const at = sim.cluster.leader() ?? alive[attempt % Math.max(1, alive.length)];

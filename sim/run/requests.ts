@@ -53,9 +53,9 @@ const compareResults = ['=', '!=', '<', '>'] as const;
 const compareTargets = ['value', 'version', 'create', 'mod', 'lease'] as const;
 const leaseTtlMaxS = 6;
 const leasesPerClientMax = 3;
-/** The share of long values. They split snapshots, batches and answers into several parts. */
+/** The share of long values. Long values make the store split snapshots, batches and responses into several parts. */
 const longValueChance = 0.04;
-/** The square root of the maximum value length. Most values are much shorter. */
+/** A long value's length is the square of a random number below this, so most are far below the maximum. */
 const longValueRoot = 200;
 
 export class RequestSource {

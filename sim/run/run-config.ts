@@ -39,7 +39,7 @@ export interface RunOptions {
   readonly clients?: number | undefined;
   /** the ids of the faults to keep; the default is all */
   readonly only?: readonly number[] | undefined;
-  /** an earlier end of the phase of faults, which changes nothing else */
+  /** ends the fault phase early, at this time; the rest of the drawn configuration stays the same */
   readonly untilMs?: number | undefined;
 }
 

@@ -160,7 +160,7 @@ class Run {
     if (checkLeases(parts)) checkConvergence(parts);
   }
 
-  /** Starts a task of the workload. Its errors are reported, too. */
+  /** Starts a task of the workload. If it rejects, the run fails with an 'unhandled' violation. */
   #spawn(task: Promise<void>): void {
     task.catch((error: unknown) => {
       const cause = error instanceof Error ? error : new Error(String(error));

@@ -129,7 +129,7 @@ export interface ScheduleOptions {
 
 const plannedMax = 1000;
 
-/** Groups of faults that separate members from the others. */
+/** Groups of faults that make members unavailable. */
 const outages: ReadonlySet<FaultGroup> = new Set<FaultGroup>(['partitions', 'crashes', 'lag', 'pauses']);
 
 /**

@@ -43,7 +43,10 @@ export function shrink(failed: RunResult, options: RunOptions, { runsMax, run }:
 
 type Attempt = (options: RunOptions) => boolean;
 
-/** Ends the faults soon after the violation, because later ones cannot matter. */
+/**
+ * Tries to end the fault phase right after the violation, because later faults cannot matter. Then tries earlier and
+ * earlier ends.
+ */
 function cutTime(failed: RunResult, best: () => Shrunk, attempt: Attempt): void {
   const atMs = failed.violations[0]?.timeMs ?? 0;
   const config = drawConfig(failed.seed, best().options);

@@ -74,7 +74,7 @@ export class WatcherClient {
     this.#endStream();
   }
 
-  /** For the end of a run: stops disturbing the streams, and reads all events. */
+  /** For the end of a run: stops cancelling watches and pausing the stream, and resumes reading. */
   steady(): void {
     this.#steady = true;
     this.#stream?.setReading(true);

@@ -120,7 +120,7 @@ export class WorkloadClient {
       );
   }
 
-  /** Sends a keep-alive at the moment at which a lease expires. */
+  /** Attaches a key to the lease, and sends a keep-alive at about the time at which the lease expires. */
   async #keepAliveAtExpiry({ lease, ttlSeconds }: LeaseGrantResult): Promise<void> {
     const put = { kind: 'put', key: this.#source.key(), value: this.#source.value(), lease } as const;
     const written = await this.#do({ request: put });

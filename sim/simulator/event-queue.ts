@@ -39,7 +39,7 @@ export class ProcessLifetime {
     this.#paused = true;
   }
 
-  /** Runs all events that became due during the pause, in order. */
+  /** Queues the events that became due during the pause to run next, in order. */
   resume(): void {
     this.#paused = false;
     const waiting = this.#waiting;
@@ -71,7 +71,7 @@ export class EventQueue {
     return this.#timeUs;
   }
 
-  /** The number of events so far. */
+  /** The number of events that have run. */
   get eventsRun(): number {
     return this.#run;
   }

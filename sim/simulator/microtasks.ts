@@ -2,8 +2,8 @@
  * Runs all promise jobs and `process.nextTick` callbacks that are ready, and all that these create, before it returns.
  *
  * A simulation takes an event from the queue and runs it. All its consequences must be complete before the next event.
- * An `await` would cost a turn of the event loop or a promise job for each event. Node.js itself drains the
- * queues by this function after each callback, which takes 0.2 µs. The function is not documented, so we test it
+ * An `await` would cost a turn of the event loop or a promise job for each event. Node.js itself drains the queues
+ * after each callback with `process._tickCallback`, which takes 0.2 µs. The function is not documented, so we test it
  * once, and throw a clear error if it does not drain.
  */
 const drain = (process as unknown as { _tickCallback?: () => void })._tickCallback;

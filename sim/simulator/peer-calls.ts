@@ -43,7 +43,7 @@ export function peerCalls(network: SimNetwork, place: Place, life: ProcessLifeti
     });
 }
 
-/** Runs the call. The request and the response pass through the wire's codec. */
+/** Runs the call. The request and the response are encoded and decoded, as on a real connection. */
 async function carryOut(method: Extract<Method, { kind: 'unary' }>, request: object, from: Place): Promise<object> {
   const received: unknown = method.request.decode(method.request.encode(request));
   const result: unknown = await method.handle(received, new SimCallContext(String(from), {}));

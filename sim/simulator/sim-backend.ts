@@ -34,7 +34,7 @@ export class BackendStore {
   #shared = false;
   /** how to undo each unsynced write */
   #unsynced: Undo[] = [];
-  /** the number of writes before the first of `unsynced` */
+  /** the number of writes that came before the first one in `#unsynced` */
   #settled = 0;
   #bytes = 0;
 

@@ -196,8 +196,8 @@ export class SimDisk implements SimDiskControl {
   }
 
   /**
-   * Waits for the latency of an operation. `effect` happens when the machine is done, even if the process never notices
-   * (a paused process notices when it resumes).
+   * Waits for the latency of an operation. `effect` runs when the disk finishes, even if the process is paused; the
+   * promise resolves only once the process resumes. If the process has ended by then, neither happens.
    */
   pass(life: ProcessLifetime, operation: DiskOperation, effect?: () => void): Promise<void> {
     return new Promise((resolve) => {

@@ -88,7 +88,7 @@ export class SimFile {
     this.#unsynced.push({ kind: 'truncate', number: this.#made++, size });
   }
 
-  /** Makes all changes up to the mark durable, or only those from `from` on: see `#take`. */
+  /** Makes the changes with numbers from `from` to just below `mark` durable. `#take` may add earlier ones. */
   synced(mark: number, from = 0): void {
     for (const change of this.#take(mark, from)) apply(this.#durable, change);
   }
@@ -118,8 +118,8 @@ export class SimFile {
 
   /**
    * Removes and returns the unsynced changes from number `from` up to `mark`. A sync writes whole pages, so the result
-   * includes the parts of earlier changes that lie in the first page. If the changes are not consecutive appends, it
-   * includes all earlier changes.
+   * includes the parts of earlier changes that lie in the first page. If an earlier change is a truncation, or reaches
+   * beyond the offset at which change `from` begins, the result includes all earlier changes.
    */
   #take(mark: number, from = 0): Change[] {
     const until = countBelow(this.#unsynced, mark);

@@ -86,7 +86,7 @@ export class SimNetwork implements SimNetworkControl {
     for (const path of this.#towards(transport.place)) path.suspect(() => true);
   }
 
-  /** Called when a process is paused. Its peers give up after a while, unless it resumes first. */
+  /** Called when a process is paused. Connections to it end when their keep-alive expires, unless it resumes first. */
   paused(transport: SimTransport): void {
     for (const path of this.#towards(transport.place))
       path.suspect(() => transport.life.alive && transport.life.paused);

@@ -34,7 +34,7 @@ export class SimServer implements GrpcServer {
     return this.#methods.get(path);
   }
 
-  /** Gives calls some time to finish. */
+  /** Stops accepting calls. If any are running, waits `graceMs`, and then aborts those that remain. */
   async close(graceMs = 0): Promise<void> {
     this.#closed = true;
     this.#onClosed();
@@ -44,7 +44,7 @@ export class SimServer implements GrpcServer {
     this.ended();
   }
 
-  /** Aborts the remaining calls, also when the process ends. */
+  /** Aborts the remaining calls. Called by `close`, and when the process ends. */
   ended(): void {
     this.#closed = true;
     for (const call of this.calls) call.lost();

@@ -107,8 +107,8 @@ export interface SimFailure {
 }
 
 /**
- * A 'starting' member is opening its files. A 'failed' one has exited with `error`, and must be crashed or started
- * again.
+ * A 'starting' member is opening its files. A 'failed' one has exited with `error`, and stays down until `start` is
+ * called.
  */
 export type MemberLife = 'down' | 'starting' | 'running' | 'stopping' | 'failed';
 
@@ -138,7 +138,7 @@ export interface SimCluster {
   /** all running members */
   readonly running: readonly SimMember[];
   startAll(): void;
-  /** starts a member from its disk. It does nothing if the member runs, and ends a failed one first */
+  /** starts a member from its disk. It does nothing unless the member is 'down' or 'failed' */
   start(place: Place): void;
   /** ends a member's process at once. By default the power fails, so unsynced data may be lost */
   crash(place: Place, options?: CrashOptions): void;
@@ -258,7 +258,7 @@ export interface SimNetworkControl {
    * Others still reach both groups
    */
   partition(a: readonly Endpoint[], b: readonly Endpoint[], options?: { readonly oneWay?: boolean }): void;
-  /** holds all frames of a link for a while, and then delivers them in order */
+  /** holds all frames in one direction of a link for `forMs`, and then delivers them in order */
   clog(from: Place, to: Place, forMs: number): void;
   /** breaks the connections between two members, as a router can do; both notice */
   reset(a: Place, b: Place): void;

@@ -80,7 +80,7 @@ export class AuthStore {
     } else if (change.value !== undefined) this.#roles.set(change.name, change.value);
   }
 
-  /** Returns the changes since the last call, which must become durable. */
+  /** Returns the changes since the last call. The caller must persist them. */
   takeChanges(): readonly AuthChange[] {
     const changes = this.#changes;
     this.#changes = [];

@@ -13,8 +13,8 @@ export interface Backend {
   /** a view that later writes do not change; close it after use */
   snapshot(): BackendSnapshot;
   /**
-   * Atomically and durably replaces everything with `entries` (in any order, each key once). Until the end, and if
-   * there is an error or a crash, the old content stays.
+   * Atomically and durably replaces everything with `entries` (in any order, each key once). Readers see the old
+   * content until the replacement is complete. After an error or a crash, the old content stays.
    */
   replace(entries: AsyncIterable<readonly BackendEntry[]>): Promise<void>;
   /**

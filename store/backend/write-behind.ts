@@ -25,7 +25,7 @@ export interface WriteBehindOptions {
 
 interface Group {
   ops: WriteOp[];
-  /** the last change of each key that changes often */
+  /** for keys staged with `stageLatest`: the last change of each */
   latest: Map<string, WriteOp>;
   bytes: number;
   index: number;

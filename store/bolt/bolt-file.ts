@@ -207,7 +207,7 @@ export class BoltFile {
   }
 }
 
-/** Returns the newer valid one of the two meta pages. */
+/** Returns the newer of the two meta pages, or the only valid one. */
 function readMeta(source: PageSource): BoltMeta {
   if (source.bytes < metaHeadBytes) throw source.damaged(source.bytes, 'it ends within its first page');
   const first = decodeMetaPage(source.read(0, metaHeadBytes));

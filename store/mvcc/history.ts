@@ -4,7 +4,7 @@ import { noPosition } from './record-log.ts';
 import type { Position, RecordLog } from './record-log.ts';
 import type { Commit, StoreEvent } from './types.ts';
 
-/** One change of a revision that reads its fields on demand. It is only valid until the store changes. */
+/** One change within a revision. It builds its event on demand, so it is valid only until the store changes. */
 export class Change {
   readonly #history: History;
   readonly #position: Position;

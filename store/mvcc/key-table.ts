@@ -3,7 +3,7 @@ import type { KeyName } from './key-name.ts';
 import { noPosition } from './record-log.ts';
 import type { Position, RecordLog } from './record-log.ts';
 
-/** The number of a key in its table. After the key is removed, another key can get it. */
+/** The number of a key in its table. After the key is removed, the number can be reused. */
 export type KeyId = number;
 export const noKey: KeyId = -1;
 

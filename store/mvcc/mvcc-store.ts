@@ -247,7 +247,7 @@ export class MvccStore {
     return this.#history.at(revision);
   }
 
-  /** The same as `commitAt`, but faster for callers that look at many changes and need few fields. */
+  /** Like `commitAt`, but builds events only on demand. Returns [] if the revision is compacted or in the future. */
   changesAt(revision: number): readonly Change[] {
     return this.#history.changesAt(revision) ?? [];
   }

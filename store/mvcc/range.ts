@@ -25,7 +25,9 @@ const hasFilters = (r: RangeRequest): boolean =>
   (r.minCreateRevision ?? 0) !== 0 ||
   (r.maxCreateRevision ?? 0) !== 0;
 
-/** The order of results that are not sorted by key; ascending by default. For keys see `isBackwards`. */
+/**
+ * Returns the comparator for the sort target, ascending by default. Undefined for sorting by key; see `isBackwards`.
+ */
 function orderOf(r: RangeRequest): Order | undefined {
   const order = orders[r.sortTarget ?? sortTarget.key];
   return order && r.sortOrder === sortOrder.descend ? (a, b) => order(b, a) : order;
@@ -109,7 +111,7 @@ export function readRange({ index, log }: Readable, r: RangeRequest, at: ReadPoi
   const wanted = simple ? limit + Number(oneMore) : limitBeforeSort(r, filtered, limit);
   const { positions, count } = collect(index, bounds, at, wanted, !oneMore);
   if (backwards) positions.reverse();
-  // requests for only the last of many keys are common
+  // read only as many records as the limit needs, because requests for just the last of many keys are common
   const read = backwards && !filtered ? positions.slice(0, limit + 1) : positions;
   let kvs: KeyValue[] = read.map((position) => log.read(position));
   if (filtered) kvs = kvs.filter((kv) => passes(r, kv));

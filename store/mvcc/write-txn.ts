@@ -114,7 +114,7 @@ export class WriteTxn {
     return { header: { revision: this.revision }, succeeded: plan.succeeded, responses };
   }
 
-  /** Chooses all branches on the state before the transaction, also in nested ones. */
+  /** Chooses the branch of this and every nested transaction, by the state before the transaction. */
   #plan(t: TxnRequest): TxnPlan {
     const succeeded = t.compare.every((c) => compareHolds(c, this.#compared(c)));
     const ops = succeeded ? t.success : t.failure;

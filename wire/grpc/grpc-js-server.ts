@@ -128,7 +128,7 @@ async function* received(call: grpc.ServerDuplexStream<unknown, unknown>): Async
 
 function streamHandler(method: StreamMethod<unknown, unknown>) {
   return (call: grpc.ServerDuplexStream<unknown, unknown>): void => {
-    call.on('error', () => {}); // 'cancelled' reports it too
+    call.on('error', () => {}); // the 'cancelled' event reports the same failure
     const { request } = call as unknown as { request: unknown };
     const stream = new GrpcJsStream(call, method.kind === 'server-stream' ? single(request) : received(call));
     Promise.resolve()

@@ -15,7 +15,7 @@ export interface Caller {
   readonly commonName: string | undefined;
 }
 
-/** Receives the events of a stream, but never before `stream` has returned. */
+/** Receives the events of a stream. No event arrives before the call that opens the stream has returned. */
 export interface StreamListener {
   message(bytes: Uint8Array): void;
   /** called once; without an error, the server has sent everything */
@@ -146,7 +146,7 @@ class Stream extends Context implements ServerStream<unknown, unknown>, CallerSt
     this.#end = { error };
   }
 
-  /** Calls the listener in a later turn, so that its errors do not end up in the handler. */
+  /** Calls the listener asynchronously, so that an error in the listener is not thrown into the handler. */
   #deliverSoon(isLarge = false): void {
     if (this.#outbound.length > 0) return;
     if (isLarge) void waitForExclusiveTurn().then(() => this.#deliver());
@@ -257,7 +257,9 @@ export class InProcessPort {
     return this.#methods !== undefined;
   }
 
-  /** Ignores servers without methods, which serve plain HTTP. */
+  /**
+   * Starts the server, and records its methods. A server without methods serves only plain HTTP, and is not recorded.
+   */
   async serve(options: GrpcServerOptions): Promise<GrpcServer> {
     const server = await this.#serve(options);
     if (options.methods.length === 0) return server;

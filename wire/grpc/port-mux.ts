@@ -35,7 +35,7 @@ export class PortMux {
   readonly #servers: Server[] = [];
   readonly #sockets = new Set<Socket>();
   #isCut = false;
-  /** sockets that have not sent anything yet */
+  /** sockets whose protocol is not known yet */
   readonly #undecided = new Set<Socket>();
   /** the traffic of closed sockets */
   #past: Traffic = { receivedBytes: 0, sentBytes: 0 };
@@ -48,7 +48,10 @@ export class PortMux {
     this.#takeHttp2 = takeHttp2;
   }
 
-  /** Returns the ports in the order of the URLs. Rejects if it cannot listen on one; `close` then frees the others. */
+  /**
+   * Returns the ports in the order of the URLs. Rejects if it cannot listen on one; call `stopListening` then to free
+   * the others.
+   */
   async listen({ urls, tls, onOverload }: GrpcServerOptions): Promise<number[]> {
     const ports: number[] = [];
     for (const url of urls) ports.push(await this.#bind(url, tls, onOverload));

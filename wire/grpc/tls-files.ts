@@ -12,11 +12,11 @@ export interface TlsPaths {
   readonly key: string;
   readonly ca?: string | undefined;
   readonly client?: { readonly cert: string; readonly key: string } | undefined;
-  /** a list of revoked certificates */
+  /** the file with the certificate revocation list */
   readonly crl?: string | undefined;
 }
 
-/** Certificates must match one of these; empty lists allow all. */
+/** A peer's certificate must match one entry of each list. An empty or absent list allows all. */
 export interface TlsAllowed {
   readonly commonNames?: readonly string[];
   readonly hostnames?: readonly string[];

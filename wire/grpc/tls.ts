@@ -17,8 +17,8 @@ export type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 
 export interface TlsSettings extends TlsPem {
   /**
-   * returns the current strings for each new connection: the same object until something changes.
-   * Without it, the fields above are used
+   * returns the PEM strings for each new connection: the same object until they change. Without it, the fields of
+   * `TlsPem` are used
    */
   readonly current?: (() => TlsPem) | undefined;
   readonly minVersion?: TlsVersion | undefined;

@@ -52,9 +52,9 @@ export interface StreamTable<Stream, Head> {
   receive(stream: Stream, data: Buffer, frameBytes: number, endStream: boolean): void;
   /** a header block of an open stream: the trailers of a request, or any headers of a response */
   headers(stream: Stream, block: DecodedBlock<Head>, endStream: boolean): void;
-  /** either side has reset the stream with one of `errorCode` */
+  /** either side has reset the stream; `code` is an HTTP/2 error code */
   drop(stream: Stream, code: number): void;
-  /** the connection is closed; `why` tells how the peer violated the protocol */
+  /** the connection is closed; `why` describes the error, if there was one */
   cancelAll(why?: string): void;
 }
 
@@ -213,7 +213,7 @@ export class Connection<Stream extends ServedStream, Head> {
     (frame) => this.#onContinuation(frame),
   ];
 
-  /** Checks the flood limits, but not for servers that we connected to. */
+  /** Counts a frame against the flood limits. Only the server side enforces them. */
   #count(kind: FloodKind): void {
     if (!this.#isClient) this.#flood.count(kind);
   }

@@ -58,7 +58,7 @@ export abstract class FrameWriter<Stream extends SendingStream> {
   /** Called when all queued data of a stream is written. */
   protected abstract sentAll(stream: Stream): void;
 
-  /** handles the peer's SETTINGS_HEADER_TABLE_SIZE; we do not use tables below the default size */
+  /** handles the peer's SETTINGS_HEADER_TABLE_SIZE; below the default size, we stop using the dynamic table */
   headerTableBytes(bytes: number): void {
     if (bytes >= headerTableBytes || !this.usesTable) return;
     this.usesTable = false;

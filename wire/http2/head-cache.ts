@@ -25,7 +25,7 @@ export class DecodedBlock<Head> {
 
 /**
  * Caches header blocks, because most requests of a connection use the same few.
- * Their meaning changes only when the dynamic table does.
+ * A block decodes to the same fields until the dynamic table changes.
  */
 export class HeadCache<Head> {
   readonly #decoder: HpackDecoder;

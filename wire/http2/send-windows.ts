@@ -109,7 +109,7 @@ export class SendWindows<Stream extends SendingStream> {
     this.#pumpAll();
   }
 
-  /** Drops the waiting data of a closed stream. */
+  /** Stops tracking a closed stream and its queued bytes. Call it before the stream's `dropOutbound`. */
   forget(stream: Stream): void {
     this.#queuedBytes -= stream.outboundBytes;
     this.#waiting.delete(stream);

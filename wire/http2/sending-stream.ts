@@ -31,7 +31,7 @@ export class SendingStream {
     return this.hasRoom ? Promise.resolve() : (this.#writers ??= new WaitingWriters()).wait();
   }
 
-  /** Called after a part of the waiting data was sent. */
+  /** Call it after the queue has shrunk. Wakes the waiting writers once the queue is below half of its limit. */
   wentOn(): void {
     if (this.outboundBytes < highBytes / 2) this.#writers?.release();
   }

@@ -2,7 +2,7 @@ import { ConnectionError, defaultFrameBytes, errorCode, frameFlag, protocolError
 
 export const connectionWindow = 16 * 1024 * 1024;
 
-/** The settings that a server announces at the start. */
+/** The settings that a client or server announces at the start of a connection. */
 export interface Announced {
   readonly concurrentStreamsMax: number;
   /** the initial window of a stream */

@@ -3,8 +3,8 @@ import { criStats } from './cri-stats.ts';
 
 /**
  * The Container Runtime Interface, runtime.v1, limited to what the kubelet and the embedded runtime use. Fields that
- * neither uses (Windows, metrics) are left out: proto3 lets a peer send or omit them. 64-bit integers are read as
- * numbers. So times lose a few hundred nanoseconds, which no code here needs.
+ * neither uses, such as those for Windows, are left out: proto3 lets a peer send or omit them. 64-bit integers are read
+ * as numbers. So times lose a few hundred nanoseconds, which no code here needs.
  */
 export const criProto = `
 syntax = "proto3";

@@ -188,7 +188,7 @@ function sourceOf(field: protobuf.Field): { write: string; read: string } {
 }
 
 /**
- * Decoding does not clear the other members of a oneof.
+ * Generates a message's encoder and decoder. Decoding does not clear the other members of a oneof.
  * If two are present on the wire, which no encoder produces, both are set.
  */
 function generate(type: protobuf.Type, types: { get(name: string): Generated }): Generated {

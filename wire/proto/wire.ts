@@ -143,7 +143,7 @@ export class WireReader {
     return text;
   }
 
-  /** the end of a length-delimited field that begins here */
+  /** reads the length prefix of a length-delimited field, and returns the offset at which the field ends */
   end(): number {
     const length = this.uint32();
     this.#need(length);

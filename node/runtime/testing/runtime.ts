@@ -14,7 +14,7 @@ import type { OciContainerRuntime } from '../oci-container-runtime.ts';
 import { startOciRuntime } from '../server.ts';
 import { busyboxLayer } from './busybox.ts';
 
-/** The same single image under each name of `images`, with its own configuration. */
+/** Returns a fake image store with one image for each name in `images`. All images share the one `layer`. */
 export function imagesOf(layer: string, images: Readonly<Record<string, ImageConfig>>): Images {
   const all = Object.entries(images).map(([name, config], i): StoredImage => ({
     id: `sha256:${String(i).padStart(64, '0')}`,

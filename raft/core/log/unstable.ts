@@ -4,7 +4,7 @@ import type { Entry, LogIndex, SnapshotMeta, Term } from '../types.ts';
 interface Write {
   readonly index: LogIndex;
   readonly term: Term;
-  /** the entries of this write that the log still contains: lowered when a later append overwrites its tail */
+  /** the last index of this write that the log still contains; lowered when a later append overwrites its tail */
   validTo: LogIndex;
 }
 

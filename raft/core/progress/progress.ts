@@ -70,7 +70,7 @@ export class Progress {
     this.next = index + 1;
   }
 
-  /** The snapshot transfer has finished or failed. Waits for the follower's next response before probing. */
+  /** The snapshot transfer has finished or failed. Probing stays paused until the follower's next response. */
   snapshotReported(outcome: 'finished' | 'failed'): void {
     if (outcome === 'failed') this.pendingSnapshot = 0;
     this.becomeProbe();

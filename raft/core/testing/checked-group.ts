@@ -4,7 +4,7 @@ import type { LogIndex, Message, NodeId } from '../types.ts';
 import { RaftInvariants } from './invariants.ts';
 import { defaultMemberConfig, TestMember, type MemberConfig } from './member.ts';
 
-/** The network drops messages beyond this number, as a congested one would. */
+/** If more messages than this are in flight, the network drops a random one, to simulate congestion. */
 const maxMessagesInFlight = 400;
 /** The maximum drift of a clock, as a fraction of true time. */
 const clockDriftMax = 0.1;

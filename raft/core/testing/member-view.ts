@@ -18,7 +18,7 @@ export interface MemberView {
   readonly voters: ReadonlySet<NodeId>;
   readonly votersOutgoing: ReadonlySet<NodeId>;
   readonly learners?: ReadonlySet<NodeId>;
-  /** returns an entry's term, also for the one before the first */
+  /** returns the term of the entry at `index`, which may be `firstIndex - 1` */
   termAt(index: LogIndex): Term | undefined;
   entryAt(index: LogIndex): Entry | undefined;
   /** for a leader: returns the last index that it believes another member to have */

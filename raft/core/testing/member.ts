@@ -54,7 +54,8 @@ export class TestMember {
   }
 
   /**
-   * Takes a Ready: applies or queues its committed entries, queues its write, and returns the messages to send at once.
+   * Takes a Ready: applies or queues its committed entries, queues its write, and returns it. The caller sends its
+   * `messages`.
    */
   takeReady(): Ready {
     const ready = this.node.ready();

@@ -126,7 +126,8 @@ function memberConfig(options: Call['options'], randomValue: number): MemberConf
 
 /**
  * Creates the group.
- * With spare members it starts from a snapshot at index 1, because they could not learn its configuration otherwise.
+ * With spare members it starts from a snapshot at index 1, because only a snapshot can tell them the initial
+ * configuration.
  */
 function createGroup(scenario: Scenario, { options }: Call): void {
   const voters = list(options.get('voters'));

@@ -30,7 +30,7 @@ export interface Disk {
   /** 'w' creates the file or empties it */
   open(file: string, flags: 'r' | 'r+' | 'w'): Promise<DiskFile>;
   readFile(file: string): Promise<Buffer>;
-  /** names in no order; rejects if the directory does not exist */
+  /** returns the names in no particular order; rejects if the directory does not exist */
   readdir(dir: string): Promise<string[]>;
   /** also creates its parents; an existing directory is not an error */
   mkdir(dir: string): Promise<void>;

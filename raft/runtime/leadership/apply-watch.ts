@@ -10,7 +10,7 @@ type ApplyWatchHost = Pick<LeadershipHost, 'raw' | 'clock' | 'options' | 'applyi
 const stuckElections = 5;
 
 /**
- * If a leader's state machine is stuck, for example because its disk is, the leader still sends
+ * If a leader's state machine is stuck, for example on a hung disk, the leader still sends
  * heartbeats. So no other leader is elected, and all proposals wait. This class hands over leadership after
  * `stuckElections` election timeouts.
  */
@@ -18,7 +18,7 @@ export class ApplyWatch {
   readonly #host: ApplyWatchHost;
   readonly #handOver: (to: NodeId, reason: string) => void;
   #applied = 0;
-  /** the time of the last applied entry, or of our last attempt to hand over */
+  /** when the state machine was last seen not to be stuck, or when we last tried to hand over */
   #sinceMs = 0;
 
   constructor(host: ApplyWatchHost, handOver: (to: NodeId, reason: string) => void) {

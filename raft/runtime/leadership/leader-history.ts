@@ -28,7 +28,10 @@ export function kindOfReason(reason: string): string {
   return kinds.has(kind) ? kind : 'other';
 }
 
-/** Records each change of leader: its reason and time, and how slow the disk and the clock were. */
+/**
+ * Records each change of leader: its reason and time, and how long there was no leader. Also logs each change, with the
+ * details that the caller passes.
+ */
 export class LeaderHistory {
   readonly #clock: Clock;
   readonly #log: Log;

@@ -35,8 +35,8 @@ export class PeerLinks {
   }
 
   /**
-   * The ticks since the peer's last message. Undefined unless this member leads, because only a leader hears from all
-   * peers.
+   * The ticks since the peer's last message. Undefined unless this member has led for `settledTicks`, because only a
+   * leader hears from all peers.
    */
   silentTicks(peer: NodeId): number | undefined {
     if (this.#leadsSince === undefined || this.#ticks - this.#leadsSince < settledTicks) return undefined;

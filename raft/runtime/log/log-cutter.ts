@@ -36,7 +36,7 @@ export interface CutterParts {
  *     logStart ... mark ......... durable .. applied ... last
  *              \___ kept for slow followers ___/
  *
- * It first makes the new mark durable, then deletes the entries before it from memory and disk.
+ * It first makes the new mark durable, then deletes the entries up to the mark's `logStart` from memory and disk.
  */
 export class LogCutter {
   readonly #wal: Wal;

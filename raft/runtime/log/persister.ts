@@ -21,7 +21,7 @@ export interface PersisterHost {
 export class Persister {
   readonly #host: PersisterHost;
   #restoring: Promise<void> | undefined;
-  /** the newest snapshot that replaced the log */
+  /** the index of the newest snapshot that replaced the log */
   #resetTo: LogIndex = 0;
 
   constructor(host: PersisterHost) {
@@ -69,7 +69,10 @@ export class Persister {
     for (const message of afterAppend) send(message);
   }
 
-  /** The image is on disk and the log starts after it, so a restart after a crash continues from here. */
+  /**
+   * Restores the state machine from a received snapshot. The snapshot file and the log's mark are already durable, so
+   * after a crash the next start repeats the restore.
+   */
   async #restore(meta: SnapshotMeta, before: Promise<void> | undefined, done: () => void): Promise<void> {
     const { parts, applier, cutter, enter } = this.#host;
     const { recovered, log, faultPoint, raw } = parts;

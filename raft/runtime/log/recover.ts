@@ -38,7 +38,7 @@ function bootAt(at: 0 | 1, confState: ConfState): { mark: SnapshotMark; hardStat
 
 /**
  * Opens log and snapshots and brings the state machine at least to the log's mark. The machine's own durable state may
- * be newer than that; the log has the missing entries.
+ * be newer than the mark. The entries after that state are applied later, from the log.
  */
 export async function recover(
   options: RaftNodeOptions,

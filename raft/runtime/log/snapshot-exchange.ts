@@ -7,9 +7,12 @@ import type { SnapshotStore } from './snapshot-store.ts';
 import type { PeerTransport } from '../platform.ts';
 import type { StateMachine } from '../types.ts';
 
-/** The maximum number of snapshots sent at the same time; other followers wait. */
+/**
+ * The maximum number of snapshots sent at the same time; a further one is reported as failed, and the core offers it
+ * again later.
+ */
 const sendsMax = 2;
-/** How long after a snapshot its follower can still fetch the entries that follow it (as in etcd). */
+/** For this long after sending a snapshot, the leader keeps the entries that follow it (as in etcd). */
 const followUpMs = 30_000;
 
 export interface SnapshotExchangeHost {

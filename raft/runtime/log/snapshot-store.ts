@@ -14,7 +14,7 @@ import { syncDir } from '../wal/segment-files.ts';
  *     | length u32 | crc u32 | bytes |  ...                                          a chunk; crc of its bytes
  *     | 0 u32 | crc u32 | total u64 |                                                crc of all chunks' bytes
  *
- * The file gets its name once it is complete and durable.
+ * The file is written under a temporary name, and renamed once it is complete and durable.
  */
 const magic = Buffer.from('KUORSNAP', 'latin1');
 const version = 1;

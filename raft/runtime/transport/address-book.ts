@@ -24,7 +24,7 @@ export class AddressBook {
     this.#listed = new Map(addresses.map((address) => [address.id, address]));
   }
 
-  /** Records the addresses that a caller names. Returns true if they are new. */
+  /** Records the URLs that a calling peer advertises for itself. Returns true if it recorded a new one. */
   called(id: NodeId, urls: readonly string[]): boolean {
     const known = this.#urlsOf(id);
     if (id === this.#own || urls.every((url) => known.includes(url))) return false;

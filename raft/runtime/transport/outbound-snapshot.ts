@@ -14,7 +14,7 @@ export class OutboundSnapshot {
   #wake = (): void => {};
   #cancelStall = (): void => {};
 
-  /** The frames themselves mark the end of the snapshot; see snapshot-frames.ts. */
+  /** Opens the stream. It is never half-closed, because the last frame marks the end; see snapshot-frames.ts. */
   constructor(target: GrpcStreamTarget) {
     this.#stream = new GrpcStream(target, {
       onMessage: () => {},

@@ -16,7 +16,10 @@ export const laneOf = (message: Message): Lane => (bulkTypes.has(message.type) ?
 
 /** The size limit of a response. It is small, because responses are empty. */
 export const answerBytesMax = 1024;
-/** A frame is a list of messages. We send one message per frame; older versions send several. */
+/**
+ * The size limit of a frame, which is a list of Raft messages. We send one message per frame; older versions send
+ * several.
+ */
 export const frameBytesMax = 64 * 1024 * 1024;
 
 const protocolVersion = '1';
@@ -66,7 +69,7 @@ export function checkCaller(own: Identity, call: CallContext): NodeId {
   return from;
 }
 
-/** The addresses that the caller names; members of older versions name none. */
+/** The peer URLs that the caller advertises for itself. Members of older versions send none. */
 export const callerUrls = (call: CallContext): readonly string[] =>
   (call.metadata(names.urls) ?? '').split(',').filter((url) => /^https?:\/\//.test(url));
 

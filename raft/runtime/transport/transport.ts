@@ -36,7 +36,7 @@ export interface TransportEvents {
   onPeerUp(peer: NodeId): void;
   /** the peer says that this member has been removed from the cluster */
   onRemoved?(peer: NodeId): void;
-  /** resolves when the image is durable; the sender gets its errors */
+  /** resolves when the image is durable; if it rejects, the error goes to the sending peer */
   onSnapshot(offer: Message, chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
@@ -50,7 +50,7 @@ export interface TransportOptions {
   readonly log: Log;
   readonly events: TransportEvents;
   readonly dropMessage: DropMessage | undefined;
-  /** removed members, whose connections we refuse */
+  /** returns true for a removed member; we refuse its connections */
   readonly isRemoved?: ((id: NodeId) => boolean) | undefined;
   /** further methods of the peer port */
   readonly methods?: readonly Method[] | undefined;

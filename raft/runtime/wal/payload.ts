@@ -8,9 +8,9 @@ export interface WalMetadata {
 }
 
 /**
- * The start of the log. `boot`: the state at `index` is empty. `cut`: the state machine durably held everything up to
- * `index` when this was written. `reset`: the state at `index` is in the snapshot file of that index, and
- * all earlier records are void.
+ * Marks where the log starts. `boot`: the state at `index` is empty. `cut`: the state machine durably held everything
+ * up to `index` when this was written. `reset`: the state at `index` is in the snapshot file of that index, and all
+ * earlier records are void.
  */
 export interface SnapshotMark {
   readonly kind: 'boot' | 'cut' | 'reset';

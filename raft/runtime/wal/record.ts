@@ -100,7 +100,7 @@ export function readRecord(bytes: Buffer, at: number, salt: number): ReadRecord 
   return { type: bytes[at + 2]!, unsyncedFrom: bytes.readUInt32LE(at + 8), payload, end };
 }
 
-/** Finds the single flipped bit that explains the bad record at `at`; undefined if there is no such bit. */
+/** If one flipped bit explains the bad record at `at`, returns the offset of that bit's byte; otherwise undefined. */
 export function findFlippedByte(bytes: Buffer, at: number, salt: number): number | undefined {
   for (let bit = 0; bit < recordHeaderBytes * 8 && at + recordHeaderBytes <= bytes.length; bit++) {
     const byte = at + (bit >> 3);

@@ -36,7 +36,7 @@ export async function syncDir(disk: Disk, dir: string): Promise<void> {
   }
 }
 
-/** Creates a file that gets its name only when `content` is durable. Returns it opened for writing. */
+/** Writes `content` to a temporary file, and renames it to `file` once it is durable. Returns the open file. */
 export async function createDurably(
   disk: Disk,
   dir: string,

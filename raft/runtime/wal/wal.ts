@@ -335,7 +335,10 @@ function recordsOf({ mark, entries, hardState }: WalWrite): { type: RecordType; 
   return records;
 }
 
-/** Creates a segment, which gets its name only when it is complete (header, metadata, mark, hard state) and durable. */
+/**
+ * Creates a segment under a temporary name, and renames it when it is complete (header, metadata, mark, hard state) and
+ * durable.
+ */
 export async function createSegment(options: WalOptions, head: WalHead, sequence: number) {
   const salt = options.random.below(2 ** 32);
   const firstIndex = head.lastIndex + 1;

@@ -12,7 +12,7 @@ export interface Gap {
 /**
  * In a power failure, a machine can keep a later part of an unsynced log and lose an earlier one. LevelDB skips such
  * a gap and reads on. Then our index of applied entries could be newer than the
- * data. So we delete everything after a gap, and get it again from Raft's log.
+ * data. So we delete everything after a gap, and the member replays the deleted writes from Raft's log.
  *
  * Call it before you open the database. If another process has the database open, there is no gap, and nothing
  * changes.

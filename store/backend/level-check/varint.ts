@@ -1,4 +1,4 @@
-/** Returns undefined if the buffer ends in the middle of the varint. */
+/** Returns undefined if the buffer ends in the middle of the varint, or if the varint is longer than 8 bytes. */
 export function readVarint(bytes: Buffer, at: number): { value: number; end: number } | undefined {
   let value = 0;
   for (let i = 0; i < 8 && at + i < bytes.length; i++) {

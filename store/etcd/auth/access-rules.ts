@@ -70,7 +70,8 @@ const rules: Readonly<Record<string, AccessRule | ((request: unknown) => AccessR
 };
 
 /**
- * Returns a method's rule as a function of its request; undefined if the handler checks access itself.
+ * Returns a method's rule as a function of its request; undefined if the method is open, or if its handler checks
+ * access itself.
  * Throws for unknown methods.
  */
 export function accessRule(path: string): ((request: unknown) => AccessRule) | undefined {

@@ -105,7 +105,7 @@ export class Authorizer {
     else if (event.kind === 'disabled') tokens.forgetAll();
   }
 
-  /** Forgets all tokens after a snapshot, because we do not know which users changed. */
+  /** Forgets all tokens after a snapshot was restored, because we do not know which users changed. */
   restored(): void {
     this.#options.tokens.forgetAll();
   }

@@ -60,7 +60,10 @@ export class BackupFile {
     this.sha256 = sha256;
   }
 
-  /** `needsHash` refuses files without a hash, because they may be truncated. Throws BoltFileError or BackupError. */
+  /**
+   * With `needsHash` and `checkHash`, it refuses a file without a hash, because the file may be truncated. Throws
+   * BoltFileError or BackupError.
+   */
   static async open(file: string, { needsHash = true, checkHash = true } = {}): Promise<BackupFile> {
     const { size } = statSync(file);
     if (!hasHash(size) && needsHash && checkHash) {

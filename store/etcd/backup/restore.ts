@@ -69,7 +69,7 @@ class Counts {
   leases = 0;
 }
 
-/** The store's records from the file, in batches. */
+/** Yields the backup's key records and leases as backend entries, and counts them. */
 function* contentOf(backup: BackupFile, counts: Counts): Generator<BackendEntry> {
   for (const { main, sub, tombstone, kv, bytes } of backup.records()) {
     counts.records++;

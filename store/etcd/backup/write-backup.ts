@@ -10,7 +10,7 @@ import { backupBuckets } from './backup-export.ts';
 const confState = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 
 /**
- * Writes a snapshot file, as `etcdctl snapshot save` does, of a store in which these commands ran.
+ * Applies the commands to an empty store, and writes the result as a snapshot file, as `etcdctl snapshot save` does.
  * The file is renamed into place only when it is complete.
  */
 export async function writeBackup(file: string, commands: readonly LooseCommand[]): Promise<void> {

@@ -10,7 +10,7 @@ import { etcdVersion, storageVersion } from '../options/version.ts';
 
 interface EndpointCall {
   readonly context: MemberContext;
-  /** the path after its first part */
+  /** the segments of the path after the first one */
   readonly rest: readonly string[];
   readonly query: URLSearchParams;
 }

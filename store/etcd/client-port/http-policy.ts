@@ -28,7 +28,8 @@ const refusal = (host: string): HttpAnswer => ({
 
 /**
  * Protects `handler` like etcd: it refuses unencrypted requests whose Host is not in --host-whitelist, to prevent DNS
- * rebinding. It sends CORS headers only to the origins in --cors.
+ * rebinding. It sends CORS headers only to the origins in --cors. An empty list, or one with `*`, allows every host or
+ * origin.
  */
 export function withPolicy({ hosts, origins }: HttpPolicy, handler: HttpHandler): HttpHandler {
   const named = anybody(hosts) ? undefined : new Set(hosts);

@@ -68,7 +68,7 @@ export class EtcdCalls {
     return this.#client.makeServerStreamRequest(...wireOf<Res>(method), request);
   }
 
-  /** Starts a call that streams in both directions. Its 'status' reports errors. */
+  /** Starts a call that streams in both directions. Errors arrive in its 'status' event; 'error' events are ignored. */
   stream<Res>(method: string, metadata: Fields = {}): grpc.ClientDuplexStream<object, Res> {
     const call = this.#client.makeBidiStreamRequest(
       ...wireOf<Res>(method),
@@ -78,7 +78,7 @@ export class EtcdCalls {
     return call;
   }
 
-  /** Calls a method without a request, and returns the bytes of its response. */
+  /** Calls a method with an empty request, and returns the bytes of its response. */
   raw(path: string): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       const same = (buffer: Buffer): Buffer => buffer;

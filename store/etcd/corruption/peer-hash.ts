@@ -38,7 +38,10 @@ export async function waitForCompactionCleanup(machine: MemberContext['machine']
   while (machine.state.mvcc.compactPending && !machine.stopped) await sleep(pollMs, clock);
 }
 
-/** Answers a peer. Throws if this member does not reach the revision in time, or has compacted further. */
+/**
+ * Returns this member's hash at the revision that a peer requests. Throws if this member does not reach the revision in
+ * time, or has compacted further.
+ */
 export async function answerHash(context: MemberContext, request: HashRequest): Promise<HashAnswer> {
   const { machine, clock, node, clusterId } = context;
   if (request.clusterId !== idToHex(clusterId)) throw etcdError('cluster-id-mismatch');

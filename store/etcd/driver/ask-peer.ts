@@ -18,7 +18,7 @@ export interface HashRequest {
   readonly revision: number;
   /** the peer answers only after it has applied this compaction and cleaned up */
   readonly compactRevision: number;
-  /** the longest wait; at most `waitMsMax` */
+  /** how long the peer may wait to reach both revisions; the peer caps it at 5 s */
   readonly waitMs: number;
 }
 
@@ -28,7 +28,7 @@ export interface MemberHash {
   readonly hash: number;
   /** the revision of the hash */
   readonly revision: number;
-  /** hashes are comparable only if this is equal */
+  /** two hashes are comparable only if their compaction revisions are equal */
   readonly compactRevision: number;
 }
 

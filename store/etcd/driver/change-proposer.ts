@@ -79,13 +79,16 @@ export class ChangeProposer {
     });
   }
 
-  /** Completes our change if it was applied, and starts the next one. */
+  /** Call it for each applied change. Resolves the change if this member proposed it, and retries the pending ones. */
   applied({ session, sequence }: Pick<ProposedChange, 'session' | 'sequence'>): void {
     if (session === this.#session) this.#settle(sequence, (pending) => pending.resolve());
     if (this.#pending.size > 0) this.#options.clock.soon(() => this.#repeat());
   }
 
-  /** After a snapshot, completes changes that its state contains. */
+  /**
+   * Call it after restoring a snapshot. Resolves the pending changes that the snapshot contains, and retries the
+   * others.
+   */
   restored(): void {
     this.#repeat();
   }

@@ -19,8 +19,8 @@ export interface LessorOptions {
 const checkEveryMs = 500;
 const revokesPerCheckMax = 500;
 /**
- * Leases up to this TTL count as heartbeats. They do not expire when a test advances the clock, because their
- * holders are still running.
+ * Leases up to this TTL are assumed to be liveness leases, which a running client keeps renewing. Advancing the clock
+ * in a test does not bring their expiry closer.
  */
 const heartbeatSecondsMax = 60;
 
@@ -34,7 +34,7 @@ const heartbeatSecondsMax = 60;
  *
  * - If it was revoked before the keep-alive, it no longer exists (etcd 20271).
  * - Any later leader was elected after the quorum's answer, and counts the TTL from then.
- * - If this leader has proposed the revocation and the outcome is unknown, a renewal in the log decides.
+ * - If this leader has proposed the revocation and the outcome is unknown, the renewal goes through the log too.
  */
 export class Lessor {
   readonly #options: LessorOptions;

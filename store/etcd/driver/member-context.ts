@@ -46,7 +46,7 @@ export interface MemberContext {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** true if this member has raised NOSPACE because of its quota since its start */
+  /** true if this process has raised NOSPACE because of its quota, and has not cleared that alarm yet */
   readonly space: { raisedHere: boolean };
   /** the space on disk, measured periodically */
   readonly diskBytes: () => number;

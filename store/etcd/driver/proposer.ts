@@ -52,9 +52,9 @@ const repeatAfterMs = 1500;
  * entry. An entry that may be lost with a leader is proposed again with the same sequence number, and applied once
  * (see Sessions). So clients of other members notice a change of leader only as a delay.
  *
- * Proposals reach the log in order. So a proposal is lost if a later one is applied first, and only then do we retry
- * it: duplicates of proposals that are merely slow would slow down everything. Proposals wait in order while the log is
- * full.
+ * Proposals reach the log in order. So a proposal is lost if a later one is applied first. We retry it then, or after a
+ * change of leader. On a timer we retry only the oldest entry, because duplicates of proposals that are merely slow
+ * would slow down everything. Proposals wait in order while the log is full.
  */
 export class Proposer {
   readonly #options: ProposerOptions;

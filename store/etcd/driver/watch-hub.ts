@@ -177,7 +177,8 @@ export class WatchHub {
   }
 
   /**
-   * Call it after a snapshot. Watchers continue with the new history; those that start at a future revision still wait.
+   * Call it after a snapshot. Watchers catch up from the restored store's history; those that start at a future
+   * revision still wait.
    */
   restored(): void {
     for (const outlet of this.#outlets) {

@@ -34,7 +34,7 @@ export class GatewayCall implements CallContext {
 
   /**
    * `Grpc-Metadata-Token: x` becomes the metadata `token`.
-   * Authorization keeps its name, and all other headers get a prefix, as in grpc-gateway.
+   * Authorization keeps its name, and all other headers get the prefix `grpcgateway-`, as in grpc-gateway.
    */
   metadata(name: string): string | undefined {
     const request = this.#request;

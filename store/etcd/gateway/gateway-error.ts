@@ -40,7 +40,7 @@ export function gatewayStatus(error: unknown): GatewayStatus {
 
 const headerSafe = /[^\x20-\x7e]/g;
 
-/** An error before a stream's first message. Clients get it in the same field as later errors. */
+/** An error before a stream's first message. Clients get it as `{"error":…}`, like errors later in the stream. */
 export class StreamFailure extends Error {
   override name = 'StreamFailure';
   constructor(cause: unknown) {

@@ -60,7 +60,9 @@ class Route {
     return messageToJson(etcd.type(response.name), decoded);
   }
 
-  /** Returns the first JSON value of the body, if any. Like grpc-gateway, it ignores the rest. */
+  /**
+   * Decodes the body's first JSON value, or an empty request if there is none. Like grpc-gateway, it ignores the rest.
+   */
   async first(request: HttpRequest): Promise<unknown> {
     let found: string | undefined;
     const rest = await this.#each(request, (text) => (found ??= text));

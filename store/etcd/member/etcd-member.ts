@@ -19,7 +19,7 @@ export interface EtcdMember {
   readonly ready: Promise<void>;
   /** resolves with the error that ended the member, for example a broken disk or a damaged log */
   readonly failed: Promise<Error>;
-  /** hands over to the named member, or to the one with the longest log */
+  /** hands leadership to the member whose id is `to`; by default, to the live voter with the longest log */
   transferLeadership(to?: string): Promise<void>;
   stop(): Promise<void>;
 }

@@ -40,7 +40,8 @@ export function entriesForNewCluster(survivor: Survivor, term: number, session: 
 
 /**
  * Makes a stopped member the only one of its cluster: it declares the whole log committed and removes the others
- * permanently. `termAbove` is the highest term of other survivors, so that their data cannot count as newer.
+ * permanently. Pass the highest term of the other survivors as `termAbove`: the new term is above it, so their data
+ * cannot count as newer.
  */
 export async function forceNewCluster(dataDir: string, log: Log, termAbove = 0): Promise<Survivor> {
   const raftDir = join(dataDir, 'raft');

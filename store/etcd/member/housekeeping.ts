@@ -6,7 +6,7 @@ import type { MemberContext } from '../driver/member-context.ts';
 import { startNoSpaceAlarmClearer } from './space-keeper.ts';
 
 /**
- * Starts a member's periodic tasks: compaction, comparison with peers, clearing NOSPACE.
+ * Starts a member's periodic tasks: auto compaction, corruption checks, clearing NOSPACE, and reclaiming disk space.
  * Returns a function that stops them.
  */
 export function startHousekeeping(

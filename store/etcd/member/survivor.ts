@@ -21,7 +21,7 @@ export interface Survivor {
   readonly log: OfflineLog;
   /** the last entry that the member knows to be committed; at most `log.lastIndex` */
   readonly commit: number;
-  /** the store's revision with all entries up to `commit`, and with all of the log */
+  /** the store's revision after the entries up to `commit`; `lastRevision` is the one after the whole log */
   readonly commitRevision: number;
   readonly lastRevision: number;
   /** the configuration at the end of the log */

@@ -22,7 +22,10 @@ export const newMemberId = (peerUrls: readonly string[], nowMs: number): string 
 export const clusterIdOf = (memberIds: readonly string[]): string =>
   firstEightBytes(...[...memberIds].sort().map((id) => Buffer.from(id, 'hex')));
 
-/** The id of a restored cluster. It is unique even if another cluster has the same members. 16 hex digits. */
+/**
+ * The id of a restored cluster. It depends on the backup's hash and the salt, so it differs from the id of the original
+ * cluster, even with the same members. 16 hex digits.
+ */
 export const idOfRestored = (clusterId: string, sha256: string, salt: string): string =>
   firstEightBytes(clusterId, 'restored', sha256, salt);
 

@@ -14,7 +14,7 @@ export type AutoCompaction =
 export interface CorruptionCheckTimes {
   /** the interval between comparisons of the members' data; 0 for never */
   readonly everyMs: number;
-  /** the interval of checks for a new compaction, after which members compare their data; 0 for never */
+  /** how often the leader looks for a new compaction; if it finds one, the members compare their data. 0 for never */
   readonly afterCompactionEveryMs: number;
 }
 

@@ -45,7 +45,7 @@ export interface IdentityParts {
 
 /** as etcd's --bootstrap-timeout */
 const askTimeoutMs = 1000;
-/** A peer may not yet know about a newly added member. */
+/** A joining member asks this many times, because a peer may not yet know that it was added. */
 const joinAttempts = 10;
 const joinPauseMs = 300;
 
@@ -145,7 +145,7 @@ export function checkOwner(
 }
 
 /**
- * Asks a peer about its cluster. Returns undefined if it is down or still starting. Retries if the peer is slow.
+ * Asks a peer about its cluster. Returns undefined if the peer is down or still starting. Retries if the peer is slow.
  */
 async function infoFrom(peerUrls: readonly string[], callPeer: CallPeer): Promise<ClusterInfo | undefined> {
   for (let attempt = 0; attempt < slowAttempts; attempt++) {

@@ -15,7 +15,7 @@ export type ResolveHost = (host: string) => Promise<string>;
 
 export const resolveBySystem: ResolveHost = async (host) => (await lookup(host)).address;
 
-/** A name may resolve only after its member has started, for example with containers. */
+/** How long we retry lookups. With containers, for example, a name may not resolve until its member has started. */
 const timeoutMs = 30_000;
 const retryMs = 1000;
 
@@ -38,7 +38,7 @@ export class PeerAddresses {
     this.#untilMs = clock.monotonicMs() + timeoutMs;
   }
 
-  /** Returns the URLs as spelled in `known`, if one of those has the same addresses. */
+  /** Returns the list in `known` that resolves to the same addresses as `urls`; `urls` itself if there is none. */
   async spelledAs<Urls extends PeerUrls>(urls: Urls, known: readonly Urls[]): Promise<Urls> {
     const exact = known.find((each) => sorted(each) === sorted(urls));
     if (exact !== undefined) return exact;

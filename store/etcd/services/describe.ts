@@ -78,7 +78,10 @@ export const describe = (context: MemberContext): MemberDescription => ({
   hash: context.machine.state.mvcc.hash().hash,
 });
 
-/** Describes the member without the hash, which must wait for the clean-up after a compaction. */
+/**
+ * Describes the member without the store's hash, because hashing first finishes any clean-up after a compaction, which
+ * blocks other work.
+ */
 export function describeBriefly(context: MemberContext): Omit<MemberDescription, 'hash'> {
   const raft = context.node.status();
   const { state } = context.machine;

@@ -8,7 +8,7 @@ export const leaseTimePath = '/kuorum.store.v1.Peer/LeaseTime';
 
 const retryPauseMs = 50;
 
-/** Answers a peer. Throws if this member does not lead. */
+/** Tells a peer a lease's remaining time. Throws if this member does not lead. */
 export function answerLeaseTime(
   { node, lessor, clusterId }: MemberContext,
   request: LeaseTimeRequest,

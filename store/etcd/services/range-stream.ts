@@ -61,8 +61,8 @@ export function* chunksOf(
 }
 
 /**
- * Streams a range in chunks of one revision: that of the first, unless the request names one. Only the last chunk has
- * header, `more` and `count`. A slow client costs no memory.
+ * Streams a range in chunks, all read at one revision: the requested one, or else the current one at the start. Only
+ * the last chunk has header, `more` and `count`. A slow client costs no memory.
  */
 export async function rangeStream(
   context: MemberContext,

@@ -14,7 +14,10 @@ const protoFiles = (): Promise<ProtoFiles> =>
 
 const notFound = (errorMessage: string): Answer => ({ errorResponse: { errorCode: grpcCode.notFound, errorMessage } });
 
-/** One stream. It sends each file once, after the files that it depends on. */
+/**
+ * One reflection stream. It answers with the requested file, followed by those of its dependencies that it has not sent
+ * yet.
+ */
 class Conversation {
   readonly #files: ProtoFiles;
   readonly #served: ReadonlySet<string>;

@@ -22,7 +22,10 @@ export function checkDelete(d: { key: Uint8Array }): void {
   if (d.key.length === 0) throw etcdError('empty-key');
 }
 
-/** Throws if a transaction has too many operations. Each level of nesting reduces the limit for the levels below. */
+/**
+ * Throws if a transaction has an invalid operation, overlapping writes, or too many operations. Each level of nesting
+ * reduces the limit on operations for the levels below.
+ */
 export function checkTxn(t: TxnRequest, maxOps: number): void {
   checkShape(t, maxOps);
   if (mayOverlap(t.success)) checkOverlaps(t.success);

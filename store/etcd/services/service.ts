@@ -24,7 +24,8 @@ function rethrown(error: unknown): never {
 }
 
 /**
- * `complete` post-processes the response of a handler that returns a promise. This avoids an extra promise per call.
+ * Defines a unary method. `complete` post-processes the response of a handler that returns a promise. This avoids an
+ * extra promise per call.
  */
 export function unary<Req, Res>(
   context: MemberContext,

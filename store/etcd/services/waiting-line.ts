@@ -45,7 +45,7 @@ export const oldestUnder = (prefix: Uint8Array): Loose<RangeRequest> => ({
 
 export const prefixOf = (name: Uint8Array): Uint8Array => keyBytes(`${keyName(name)}/`);
 
-/** Returns the given lease, or creates one. */
+/** Returns `lease`, or grants a new lease if it is 0. */
 export async function leaseOf(calls: LocalCalls, lease: bigint, call: CallContext): Promise<bigint> {
   return lease === 0n ? (await calls.leaseGrant({ TTL: ownLeaseTtl }, call)).ID : lease;
 }
@@ -72,7 +72,7 @@ export async function enter(
   return { place: { prefix, key, revision, lease }, header, found: there?.value };
 }
 
-/** Runs operations only if the key is still the one that was created at `revision`. */
+/** Puts the key, or deletes it if `operation` has no `put`, provided that its create revision is still `revision`. */
 export const whileHeld = (
   calls: LocalCalls,
   { key, revision }: Pick<Place, 'key' | 'revision'>,

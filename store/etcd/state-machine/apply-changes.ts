@@ -30,7 +30,7 @@ export async function applyChanges(backend: Backend, commands: readonly LooseCom
   for (const command of commands) {
     const before = ops.length;
     try {
-      // the codec adds default values
+      // a round trip through the codec fills in the default values of missing fields
       const whole = commandCodec.decode(commandCodec.encode(command));
       applyCommand({ state, observer: noObserver, term: 0, index: 0 }, whole);
     } catch {

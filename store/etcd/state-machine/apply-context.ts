@@ -1,7 +1,10 @@
 import type { Lease } from '../../mvcc/types.ts';
 import type { StoreState } from './store-state.ts';
 
-/** Changes of tokens, which each member keeps in memory. */
+/**
+ * Effects of an auth command. 'records' means that the auth store may have changes to persist; the others concern the
+ * tokens that each member keeps in memory.
+ */
 export type AuthEvent =
   | { readonly kind: 'records' }
   | { readonly kind: 'token'; readonly user: string; readonly token: string }

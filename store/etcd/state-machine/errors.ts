@@ -100,7 +100,7 @@ const raftNames: Readonly<Record<RaftUnavailableError['kind'], EtcdErrorName>> =
   'too-many': 'too-many-requests',
 };
 
-/** Converts any error into the one for the client. */
+/** Converts auth, MVCC and Raft errors to etcd's gRPC errors. Returns other errors unchanged. */
 export function toGrpcError(error: unknown): unknown {
   if (error instanceof AuthError) return etcdError(error.kind);
   if (error instanceof MvccError) return etcdError(mvccNames[error.kind]);

@@ -30,7 +30,7 @@ export class Sessions {
     this.#sessions.set(name, { low, above: new Set(above), last });
   }
 
-  /** Returns false if the entry was applied before. */
+  /** Records the entry as applied. Returns false, and records nothing, if it was applied before. */
   admit(name: string, sequence: number, index: number): boolean {
     const session = this.#sessions.get(name) ?? { low: 0, above: new Set<number>(), last: index };
     if (sequence <= session.low || session.above.has(sequence)) return false;

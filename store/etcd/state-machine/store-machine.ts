@@ -241,7 +241,7 @@ export class StoreMachine implements StateMachine {
     if (state.removed.has(change.id)) this.#stage(namedKey('g', change.id), jsonValue(true));
   }
 
-  /** Returns false if the entry was applied before. */
+  /** Records the entry as applied in its session. Returns false if it was applied before. */
   #admit(session: string, sequence: number, index: number): boolean {
     const { sessions } = this.#state;
     if (!sessions.admit(session, sequence, index)) return false;
@@ -303,7 +303,7 @@ export class StoreMachine implements StateMachine {
     this.#log.info({ index: meta.index, revision: state.mvcc.revision }, 'restored the store from a snapshot');
   }
 
-  /** Returns freed space to the file system in the background; resolves at the end. */
+  /** Compacts the backend's files without blocking other work. Resolves when the space is freed. */
   async compactBackend(): Promise<void> {
     await this.#writer.flush();
     await this.#backend.compact?.();

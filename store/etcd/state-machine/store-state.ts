@@ -27,7 +27,7 @@ export interface MetaRecord {
   readonly compactRevision: number;
 }
 
-/** all records except values. There are few, and we need them before the values */
+/** the key ranges of all records except values. These records are few, and must be loaded before the values */
 const smallRanges = [{ lt: recordRange.gte }, { gte: recordRange.lt }];
 
 /** Loads a backend into memory. The backend must not change meanwhile. */

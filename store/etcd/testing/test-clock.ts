@@ -1,4 +1,4 @@
-/** For tests: a clock that advances only on request. */
+/** A timer of `TestClock`, a clock for tests that advances only on request. */
 import type { Clock } from '../../../base/clock.ts';
 
 interface Timer {

@@ -27,7 +27,9 @@ export interface Explanation {
 }
 
 interface Attempt extends Explanation {
-  /** the number of faults and misplaced anchors; the correct start has the fewest */
+  /**
+   * the number of faults, plus the anchors that this start puts at a wrong revision; the correct start has the fewest
+   */
   readonly doubts: number;
 }
 
@@ -45,7 +47,7 @@ const laterWrites = 16;
 /** the maximum number of replayed commands in all attempts, so that a hopeless search ends */
 const stepsMax = 500_000;
 
-/** A transaction that may write. */
+/** True if either branch of the transaction contains a write, at any depth. */
 export const writes = ({ success, failure }: TxnRequest): boolean =>
   [...success, ...failure].some(
     ({ requestPut, requestDeleteRange, requestTxn }) =>

@@ -56,7 +56,8 @@ class LastValues {
 
 /**
  * Compares the store's values at its compaction revision with the possible results of the log's first writes. The first
- * `older` writes are known to precede the compaction. Later writes may precede it too, if they had no effect after it.
+ * `older` writes are known to precede the compaction. Some later writes may precede the compaction too, so their values
+ * count as possible but not certain.
  */
 export function compareLastValues(mvcc: MvccStore, writes: readonly Write[], older: number): ValueComparison {
   const revision = Math.max(1, mvcc.compactRevision);

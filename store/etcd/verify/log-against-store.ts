@@ -105,7 +105,7 @@ function compareSome(directory: string, stored: StoreState, applied: readonly En
 /**
  * Compares the log with the store for the entries in both. If the log is complete, it replays everything; otherwise it
  * checks the effects of the remaining entries. Then it applies the rest of the log to `stored`, in memory. `directory`
- * is the store's.
+ * is the store's directory, for messages.
  */
 export async function compareLogAndStore(
   directory: string,

@@ -55,7 +55,7 @@ export class RecordCheck {
     this.#checkKey(record);
   }
 
-  /** Returns all faults. `leases` are the existing ones. */
+  /** Returns all faults. `leases` are the ids of the leases in the store. */
   finish(leases: ReadonlySet<bigint>): Fault[] {
     const { revision, compactRevision } = this.#meta;
     const last = Math.max(this.#revision, compactRevision, 1);

@@ -19,7 +19,9 @@ export interface VerifyReport {
   readonly faults: readonly Fault[];
   /** the owner of the data; undefined if the directory does not name one */
   readonly identity: Identity | undefined;
-  /** the reason why log and store could not be compared; absent if they match, or if there is only one of them */
+  /**
+   * the reason why the comparison of log and store was inconclusive; absent if it had a result, or was not attempted
+   */
   readonly notCompared?: string;
   /** the member knows that it was removed from its cluster */
   readonly removed?: boolean;

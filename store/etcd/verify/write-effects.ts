@@ -52,7 +52,7 @@ export const expectedOf = (mvcc: MvccStore, { operation, endsLease }: Write, rev
 export const changesSameKeys = (mvcc: MvccStore, revision: number, expected: readonly Expected[]): boolean =>
   namesOf(mvcc, revision) === namesExpected(expected);
 
-/** Describes the difference between the store's `revision` and the expected changes. */
+/** Describes how the store's `revision` differs from the expected changes; undefined if it matches. */
 export function differenceFrom(
   mvcc: MvccStore,
   { index }: Write,

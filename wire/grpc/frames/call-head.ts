@@ -3,7 +3,7 @@ import type { HeaderFields } from '../../http2/hpack.ts';
 import { fieldOf, requestHead } from '../../http2/request-head.ts';
 import type { RequestHead } from '../../http2/request-head.ts';
 
-/** The values of a call's headers. */
+/** The parsed request headers of a call. */
 export interface CallHead extends RequestHead {
   /** false for plain HTTP */
   readonly isGrpc: boolean;

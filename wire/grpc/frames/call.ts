@@ -73,7 +73,7 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
     this.#request = request;
   }
 
-  /** Made on first use, because most calls need none. */
+  /** Created on first use, because most requests arrive whole in one frame and need no assembler. */
   get assembler(): RequestAssembler {
     const { maxRequestBytes, head } = this.#request;
     this.#assembler ??= this.plain ? new PartsAssembler() : new MessageAssembler(maxRequestBytes, head.encoding);

@@ -133,7 +133,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     call.close();
   }
 
-  /** Called if the client resets the stream. */
+  /** Aborts a call whose stream either side has reset. */
   drop(call: Call): void {
     this.#writer.windows.forget(call);
     call.abort();

@@ -16,7 +16,7 @@ export class ClientCall extends SendingStream implements ServedStream, Receiving
   readonly deadlineMs: number;
   /** true if END_STREAM must follow the queued requests */
   endsLater = false;
-  /** true if the server knows that all requests were sent */
+  /** true once END_STREAM has been written */
   requestsEnded = false;
   owedBytes = 0;
   /** False, because the server ends a call and its stream together. */

@@ -11,7 +11,7 @@ export type Dial = (place: { readonly host: string; readonly port: number }) => 
 
 /**
  * Connects to `http://h:1`, `https://h:1`, `unix:///run/s.sock` or `unixs:///run/s.sock`.
- * Earlier writes wait for the connection.
+ * Writes are buffered until the connection is open.
  */
 export function openSocket(url: string, tls: ClientTls | undefined, dial?: Dial): Socket {
   const path = unixPathOf(url);

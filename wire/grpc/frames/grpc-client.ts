@@ -64,7 +64,7 @@ export class GrpcClient {
     this.#dial = dial;
   }
 
-  /** Makes a call. Rejects with a CallError, after `timeoutMs` with DeadlineExceeded. */
+  /** Makes a call. Rejects with a CallError, whose code is DeadlineExceeded if `timeoutMs` has passed. */
   unary(
     path: string,
     request: Uint8Array,
@@ -147,7 +147,7 @@ export class GrpcClient {
     return connection;
   }
 
-  /** Returns a call's header block. Those without metadata are cached, because there are few different ones. */
+  /** Returns a call's header block. Blocks without metadata are cached, because there are few different ones. */
   #blockOf(path: string, metadata: Readonly<Record<string, string>> = {}, timeout = ''): Buffer {
     const make = (): Buffer => callBlock(this.#url, path, { ...(timeout && { 'grpc-timeout': timeout }), ...metadata });
     if (Object.keys(metadata).length > 0) return make();

@@ -88,7 +88,7 @@ class SocketServer implements GrpcServer {
     await closed;
   }
 
-  /** Waits until the last bytes of responses are sent. */
+  /** Closes each connection once its buffered responses are sent. Waits for that at most `lastBytesMs`. */
   async #sendLastBytes(): Promise<void> {
     for (const { connection } of this.#peers) connection.destroySoon();
     for (let waitedMs = 0; this.#peers.size > 0 && waitedMs < lastBytesMs; waitedMs += 10) await sleep(10);

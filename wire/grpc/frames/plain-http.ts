@@ -9,8 +9,8 @@ export type PlainHead = Pick<HttpAnswer, 'status' | 'headers'>;
 const asIs = { decode: (bytes: Uint8Array) => bytes, encode: (message: unknown) => message as Uint8Array };
 
 /**
- * Passes a plain HTTP request through a Call that streams in both directions. The parts of its body come in.
- * A PlainHead and then the parts of the response go out.
+ * Wraps a plain HTTP request as a bidirectional streaming method. The stream's requests are the chunks of the request
+ * body. Its responses are a PlainHead, and then the chunks of the response body.
  */
 export const plainMethod = (
   { http, encrypted }: { http: HttpHandler; encrypted: boolean },

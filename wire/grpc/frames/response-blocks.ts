@@ -56,7 +56,7 @@ function shortened(text: string): string {
   return shortened(text.slice(0, Math.floor((text.length * messageBytesMax) / encoded.length)));
 }
 
-/** Returns the block for an error. `alone` means that no headers were sent before. */
+/** Returns the trailers for an error. With `alone`, no headers were sent before, so the block includes them. */
 export function errorTrailers(code: GrpcCode, message: string, alone: boolean): Buffer {
   return Buffer.concat([
     ...(alone ? [literalHeaders] : []),
