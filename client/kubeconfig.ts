@@ -1,4 +1,5 @@
 import { dirname, isAbsolute, join } from 'node:path';
+import { lookupTable } from '../base/lookup-table.ts';
 import { parseYaml } from '../api/codec/yaml.ts';
 import { mebibyte, readText } from '../base/files/read-text.ts';
 import { execCredential } from './exec-credential.ts';
@@ -177,7 +178,7 @@ function programOf(
 }
 
 /** The credential plugins that replace the auth providers that kubectl has removed. */
-const successors: Readonly<Record<string, string>> = { gcp: 'gke-gcloud-auth-plugin', azure: 'kubelogin' };
+const successors = lookupTable<string>({ gcp: 'gke-gcloud-auth-plugin', azure: 'kubelogin' });
 
 function providerOf(
   { name = '', config, file = '' }: AuthProvider,

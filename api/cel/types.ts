@@ -1,3 +1,5 @@
+import { lookupTable } from '../../base/lookup-table.ts';
+
 export type TypeKind =
   | 'dyn'
   | 'error'
@@ -78,7 +80,7 @@ export const isDyn = (type: CelType): boolean => type.kind === 'dyn';
 export const isDynOrError = (type: CelType): boolean => type.kind === 'dyn' || type.kind === 'error';
 export const isOptional = (type: CelType): boolean => type.kind === 'opaque' && type.name === 'optional_type';
 
-const named: Readonly<Record<string, CelType>> = {
+const named = lookupTable<CelType>({
   dyn: dynType,
   null: nullType,
   bool: boolType,
@@ -90,7 +92,7 @@ const named: Readonly<Record<string, CelType>> = {
   timestamp: timestampType,
   duration: durationType,
   type: typeType,
-};
+});
 
 /**
  * Parses `list<A>`, `map<string, dyn>`, `optional<int>`, `kubernetes.Quantity`.

@@ -1,4 +1,5 @@
 /** Converts structural schemas to the form that server-side apply needs. */
+import { lookupTable } from '../../base/lookup-table.ts';
 import { tableSchema } from '../apply/table-schema.ts';
 import {
   atomicSchema,
@@ -24,12 +25,12 @@ import {
 const text: TypedSchema = { scalar: 'string' };
 const metadata = (): TypedSchema => tableSchema('io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta');
 
-const scalars: Readonly<Record<string, ScalarKind>> = {
+const scalars = lookupTable<ScalarKind>({
   string: 'string',
   integer: 'numeric',
   number: 'numeric',
   boolean: 'boolean',
-};
+});
 
 const made = new WeakMap<SchemaProps, TypedSchema>();
 

@@ -37,3 +37,11 @@ void t.test('nextTimeMs finds the same times as robfig/cron', (test) => {
   }
   return test.end();
 });
+
+void t.test('parseCronSchedule refuses the names of inherited properties', async (t) => {
+  for (const text of Object.getOwnPropertyNames(Object.prototype))
+    t.equal(
+      parseCronSchedule(text, () => true),
+      `expected exactly 5 fields, found 1: [${text}]`,
+    );
+});

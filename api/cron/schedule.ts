@@ -2,6 +2,7 @@
  * Parses cron expressions: `minute hour day-of-month month day-of-week`, `@daily`, `@every 1h30m`.
  * Errors have robfig/cron's messages.
  */
+import { lookupTable } from '../../base/lookup-table.ts';
 import { goDurationMs } from '../../base/time/go-duration.ts';
 
 /** A parsed schedule in the zone's local time. */
@@ -34,7 +35,7 @@ const fieldBounds: readonly Bounds[] = [
   { min: 1, max: 12, names: months },
   { min: 0, max: 6, names: days },
 ];
-const descriptors: Readonly<Record<string, string>> = {
+const descriptors = lookupTable<string>({
   '@yearly': '0 0 1 1 *',
   '@annually': '0 0 1 1 *',
   '@monthly': '0 0 1 * *',
@@ -42,7 +43,7 @@ const descriptors: Readonly<Record<string, string>> = {
   '@daily': '0 0 * * *',
   '@midnight': '0 0 * * *',
   '@hourly': '0 * * * *',
-};
+});
 
 class ScheduleError extends Error {}
 

@@ -1,15 +1,16 @@
+import { lookupTable } from '../../base/lookup-table.ts';
 import { matcherOf } from '../meta/labels.ts';
 import type { LabelMatcher, Requirement, SelectorOperator } from '../meta/labels.ts';
 import type { Node, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, Pod } from '../types/core-v1.ts';
 
-const operators: Record<string, SelectorOperator> = {
+const operators = lookupTable<SelectorOperator>({
   In: 'in',
   NotIn: 'notin',
   Exists: 'exists',
   DoesNotExist: '!',
   Gt: 'gt',
   Lt: 'lt',
-};
+});
 
 type Selects = (node: Node) => boolean;
 

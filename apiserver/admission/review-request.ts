@@ -1,11 +1,12 @@
 /** Converts a request to the form for policies and webhooks. */
+import { lookupTable } from '../../base/lookup-table.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import type { AdmissionRequest } from '../objects/admission-plugin.ts';
 import { namespaceOf } from './matching.ts';
 
 /** The kinds of subresources whose bodies differ from the resource's kind. */
-const subresourceKinds: Readonly<Record<string, readonly [group: string, version: string, kind: string]>> = {
+const subresourceKinds = lookupTable<readonly [group: string, version: string, kind: string]>({
   scale: ['autoscaling', 'v1', 'Scale'],
   eviction: ['policy', 'v1', 'Eviction'],
   binding: ['', 'v1', 'Binding'],
@@ -13,7 +14,7 @@ const subresourceKinds: Readonly<Record<string, readonly [group: string, version
   exec: ['', 'v1', 'PodExecOptions'],
   attach: ['', 'v1', 'PodAttachOptions'],
   portforward: ['', 'v1', 'PodPortForwardOptions'],
-};
+});
 
 const kindOf = ({ info }: ResourceEntry, subresource: string): Record<string, string> => {
   const own = subresource === 'proxy' ? `${info.kind}ProxyOptions` : info.kind;

@@ -1,3 +1,4 @@
+import { lookupTable } from '../../base/lookup-table.ts';
 import { newNotAcceptable } from '../../api/meta/status.ts';
 import { omitsManagedFields } from '../../api/meta/own-query.ts';
 import { parseAccept, acceptsType } from '../request/accept.ts';
@@ -21,11 +22,11 @@ const mediaTypes: readonly MediaType[] = [
   'application/vnd.kubernetes.protobuf',
 ];
 
-const transforms: Readonly<Record<string, Form['as']>> = {
+const transforms = lookupTable<Form['as']>({
   Table: 'table',
   PartialObjectMetadata: 'partial',
   PartialObjectMetadataList: 'partial',
-};
+});
 
 /** `custom` is set for kinds without a protobuf form. */
 type Typed = { readonly custom?: unknown };

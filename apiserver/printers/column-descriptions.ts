@@ -1,19 +1,20 @@
+import { lookupTable } from '../../base/lookup-table.ts';
 import type { ColumnText } from '../../api/columns/columns.ts';
 import { fieldDescription } from '../openapi/descriptions.ts';
 
 const objectMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 
 /** Columns that mean the same for every kind, with the metadata field that they show. */
-const metadataColumns: Readonly<Record<string, string>> = {
+const metadataColumns = lookupTable<string>({
   Name: 'name',
   Age: 'creationTimestamp',
   'Created At': 'creationTimestamp',
-};
+});
 
-const sharedColumns: Readonly<Record<string, string>> = {
+const sharedColumns = lookupTable<string>({
   Containers: 'Names of each container in the template.',
   Images: 'Images referenced by each container in the template.',
-};
+});
 
 /**
  * Matches the sentence to remove from a description. In Kubernetes, the column descriptions of role bindings lack this

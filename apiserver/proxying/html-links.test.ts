@@ -15,6 +15,7 @@ void t.test('rewriteLinks changes only URLs in elements', (t) => {
       '<script src="/s">"<a href=\'/x\'>"</script><a href="/y">',
       '<script src="/proxy/s">"<a href=\'/x\'>"</script><a href="/proxy/y">',
     ],
+    ['<constructor href="/x">', '<constructor href="/x">'],
     ['1 < 2 <a href="/x', '1 < 2 <a href="/x'],
     ['<title><a href="/x">', '<title><a href="/x">'],
   ];

@@ -1,6 +1,7 @@
 /**
  * Rewrites links in HTML pages for a proxy. It takes linear time, because pages come from pods, which may be hostile.
  */
+import { lookupTable } from '../../base/lookup-table.ts';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 
@@ -10,7 +11,7 @@ const zip = promisify(gzip);
 export const pageBytesMax = 4 * 1024 * 1024;
 
 /** Attributes with URLs by element: https://www.w3.org/TR/html4/index/attributes.html */
-const linked: Readonly<Record<string, readonly string[]>> = {
+const linked = lookupTable<readonly string[]>({
   a: ['href'],
   applet: ['codebase'],
   area: ['href'],
@@ -36,7 +37,7 @@ const linked: Readonly<Record<string, readonly string[]>> = {
   script: ['src'],
   source: ['src'],
   video: ['poster', 'src'],
-};
+});
 /** elements whose content is text */
 const rawText: ReadonlySet<string> = new Set(['script', 'style', 'textarea', 'title', 'xmp', 'iframe', 'noframes']);
 

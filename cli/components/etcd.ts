@@ -1,3 +1,4 @@
+import { lookupTable } from '../../base/lookup-table.ts';
 import { createLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
 import { growHeapFast } from '../../base/system/heap-growth.ts';
@@ -15,7 +16,7 @@ import { memberPlatformWithFaults } from '../../cluster/processes/faults/fault-s
 import { logFormatOf } from '../log-format.ts';
 
 /** etcd's levels that Kuorum does not distinguish. */
-const logLevels: Readonly<Record<string, string>> = { dpanic: 'fatal', panic: 'fatal' };
+const logLevels = lookupTable<string>({ dpanic: 'fatal', panic: 'fatal' });
 
 function logFrom(values: FlagValues): Log {
   const outputs = values.list('log-outputs');

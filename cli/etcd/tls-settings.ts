@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { lookupTable } from '../../base/lookup-table.ts';
 import { addressOf } from '../../base/net/host-port.ts';
 import type { Log } from '../../base/log.ts';
 import { tlsFromFiles } from '../../wire/grpc/tls-files.ts';
@@ -18,7 +19,7 @@ interface Port {
 
 export type PortTls = TlsSettings & { readonly requireClientCert: boolean };
 
-const versions: Readonly<Record<string, TlsVersion | undefined>> = { 'TLS1.2': 'TLSv1.2', 'TLS1.3': 'TLSv1.3' };
+const versions = lookupTable<TlsVersion | undefined>({ 'TLS1.2': 'TLSv1.2', 'TLS1.3': 'TLSv1.3' });
 
 function protocolFrom(values: FlagValues): Pick<TlsSettings, 'minVersion' | 'maxVersion' | 'ciphers'> {
   const min = values.text('tls-min-version');

@@ -1,4 +1,5 @@
 import picocolors from 'picocolors';
+import { lookupTable } from '../../base/lookup-table.ts';
 import { printable, valueText } from '../../base/readable-log.ts';
 import { structuredLine } from '../../client/logs/structured-line.ts';
 import type { LogLine } from '../../client/logs/types.ts';
@@ -32,7 +33,7 @@ const podColors: readonly Paint[] = [
 ];
 const same: Paint = (text) => text;
 
-const levelColors: Readonly<Record<string, Paint>> = {
+const levelColors = lookupTable<Paint>({
   TRACE: painter.dim,
   DEBUG: painter.dim,
   INFO: painter.green,
@@ -41,7 +42,7 @@ const levelColors: Readonly<Record<string, Paint>> = {
   FATAL: painter.red,
   CRITICAL: painter.red,
   PANIC: painter.red,
-};
+});
 
 const escape = '\u001b';
 /** Matches colour escape sequences, which are allowed, and all other control characters except tabs. */

@@ -1,3 +1,4 @@
+import { lookupTable } from '../../base/lookup-table.ts';
 import { selectorText } from '../../api/columns/cell-text.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { LabelSelector } from '../../api/types/meta-v1.ts';
@@ -44,7 +45,7 @@ const builtIn: readonly ResourceRef[] = [
   services,
   nodes,
 ];
-const shortNames: Readonly<Record<string, string>> = {
+const shortNames = lookupTable<string>({
   po: 'pods',
   deploy: 'deployments',
   sts: 'statefulsets',
@@ -54,7 +55,7 @@ const shortNames: Readonly<Record<string, string>> = {
   cj: 'cronjobs',
   svc: 'services',
   no: 'nodes',
-};
+});
 
 const isNamed = ({ resource, kind, group }: ResourceRef, name: string): boolean =>
   [resource, kind.toLowerCase()].some((each) => each === name || `${each}.${group}` === name);

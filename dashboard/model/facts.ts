@@ -1,3 +1,4 @@
+import { lookupTable } from '../../base/lookup-table.ts';
 import type { Pod, ServiceStatus } from '../../api/types/core-v1.ts';
 import type { IngressSpec } from '../../api/types/networking-v1.ts';
 import { autoscalerFacts } from './autoscaler-facts.ts';
@@ -53,7 +54,7 @@ const workloadFacts: Facts = ({ spec = {} }) => [
   ['Updates', text(record(spec['strategy'] ?? spec['updateStrategy'])['type'])],
 ];
 
-const facts: Readonly<Record<string, Facts>> = {
+const facts = lookupTable<Facts>({
   Pod: podFacts,
   Deployment: workloadFacts,
   StatefulSet: workloadFacts,
@@ -103,7 +104,7 @@ const facts: Readonly<Record<string, Facts>> = {
       link: { kind: 'persistentvolumes', namespace: '', name: text(spec['volumeName']) },
     },
   ],
-};
+});
 
 /** Returns the most important facts about an object, which depend on its kind. */
 export function factsOf(object: AnyObject): readonly Fact[] {

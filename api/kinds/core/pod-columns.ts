@@ -1,3 +1,4 @@
+import { lookupTable } from '../../../base/lookup-table.ts';
 import { age, nameOf, none, orNone } from '../../columns/cell-text.ts';
 import type { Columns } from '../../columns/columns.ts';
 import { since } from '../../columns/human-duration.ts';
@@ -101,7 +102,7 @@ function readinessGates(pod: Pod): string {
   return `${gates.filter((gate) => conditionIsTrue(pod, gate.conditionType)).length}/${gates.length}`;
 }
 
-const completed: Readonly<Record<string, TableRowCondition>> = {
+const completed = lookupTable<TableRowCondition>({
   Succeeded: {
     type: 'Completed',
     status: 'True',
@@ -109,7 +110,7 @@ const completed: Readonly<Record<string, TableRowCondition>> = {
     message: 'The pod has completed successfully.',
   },
   Failed: { type: 'Completed', status: 'True', reason: 'Failed', message: 'The pod failed.' },
-};
+});
 
 export const podColumns: Columns<Pod> = {
   cells: (pod, nowMs) => {

@@ -1,4 +1,5 @@
 /** Reads an EncryptionConfiguration (apiserver.config.k8s.io/v1). Errors have Kubernetes' messages. */
+import { lookupTable } from '../../../base/lookup-table.ts';
 import { isObject } from '../../../api/meta/clone.ts';
 import { listOf, textOf, type Fields } from '../../../api/meta/configuration-fields.ts';
 import { aggregateText, invalid, required, type FieldError } from '../../../api/meta/field-error.ts';
@@ -13,7 +14,7 @@ interface KeyedKind {
 }
 
 const noAesKey = 'no matching key was found for the provided AES transformer';
-const keyedKinds: Readonly<Record<string, KeyedKind>> = {
+const keyedKinds = lookupTable<KeyedKind>({
   aesgcm: { prefix: 'k8s:enc:aesgcm:v1:', sizes: [16, 24, 32], noKey: noAesKey, cipher: aesGcm },
   aescbc: { prefix: 'k8s:enc:aescbc:v1:', sizes: [16, 24, 32], noKey: noAesKey, cipher: aesCbc },
   secretbox: {
@@ -22,7 +23,7 @@ const keyedKinds: Readonly<Record<string, KeyedKind>> = {
     noKey: 'no matching key was found for the provided Secretbox transformer',
     cipher: secretbox,
   },
-};
+});
 const kindNames = [...Object.keys(keyedKinds), 'identity', 'kms'];
 
 const atLeastOne = (what: string): string => `at least one ${what} is required`;

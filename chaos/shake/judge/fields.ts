@@ -1,3 +1,4 @@
+import { lookupTable } from '../../../base/lookup-table.ts';
 import { isObject } from '../../../api/meta/clone.ts';
 import type { KubeObject } from '../../../client/types.ts';
 
@@ -12,14 +13,14 @@ const bookkeeping = [
   /^metadata\.labels\.pod-template-generation$/,
   /^status\..+\.observedGeneration$/,
 ];
-const bookkeepingOf: Readonly<Record<string, RegExp>> = {
+const bookkeepingOf = lookupTable<RegExp>({
   Pod: /^status\.(?!phase|conditions$|conditions\[Ready\]($|\.status))|^status\.conditions\[(?!Ready\])/,
   Service: /^(spec\.clusterIPs|spec\.healthCheckNodePort|status)$|\.nodePort$/,
   Deployment: /^status\.conditions.*\.message$/,
   PersistentVolumeClaim: /^status\.(?!phase)|^metadata\.annotations\.(pv|volume(\.beta)?)\.kubernetes\.io\//,
   ControllerRevision: /^revision$/,
   CustomResourceDefinition: /^status$|\.schema$/,
-};
+});
 
 const times = [
   /\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d)?([.,]\d+)?( ?(Z|[+-]\d\d:?\d\d))?( [A-Z]{3,4})?( m=\+[\d.]+)?/,

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { lookupTable } from '../../../base/lookup-table.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { ClusterConfig } from '../../state/config/config-schema.ts';
 import type { Encoding } from './encode-logs.ts';
@@ -22,7 +23,7 @@ export interface ExportSettings {
 type Environment = Readonly<Record<string, string | undefined>>;
 
 const timeoutMsDefault = 10_000;
-const encodings: Readonly<Record<string, Encoding>> = { 'http/protobuf': 'protobuf', 'http/json': 'json' };
+const encodings = lookupTable<Encoding>({ 'http/protobuf': 'protobuf', 'http/json': 'json' });
 
 /** Reads `key=value,key=value` with percent-encoded values. */
 function pairsIn(text: string): Record<string, string> {

@@ -1,7 +1,8 @@
+import { lookupTable } from '../../../base/lookup-table.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { isPodReady, readySinceMs } from '../pod-state.ts';
 
-const phaseRank: Record<string, number> = { Pending: 0, Unknown: 1, Running: 2 };
+const phaseRank = lookupTable<number>({ Pending: 0, Unknown: 1, Running: 2 });
 const deletionCostAnnotation = 'controller.kubernetes.io/pod-deletion-cost';
 
 interface Ranked {

@@ -1,4 +1,5 @@
 /** Causes of the objects that configure a cluster: nodes, admission, extension API servers and RBAC. */
+import { lookupTable } from '../../../base/lookup-table.ts';
 import type {
   ValidatingAdmissionPolicyBinding,
   ValidatingWebhookConfiguration,
@@ -13,12 +14,12 @@ import { firstCause, missingCause, nameOf, namespaceOf } from './cluster-view.ts
 import type { ClusterView } from './cluster-view.ts';
 import { backendCause } from './service-causes.ts';
 
-const nodeFaults: Readonly<Record<string, readonly [what: string, advice: string]>> = {
+const nodeFaults = lookupTable<readonly [what: string, advice: string]>({
   MemoryPressure: ['runs out of memory', 'It may evict pods. Set memory limits, or add a node.'],
   DiskPressure: ['runs out of disk space', 'It may evict pods. Remove unused images and files.'],
   PIDPressure: ['runs out of process ids', 'It may evict pods. Find the pod that starts so many processes.'],
   NetworkUnavailable: ['has no network for pods', 'Check the network plugin.'],
-};
+});
 
 export function nodeCause(node: AnyObject): Cause | undefined {
   const ready = conditionOf(node, 'Ready');

@@ -1,4 +1,5 @@
 import { gunzipSync, inflateSync } from 'node:zlib';
+import { lookupTable } from '../../../base/lookup-table.ts';
 import { GrpcError, grpcCode } from '../server.ts';
 
 /** The bytes before each message: a flag for compression, and the length. */
@@ -6,10 +7,10 @@ export const prefixBytes = 5;
 const noBytes = Buffer.alloc(0);
 
 /** The values of `grpc-encoding` that a client may use. */
-const decompressors: Readonly<Record<string, (bytes: Buffer, options: { maxOutputLength: number }) => Buffer>> = {
+const decompressors = lookupTable<(bytes: Buffer, options: { maxOutputLength: number }) => Buffer>({
   gzip: gunzipSync,
   deflate: inflateSync,
-};
+});
 
 /** Returns the message if a frame holds exactly one, uncompressed, as most do. */
 export function wholeMessage(data: Buffer): Buffer | undefined {
