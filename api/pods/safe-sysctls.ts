@@ -20,4 +20,4 @@ export const safeSysctls37: readonly string[] = [
 ];
 
 /** the settings that the kubelet allows by default */
-export const safeSysctls = safeSysctls32;
+export const safeSysctls = safeSysctls37;

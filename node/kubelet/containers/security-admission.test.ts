@@ -55,6 +55,7 @@ void t.test('securityFailure accepts settings that the node can enforce', async 
   const admitted: [name: string, spec: Partial<PodSpec>, support?: Partial<SecuritySupport>][] = [
     ['no security settings', {}],
     ['safe sysctls', sysctl('kernel.shm_rmid_forced')],
+    ['a sysctl that is safe since 1.37', sysctl('net.ipv4.tcp_notsent_lowat')],
     ['sysctls that the operator allows', sysctl('kernel.msgmax')],
     ['an Unconfined AppArmor profile', { securityContext: appArmor('Unconfined') }],
     ['AppArmor on the host', { securityContext: appArmor('RuntimeDefault') }, { hasAppArmor: true }],
