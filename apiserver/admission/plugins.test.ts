@@ -1,4 +1,5 @@
 import t from 'tap';
+import { startTestServer } from '../testing/test-server.ts';
 import { alwaysPullImages } from './plugins/always-pull-images.ts';
 import { chosenPlugins, pluginEntries } from './plugins.ts';
 import { taintNodesByCondition } from './plugins/taint-nodes-by-condition.ts';
@@ -70,4 +71,11 @@ void t.test('TaintNodesByCondition marks a new node as not ready', async (t) => 
       { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' },
     ],
   });
+});
+
+void t.test('a new node has no taint if TaintNodesByCondition is disabled', async (t) => {
+  const server = await startTestServer({ admission: { disable: ['TaintNodesByCondition'] } });
+  t.teardown(() => server.stop());
+  const { json } = await server.admin.request('POST', '/api/v1/nodes', { body: { metadata: { name: 'n' } } });
+  t.strictSame(json['spec'], {});
 });

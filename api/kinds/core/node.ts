@@ -4,7 +4,7 @@ import { fieldOr, fieldPaths } from '../../meta/fields.ts';
 import { ipFamily, validateCidr } from '../../meta/ip.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
-import type { Node, NodeSpec, NodeStatus, Taint } from '../../types/core-v1.ts';
+import type { Node, NodeSpec, NodeStatus } from '../../types/core-v1.ts';
 import { each } from '../../validation/field-checks.ts';
 import { validateQuantityValue } from '../../validation/resources.ts';
 import { validateTaints } from '../../validation/scheduling.ts';
@@ -65,8 +65,6 @@ function validateNodeUpdate(node: Node, old: Node): FieldError[] {
   return [...errors, ...validateTaints(node.spec?.taints, 'metadata.taints')];
 }
 
-const notReady: Taint = { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' };
-
 const rolePrefix = 'node-role.kubernetes.io/';
 const roleLabel = 'kubernetes.io/role';
 
@@ -109,12 +107,6 @@ export const node = kind<Node>({
   validateUpdate: validateNodeUpdate,
   validateStatusUpdate: validateNodeUpdate,
   partDefaults: { NodeSpec: nodeSpecDefaults, NodeStatus: nodeStatusDefaults },
-  /** Taints the node so that no pods are scheduled until it is ready (admission plugin TaintNodesByCondition). */
-  prepareForCreate(object) {
-    const taints = object.spec?.taints ?? [];
-    const has = taints.some(({ key, effect }) => key === notReady.key && effect === notReady.effect);
-    if (!has) object.spec = { ...object.spec, taints: [...taints, notReady] };
-  },
   columns: {
     cells: (node, nowMs) => {
       const info = node.status?.nodeInfo;
