@@ -182,6 +182,13 @@ void t.test('evaluate stops expressions that take too long', async (t) => {
   const long = fromJson(Array.from({ length: 100_000 }, (_, index) => index));
   const dear = evaluate(compiled('sets.contains(object, object.map(x, x)) || true'), { object: long });
   t.ok('error' in dear, 'a call that would exceed the cost limit does not start');
+  const refund = compiled('(object.flatten(-1000000) == [] || true) && object.all(a, a >= 0)');
+  t.ok('error' in evaluate(refund, { object: fromJson(list) }, 100), 'a negative depth does not lower the cost');
+});
+
+void t.test('flatten takes a long inner list', async (t) => {
+  const nested = fromJson([Array.from({ length: 200_000 }, () => 1)]);
+  t.hasStrict(evaluate(compiled('object.flatten().size()'), { object: nested }), { value: 200_000n });
 });
 
 void t.test('compile refuses expressions that are too long or too deeply nested', async (t) => {

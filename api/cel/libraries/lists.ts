@@ -62,11 +62,10 @@ const slice = (values: CelList, start: bigint, end: bigint): CelList => {
   return new ArrayList(Array.from(values.values()).slice(Number(start), Number(end)));
 };
 
-const flatten = (values: CelList, depth: bigint): CelValue[] => {
+const flatten = (values: CelList, depth: bigint, flat: CelValue[] = []): CelValue[] => {
   if (depth < 0n) throw new EvaluationError('level must be non-negative');
-  const flat: CelValue[] = [];
   for (const value of values.values()) {
-    if (value instanceof CelList && depth > 0n) flat.push(...flatten(value, depth - 1n));
+    if (value instanceof CelList && depth > 0n) flatten(value, depth - 1n, flat);
     else flat.push(value);
   }
   return flat;
@@ -149,7 +148,7 @@ export const lists: Library = {
     [
       'list<dyn>.flatten(int): list<dyn>',
       (values, depth) => new ArrayList(flatten(list(values), depth as bigint)),
-      ([values, depth]) => newList(list(values!).size * Number(depth)),
+      ([values, depth]) => newList(list(values!).size * Math.max(0, Number(depth))),
     ],
     ['`lists.range`(int): list<int>', (end) => range(end as bigint), resultList],
     ['list<A>.distinct(): list<A>', (values) => distinct(list(values)), ([values]) => comparisons(values!)],
