@@ -54,7 +54,9 @@ const withoutIdentity = (object: KubeObject): KubeObject => ({
   metadata: { ...object.metadata, uid: undefined, resourceVersion: undefined, managedFields: undefined },
 });
 
-/** As in kubectl, a field without a value is left out. The API would store `label:` as an empty string. */
+/**
+ * As in kubectl, null fields are left out. Otherwise the API would store a label without a value as an empty string.
+ */
 function withoutNulls<T>(value: T): T {
   if (Array.isArray(value)) return value.map(withoutNulls) as T;
   if (!isObject(value)) return value;

@@ -15,7 +15,7 @@ const notInherited = { NODE_OPTIONS: undefined, NODE_V8_COVERAGE: undefined };
 
 const linesRead = 50;
 /**
- * Returns why the cluster exited, from its log. The log may be missing, because a stopped cluster deletes its folder.
+ * Returns why the cluster exited, from its log. The log may be missing: a temporary cluster deletes its folder.
  */
 function exitReasonIn(logFile: string): string {
   const lines = existsSync(logFile) ? readFileSync(logFile, 'utf8').trimEnd().split('\n') : [];

@@ -82,7 +82,7 @@ class HostedCluster implements HostCalls {
     return { kubeconfig, server: balancerUrl };
   }
 
-  /** Starts a multi-process cluster. Its replicas read `components` from an environment variable. */
+  /** Starts a multi-process cluster. It passes `components` to the replicas in an environment variable. */
   async #startProcesses(plan: Plan, components: ComponentOptions): Promise<void> {
     const layout = this.#createdLayout;
     const replicas = everyPlace(layout); // includes replicas that `scale()` may add later

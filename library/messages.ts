@@ -6,10 +6,10 @@ import type { ClusterOptions, Manifest, ReplicatedCluster } from './types.ts';
 /** The connection details of a cluster that is ready. */
 export type Place = Pick<ReplicatedCluster, 'kubeconfig' | 'server'>;
 
-/** Options whose data folder has been resolved. */
+/** Cluster options in which `dataDir` is always set. */
 export interface HostOptions extends ClusterOptions {
   readonly dataDir: string;
-  /** deletes the folder at the end */
+  /** true if `dataDir` is deleted when the cluster ends */
   readonly isTemporary: boolean;
 }
 
@@ -44,7 +44,7 @@ export interface Request {
 export interface Answer {
   readonly id: number;
   readonly value?: unknown;
-  /** why it failed */
+  /** the error message, if the call failed */
   readonly error?: string;
   /** the fields of an API error, which an Error would lose between processes */
   readonly refusal?: { readonly code: number; readonly reason: string };

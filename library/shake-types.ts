@@ -4,7 +4,7 @@ export interface ShakeOptions {
   readonly steps: string;
   /** The operator's program and its arguments. */
   readonly command: readonly string[];
-  /** Variables for the operator, besides those of this process. */
+  /** Environment variables for the operator, in addition to those of this process. */
   readonly env?: Readonly<Record<string, string>>;
   /** Ends the run within this time, unless the first run without faults takes longer. Default: all plans run. */
   readonly time?: string;
@@ -12,11 +12,11 @@ export interface ShakeOptions {
   readonly plans?: readonly string[];
   /** The number of plans that run in parallel. */
   readonly jobs?: number;
-  /** A file with fields that are not compared. */
+  /** A file that lists the fields to leave out of the comparison. */
   readonly ignore?: string;
   /** `NAMESPACE/NAME` of the operator's ServiceAccount, or `none` for all rights. Default: the one in the steps. */
   readonly serviceAccount?: string;
-  /** The cluster's own controllers, such as `*,-job`. */
+  /** The built-in controllers that the cluster runs, such as `*,-job`. */
   readonly controllers?: string;
   /** The quiet time that ends a step. Default: `4s`. */
   readonly settle?: string;
@@ -51,7 +51,7 @@ export interface ShakePlan {
   /** `not reached`: the operator did not make the write this time. `not run`: the time limit was reached. */
   readonly outcome: 'passed' | 'failed' | 'not reached' | 'not run';
   /**
-   * The plan's share of the duration of its first run.
+   * The duration of the plan's first run, split among the plans that shared that run.
    * Several plans can share one run, if their faults are in different steps.
    */
   readonly durationMs: number;
@@ -64,7 +64,10 @@ export interface ShakePlan {
 export interface ShakeResult {
   /** The number of plans that did not run. These plans may have failures that `findings` does not list. */
   readonly notRun: number;
-  /** Problems without any fault: failed requests, errors in the operator's output, steps without an effect. */
+  /**
+   * Problems that occur even when no fault is injected: failed requests, errors in the operator's output, steps without
+   * an effect.
+   */
   readonly warnings: readonly string[];
   readonly findings: readonly ShakeFinding[];
   /** In the order in which they began. */

@@ -18,7 +18,7 @@ const optionNames = Object.keys({
   dataDir: true,
 } satisfies Record<keyof ClusterOptions, true>);
 
-/** Resolves paths in the caller's process, because its working directory may have changed. */
+/** Resolves paths in the caller's process, whose working directory may have changed since the cluster started. */
 const absolute = (manifest: Manifest): Manifest => (typeof manifest === 'string' ? resolve(manifest) : manifest);
 
 /** A handle to a snapshot. Its content stays in the cluster's process. */
@@ -133,8 +133,8 @@ function withKeptLogs(error: unknown, logDir: string, isTemporary: boolean): unk
 }
 
 /**
- * See types.ts.
- * The cluster's code runs in another process, so that the test loads little code and its event loop stays free.
+ * Starts a cluster; types.ts documents it. The cluster's code runs in another process, so that the test loads little
+ * code and its event loop stays free.
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<ReplicatedCluster> {
   checkOptions('startCluster', options, optionNames);

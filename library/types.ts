@@ -79,9 +79,9 @@ export interface RunningCluster extends ObjectHelpers {
   /** The cluster's folder. Its `logs` subfolder has a file for each process. */
   readonly dataDir: string;
   /**
-   * Applies manifests: files, folders with `.yaml`, `.yml` and `.json` files, kustomization folders, and objects, also
-   * those that `get` has returned. Namespaces and CustomResourceDefinitions come first. Resolves when the API has
-   * accepted all of them, and rejects with an `ApiFailure` at the first one that it refuses.
+   * Applies manifests: files, folders with `.yaml`, `.yml` and `.json` files, kustomization folders, and objects,
+   * including those that `get` has returned. Namespaces and CustomResourceDefinitions come first. Resolves when the API
+   * has accepted all of them, and rejects with an `ApiFailure` at the first one that it refuses.
    */
   apply(...manifests: readonly Manifest[]): Promise<void>;
   /** The cluster's clock. Only a cluster that runs in a single process has a clock that you can advance. */
@@ -126,7 +126,7 @@ export interface ReplicatedCluster extends RunningCluster {
   pause(component?: string): Promise<string>;
   resume(component: string): Promise<void>;
   /**
-   * Cuts a replica's member of the store off from the others, by default the one that leads.
+   * Cuts a replica's store member off from the other members. The default is the replica that leads.
    * The others elect a new leader. Needs three replicas. Resolves with its name, for `heal()`.
    */
   partition(replica?: string): Promise<string>;

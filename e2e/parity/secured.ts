@@ -65,7 +65,7 @@ async function prepare(session: Session): Promise<void> {
   await session.quietly('Auth/AuthEnable', {});
 }
 
-/** Removes all users and roles, and turns authentication off. */
+/** Removes all users and roles. Authentication must be off. */
 export async function clear(session: Session): Promise<void> {
   const { users } = await session.quietly<AuthUserListResponse>('Auth/UserList', {});
   for (const name of users) await session.quietly('Auth/UserDelete', { name });

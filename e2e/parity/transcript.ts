@@ -110,7 +110,7 @@ export class Naming {
   }
 }
 
-/** Removes the remaining time of a lease, which depends on how fast the test runs. */
+/** Replaces a lease's remaining time with a placeholder, because it depends on how fast the test runs. */
 function withoutTime(value: object): object {
   const { TTL = 0, grantedTTL = 0 } = value as { TTL?: number; grantedTTL?: number };
   return TTL > 0 && TTL <= grantedTTL ? { ...value, TTL: 'some of it' } : value;

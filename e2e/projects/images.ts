@@ -24,7 +24,7 @@ async function copyAll(from: string, to: string): Promise<void> {
 
 const layers = {
   shell: shellLayer,
-  /** One program, whose behaviour depends on its name. */
+  /** One program with a symlink for each service. The name that it is called by selects its behaviour. */
   async shop(root: string): Promise<void> {
     const program = join(root, 'shop');
     const { code, stderr } = await execute('go', ['-C', source, 'build', '-trimpath', '-o', program, '.'], {

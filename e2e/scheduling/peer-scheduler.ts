@@ -36,8 +36,8 @@ export interface PeerScheduler {
   readonly profiles: readonly Profile[];
   verdictOn(pod: Pod): Promise<Verdict>;
   /**
-   * Returns the node that a pod with the annotation `failBindingAnnotation` would get, while no other pod waits.
-   * Undefined if it fits nowhere.
+   * Returns the node that a pod with the annotation `failBindingAnnotation` would get. Call it only while no other pod
+   * is pending. Undefined if it fits nowhere.
    */
   choiceFor(pod: Pod): Promise<string | undefined>;
 }

@@ -71,9 +71,9 @@ export interface RandomPodOptions {
   readonly hosts: readonly string[];
   readonly claims: readonly PersistentVolumeClaim[];
   readonly deviceClaims: readonly ResourceClaim[];
-  /** a pod that already has a node */
+  /** set for a pod that is already bound to this node */
   readonly nodeName?: string;
-  /** true for a pod without host ports, which could conflict with those of another pod on its node */
+  /** true to leave out host ports, because they could conflict with those of another pod on the node */
   readonly withoutPorts?: boolean;
 }
 

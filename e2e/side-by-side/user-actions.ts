@@ -33,7 +33,7 @@ const template = (app: string, more: object = {}): object => ({
 });
 const selectorOf = (app: string): object => ({ matchLabels: { app } });
 
-/** Makes one workload of each kind that the actions change. */
+/** Creates the namespace and the objects that the actions change. */
 export async function prepare(client: KubeClient): Promise<void> {
   await client.request('POST', '/api/v1/namespaces', { metadata: { name: namespace } });
   const make = (ref: ResourceRef, name: string, spec: object): Promise<KubeObject> =>
@@ -100,7 +100,7 @@ const touchDaemons = (client: KubeClient): Promise<unknown> =>
 type Maker = (random: Random, nodeCount: number, step: number) => Action;
 const pick = <T>(random: Random, from: readonly T[]): T => from[random.below(from.length)] as T;
 
-/** Frequent actions are listed twice. */
+/** One function for each kind of action. All are equally likely. */
 const makers: readonly Maker[] = [
   (random) => {
     const name = pick(random, deploymentNames);

@@ -10,7 +10,7 @@ export interface Figure {
 }
 
 export interface Trend extends Omit<Figure, 'value'> {
-  /** the levels in the four quarters of the run */
+  /** the lower quartile of the values in each quarter of the run */
   readonly levels: readonly number[];
   readonly grows: boolean;
 }

@@ -77,7 +77,7 @@ export class Load {
       await this.#abandon(`${books}?watch=1`, i);
     }
     await this.#call('GET', `/openapi/v3/apis/${group}/v1`);
-    // gives the garbage collector time to start watching it
+    // gives the garbage collector time to start watching the new resource
     await sleep(10_000);
     await this.#delete(`${definitions}/books.${group}`);
   }
@@ -96,7 +96,7 @@ export class Load {
     const client = (round % 2 === 0 ? http1Client : http2Client)(this.#cluster.port, { ca, cert, key });
     const leavesAfter = stages[round % stages.length];
     const call = { method: 'GET', path, body: Buffer.alloc(0), hasLength: true, readsSlowly: false, leavesAfter };
-    // a kill may end the connection first
+    // the request may fail, because the soak test also kills replicas
     await Promise.race([perform(client, call).catch(() => {}), sleep(5_000)]);
     client.close();
   }

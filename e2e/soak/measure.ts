@@ -44,7 +44,9 @@ async function seriesAt(rest: RestClient, of: string, path: string): Promise<Fig
   return answer?.status === 200 ? [{ of, unit: 'series', value: answer.text.match(/^\w/gm)?.length ?? 0 }] : [];
 }
 
-/** `survivor` is the only replica process that is measured, because a kill would hide the growth of the others. */
+/**
+ * Takes one sample. Of the replicas' processes, it measures only `survivor`: the others are killed, which hides leaks.
+ */
 export async function measure(cluster: LocalCluster, survivor: string): Promise<Figure[]> {
   const { front, boundary, replicas, nodes } = await cluster.status();
   const processes = [front, boundary, replicas.find(({ name }) => name === survivor), ...nodes];

@@ -78,7 +78,7 @@ export class Emulator {
     this.#process.stdin.write(`${line}\n`);
   }
 
-  /** Resolves with the output when it contains `wanted`. */
+  /** Resolves with the console's output once that output contains `wanted`. */
   async #until(wanted: string | RegExp, timeoutMs: number): Promise<string> {
     const timeout = new Promise<never>((_, reject) => {
       const text = `not printed within ${timeoutMs / 1000} s: ${String(wanted)}. The last lines:\n`;

@@ -8,14 +8,17 @@ import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
-/** Returns the option `skip` for tests on another machine that need these additional programs. */
+/** Returns the option `skip` for tests that imitate another system. `programs` must be installed as well. */
 export function otherSystemSkipReason(...programs: readonly string[]): false | string {
   const absent = ['kubectl', 'newuidmap', 'nft', ...programs].filter((name) => !isInstalled(name));
   if (absent.length > 0) return `${absent.join(' and ')} not installed`;
   return ociMissing() ?? (!existsSync('/etc/subuid') && 'needs /etc/subuid');
 }
 
-/** Runs a new user's first commands on a machine with these differences, which other-system.sh lists. */
+/**
+ * Runs a new user's first commands in namespaces that imitate another system. `differences` say how that system differs
+ * from this one, such as `without=runc`; other-system.sh lists the choices.
+ */
 export async function onOtherSystem(differences: readonly string[]): Promise<{ isRight: boolean; output: string }> {
   const args = [here('other-system.sh'), here('../..'), ...differences];
   const child = spawn('bash', args, { stdio: ['ignore', 'pipe', 'pipe'] });

@@ -54,7 +54,7 @@ async function runPod(admin: KubeClient, pod: Pod, podIP: string): Promise<void>
   await resource.patch(name, 'merge', { status }, namespace, 'status');
 }
 
-/** Stands in for the scheduler and the kubelet. A pod may be deleted before it is processed. */
+/** Stands in for the scheduler and the kubelet. Skips pods that are deleted in the meantime. */
 async function runPods(admin: KubeClient): Promise<void> {
   const { items } = await admin.resource(pods).list({ namespace: 'default' });
   for (const [i, pod] of items.entries()) {

@@ -18,7 +18,7 @@ import { ShellSession, untilPrints } from './shell-session.ts';
 
 const [kubectl] = kubectlBinaries();
 
-/** Runs each component in its own process, with certificates and kubeconfigs like an operator's. */
+/** Runs each component in its own process, with certificates and kubeconfigs as an administrator would set up. */
 class SeparateComponents {
   readonly layout: Layout;
   readonly #running = new Map<string, { child: ChildProcess; ended: Promise<unknown>; log: string[] }>();
@@ -81,7 +81,7 @@ class SeparateComponents {
     return [...this.#running].map(([name, { log }]) => `--- ${name}\n${log.join('').slice(-2000)}`).join('\n');
   }
 
-  /** Stops the components in order, and returns their exit codes. */
+  /** Stops the components in the reverse order of their start, and returns their exit codes. */
   async stop(): Promise<Record<string, unknown>> {
     const codes: Record<string, unknown> = {};
     for (const [name, { child, ended }] of [...this.#running].reverse()) {

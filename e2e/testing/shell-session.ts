@@ -27,7 +27,9 @@ export interface SessionOptions {
  */
 export type Step = readonly [line: string, prints: RegExp] | { readonly line: string; readonly fails: RegExp };
 
-/** Runs shell lines with the chosen `kubectl` in its own namespace, so that tests read like a session at a terminal. */
+/**
+ * Runs shell lines with the chosen `kubectl` and Kubernetes namespace, so that tests read like a session at a terminal.
+ */
 export class ShellSession {
   readonly #options: SessionOptions;
 
@@ -101,7 +103,7 @@ export async function createNamespace(session: ShellSession, name: string): Prom
   await untilPrints(session.with({ namespace: name }), 'kubectl get configmap,serviceaccount -o name', filled);
 }
 
-/** Repeats the line until its output matches. Throws with its last output. */
+/** Repeats the line until its output matches. After `ms`, throws an error with the last output. */
 export async function untilPrints(
   session: ShellSession,
   line: string,

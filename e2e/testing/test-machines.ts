@@ -39,7 +39,7 @@ export class TestMachine {
   readonly home: string;
   /** from a range reserved for documentation (RFC 5737) */
   address: string;
-  /** true runs the user's lines as root */
+  /** if true, `run`, `ok` and `until` run their lines as root instead of the machine's user */
   isRoot = false;
   readonly #folder: string;
   readonly #id: number;
@@ -101,7 +101,7 @@ export class TestMachine {
     inNetwork(this.#switch, `ip link set ${this.#cable} master switch`);
   }
 
-  /** Stops all processes and the network, like a closed laptop. */
+  /** Suspends all processes and drops the machine's packets, like a closed laptop. */
   sleep(): void {
     this.silence();
     this.#signalAll('STOP');
@@ -138,7 +138,7 @@ export class TestMachine {
     return ['-t', String(this.#init), '-m', '-n', '-u', '-p', ...user, ...variables, 'bash', '-c', line];
   }
 
-  /** Never throws because of the exit code. */
+  /** Runs a shell line on the machine. Does not throw if the line fails. */
   run(line: string, input = ''): Promise<Outcome> {
     return new Promise((resolve) => {
       const options = { env, timeout: timeoutMs, maxBuffer: 64 * 1024 * 1024 };

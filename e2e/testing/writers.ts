@@ -125,7 +125,10 @@ export function countingWriter(kubeconfig: string, name: string, periodMs = 60):
   };
 }
 
-/** Creates objects with @kubernetes/client-node, each once. After a lost answer, the next try gets AlreadyExists. */
+/**
+ * Creates objects with @kubernetes/client-node, each once. On a retry, AlreadyExists counts as success, because the
+ * first response may have been lost.
+ */
 export function creatingWriter(kubeconfig: string, prefix: string, periodMs = 90): Writer {
   const config = new KubeConfig();
   config.loadFromFile(kubeconfig);

@@ -10,7 +10,7 @@ import { readCluster } from '../../diagnosis/read-cluster.ts';
 import type { FoundTarget } from './find-target.ts';
 import { objectLines } from './report.ts';
 
-/** Keeps the explanation short enough to read in a test's output. */
+/** The maximum number of pods whose logs are shown, so that a test's output stays readable. */
 const podsMax = 3;
 
 const eventsOf = (record: ClusterRecord, objects: readonly Recorded[]) =>
@@ -58,7 +58,7 @@ export async function explainObject(
   ].join('\n');
 }
 
-/** Describes the cluster's problems and last warnings. */
+/** Describes the cluster's problems and its most recent Warning events. */
 export async function explainWarnings(client: KubeClient, nowMs: number): Promise<string> {
   const reading = await readCluster(client, 'default');
   const problems = await problemsText(client, reading, { namespace: '' });

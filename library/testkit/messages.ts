@@ -22,7 +22,7 @@ export interface ObjectCalls {
   observe(target: Target, namespace: string | undefined, known: string, withinMs: number): Promise<ObservedState>;
   /** Describes the object, its events and the logs of its pods. */
   explain(target: Target, namespace?: string): Promise<string>;
-  /** Describes the cluster's last warnings. */
+  /** Describes the cluster's problems and its most recent Warning events. */
   warnings(): Promise<string>;
   record(file: string): Promise<void>;
 }

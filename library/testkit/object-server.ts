@@ -154,7 +154,10 @@ export class ObjectServer implements ObjectCalls {
     }
   }
 
-  /** A resource may not be served yet, and an API server may be restarting. Other errors are permanent. */
+  /**
+   * Turns a temporary error into the state `unknown`: the resource may not be served yet, or an API server may be
+   * restarting. Rethrows other errors.
+   */
   #absence(error: unknown): ObservedState {
     const isBusy = error instanceof ApiError && (error.code === 0 || error.code >= 500 || isPathNotFound(error));
     if (!isBusy && !(error instanceof UnknownResourceError)) throw error;

@@ -17,7 +17,7 @@ import type {
 } from './types.ts';
 
 const timeoutMsDefault = 30_000;
-/** A condition function may depend on more than the object, so it is called again even if the object stays the same. */
+/** How often a condition is checked while the object is unchanged, because a function may depend on other things. */
 const recheckMs = 500;
 const pollMs = 50;
 

@@ -37,8 +37,8 @@ type WithUntypedTimes<T> = T extends Date
     : T;
 
 /**
- * A `T` that was read from the API. You can assign it to `T` and to `Stored<T>`, because its times have no type.
- * At run time they are strings.
+ * A `T` that was read from the API. You can assign it to `T` and to `Stored<T>`, because its time fields have the type
+ * `any`. At run time they are strings.
  */
 export type Fetched<T> = WithUntypedTimes<T> extends infer Both extends T & Stored<T> ? Both : T & Stored<T>;
 
@@ -51,7 +51,7 @@ export type Truthy<T> = Exclude<T, undefined | null | false | 0 | ''>;
 export type Target = string | object;
 
 export interface TargetOptions {
-  /** `default` unless the target names another one */
+  /** by default the namespace in the target's metadata, or else `default` */
   readonly namespace?: string;
 }
 

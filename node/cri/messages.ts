@@ -20,7 +20,7 @@ export interface SandboxFacts {
   readonly createdAtMs: number;
   /** '' for a pod on the host's network */
   readonly ip: string;
-  /** addresses of the other family */
+  /** for a dual-stack pod: its addresses of the other IP family */
   readonly additionalIps?: readonly string[];
   readonly state: number;
 }
@@ -142,7 +142,9 @@ export const isWantedSandbox = (sandbox: SandboxFacts, filter: PodSandboxFilter 
   (!filter?.state || sandbox.state === filter.state.state) &&
   hasLabels(sandbox.config.labels, filter?.labelSelector);
 
-/** The resource usage of processes; `cpuNanoseconds` counts from their start. Unknown values are absent. */
+/**
+ * The resource usage of processes; `cpuNanoseconds` is their CPU time since they started. Unknown values are absent.
+ */
 export interface ProcessUsage {
   readonly cpuNanoseconds: number;
   readonly workingSetBytes: number;

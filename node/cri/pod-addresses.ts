@@ -10,13 +10,13 @@ const countMax = 2 ** 30;
 class RangeAddresses {
   readonly #block: IpBlock;
   readonly #count: number;
-  /** the used addresses, by index. Index 0 is the network address + 2, because + 1 is the gateway */
+  /** the used addresses, by index. Index 0 is the address after the gateway's, such as 10.244.1.2 */
   readonly #used = new Set<number>();
   #next = 0;
 
   constructor(block: IpBlock) {
     this.#block = block;
-    // the last one is the broadcast address of IPv4
+    // leave out the network address, the gateway, and the last address, which is IPv4's broadcast address
     this.#count = Math.min(Number(block.size) - 3, countMax);
   }
 

@@ -1,6 +1,6 @@
 import type { ContainerMetadata, PodSandboxMetadata, StringMap } from './metadata-types.ts';
 
-/** Absent if the runtime does not measure it. */
+/** A measurement. Fields of this type are absent if the runtime does not measure them. */
 export interface Measured {
   value: number;
 }

@@ -168,7 +168,7 @@ export interface Mount {
   recursiveReadOnly?: boolean;
   uidMappings?: IdMapping[];
   gidMappings?: IdMapping[];
-  /** the volume is this image, or this folder in it; `hostPath` is empty then */
+  /** for an image volume: the image to mount, or its folder `imageSubPath`. `hostPath` is then empty */
   image?: ImageSpec;
   imageSubPath?: string;
 }

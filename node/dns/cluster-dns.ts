@@ -16,8 +16,8 @@ export interface ClusterDnsOptions {
   /** answers for names outside the cluster */
   readonly outside: AnswerQuery;
   /**
-   * the addresses at which pods reach the ports that this machine shares with them, which are the answer for names such
-   * as `host.docker.internal`. If absent, queries for those names go to `outside`
+   * the answer for names such as `host.docker.internal`: the addresses at which pods reach this machine's shared ports.
+   * If absent, queries for those names go to `outside`
    */
   readonly machineAddresses?: readonly string[];
 }

@@ -118,7 +118,7 @@ function portRecords(
   return [...new Map(records.map((record) => [`${record.data.target} ${record.data.port}`, record])).values()];
 }
 
-/** `labels` are those before the Service's name. */
+/** Returns the records of a Service or of a name below it. `labels` are the DNS labels before the Service's name. */
 function serviceNames(
   asked: string,
   labels: readonly string[],
@@ -139,7 +139,7 @@ function serviceNames(
       ...addressRecords(asked, addresses),
       ...portRecords(asked, own, service, readyEndpoints, portFilter([])),
     ];
-    // as in CoreDNS, a headless Service without endpoints has no name
+    // as in CoreDNS, a headless Service without ready endpoints gets NXDOMAIN
     return records.length === 0 ? 'missing' : records;
   }
   if (labels.length === 2) {

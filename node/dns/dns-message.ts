@@ -16,7 +16,7 @@ export function withId(message: Buffer, id: number): Buffer {
   return copy;
 }
 
-/** Returns the end of a query's only question. Undefined if the message is not a query. */
+/** Returns the offset after a message's question. Undefined unless it has exactly one complete question. */
 export function questionEnd(message: Buffer): number | undefined {
   if (message.length < headerBytes || message.readUInt16BE(4) !== 1) return undefined;
   let at = headerBytes;

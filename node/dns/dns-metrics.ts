@@ -1,4 +1,4 @@
-/** Counts queries and their answers, under CoreDNS' names. */
+/** Counts and times DNS responses, with CoreDNS' metric names. */
 import { systemClock } from '../../base/clock.ts';
 import { DurationHistogram } from '../../base/metrics/duration-histogram.ts';
 import { Counts, histogram, metric } from '../../base/metrics/metrics-text.ts';

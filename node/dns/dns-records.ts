@@ -96,7 +96,7 @@ export function withShortNames(message: Buffer): Buffer {
   return Buffer.concat(parts);
 }
 
-/** Returns the answer with as many records as fit. Clients without TCP use only these. */
+/** Returns the answer with as many records as fit, because a client that cannot retry over TCP gets no others. */
 function cut(answer: Buffer, bytesMax: number): Buffer {
   const start = questionEnd(answer);
   if (start === undefined) throw new RangeError('the answer has no question');

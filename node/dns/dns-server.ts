@@ -48,7 +48,7 @@ export function serveQueries(client: Socket, answer: AnswerQuery): void {
 
 async function listenUdp({ host, port }: Target, answer: AnswerQuery): Promise<DnsServer> {
   const type = isIPv6(host) ? 'udp6' : 'udp4';
-  // clients are known by address, so no lookup is needed
+  // replies go to IP addresses, so skip Node.js's name lookup
   const socket = createSocket({
     type,
     ipv6Only: type === 'udp6', // allows 0.0.0.0 and [::] at the same time

@@ -69,7 +69,7 @@ const smallSlice = ({ metadata, addressType, ports, endpoints }: EndpointSlice):
   };
 };
 
-/** The cluster's names, kept up to date by the API. */
+/** The cluster's names, kept up to date by watching Services and EndpointSlices. */
 export class KnownNames implements NameSource {
   readonly #factory: InformerFactory;
   readonly services: Informer<Service>;

@@ -25,7 +25,9 @@ export class ResolverConnection {
     this.#path = path;
   }
 
-  /** Resolves with SERVFAIL if no answer comes. */
+  /**
+   * Resolves with SERVFAIL if the connection closes, too many queries are pending, or a later call finds it timed out.
+   */
   ask(query: Buffer): Promise<Buffer> {
     const atMs = systemClock.monotonicMs();
     // the oldest queries come first

@@ -24,7 +24,7 @@ export interface FleetNodesOptions {
 }
 
 const workers = 16;
-/** Renewals that arrive together cost less, because the store writes and sends them together. */
+/** The number of concurrent Lease renewals. It is high, because the store batches concurrent writes. */
 const leaseWorkers = 64;
 /** The nodes renew their Leases in this many groups, spread over the period. */
 const slots = 20;

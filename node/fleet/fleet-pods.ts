@@ -42,7 +42,7 @@ function isSettled(pod: Pod): boolean {
 }
 
 /**
- * Keeps only the identity and the node of a settled pod, so that ten thousand pods need little memory.
+ * Keeps only the identity, node and addresses of a settled pod, so that ten thousand pods need little memory.
  * Other pods lose only managedFields, the largest unused field.
  */
 function slimmed(pod: Pod): Pod {

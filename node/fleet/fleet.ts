@@ -35,7 +35,7 @@ export interface Fleet {
 
 /**
  * Starts many nodes with simulated pods in one process, to test schedulers, controllers and dashboards with thousands
- * of them. Pods start, end, crash, print and stop as on other simulated nodes, but have no volumes.
+ * of them. Pods start, end, crash, log and stop as on other simulated nodes, but have no volumes.
  */
 export async function startFleet(options: FleetOptions): Promise<Fleet> {
   const { client, log, dataDir, leaseMs, clock = systemClock } = options;

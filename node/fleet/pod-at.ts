@@ -13,7 +13,8 @@ import { exitCodeSigkill, ownCommandOf, simulatedProcess } from '../simulator/si
 import type { SimulatedProcess } from '../simulator/simulated-process.ts';
 
 /**
- * Computes a simulated pod's state from its definition, its start and the time, so no state needs to be stored:
+ * Computes a simulated pod's state from its definition, its start time and the current time, so no state needs to be
+ * stored:
  *
  *     sh -c "sleep 5; exit 1", started at 0 s    →  at 3 s it runs; at 5 s it has restarted once; at 12 s it waits until 20 s
  */
@@ -109,7 +110,7 @@ function obstacleOf(pod: Pod, container: Container): Waiting | undefined {
 }
 
 /**
- * Returns the state at `nowMs` of a pod that started at `startedMs`. `ips` is empty for a pod on its node's network.
+ * Returns the state at `nowMs` of a pod that started at `startedMs`. `ips` are the addresses of its sandbox.
  */
 export function podAt(pod: Pod, startedMs: number, nowMs: number, ips: readonly string[]): PodMoment {
   const containers: ObservedContainer[] = [];

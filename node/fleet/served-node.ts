@@ -31,7 +31,7 @@ interface FoundContainer {
 }
 
 /**
- * Answers one request to the kubelet of a simulated node. The fleet keeps no definitions of running pods, so it
+ * Answers one request to the kubelet of a simulated node. The fleet keeps no specs of running pods, so it
  * requests them from the API server, and drops them after the answer.
  */
 class Answer {
@@ -114,7 +114,7 @@ class Answer {
     },
   } as Pick<CriClient, 'call'>;
 
-  /** Computes the log from the definition and the time. */
+  /** Computes a container's log from its spec and from how long it has run. */
   async openLog(id: string): Promise<LogFile> {
     const opened = this.#find(id);
     if (opened === undefined) throw new Error(`container "${id}" was not found`);

@@ -11,7 +11,7 @@ import { TarParser } from './tar-parser.ts';
 
 /** The files of an image archive or folder. */
 export interface ArchiveFiles {
-  /** the file's name without extension, which names images that have only a tag */
+  /** the archive's file name without extension. It is the repository name of images that have only a tag */
   readonly baseName: string;
   has(path: string): Promise<boolean>;
   open(path: string): Promise<Readable>;
@@ -144,7 +144,7 @@ class UnpackedFiles extends Files {
 }
 
 /**
- * Opens a folder or an archive. An archive is unpacked below `workFolder`, and stays there until the caller closes it.
+ * Opens a folder or an archive. An archive is unpacked below `workFolder`, and `close` deletes the unpacked copy.
  */
 export async function openArchive(source: string | Readable, workFolder: string): Promise<ArchiveFiles> {
   return typeof source === 'string' ? openPath(source, workFolder) : unpacked('image', source, workFolder);

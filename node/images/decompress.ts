@@ -27,7 +27,8 @@ const { createZstdDecompress } = zlib as { createZstdDecompress?: (options: { ch
 const shortFrame = Buffer.from('28b52ffd200109000061', 'hex');
 
 /**
- * The zstd of some versions of Node.js stops after the first frame. Layers of `zstd:chunked` have one for each file.
+ * True if Node.js's zstd decompresses more than one frame. Some versions stop after the first, but a `zstd:chunked`
+ * layer has a frame for each file.
  */
 async function tryTwoFrames(): Promise<boolean> {
   const stream = createZstdDecompress?.({ chunkSize }).end(Buffer.concat([shortFrame, shortFrame]));

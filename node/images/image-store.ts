@@ -96,7 +96,7 @@ export class ImageStore {
   readonly #nodeName: string | undefined;
   readonly #pullsThrough: string | undefined;
   readonly #pulls = new Map<string, Promise<StoredImage>>();
-  /** False if the user has no subordinate ids. Then all files of images belong to root. */
+  /** False if the user has no subordinate ids. All files of images then belong to root inside containers. */
   readonly keepsOwnership: boolean;
 
   private constructor(folder: string, rights: UnpackRights, options: ImageStoreOptions) {
@@ -206,7 +206,10 @@ export class ImageStore {
     });
   }
 
-  /** Removes unused images: those without a name, or all. Also removes the remains of interrupted work. */
+  /**
+   * Removes the unused images that have no name, or with `all` every unused image. Also removes the remains of
+   * interrupted work.
+   */
   async prune({ all = false } = {}): Promise<StoredImage[]> {
     let pruned: StoredImage[] = [];
     await this.#changes.run(async () => {

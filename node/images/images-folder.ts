@@ -27,7 +27,8 @@ const parts = ['blobs', 'layers', 'leases', 'names', 'uses', 'incoming'];
 
 /**
  * Creates a store's folders, or makes existing ones private, because other users could otherwise read private images
- * and run their set-uid programs. A folder that the user has chosen may hold other things, so it keeps its own mode.
+ * and run their set-uid programs. If the user has chosen the store's top folder, that folder keeps its mode, because it
+ * may hold other things.
  */
 export async function makeStoreFolders(store: string): Promise<void> {
   const own = [...(store.endsWith('/kuorum/images') ? [store] : []), ...parts.map((name) => join(store, name))];

@@ -56,9 +56,10 @@ export const parentsOf = (path: string): string[] => [...path.matchAll(/\//g)].m
  *     etc/.wh.motd          →  etc/motd, a character device 0/0
  *     opt/.wh..wh..opq      →  opt/ again, with the attribute overlay.opaque=y
  *
- * A whiteout affects only lower layers, at any position in the archive (OCI image-spec, layer.md). So a folder with its
- * own whiteout becomes opaque, and a file replaces it. This class writes every header itself, so `tar` gets only
- * checked ones: each entry follows those of its folders, and no path leads through a symbolic link.
+ * A whiteout affects only lower layers, at any position in the archive (OCI image-spec, layer.md). So if a layer has
+ * both a whiteout and a folder for one path, the folder becomes opaque; a file replaces the whiteout. This class writes
+ * every header itself, so `tar` gets only checked ones: each entry follows those of its folders, and no path leads
+ * through a symbolic link.
  */
 export class LayerEntries {
   readonly #rules: LayerRules;
@@ -68,7 +69,7 @@ export class LayerEntries {
   });
   #out: Buffer[] = [];
   #keepsContent = false;
-  /** the entries so far by path. Only folders have attributes that matter */
+  /** the entries so far by path. The value is a folder's metadata, or undefined for any other entry */
   readonly #seen = new Map<string, Folder | undefined>();
   /** the targets of symbolic links */
   readonly #links = new Map<string, string>();
@@ -206,7 +207,7 @@ export class LayerEntries {
     return true;
   }
 
-  /** Drops overlayfs attributes, which a layer could use to refer to other layers. */
+  /** Keeps only `security.capability`. A layer could use overlayfs attributes to refer to other layers. */
   #attributes({ type, attributes }: TarHeader): ReadonlyMap<string, string> {
     if (attributes.size === 0 || type !== '0' || !this.#rules.keepsOwnership) return noAttributes;
     const capability = attributes.get('security.capability');

@@ -17,7 +17,7 @@ import { unpackLayer } from './unpack.ts';
 
 const run = promisify(execFile);
 
-/** Makes a folder writable, because ordinary users cannot delete files otherwise. */
+/** Makes a folder and its subfolders writable, because ordinary users cannot delete their files otherwise. */
 async function makeWritable(folder: string): Promise<void> {
   await chmod(folder, 0o700);
   for (const entry of await readdir(folder, { withFileTypes: true })) {
@@ -166,7 +166,7 @@ export class LayerStore {
     const files = join(temporary, 'files');
     try {
       await mkdir(files, { recursive: true });
-      // independent of the umask; the layer may have an entry that changes this
+      // set the mode regardless of the umask. The layer's entry for its root folder may change it later
       await chmod(files, 0o755);
       const { sizeBytes, lowerLinks, undeclared } = await fill(files);
       await writeFile(join(temporary, 'layer.json'), JSON.stringify({ sizeBytes, lowerLinks }));
@@ -200,7 +200,10 @@ export class LayerStore {
     }
   }
 
-  /** Returns the diff ids of layers that are older than a day. If no image uses them by now, none ever will. */
+  /**
+   * Returns the diff ids of layers older than `ageMs`, by default a day, so that no pull still waits to add their
+   * image.
+   */
   async old(ageMs?: number): Promise<string[]> {
     const names = await abandonedIn(this.#folder, ageMs);
     return names.filter((name) => !name.startsWith('.')).map((name) => `sha256:${name}`);

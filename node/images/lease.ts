@@ -37,8 +37,8 @@ async function take(path: string, owner: string): Promise<boolean> {
 
 /**
  * Runs `work` while no other process holds the same lease file. Processes in different pid and network namespaces share
- * the store, so the file's mtime shows whether its owner is alive.
- * After a long pause, an owner may continue at the same time as its successor, which `work` must tolerate.
+ * the store, so they cannot check each other's pids. Instead, the owner keeps updating the file's mtime to show that it
+ * is alive. After a long pause, an owner may continue at the same time as its successor, which `work` must tolerate.
  */
 export async function withLease<T>(path: string, work: () => Promise<T>): Promise<T> {
   const owner = randomBytes(8).toString('hex');

@@ -1,7 +1,7 @@
 /**
  * A layer may have a hard link to a file of a lower layer. Images that share this layer may have different layers below
- * it, so the link cannot be stored in the layer itself. The layer lists it, and a small layer above it, which belongs
- * to the whole stack, has a copy of the file:
+ * it, so the link cannot be stored in the layer itself. The layer only lists the link. A small extra layer above it,
+ * one for each distinct stack, has a copy of the file:
  *
  *     copies   bin/ls          named by the ids of all layers below it
  *     upper    (bin/ls → bin/busybox in layer.json)
@@ -31,8 +31,8 @@ interface Found {
 }
 
 /**
- * Returns the uppermost entry at a path, or the folders there that overlayfs merges. `layers` begins with the
- * uppermost.
+ * Returns the uppermost entry at a path, or the folders there that overlayfs merges. `layers` is ordered from the top
+ * down.
  */
 async function entriesAt(path: string, layers: readonly string[]): Promise<(Found & { layer: string })[]> {
   const found = [];

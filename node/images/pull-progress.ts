@@ -14,7 +14,7 @@ export interface PullProgress {
 }
 
 const writeMs = 500;
-/** If a file is older than this, its process was killed. */
+/** A progress file that was not updated for this long belongs to a killed process. */
 const staleMs = 10_000;
 
 const folderIn = (imagesFolder: string): string => join(imagesFolder, 'pulls');

@@ -13,7 +13,7 @@ import type { TarHeader } from './tar-format.ts';
 export interface TarVisitor {
   /** Called for each entry. The size is that of the following content, which only files have. */
   entry(header: TarHeader): void;
-  /** Called with each part of the last entry's content. */
+  /** Called with each part of the current entry's content, including its padding to a full block. */
   content(part: Buffer): void;
 }
 

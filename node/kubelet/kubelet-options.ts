@@ -13,7 +13,7 @@ export interface KubeletOptions {
   /** counts the requests of `client` */
   readonly requests?: ClientMetrics;
   readonly nodeName: string;
-  /** the node's address, or one for each family with a comma between them */
+  /** the node's address, or an IPv4 and an IPv6 address, separated by a comma */
   readonly nodeIp: string;
   readonly labels?: Readonly<Record<string, string>>;
   /** true if a new node accepts no pods until a cloud controller manager has initialized it */
@@ -29,7 +29,7 @@ export interface KubeletOptions {
    * If absent, pods wait for their images, as in Kubernetes.
    */
   readonly simulatesOfflineSinceMs?: number;
-  /** for `oci`: this node's options for the common image store */
+  /** for `oci`: this node's options for the shared image store */
   readonly images?: Pick<ImageStoreOptions, 'holder' | 'pullsThrough'>;
   /** tells users why containers are simulated here */
   readonly simulationNote?: string;
@@ -56,7 +56,7 @@ export interface KubeletOptions {
   readonly podCidr?: string;
   /** overrides the machine's capacity, by resource name */
   readonly capacity?: Readonly<Record<string, string>>;
-  /** returns the pod as this node runs it */
+  /** changes a pod from the API before this node runs it */
   readonly adaptPod?: (pod: Pod) => Pod;
   /** the settings of the kubelet's port; absent for none */
   readonly server?: KubeletServerSettings;
@@ -66,13 +66,15 @@ export interface KubeletOptions {
   readonly clusterDomain?: string;
   /** unsafe kernel settings that pods may change: names, or prefixes followed by `*` */
   readonly allowedUnsafeSysctls?: readonly string[];
-  /** how often to check the status; default 10 s. It is written after changes, and every five minutes */
+  /**
+   * how often to check the node's status (default 10 s). The status is written after changes, and every five minutes
+   */
   readonly statusUpdateMs?: number;
-  /** default 10 s */
+  /** how often to renew the node's Lease; default 10 s */
   readonly leaseMs?: number;
-  /** default 1 s, or 10 s for runtimes in this process */
+  /** how often to list the runtime's containers; default 1 s, or 10 s for runtimes in this process */
   readonly relistMs?: number;
-  /** default 1 min */
+  /** how often to refresh the files of ConfigMaps, Secrets and tokens; default 1 min */
   readonly volumeRefreshMs?: number;
   /** the settings of the KubeletConfiguration; by default Kubernetes' */
   readonly settings?: KubeletSettings;
@@ -89,6 +91,9 @@ export interface Kubelet {
   readonly runtimeEndpoint: string;
   /** the port of its HTTPS server, or 0 */
   readonly port: number;
-  /** Stops the kubelet. Pods of a separate runtime continue, and the embedded one pauses them until the next start. */
+  /**
+   * Stops the kubelet. Pods of a separate runtime keep running. The embedded runtime pauses its pods until the next
+   * start.
+   */
   stop(): Promise<void>;
 }

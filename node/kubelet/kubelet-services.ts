@@ -17,7 +17,7 @@ import { UsageReader } from './stats/usage-reader.ts';
 import { StaticPods } from './static/static-pods.ts';
 import type { KubeletEnvironment } from './surroundings.ts';
 
-/** The parts of a kubelet around its pods' workers: sources of pods, and maintenance of the node. */
+/** The parts of a kubelet that its static pods, its server and its housekeeping depend on. */
 export interface ServiceParts {
   readonly options: KubeletOptions;
   readonly surroundings: KubeletEnvironment;
@@ -101,7 +101,7 @@ function makeHousekeeping(parts: ServiceParts, usage: UsageReader, history: Usag
   });
 }
 
-/** Returns undefined if the runtime creates cgroups by itself. */
+/** Returns undefined if the node simulates its pods, or if `cgroupsPerQOS` is off. */
 export function podCgroupsOf(
   { settings, resources, cgroups, isSimulated, log }: KubeletEnvironment,
   pods: () => readonly Pod[],

@@ -31,7 +31,7 @@ const failureCacheMs = 5000;
 /** The maximum number of images that a message lists. */
 const namedMax = 5;
 
-/** Returns undefined if pods must wait for their images. */
+/** Returns undefined if this node never simulates pods whose images are missing. */
 export function missingImagesFor(
   { runtimeEndpoint, simulatesOfflineSinceMs: sinceMs }: KubeletOptions,
   parts: Omit<MissingImagesOptions, 'hasAnswer'>,

@@ -53,7 +53,7 @@ export class PodFiles {
     return join(this.podDir(uid), 'containers', container, String(attempt));
   }
 
-  /** Returns the mounts of /etc/hosts and the file for the termination message, which every container has. */
+  /** Writes a container's /etc/hosts and its termination message file, and returns the mounts for them. */
   async containerMounts(pod: Pod, container: Container, attempt: number, podIps: readonly string[]): Promise<Mount[]> {
     const uid = pod.metadata?.uid ?? '';
     const message = this.#messagePath(uid, container.name, attempt);

@@ -22,7 +22,7 @@ const byUnshare: AsRoot = (command) => ['unshare', '--user', '--map-root-user', 
  */
 const mapFromOutside = readFileSync(new URL('./map-from-outside.sh', import.meta.url), 'utf8');
 
-/** `unshare` can do this itself since util-linux 2.38. */
+/** Maps the subordinate ids with `newuidmap`. `unshare --map-auto` can do that only since util-linux 2.38. */
 const byNewuidmap: AsRoot = (command) => {
   const { uid, gid, uids, gids } = ownIds();
   if (uids === undefined || gids === undefined) return ['false'];

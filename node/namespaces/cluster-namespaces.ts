@@ -15,7 +15,7 @@ import { outerScript } from './outer-script.ts';
 import { childOf } from './process-numbers.ts';
 
 export interface ClusterNamespacesOptions {
-  /** for the files of the init processes */
+  /** the folder for the files of the init processes */
   readonly folder: string;
   /** the nodes end when this file is deleted */
   readonly stateFile: string;
@@ -33,7 +33,7 @@ export interface NodeOptions {
   readonly name: string;
   /** the folder that holds the node's private /var/lib/kubelet, /tmp and so on; see `ownFolders` */
   readonly files: string;
-  /** one for each family */
+  /** the node's addresses, one for each IP family */
   readonly addresses: readonly string[];
   /** a range for each family, with a comma between them */
   readonly podCidr: string;
@@ -43,7 +43,7 @@ export interface NodeOptions {
   readonly machineRange?: string;
   /** further folders of this machine that this node must see */
   readonly visible?: readonly string[];
-  /** of the node's link and of its pods; default 1500 */
+  /** the MTU of the node's link and of its pods; default 1500 */
   readonly mtu?: number | undefined;
 }
 
@@ -55,7 +55,7 @@ const logLinesMax = 3;
 const beginning = new Map<string, Promise<InitProcess>>();
 
 /**
- * The namespaces of a cluster's real nodes: one set around all nodes, and in it one for each node.
+ * The namespaces of a cluster's real nodes: one outer set, and nested in it one set for each node.
  * No other process has to manage them, and they end with their init process.
  */
 export class ClusterNamespaces {
@@ -65,7 +65,7 @@ export class ClusterNamespaces {
     this.#options = options;
   }
 
-  /** Creates the node's namespaces and those around all nodes, unless they exist. */
+  /** Creates the node's namespaces and the outer ones that contain them, unless they exist. */
   async ensureNode(node: NodeOptions): Promise<InitProcess> {
     const init = this.initOf(node.name);
     if (init.pid !== undefined) return init;
@@ -100,7 +100,7 @@ export class ClusterNamespaces {
     return new InitProcess(join(this.#options.folder, name));
   }
 
-  /** The init process of the namespaces around all nodes. */
+  /** The init process of the outer namespaces, which contain those of all nodes. */
   get outer(): InitProcess {
     return this.initOf(outerName);
   }

@@ -6,7 +6,7 @@ const run = promisify(execFile);
 
 /**
  * Runs a command on files that containers' users own. An ordinary user needs to be root in a user namespace for that.
- * If that is impossible, no container can have run as another user.
+ * If that is impossible, it runs the command directly, because no container can have run as another user either.
  */
 async function runAsRoot(command: readonly string[]): Promise<void> {
   const ways = process.getuid?.() === 0 || process.platform !== 'linux' ? [] : Object.values(asRootMethods());

@@ -66,8 +66,8 @@ export class InitProcess {
   }
 
   /**
-   * Prepares the folder with the shell program of the init process.
-   * A function that returns the program may add files to the folder.
+   * Recreates the folder with the init process's script. If `program` is a function, it is called once the folder
+   * exists, so it may add files there.
    */
   prepare(program: string | (() => string)): void {
     rmSync(this.folder, { recursive: true, force: true });

@@ -47,7 +47,7 @@ function cgroupsInUse(): Set<string> {
   return new Set(folders.map((folder) => clusterCgroup(dirname(folder))));
 }
 
-/** The kernel refuses to remove a cgroup with processes. */
+/** Removes a cgroup and its descendants, except those with processes, which the kernel refuses to remove. */
 function removeEmpty(path: string): void {
   for (const name of entriesOf(path)) removeEmpty(join(path, name));
   try {

@@ -16,7 +16,7 @@ export interface NodeNamespaces {
   readonly files: string;
   /** folders of this machine that the node sees unchanged */
   readonly kept: readonly string[];
-  /** one for each family */
+  /** the node's addresses, one for each IP family */
   readonly addresses: readonly string[];
   /** a range for each family, with a comma between them */
   readonly podCidr: string;
@@ -47,7 +47,7 @@ export const ownFolders: Readonly<Record<string, string>> = {
  */
 export const disableIcmpRateLimit = 'echo 0 >/proc/sys/net/ipv4/icmp_ratelimit || :';
 
-/** The other end of each node's link, which needs no address of its own. */
+/** Returns the gateway's address at the outer end of a node's link. It is link-local, so all nodes share it. */
 const gatewayFor = (address: string): string => (address.includes(':') ? 'fe80::1' : '169.254.1.1');
 
 const linkNode = readFileSync(new URL('./link-node.sh', import.meta.url), 'utf8');

@@ -56,8 +56,8 @@ export function outerScript(options: OuterNamespaces): string {
     `cd ${shellQuote(folder)}`,
     'export XTABLES_LOCKFILE="$PWD/iptables.lock"', // /run is read-only here
     'set +e',
-    // end the namespaces when the state file or `commands` disappears. After an interrupted start they can be left
-    // without an owner, and the next start ends them by replacing the folder
+    // end the namespaces when the state file or `commands` disappears. After an interrupted start, their init process
+    // may be unrecorded, and the next start ends them by replacing the folder
     `(while [ -e ${shellQuote(stateFile)} ] && [ -e commands ]; do sleep ${checkSeconds}; done`,
     // this loop also removes the cgroups, because no other process is left to do it
     `kill -KILL -1; ${removeCgroups(cgroup)}; kill -TERM 1) &`,

@@ -3,7 +3,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 export interface ProcessNumbers {
   readonly pid: number;
   readonly parent: number;
-  /** its PID in the namespace in which it started; equal to `pid` if that is ours */
+  /** its PID in its own PID namespace; equal to `pid` if that namespace is ours */
   readonly own: number;
 }
 

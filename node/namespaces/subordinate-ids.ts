@@ -51,7 +51,10 @@ function textOf(path: string): string {
   }
 }
 
-/** Empty for a user that /etc/passwd lacks, as in many CI containers. `newuidmap` refuses such a user. */
+/**
+ * Returns the user's name and uid. Empty for a user that /etc/passwd lacks, as in many CI containers. `newuidmap`
+ * refuses such a user.
+ */
 function ownNames(): string[] {
   try {
     const { username, uid } = userInfo();

@@ -5,7 +5,7 @@ import { sleep } from '../../base/clock.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { ClusterNamespaces } from './cluster-namespaces.ts';
 
-/** Tells commands that they run in a node for a trial, which they may damage. */
+/** This variable tells commands that they run in a throwaway node, which they may damage. */
 export const trialVariable = 'KUORUM_TRIAL';
 const secondsMax = 120;
 const pollMs = 10;

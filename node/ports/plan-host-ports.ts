@@ -87,7 +87,7 @@ function problemOf(code: string): Problem {
   return { reason: 'PortNotOpen', text: `the port could not be opened: ${code}` };
 }
 
-/** The oldest object keeps its port. */
+/** Sorts the oldest object first, because it gets a port that several objects want. */
 export const byAge = (a: Service | Pod, b: Service | Pod): number => {
   const [first, second] = [a, b].map((each) => `${each.metadata?.creationTimestamp} ${keyOf(each)}`) as [
     string,

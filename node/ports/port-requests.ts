@@ -13,7 +13,7 @@ export interface PortRequest {
   readonly ports: readonly HostPort[];
 }
 
-/** The line that answers it. */
+/** The line of JSON that answers a `PortRequest`. */
 export interface PortAnswer {
   readonly refused: RefusedPorts;
 }
@@ -32,7 +32,7 @@ export class PortRequests {
     this.#onLost = onLost;
   }
 
-  /** Resolves when the wanted ports are open or refused, and all others closed. */
+  /** Resolves when the wanted ports are open or refused, and the owner's other ports are closed. */
   ask(ports: readonly HostPort[], owner?: string): Promise<RefusedPorts> {
     const answer = this.#last.then(() => this.#ask({ ports, ...(owner !== undefined && { owner }) }));
     this.#last = answer.catch(() => {});

@@ -11,7 +11,10 @@ export interface ChosenEndpoints {
   readonly local: readonly EndpointPlace[];
 }
 
-/** Returns terminating endpoints only if no other is left, so that a rollout loses no request. */
+/**
+ * Returns the ready endpoints. Terminating ones are used only if no endpoint is ready, so that a rollout loses no
+ * request.
+ */
 function usable(places: readonly EndpointPlace[]): readonly EndpointPlace[] {
   const ready = places.filter(({ isReady }) => isReady);
   return ready.length > 0 ? ready : places.filter(({ isLeaving }) => isLeaving);

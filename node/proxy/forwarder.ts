@@ -127,8 +127,9 @@ function listenUdp(first: ForwardedPort, failed: (error: Error) => void): Listen
 }
 
 /**
- * Serves Services without nftables. This is slower, and endpoints see this node as their client. A port that another
- * program on this node already uses is not forwarded.
+ * Forwards Services' traffic in this process, for machines without nftables or iptables. This is slower than kernel
+ * rules, and endpoints see this node as their client. A port that another program on this node already uses is not
+ * forwarded.
  */
 export class Forwarder implements ServiceBackend {
   readonly #families: readonly Family[];

@@ -49,7 +49,7 @@ export class HealthServers {
     this.#log = log;
   }
 
-  /** Sets the answers of the health ports, and closes all others. */
+  /** Opens or updates the `wanted` health ports, and closes the other ones. */
   set(wanted: ReadonlyMap<number, ServiceHealth>): void {
     for (const [port, { server }] of this.#open) {
       if (wanted.has(port)) continue;
@@ -71,7 +71,7 @@ export class HealthServers {
 
 /**
  * Serves `/healthz` at an address such as `0.0.0.0:10256`. Load balancers send traffic to nodes that answer 200.
- * Returns a function that closes it.
+ * Returns a function that closes the port.
  */
 export async function serveHealth(address: string, started: Promise<void>): Promise<() => void> {
   let isReady = false;

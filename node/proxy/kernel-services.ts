@@ -88,7 +88,7 @@ export class KernelServices implements ServiceBackend {
     );
   }
 
-  /** Keeps the rules. */
+  /** Leaves the rules in the kernel, so that Services keep working. */
   async stop(): Promise<void> {}
 }
 

@@ -17,7 +17,7 @@ function contains(cidr: string, address: string): boolean {
 
 /**
  * True for our own runtime, which gives simulated pods the upper half of the node's range.
- * Other runtimes simulate none.
+ * With other runtimes, no endpoint counts as simulated.
  */
 const isOwnRuntime = (version: string): boolean => version.startsWith('kuorum://');
 

@@ -6,7 +6,7 @@ import { DurationHistogram } from '../../base/metrics/duration-histogram.ts';
 import { histogram, metric, metricsContentType } from '../../base/metrics/metrics-text.ts';
 import { listenAt } from './health-servers.ts';
 
-/** Limits the timestamps kept for a burst of changes, because more would add no information. */
+/** The maximum number of changes per sync whose latency is measured. */
 const pendingMax = 1_000;
 
 export class ProxyMetrics {

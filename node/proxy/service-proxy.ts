@@ -21,12 +21,11 @@ export interface ServiceProxyOptions {
   readonly nodeName: string;
   /** the ranges of all pods. Without them, every client counts as part of the cluster */
   readonly podCidrs: readonly string[];
-  /** both by default */
+  /** IPv4 and IPv6 by default */
   readonly families?: readonly Family[];
   readonly nodePortAddresses?: readonly string[];
   /**
-   * addresses of this node's host machine that route to Services, also for pods; only rules in the kernel can do
-   * that
+   * a range of the host machine's addresses at which pods, too, reach Services. The userspace forwarder ignores it
    */
   readonly machineRange?: string;
   /** see `ProxyView` */
@@ -34,7 +33,7 @@ export interface ServiceProxyOptions {
   readonly log: Log;
   /** by default, the best one that is installed */
   readonly mode?: ProxyMode | undefined;
-  /** true if all responses return through this node, also those to pods */
+  /** true to masquerade traffic from pods as well, so that all responses return through this node */
   readonly masqueradesAll?: boolean | undefined;
   readonly metrics?: ProxyMetrics | undefined;
   /** by default nft, in this process' network namespace */
@@ -46,7 +45,7 @@ export interface ServiceProxy {
   readonly started: Promise<void>;
   /** Resolves when no Service sends new connections to this address, or after a time limit. */
   untilUnused(address: string): Promise<void>;
-  /** Keeps rules in the kernel, so that Services still answer. */
+  /** Stops the proxy. Its rules stay in the kernel, so that Services still answer. */
   stop(): Promise<void>;
 }
 

@@ -16,8 +16,7 @@ export interface ClusterRouterOptions {
   /** the folder of the sockets that connect the cluster's nodes with the machine */
   readonly runDir: string;
   /**
-   * the addresses at which nodes and pods reach the API servers, and a nameserver that answers like this machine's
-   * resolver; one for each family
+   * the addresses at which nodes and pods reach both the API servers and the nameserver; one for each IP family
    */
   readonly apiAddresses: readonly string[];
   readonly apiPort: number;
@@ -25,12 +24,12 @@ export interface ClusterRouterOptions {
   readonly sharedPorts?: readonly number[];
   /** the addresses of the Service `kubernetes`, for nodes without a Service proxy */
   readonly apiServiceAddresses: readonly string[];
-  /** the addresses of the Service `kube-dns`, likewise */
+  /** the addresses of the Service `kube-dns`, for nodes without a Service proxy */
   readonly dnsServiceAddresses?: readonly string[];
   /** the ranges of nodes, pods and Services. All other addresses are outside */
   readonly clusterRanges: readonly string[];
   readonly log: Log;
-  /** answers for the cluster's names. `outside` answers like this machine's resolver */
+  /** returns the function that answers DNS queries. It can pass queries to `outside`, this machine's resolver */
   readonly names?: (outside: AnswerQuery) => AnswerQuery;
 }
 
@@ -44,9 +43,9 @@ const unreachableRanges: Readonly<Record<IpFamily, readonly string[]>> = {
 const familyOf = (address: string): IpFamily => (address.includes(':') ? 'IPv6' : 'IPv4');
 
 /**
- * Connects the network around all nodes, which this process must be in, with the machine. Pods depend only on this
- * process, so they keep API access, DNS and outside connections while a kubelet is down.
- * If a part fails to start, the log names the feature that pods lose.
+ * Connects the outer network namespace, which links all nodes, with the machine. This process must be in that
+ * namespace. Pods depend only on this process, so they keep API access, DNS and outside connections while a kubelet is
+ * down. If a part fails to start, the log names the feature that pods lose.
  */
 export async function startClusterRouter(options: ClusterRouterOptions): Promise<Router> {
   const { runDir, apiAddresses, apiPort, apiServiceAddresses, clusterRanges, log } = options;

@@ -40,7 +40,7 @@ function untilConnected(socket: Socket, what: string): Promise<Socket> {
   });
 }
 
-/** Connects from this process' network. `addresses` are those of the target's name, if they are known. */
+/** Connects from this process' network. `addresses`, if given, replace the DNS lookup of the target's host. */
 export function dial({ host, port }: Target, addresses?: readonly LookupAddress[]): Promise<Socket> {
   const lookup: LookupFunction | undefined =
     addresses && ((_host, _options, done) => done(null, addresses as LookupAddress[]));

@@ -39,7 +39,7 @@ export interface SeenSocket {
 /** Returns the original destination, or undefined if the socket is already closed. */
 export function originalDestination({ localAddress, localPort, remoteAddress }: SeenSocket): Target | undefined {
   if (localAddress === undefined || localPort === undefined || remoteAddress === undefined) return undefined;
-  // the firewall does not change connections to the listener's own port
+  // if the original port is the listener's own, the firewall changes nothing, and the client address is the real one
   const { start, base } = disguises[isIPv6(remoteAddress) ? 'IPv6' : 'IPv4'];
   if (!remoteAddress.startsWith(start)) return { host: localAddress, port: localPort };
   const high = parseInt(remoteAddress.slice(start.length) || '0', base);

@@ -10,7 +10,7 @@ export interface OutwardRelay {
   stop(): Promise<void>;
 }
 
-/** The maximum number of connections for all pods on the node. */
+/** The maximum number of open connections through one relay, for all pods together. */
 const connectionsMax = 8000;
 
 /** Returns the addresses to which the firewall (`outward-encoding.ts`) redirects connections. */
@@ -40,7 +40,7 @@ export async function startOutwardRelay(proxySocket: string, addresses: readonly
     try {
       joinSockets(client, await dialThrough(proxySocket, target, 'the balancer is not running'));
     } catch {
-      abort(client); // the client sees an address that does not answer, and tries again or gives up
+      abort(client); // the client gets a reset, and tries again or gives up
     }
   };
   const servers: Server[] = [];

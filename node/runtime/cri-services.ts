@@ -72,7 +72,7 @@ function nodeHandlers(runtime: OciContainerRuntime): CriHandlers {
   };
 }
 
-/** CRI requires stops and removals to be idempotent. */
+/** Returns undefined instead of throwing NotFound, because CRI requires stops and removals to be idempotent. */
 const ifThere = <T>(get: () => T): T | undefined => {
   try {
     return get();

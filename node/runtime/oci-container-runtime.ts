@@ -22,7 +22,7 @@ import { MissingFeatures } from './shortcomings.ts';
 import type { StreamingAddress } from './streaming/streaming-server.ts';
 
 export interface OciContainerRuntimeOptions {
-  /** for sandboxes, containers and their state */
+  /** the folder for sandboxes, containers and their state */
   readonly folder: string;
   readonly images: Images;
   /** default: the best one that works on this machine */
@@ -30,7 +30,7 @@ export interface OciContainerRuntimeOptions {
   /** `own`: a network namespace that only pods are in; `current`: the one of this process, which gets a bridge */
   readonly network: 'own' | 'current';
   readonly podCidr?: string;
-  /** for clients that are not in this process's network */
+  /** where to serve exec, attach and port-forward for clients outside this process's network namespace */
   readonly streaming?: StreamingAddress;
   readonly clock: Clock;
   readonly log: Log;

@@ -25,7 +25,7 @@ const rolledOut: Step = [
 ];
 const env = "kubectl get deploy app -o jsonpath='{.spec.template.spec.containers[0].env}'";
 
-/** `kubectl apply`, and all commands that change a Deployment. */
+/** `kubectl apply`, and the other commands that change a Deployment. */
 export const deploymentSteps: readonly Step[] = [
   [withStdin(manifest(), 'kubectl apply -f -'), /^deployment.apps\/app created$/],
   [withStdin(manifest(), 'kubectl apply -f -'), /^deployment.apps\/app unchanged$/],

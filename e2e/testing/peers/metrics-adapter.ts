@@ -7,7 +7,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { TestCa } from '../../../testing/certificates.ts';
 import type { RestClient } from '../../../client/rest-client.ts';
 
-/** The responses to requests for these paths below `/apis/`, with the query. */
+/** Response bodies, keyed by the request's path below `/apis/`, including its query. */
 export type PreparedAnswers = Map<string, object>;
 
 export interface MetricsAdapter {

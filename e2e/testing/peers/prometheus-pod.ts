@@ -7,8 +7,8 @@ const kubeletLabels = { 'app.kubernetes.io/name': 'kubelet', 'k8s-app': 'kubelet
 const kubeletPorts = [{ name: 'https-metrics', port: 10_250 }];
 
 /**
- * Returns the objects that the chart and its operator create around Prometheus, with a pod that runs this machine's
- * Prometheus binary.
+ * Returns the objects that kube-prometheus-stack and its operator create around Prometheus, with a pod that runs this
+ * machine's Prometheus binary.
  */
 export const prometheusObjects = (
   files: Readonly<Record<string, string>>,

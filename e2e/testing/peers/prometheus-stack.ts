@@ -126,7 +126,7 @@ const queriesIn = (panel: Panel): { title: string; expr: string }[] => [
   ...(panel.panels ?? []).flatMap(queriesIn),
 ];
 
-/** Returns the queries of a dashboard, for all values of its variables. */
+/** Returns the queries of a dashboard, with its variables replaced by wildcards or fixed values. */
 export function dashboardQueries(stack: readonly StackObject[], name: string): { title: string; expr: string }[] {
   const data = stack.find(({ kind, data }) => kind === 'ConfigMap' && data?.[`${name}.json`])?.data;
   const { panels } = JSON.parse(data?.[`${name}.json`] ?? '{}') as { panels: readonly Panel[] };

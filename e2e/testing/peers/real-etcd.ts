@@ -22,7 +22,7 @@ function releaseOf(name: string, etcd: string, etcdctl: string, offline: string)
   };
 }
 
-/** The system's release, and newer ones from `npm run peers`. */
+/** The etcd release that is installed on this machine, and newer ones from `npm run peers`. */
 export const etcdReleases: readonly EtcdRelease[] = [
   releaseOf("the system's etcd", 'etcd', 'etcdctl', 'etcdctl'),
   ...['3.6', '3.7'].map((line) => releaseOf(`etcd ${line}`, `etcd-${line}`, `etcdctl-${line}`, `etcdutl-${line}`)),

@@ -23,7 +23,7 @@ interface DockerConfig {
 }
 
 export interface UserLogin {
-  /** the source's name for messages */
+  /** the file or environment variable that has the login, for messages */
   readonly source: string;
   readonly auth: PullAuth;
 }

@@ -24,7 +24,7 @@ const redirects: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 
 let usualContext: SecureContext | undefined;
 
-/** Returns the TLS context, which is cached by default, because reading all CA certificates is slow. */
+/** Returns the TLS context. The one without extra certificates is cached, because reading all CAs is slow. */
 function contextFor({ ca, clientCertificates }: Endpoint['connection']): SecureContext {
   if (ca.length === 0 && clientCertificates.length === 0) {
     return (usualContext ??= trustingContext({ ca: trustedAuthorities() }));

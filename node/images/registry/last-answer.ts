@@ -7,7 +7,7 @@ const fileIn = (imagesFolder: string): string => join(imagesFolder, 'registry-an
 /** Saves the time at which a registry answered. */
 export async function noteAnswer(imagesFolder: string): Promise<void> {
   const text = 'A registry answered when this file was last written.\n';
-  await writeFile(fileIn(imagesFolder), text).catch(() => {}); // on a full disk, the pull itself fails
+  await writeFile(fileIn(imagesFolder), text).catch(() => {}); // if the disk is full, the pull reports that
 }
 
 /** Returns when a registry last answered a pull into this folder, in ms since 1970, or 0. */

@@ -25,7 +25,7 @@ export function proxyFor(target: URL, environment: NodeJS.ProcessEnv = process.e
   const name = names.find((each) => environment[each]?.trim());
   if (name === undefined) return undefined;
   const text = environment[name]?.trim() ?? '';
-  // SOCKS proxies always resolve the names
+  // socks5h means the same as socks5 here, because the proxy always resolves host names
   const url = text.includes('://') ? text.replace(/^socks5h:/i, 'socks5:') : `http://${text}`;
   if (/^(https?|socks5?):/i.test(url) && URL.canParse(url)) return url;
   // the error omits the variable's value, which may contain a password

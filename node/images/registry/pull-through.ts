@@ -4,7 +4,7 @@ import { ImageError } from '../image-error.ts';
 import type { ImageErrorCode } from '../image-error.ts';
 import type { PullAuth } from './settings.ts';
 
-/** A request as one line of JSON, for a process in this machine's network. */
+/** A request to pull an image. It is sent as one line of JSON to a process in the host's network namespace. */
 export interface PullRequest {
   /** the folder of the store for the image */
   readonly folder: string;

@@ -14,7 +14,7 @@ export interface PullAuth {
 }
 
 export interface Endpoint {
-  /** ends with `/v2/` */
+  /** the root URL of the registry's API; it ends with a slash, usually with `/v2/` */
   readonly base: URL;
   readonly auth: PullAuth | undefined;
   /** The source of the user's own login. Undefined if the pull has its own credentials. */

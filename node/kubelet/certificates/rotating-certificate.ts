@@ -11,11 +11,11 @@ import type { CertificateNeed, CertificatePair } from './request-certificate.ts'
 export interface RotatingCertificateOptions {
   readonly store: CertificateStore;
   readonly need: CertificateNeed;
-  /** a certificate from the user */
+  /** a certificate that the user has configured; it is used if the store has no valid one */
   readonly initial?: CertificatePair;
   readonly clock: Clock;
   readonly log: Log;
-  /** a number from 0 to 1 that decides the time of the renewal */
+  /** a random number from 0 to 1: the jitter that keeps nodes from renewing at the same time */
   readonly chance: number;
 }
 
@@ -29,7 +29,7 @@ export class RotatingCertificate {
   readonly #options: RotatingCertificateOptions;
   readonly #abort = new AbortController();
   #pair: CertificatePair | undefined;
-  /** when this kubelet got the certificate; 0 if it has the certificate from before its start */
+  /** when this process received the certificate from the signer; 0 if it came from the store or from `initial` */
   #gotMs = 0;
   #loop: Promise<void> = Promise.resolve();
 
@@ -38,7 +38,7 @@ export class RotatingCertificate {
     this.#pair = pair;
   }
 
-  /** Opens the store with an earlier kubelet's certificate, unless that has expired. */
+  /** Starts with the stored certificate, or else with `initial`. Expired certificates are skipped. */
   static async open(options: RotatingCertificateOptions): Promise<RotatingCertificate> {
     const known = [await options.store.read(), options.initial];
     const valid = known.find((pair) => pair && lifetimeOf(pair).untilMs > machineTimeMs(options.clock));

@@ -52,7 +52,7 @@ async function removeTree(folder: string): Promise<void> {
 export class PodCgroups {
   readonly #options: PodCgroupsOptions;
   #parentsReady: Promise<boolean> | undefined;
-  /** the written limits, by cgroup */
+  /** the limits last written to each cgroup, as JSON, so that unchanged limits are not written again */
   readonly #limits = new Map<string, string>();
 
   constructor(options: PodCgroupsOptions) {

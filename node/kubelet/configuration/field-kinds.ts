@@ -1,7 +1,7 @@
 import { QuantityError, parseQuantity, unitsOf } from '../../../api/meta/quantity.ts';
 import { goDurationText, goDurationMs } from '../../../base/time/go-duration.ts';
 
-/** An unusable value in the file. The message names the field. */
+/** An unusable value in the kubelet's configuration file. The message names the field. */
 export class ConfigurationError extends Error {
   override name = 'ConfigurationError';
 }

@@ -68,7 +68,7 @@ function mountOf(
   };
 }
 
-/** Makes the read-only mount of an image, or of a folder in it. */
+/** Returns the read-only mount of an image volume, or of a folder in the image. */
 const imageMountOf = (mount: VolumeMount, image: string, environment: ReadonlyMap<string, string>): Mount => ({
   containerPath: mount.mountPath,
   hostPath: '',

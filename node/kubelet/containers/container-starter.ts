@@ -29,7 +29,7 @@ export interface StarterOptions {
   readonly node: () => NodeFacts;
   readonly machineMemory: number;
   readonly killsWholeContainer: boolean;
-  /** Returns true if this sandbox or container is simulated, so that it has no processes. */
+  /** Returns true if this sandbox or container is simulated, and therefore has no processes. */
   readonly isSimulated: (id: string) => boolean;
   readonly features: () => RuntimeFeatures;
   /** absent if pods with missing images always wait for them, and are never simulated */
@@ -47,7 +47,7 @@ export interface StartInput {
   /** the path on the host for each mounted volume */
   readonly volumes: ReadonlyMap<string, string>;
   readonly volumeGroups: ReadonlySet<number>;
-  /** how often all containers of the pod have restarted together */
+  /** how many times all containers of the pod have restarted together */
   readonly round: number;
   readonly targetId?: string;
   readonly event: EventSink;

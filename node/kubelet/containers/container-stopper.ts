@@ -22,7 +22,7 @@ interface End {
 }
 
 export interface StopInput {
-  /** undefined if only the runtime knows the pod, so that there are no hooks */
+  /** undefined if only the runtime knows the pod; no hooks run in that case */
   readonly pod: Pod | undefined;
   readonly action: StopAction;
   /** the end of the grace period, on the `elapsedMs` clock */
@@ -99,7 +99,7 @@ export class ContainerStopper {
   async #run(hook: LifecycleHandler, target: ProbeTarget, event: EventSink): Promise<void> {
     const failure = await runHook(hook, target, this.#options, this.#closing);
     if (this.#closing.aborted) return;
-    // The output may be secret, and more people can read events than logs.
+    // The event omits the hook's output, which may be secret, because more people can read events than logs.
     if (failure !== undefined) event('Warning', 'FailedPreStopHook', 'PreStopHook failed');
   }
 }

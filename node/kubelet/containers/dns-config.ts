@@ -39,7 +39,7 @@ const hostFile = '/etc/resolv.conf';
 /** The file with the real servers of systemd-resolved, whose local address pods cannot reach. */
 const systemdFile = '/run/systemd/resolve/resolv.conf';
 
-/** Reads the machine's resolver configuration, without the parts that pods cannot use. */
+/** Reads the machine's resolv.conf. If it has only loopback nameservers, prefers systemd-resolved's upstream file. */
 export async function hostResolver(): Promise<Resolver> {
   const read = async (path: string): Promise<Resolver> => parseResolvConf(await readFile(path, 'utf8').catch(() => ''));
   const own = await read(hostFile);

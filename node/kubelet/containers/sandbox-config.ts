@@ -42,7 +42,7 @@ export interface SandboxConfigInput {
   readonly dnsConfig: DnsConfig;
   readonly clusterDomain: string;
   readonly userNamespace?: UserNamespace;
-  /** why the pod is simulated although it could run */
+  /** why the pod is simulated although this node can run real containers */
   readonly simulatedBecause?: string;
   /** the pod's cgroup, in which the containers' cgroups are created; '' if the runtime chooses */
   readonly cgroupParent?: string;

@@ -37,7 +37,7 @@ export class UserNamespaces {
     this.#existingIds = existingIds;
   }
 
-  /** Returns the pod's range, which is always the same. Throws if all ranges are in use. */
+  /** Returns the pod's range, and allocates it at the first call. Throws if all ranges are in use. */
   async of(uid: string): Promise<UserNamespace> {
     const ids = await this.#existingIds();
     const hostId = this.#hostIdOf(uid) ?? this.#allocate(uid, ids);
@@ -52,7 +52,7 @@ export class UserNamespaces {
   }
 
   /**
-   * Gives new files in the pod's volumes, which are created as the host's root, to the pod's own users. Our runtime
+   * Changes the owner of new files in the pod's volumes from the host's root to the pod's own id range. Our runtime
    * does that when a container starts; this method covers files that are written later. Other runtimes use id-mapped
    * mounts, and need neither.
    */

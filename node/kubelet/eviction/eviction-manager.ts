@@ -18,7 +18,7 @@ export interface EvictionManagerOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly settings: KubeletSettings;
-  /** returns the usage. `maxAgeMs` limits the age of the cached disk usage. Without it, disks are not measured again */
+  /** returns the usage. `maxAgeMs` limits the age of the cached disk usage. The default is a minute */
   readonly usage: (maxAgeMs?: number) => Promise<Summary>;
   /** returns the pods that run here and have not ended */
   readonly pods: () => readonly Pod[];

@@ -75,7 +75,7 @@ export function storageExcess({ pod, stats }: Candidate): string | undefined {
   return undefined;
 }
 
-/** True for a pod with ephemeral storage limits. Only such pods are measured, because that takes time. */
+/** True for a pod with ephemeral storage limits. Only if a pod has them is disk usage measured often, which is slow. */
 export const limitsStorage = ({ spec }: Pod): boolean =>
   (spec?.volumes ?? []).some(({ emptyDir }) => emptyDir?.sizeLimit !== undefined) ||
   (spec?.containers ?? []).some(({ resources }) => resources?.limits?.[storage] !== undefined);

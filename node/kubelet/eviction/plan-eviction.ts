@@ -9,7 +9,7 @@ export interface EvictionState {
    * They stay active until their minimum reclaim is reached
    */
   readonly since: ReadonlyMap<Threshold, number>;
-  /** when a pressure was last seen */
+  /** when each type of pressure was last seen */
   readonly seen: ReadonlyMap<PressureType, number>;
 }
 

@@ -18,7 +18,7 @@ export function usageOf({ stats }: Candidate, signal: Signal): number | undefine
   return resource === 'inodes' ? disk?.inodesUsed : disk?.usedBytes;
 }
 
-/** Pods with at least this priority, and mirrors of static pods, are never evicted. */
+/** Pods with at least this priority are never evicted, and neither are static pods and their mirrors. */
 const systemCriticalPriority = 2_000_000_000;
 export const isCritical = ({ metadata, spec }: Pod): boolean =>
   (spec?.priority ?? 0) >= systemCriticalPriority ||

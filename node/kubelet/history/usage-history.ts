@@ -118,7 +118,7 @@ export class UsageHistory {
   }
 
   /**
-   * Returns the series of the node, of a namespace, or all; the newest value last.
+   * Returns the series of `namespace` ('' for the node itself), or all if it is undefined. The newest value comes last.
    * A value is null where nothing was measured.
    */
   report({ range, namespace, podPrefix = '' }: UsageSelection): object {

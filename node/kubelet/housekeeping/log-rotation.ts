@@ -26,7 +26,10 @@ export const compressed = '.gz';
 export const rotatedName = (path: string, nowMs: number): string =>
   `${path}.${new Date(nowMs).toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')}`;
 
-/** Parts are ordered by name, so a new name must sort after all others, even if the clock was set back. */
+/**
+ * Returns the name of the next rotated file. Parts are ordered by name, so it sorts after all others, even if the clock
+ * was set back.
+ */
 export function nextPartName(path: string, parts: readonly string[], nowMs: number): string {
   const stamp = /\.(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)(\d\d)(?:\.gz)?$/.exec(parts.at(-1) ?? '');
   const [, year, month, day, ...time] = stamp ?? [];
@@ -82,7 +85,7 @@ export class LogRotation {
     await this.#startNewFile(containerId, logPath);
   }
 
-  /** Deletes old parts, so that there is room for a new one. */
+  /** Deletes the oldest parts, so that there is room for a new one, and compresses the others. */
   async #makeRoom(logPath: string): Promise<void> {
     const folder = dirname(logPath);
     const { parts, leftovers } = partsOf(basename(logPath), await readdir(folder));

@@ -26,7 +26,7 @@ const containerTypes = [
   ['ephemeral_container', 'ephemeralContainerStatuses'],
 ] as const;
 
-/** Returns the name in Kubernetes' kubelet, such as `list_podsandbox` for `ListPodSandbox`. */
+/** Returns a CRI method's name as in Kubernetes' kubelet metrics, such as `list_podsandbox` for `ListPodSandbox`. */
 const operationName = (method: string): string =>
   method
     .replace(/(?<=[a-z])(?=[A-Z])/g, '_')

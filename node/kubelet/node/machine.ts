@@ -31,7 +31,7 @@ function firstLine(path: string): string | undefined {
   }
 }
 
-/** Returns a stable id for a machine without its own. */
+/** Returns a stable substitute for a machine id or boot id that the system does not provide. */
 const derivedId = (): string => createHash('sha256').update(`${hostname()} ${machine()}`).digest('hex').slice(0, 32);
 
 function osImage(): string {

@@ -26,8 +26,8 @@ export const leaseDurationSeconds = 40;
 export const leaseNamespace = 'kube-node-lease';
 
 /**
- * Returns the time until the next multiple of the period.
- * So all nodes of a machine write at the same instants, and the store's members wake up only once.
+ * Returns the time until the next multiple of the period that is at least a quarter period away. That way all nodes of
+ * a machine write at the same instants, and the store's members wake up only once for them.
  */
 function untilNext(periodMs: number, nowMs: number): number {
   const restMs = periodMs - (nowMs % periodMs);

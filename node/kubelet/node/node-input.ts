@@ -8,7 +8,7 @@ export interface NodeInput {
   /** the kubelet's port, or 0 */
   readonly port?: number;
   readonly labels: Readonly<Record<string, string>>;
-  /** one range, or one for each family with a comma between them */
+  /** one CIDR, or an IPv4 and an IPv6 CIDR separated by a comma */
   readonly podCidr: string | undefined;
   readonly waitsForCloud?: boolean;
   /** the taints with which the node registers */

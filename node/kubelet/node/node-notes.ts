@@ -24,7 +24,10 @@ const notes: readonly Note[] = [
   },
 ];
 
-/** Returns the notes for users as conditions. A node without notes gets no condition, unless it had one before. */
+/**
+ * Returns the notes for users as conditions. A note that does not apply is left out, or is set to False if the node
+ * already has its condition.
+ */
 export const noteConditions = (input: NodeInput, before: readonly NodeCondition[]): NodeCondition[] =>
   notes.flatMap(({ type, textOf, reason, otherwise }): NodeCondition[] => {
     const message = textOf(input);

@@ -119,7 +119,7 @@ const addressTexts = ({ addresses = [] }: NodeStatus): string[] =>
 
 /**
  * Returns a strategic merge patch. Addresses merge by type, so a list with two of one type must be replaced as a whole.
- * If `before` has the same list, the patch omits it, so as not to remove an address that a cloud provider has added
+ * If `before` already has that list, the patch omits it, so as not to remove an address that a cloud provider has added
  * since.
  */
 export function nodeStatusPatch(status: NodeStatus, before: NodeStatus = {}): object {

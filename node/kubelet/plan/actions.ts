@@ -21,7 +21,7 @@ export type Action =
   | { readonly type: 'create-sandbox'; readonly attempt: number }
   | {
       readonly type: 'start-container';
-      /** all kinds of containers; only ephemeral ones have a target */
+      /** a container of any kind. This type adds `targetContainerName`, which only ephemeral ones have */
       readonly container: EphemeralContainer;
       readonly attempt: number;
       readonly sandboxId: string;

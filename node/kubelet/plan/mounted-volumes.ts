@@ -3,7 +3,7 @@ import type { Container, Pod, Volume } from '../../../api/types/core-v1.ts';
 export const containersOf = ({ spec }: Pod): Container[] =>
   [spec?.initContainers, spec?.containers, spec?.ephemeralContainers].flatMap((list) => list ?? []);
 
-/** Returns the volumes that a container uses. The pod does not wait for others. */
+/** Returns the volumes that at least one container uses. The pod does not wait for unused volumes. */
 export function mountedVolumes(pod: Pod): Volume[] {
   const used = new Set(
     containersOf(pod).flatMap(({ volumeMounts = [], volumeDevices = [], env = [] }) => [

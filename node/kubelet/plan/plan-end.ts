@@ -35,8 +35,8 @@ function stopsOf(pod: Pod | undefined, running: readonly ObservedContainer[], gr
 }
 
 /**
- * Plans the next steps for a pod that must end: first its containers, then its sandboxes. `remove` also deletes them
- * from the runtime.
+ * Plans the next steps for a pod that must end: first its containers, then its sandboxes. `remove` also deletes the
+ * sandboxes from the runtime.
  */
 export function planEnd({ pod, observed, record }: EndInput, graceMs: number, remove: boolean): Plan {
   const running = observed.containers.filter(isRunning);

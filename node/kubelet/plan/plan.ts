@@ -169,7 +169,7 @@ class Planner {
       id: found.id,
       name: container.name,
       ...fault,
-      // The container counts as failed even if it exits with code 0 on SIGTERM.
+      // With OnFailure, the stopped container must restart even if it exits with code 0 on SIGTERM.
       replaced:
         this.isChanged(container, found) ||
         resize === 'restart' ||
@@ -233,7 +233,7 @@ function planSandbox(input: PlanInput, round: number): Plan {
   const { pod, observed, record, nowMs } = input;
   const left = planEnd(input, graceMsOf(pod), false);
   if (!left.finished) {
-    // The container has not finished its work, even if it exits with code 0 on SIGTERM.
+    // An OnFailure container that is stopped here must restart, even if it exits with code 0 on SIGTERM.
     const isCutShort = (name: string): boolean => {
       const container = pod.spec?.containers.find((each) => each.name === name);
       return container !== undefined && restartPolicyOf(container, pod.spec) === 'OnFailure';
@@ -250,7 +250,7 @@ function planSandbox(input: PlanInput, round: number): Plan {
   return { actions: [{ type: 'create-sandbox', attempt }], wakeAtMs: Infinity, finished: false };
 }
 
-/** Stops containers that still run although another one's exit restarts all of them. They get no grace period. */
+/** Once a container's exit has triggered a restart of all containers, stops those still running, without grace. */
 function stopsOfOldRounds({ pod, observed }: PlanInput, round: number): Action[] {
   const isEphemeral = (name: string) => pod.spec?.ephemeralContainers?.some((each) => each.name === name) ?? false;
   return observed.containers

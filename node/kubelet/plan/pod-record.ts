@@ -26,7 +26,10 @@ export interface Waiting {
 export interface Failure {
   readonly reason: string;
   readonly message: string;
-  /** set if the node ended the pod. Its containers get this grace period, and its conditions show it */
+  /**
+   * set if the node ended the pod. Its containers get this grace period, and the pod gets the condition
+   * DisruptionTarget
+   */
   readonly disruption?: { readonly graceMs: number };
 }
 
@@ -73,7 +76,7 @@ export interface PodRecord {
   readonly hookFailures: Map<string, string>;
   /** the ids of containers whose postStart hook still runs */
   readonly startHooks: Set<string>;
-  /** the ids of containers that were stopped because their definition changed */
+  /** the ids of containers that the kubelet stopped and must restart, whatever their exit code */
   readonly replaced: Set<string>;
   /** the current resources of containers by id */
   readonly resources: Map<string, ResourceRequirements>;
@@ -84,7 +87,7 @@ export interface PodRecord {
   resizeWaitsSinceMs?: number;
   /** the paths on this host of the mounted volumes, by name */
   volumes: ReadonlyMap<string, string>;
-  /** the groups that its persistent volumes give to its containers */
+  /** the supplemental group ids from the annotations of its persistent volumes */
   readonly volumeGroups: Set<number>;
   /** set if a volume could not be mounted. Each delay is longer than the last */
   mountFailure: { readonly retryAtMs: number; readonly delayMs: number } | undefined;

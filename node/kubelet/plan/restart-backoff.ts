@@ -19,7 +19,7 @@ export function backoffLeftMs(entry: BackoffEntry | undefined, failedMs: number,
   return valid ? Math.max(0, failedMs + valid.delayMs - nowMs) : 0;
 }
 
-/** Returns the entry after another try, whose delay grows from 10 s to 20 s, 40 s … 5 min, and at most `maxMs`. */
+/** Returns the entry after another try. The delay starts at 10 s and doubles up to `maxMs`, by default 5 min. */
 export function nextBackoff(entry: BackoffEntry | undefined, nowMs: number, maxMs = restartDelayMsMax): BackoffEntry {
   const valid = current(entry, nowMs);
   const delayMs = Math.min(maxMs, valid ? valid.delayMs * 2 : restartDelayMsFirst);

@@ -96,7 +96,7 @@ export class PodActions {
     this.#stopper = new ContainerStopper(options, this.#closing.signal);
   }
 
-  /** Stops the work without waiting. Stopping containers still get their grace period. */
+  /** Aborts the background work without waiting. A container that already got SIGTERM keeps its grace period. */
   close(): void {
     this.#closing.abort(new Error('the kubelet was stopped'));
   }
@@ -315,7 +315,7 @@ export class PodActions {
     const { cri, machineMemory, cgroups } = this.#options;
     const { pod } = record;
     if (pod === undefined) return;
-    await cgroups?.prepare(pod); // raise the pod's limits before resizing the container; lower them afterwards
+    await cgroups?.prepare(pod); // if the kernel refuses a lower pod limit here, the call below sets it
     const linux = resourcesOf(pod, container, machineMemory);
     // runtimes treat 0 as "unchanged", so "no limit" is sent as -1
     const limits = { cpuQuota: linux.cpuQuota || -1, memoryLimitInBytes: linux.memoryLimitInBytes || -1 };
@@ -336,13 +336,13 @@ export class PodActions {
       startHooks.delete(containerId);
       if (failure === undefined || this.#closing.signal.aborted) return;
       this.#options.log.debug({ pod: keyOf(pod), container: container.name, failure }, 'a postStart hook failed');
-      // The output may be secret, and more people can read events than logs.
+      // The event omits the hook's output, which may be secret, because more people can read events than logs.
       this.#eventsOf(pod, container.name)('Warning', 'FailedPostStartHook', 'PostStartHook failed');
       hookFailures.set(containerId, failure);
     }, uid);
   }
 
-  /** Stops each container once, and again only with a shorter grace period. */
+  /** Starts to stop a container. If it is already stopping, this has an effect only if the new deadline is earlier. */
   stopInBackground(record: PodRecord, action: StopAction): void {
     const { clock } = this.#options;
     const { id, graceMs, why, replaced } = action;

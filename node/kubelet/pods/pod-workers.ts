@@ -59,7 +59,7 @@ export interface PodWorkersOptions {
 /** The number of simultaneous workers. Each pod has at most one. */
 const workers = 64;
 const orphanGraceMs = 2000;
-/** How often to repeat a resize, because other pods may have ended. */
+/** How often to retry a pending resize, because other pods may have freed resources. */
 const resizeRetryMs = 10_000;
 
 const isFinal = (status: PodStatus | undefined): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
@@ -128,7 +128,10 @@ export class PodWorkers {
     this.#queue.add(uid);
   }
 
-  /** Terminates a pod permanently on the node's initiative. Returns false if it has ended or is ending. */
+  /**
+   * Terminates a pod permanently on the node's initiative. Returns false if it is unknown, has ended or has already
+   * failed.
+   */
   disrupt(uid: string, failure: Required<Failure>): boolean {
     const record = this.#records.get(uid);
     if (record === undefined || record.failure || record.finished || isFinal(record.pod?.status)) return false;
@@ -228,7 +231,7 @@ export class PodWorkers {
     return observePod(cri, record.uid);
   }
 
-  /** Returns the pods that use resources of the node. */
+  /** Returns the other pods that hold resources of the node. */
   #others(record: PodRecord): Holder[] {
     return [...this.#records.values()]
       .filter((other) => other.admitted && other !== record && !other.finished && !other.failure && !other.deleted)
@@ -246,7 +249,7 @@ export class PodWorkers {
     record.resizeWaitsSinceMs = record.resizePending && (record.resizeWaitsSinceMs ?? elapsedMs(clock));
   }
 
-  /** Checks the admission of a new pod. Pods that ran before the kubelet's start are not checked again. */
+  /** Admits or rejects a new pod. Pods that ran under an earlier kubelet are not checked again. */
   #admit(record: PodRecord, pod: Pod, observed: ObservedPod): void {
     const ranBefore = observed.sandboxes.length > 0 || isFinal(pod.status) || pod.metadata?.deletionTimestamp;
     record.startTime = pod.status?.startTime ?? rfc3339(this.#options.clock.nowMs());
@@ -333,7 +336,7 @@ export class PodWorkers {
     if (next.actions.some((action: Action) => action.type !== 'stop-container')) this.#queue.add(record.uid);
   }
 
-  /** Ends the pod. When nothing remains, removes it from the API server and from memory. */
+  /** Ends the pod. If it is being deleted, removes it from the API server and from memory once nothing runs. */
   async #end(record: PodRecord, observed: ObservedPod, graceMs: number, unreported?: unknown): Promise<void> {
     const { pod, deleted } = record;
     const isDeleting = deleted || pod?.metadata?.deletionTimestamp !== undefined;

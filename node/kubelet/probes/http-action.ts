@@ -64,7 +64,7 @@ interface Answer {
   readonly location: string | undefined;
   /** the start of the body */
   readonly body: string;
-  /** true if the body was truncated, or was not complete in time */
+  /** true if the body broke off or timed out. Reaching `bodyBytesMax` does not count */
   readonly isCut: boolean;
 }
 
@@ -74,7 +74,7 @@ const dial = (isSecure: boolean, host: string, port: number): Socket =>
     ? connectTls({ host, port, rejectUnauthorized: false, servername: isIP(host) ? '' : host })
     : connect({ host, port });
 
-/** Reads the body, because servers complain about clients that disconnect early. */
+/** Sends one GET request. It also reads the body, because servers log errors if a client disconnects early. */
 function getOnce(isSecure: boolean, options: RequestOptions & { host: string; port: number }): Promise<Answer> {
   const createConnection = () => withSingleLength(dial(isSecure, options.host, options.port), headerBytesMax);
   return new Promise((resolve, reject) => {
@@ -101,7 +101,7 @@ export async function getHttp(
 ): Promise<Answer> {
   const port = portOf(action.port, target.container);
   const host = action.host || target.podIp;
-  // As in Kubernetes, lines may end without a carriage return.
+  // As in Kubernetes, the response's header lines may end without a carriage return.
   const lenient = { insecureHTTPParser: true, maxHeaderSize: headerBytesMax };
   const always = { ...lenient, headers: headersOf(action, purpose), signal };
   let isSecure = action.scheme === 'HTTPS';

@@ -47,7 +47,8 @@ const periodMsOf = ({ periodSeconds = 10 }: Probe): number => periodSeconds * 10
 
 /**
  * Returns the time from which a failed probe counts: after the initial delay, or else after one period.
- * Kubernetes' probe timers start with the pod, so a container has about one period there too.
+ * Kubernetes' probe timers start with the pod, so Kubernetes also gives a container about one period before a failure
+ * counts.
  */
 const failuresCountFromMs = (probe: Probe, startedMs: number): number =>
   startedMs + ((probe.initialDelaySeconds ?? 0) * 1000 || periodMsOf(probe));
@@ -64,7 +65,7 @@ export class ProbeManager {
     this.#options = options;
   }
 
-  /** Returns the results. A missing probe counts as successful. */
+  /** Returns a container's probe results. A probe that its spec does not define counts as successful. */
   results(containerId: string): ProbeResults {
     const workers = this.#watched.get(containerId)?.workers;
     if (workers === undefined) return { started: false, ready: false, live: true };
@@ -80,7 +81,7 @@ export class ProbeManager {
 
   /**
    * Starts the probes of a running container, unless they run already.
-   * One that an earlier kubelet reported as ready stays ready.
+   * A container that an earlier kubelet reported as ready starts out as ready.
    */
   watch(target: ProbeTarget, startedAtMs: number): void {
     const known = this.#watched.get(target.containerId);

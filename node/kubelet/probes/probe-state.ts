@@ -3,7 +3,7 @@ import type { Probe } from '../../../api/types/core-v1.ts';
 export type ProbeKind = 'startup' | 'liveness' | 'readiness';
 export const probeKinds: readonly ProbeKind[] = ['startup', 'liveness', 'readiness'];
 
-/** Counts equal consecutive outcomes. `ok` changes when there are enough. */
+/** Counts equal consecutive outcomes. `ok` changes when they reach the probe's success or failure threshold. */
 export interface ProbeState {
   readonly ok: boolean;
   readonly last: boolean | undefined;

@@ -20,8 +20,8 @@ import { startEmbeddedRuntime } from '../../simulator/server.ts';
 export type RuntimeEndpoint = 'embedded' | 'oci' | `unix://${string}`;
 
 /**
- * How often to ask a runtime for its pods and its health, as in Kubernetes' kubelet.
- * An in-process runtime cannot fail on its own, and its events report every change.
+ * How often to ask a runtime for its pods and its health. External runtimes get the periods of Kubernetes' kubelet. An
+ * in-process runtime is asked less often, because it cannot fail on its own and its events report every change.
  */
 export const periodsFor = (endpoint: RuntimeEndpoint): { readonly relistMs: number; readonly healthMs: number } =>
   endpoint === 'embedded' || endpoint === 'oci'
@@ -29,7 +29,7 @@ export const periodsFor = (endpoint: RuntimeEndpoint): { readonly relistMs: numb
     : { relistMs: 1000, healthMs: 5000 };
 
 export interface RuntimeConnection {
-  /** the client, which chooses between real and simulated containers itself */
+  /** the client; it routes each call to the real runtime or to the simulator */
   readonly cri: CriClient;
   /** Returns true if a new pod will be simulated. */
   readonly simulates: (pod: Pod) => boolean;
@@ -49,11 +49,11 @@ export interface RuntimeConnection {
 export interface RuntimeConnectionOptions {
   readonly runtimeEndpoint: RuntimeEndpoint;
   /**
-   * the network of real containers in this process: `own` (default) has only pods, and `current` is this process'
+   * for the `oci` runtime: `own` (default) gives pods a separate network, and `current` connects them to this process's
    * network
    */
   readonly podNetwork?: 'own' | 'current';
-  /** how long real containers in this process may take to exit when it stops. If absent, they keep running */
+  /** how long containers of the `oci` runtime may take to exit when this process stops. If absent, they keep running */
   readonly podsEndWithinMs?: number;
   readonly dataDir: string;
   readonly nodeName?: string;

@@ -12,7 +12,7 @@ async function listParts(path: string): Promise<string[]> {
   return partsOf(basename(path), names).parts.map((name) => join(dirname(path), name));
 }
 
-/** A rotation compresses older parts, which changes their names. */
+/** Returns a part's name without `.gz`, which stays the same when a rotation compresses the part. */
 const identityOf = (part: string): string => (part.endsWith(compressed) ? part.slice(0, -compressed.length) : part);
 
 export interface OpenLog {
@@ -43,7 +43,7 @@ export async function partsAfter(path: string, { older }: OpenLog): Promise<stri
   return later;
 }
 
-/** Returns the lines of a complete part. It may be compressed, or removed at any moment. */
+/** Yields the lines of a rotated part. A rotation may compress or remove the part at any moment. */
 export async function* linesOfPart(part: string): AsyncGenerator<Buffer[], void, void> {
   const splitter = new LineSplitter();
   const read = async function* (path: string): AsyncGenerator<Buffer[], void, void> {
@@ -89,6 +89,6 @@ export const partsSince = (parts: readonly string[], sinceMs: number): string[] 
     if (date === undefined || time === undefined) return true;
     const day = date.replace(/(....)(..)/, '$1-$2-');
     const clock = time.replace(/(..)(..)/, '$1:$2:');
-    // the name has whole seconds
+    // add a second, because the time in the name is rounded down
     return Date.parse(`${day}T${clock}Z`) + 1000 >= sinceMs;
   });

@@ -22,8 +22,8 @@ export interface LogSource {
 }
 
 /**
- * How many bytes and lines the client may still get, and whether the next entry starts a new line. It may not, because
- * runtimes split long lines into several entries.
+ * How many bytes and lines the client may still get, and whether the next entry starts a new line. An entry can
+ * continue a line, because runtimes split long lines into several entries.
  */
 interface Progress {
   bytes: number;

@@ -14,7 +14,7 @@ import { runtimeIdOf } from './log-container.ts';
 const runtimeTimeoutMs = 30_000;
 const podUidLabel = 'io.kubernetes.pod.uid';
 
-/** the same as in cri-streaming; all other errors are 500 */
+/** The HTTP status for each gRPC error code, as in cri-streaming. All other errors get 500. */
 const httpCodes: Readonly<Record<number, number>> = {
   [grpcCode.notFound]: 404,
   [grpcCode.resourceExhausted]: 429,

@@ -16,7 +16,7 @@ const systemCriticalPriority = 2_000_000_000;
 
 /**
  * Returns the grace periods, the lowest priority first.
- * Without a list, there is one for ordinary pods and one for critical ones.
+ * Without `shutdownGracePeriodByPodPriority`, there is one for ordinary pods and one for critical ones.
  */
 export function shutdownGraces(settings: ShutdownSettings): readonly PriorityGrace[] {
   const { shutdownGracePeriod, shutdownGracePeriodCriticalPods, shutdownGracePeriodByPodPriority } = settings;
@@ -31,7 +31,7 @@ export function shutdownGraces(settings: ShutdownSettings): readonly PriorityGra
   ];
 }
 
-/** Returns the total time, or 0 if graceful shutdown is off. */
+/** Returns the sum of all grace periods, or 0 if graceful shutdown is off. */
 export const shutdownMs = (settings: ShutdownSettings): number =>
   shutdownGraces(settings).reduce((sum, { shutdownGracePeriodSeconds }) => sum + shutdownGracePeriodSeconds * 1000, 0);
 

@@ -20,7 +20,7 @@ const certificatesMax = 1_024;
 /** how long a mount waits for the signer, and how often it polls */
 const timeoutMs = 8_000;
 const pauseMs = 250;
-/** A PodCertificateRequest that the API server still does not list after this time counts as deleted. */
+/** A PodCertificateRequest that the API server does not list counts as deleted once it is this old. */
 const abandonedMs = 10 * 60_000;
 
 const algorithms: Readonly<Record<string, { readonly name: string; readonly hash?: string }>> = {
@@ -93,7 +93,7 @@ export class PodCertificates {
     if (current !== undefined && now < current.refreshAtMs) return current;
     const open = asked ?? (await this.#request(pod, source));
     this.#keep(id, { current, asked: open });
-    // the pod has a certificate that is still valid, so it need not wait for the next one
+    // a pod that already has a certificate does not wait for the next one
     const request = await this.#awaitOutcome(pod, open, current === undefined ? timeoutMs : 0);
     const outcome = request?.status?.conditions?.find(({ type }) => ['Issued', 'Denied', 'Failed'].includes(type));
     if (outcome?.type === 'Issued') return this.#accept(id, open, request?.status ?? {});

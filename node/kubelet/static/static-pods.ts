@@ -49,7 +49,7 @@ export class StaticPods {
   #found: ReadManifests = { pods: new Map(), files: new Map(), problems: new Map() };
   /** the pods' files by namespace and name */
   #files: ReadonlyMap<string, string> = new Map();
-  /** the uids of mirrors that this kubelet has seen before their pods ended */
+  /** the uids of mirror pods that this kubelet has seen in a phase other than Succeeded or Failed */
   readonly #ownMirrors = new Set<string>();
   #rounds: Repeated | undefined;
   #isRecheckPending = false;

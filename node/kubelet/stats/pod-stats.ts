@@ -98,7 +98,7 @@ function containerStats(
 
 const sumOf = (values: readonly (number | undefined)[]): number => values.reduce<number>((sum, v) => sum + (v ?? 0), 0);
 
-/** Adds up the containers' usage for runtimes that do not measure pods. The pod's own overhead is missing then. */
+/** Adds up the containers' usage for runtimes that do not measure pods. The sum lacks the pod's own overhead. */
 function sumOfContainers(containers: readonly ContainerStats[]): Pick<PodStats, 'cpu' | 'memory'> {
   const cpus = containers.flatMap(({ cpu }) => cpu ?? []);
   const memories = containers.flatMap(({ memory }) => memory ?? []);

@@ -181,7 +181,7 @@ function ephemeralStatusOf(input: StatusInput, container: Container): ContainerS
   return { ...status, ...ended, ready: false };
 }
 
-/** True if the init containers are done, which is certain when a container exists in the current sandbox. */
+/** True if the init containers are done, which is certain once a regular container exists in the current sandbox. */
 export function isInitialized(input: StatusInput): boolean {
   const { pod, observed } = input;
   const sandbox = observed.sandboxes[0];

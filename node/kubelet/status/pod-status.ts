@@ -114,7 +114,7 @@ const temporaryConditions = new Set([...resizeConditions, simulatedCondition]);
 
 /**
  * Returns the conditions. Keeps those set by others.
- * The kubelet's own keep their transition time while their status is the same.
+ * The kubelet's own conditions keep their transition time while their status is the same.
  */
 function conditionsOf(input: StatusInput, statuses: ContainerStatuses, phase: string): PodCondition[] {
   const before = input.pod.status?.conditions ?? [];

@@ -16,7 +16,7 @@ export function statusPatch(before: PodStatus | undefined, wanted: PodStatus): o
 
 const clearable = ['reason', 'message'] as const;
 
-/** Returns the patch of a condition. Fields are merged one by one, so old ones must be removed by name. */
+/** Returns the patch of a condition. A patch merges fields, so an outdated `reason` or `message` is set to null. */
 function conditionPatch(before: readonly PodCondition[] | undefined, wanted: PodCondition): { type: string } {
   const old = before?.find(({ type }) => type === wanted.type);
   const gone = clearable.filter((field) => old?.[field] && wanted[field] === undefined);

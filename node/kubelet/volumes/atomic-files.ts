@@ -14,11 +14,11 @@ export interface VolumeFile {
 export type VolumeFiles = ReadonlyMap<string, VolumeFile>;
 
 export interface Access {
-  /** for files without their own mode */
+  /** the mode of files that have none of their own */
   readonly mode: number;
   /** a pod's fsGroup, which can read the files regardless of their modes */
   readonly group?: number;
-  /** of the volume's own folder */
+  /** the mode of the volume's own folder */
   readonly folderMode?: number;
 }
 
@@ -42,7 +42,9 @@ function versionOf(files: VolumeFiles, { mode, group }: Access): string {
   return `..${hash.digest('hex').slice(0, 16)}`;
 }
 
-/** by folder, so that a starting container and a refresh do not write the same volume at once */
+/**
+ * serializes the writes to each folder, so that a starting container and a refresh do not write the same volume at once
+ */
 const writes = new OnePerKey();
 
 /**

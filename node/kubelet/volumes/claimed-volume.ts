@@ -15,7 +15,7 @@ import { applyFsGroup } from './volume-ownership.ts';
 
 /** The file with a block volume's content. */
 const blockFile = 'device';
-/** The group that may use a volume's files. */
+/** The annotation with the id of the group that may use a volume's files. */
 const groupAnnotation = 'pv.beta.kubernetes.io/gid';
 
 /** Mounts a volume of a CSI driver, and resolves with its path. */

@@ -14,14 +14,16 @@ const resizeConditions = new Set(['Resizing', 'FileSystemResizePending', 'Contro
 const sizeOf = (capacity: Readonly<Record<string, string>> | undefined): number =>
   amountOf('storage', capacity?.['storage'] ?? '0');
 
-/** Returns the size to which the node must expand the volume. Undefined if it has its claim's size. */
+/**
+ * Returns the size to which the node must expand the volume. Undefined if the claim's status already shows that size.
+ */
 function bytesToExpand(volume: PersistentVolume, claim: PersistentVolumeClaim): number | undefined {
   const size = sizeOf(volume.spec?.capacity);
   const known = sizeOf(claim.status?.capacity);
   return known > 0 && size > known ? size : undefined;
 }
 
-/** Completes an expansion: writes the new size into the claim and removes its conditions. */
+/** Completes an expansion: writes the new size into the claim and removes its resize conditions. */
 async function finishExpansion(
   client: KubeClient,
   { spec }: PersistentVolume,

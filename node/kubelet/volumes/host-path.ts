@@ -22,7 +22,7 @@ const types: Readonly<Record<string, readonly [name: string, matches: (found: St
 export interface HostPathPlace {
   /** the node's folder for paths that it cannot create on the machine */
   readonly standIns: string;
-  /** true if no container may write to the volume */
+  /** true if no container mounts the volume for writing */
   readonly isReadOnly: boolean;
   readonly isSimulated?: boolean;
   readonly note: (message: string) => void;

@@ -37,8 +37,8 @@ async function holderIn(folder: string): Promise<{ readonly pid: string; readonl
 }
 
 /**
- * Turns a file into a block device of at least this size. `folder` belongs to the pod, and the device is released with
- * it. Pods with the same file share a device.
+ * Turns a file into a block device of at least this size. `folder` belongs to the pod, and the device is released when
+ * the pod's folder is removed. Pods with the same file share a device.
  */
 export async function fileAsDevice(file: string, bytes: number, folder: string): Promise<string> {
   const known = await holderIn(folder);

@@ -19,7 +19,7 @@ async function mountsBelow(folder: string): Promise<string[]> {
 
 export const isMounted = async (folder: string): Promise<boolean> => (await mountsBelow(folder)).includes(folder);
 
-/** Returns the size of a volume in memory: its own limit, the pod's limit, or the node's memory. */
+/** Returns the size of a volume in memory: the smallest of its own limit, the pod's limit and the node's memory. */
 export function memoryVolumeBytes(pod: Pod, { sizeLimit }: EmptyDirVolumeSource, nodeMemory: string): number {
   const all = [amountOf('memory', nodeMemory), podLimits(pod)['memory'] ?? 0, amountOf('memory', sizeLimit ?? '0')];
   return Math.min(...all.filter((bytes) => bytes > 0));

@@ -24,8 +24,8 @@ export function subPathOf(mount: VolumeMount, environment: ReadonlyMap<string, s
 }
 
 /**
- * Returns the path on the host of a part of a volume. Missing folders get the volume's own mode, so that they have the
- * same writers. Earlier containers may have created symlinks, but the result never escapes the volume.
+ * Returns the path on the host of a part of a volume. Missing folders get the volume's own mode, so that the same users
+ * can write to them. Earlier containers may have created symlinks, but the result never escapes the volume.
  */
 export async function placeSubPath(volume: string, subPath: string): Promise<string> {
   const root = await realpath(volume);

@@ -48,8 +48,8 @@ export async function setGroupRecursively(path: string, group: number, rights: n
 }
 
 /**
- * Gives a persistent volume to the pod's group, if it has one. With `fsGroupChangePolicy: OnRootMismatch`, this skips
- * the files of a volume whose root folder already has the right group.
+ * Sets the group of a persistent volume's files to the pod's fsGroup, if it has one. With `fsGroupChangePolicy:
+ * OnRootMismatch`, this skips the files of a volume whose root folder already has the right group.
  */
 export async function applyFsGroup(
   path: string,

@@ -122,14 +122,14 @@ async function projected(context: VolumeContext, source: VolumeProjection, place
   throw new MissingSourceError('a projected source is empty: it needs a newer version of the API server');
 }
 
-/** Only the pod's user or group may read its tokens and keys, if it has one. */
+/** Returns the mode and owner of tokens and keys. They are private if the pod has a single user or an fsGroup. */
 function secretAccess(pod: Pod): { mode: number | undefined; user: number | undefined } {
   const user = onlyUserOf(pod);
   const isPrivate = user !== undefined || pod.spec?.securityContext?.fsGroup !== undefined;
   return { mode: isPrivate ? 0o600 : undefined, user };
 }
 
-/** Returns the files of a volume with API objects. Undefined for other kinds. */
+/** Returns the files of a configMap, secret, downwardAPI or projected volume. Undefined for other kinds. */
 async function filesOf(context: VolumeContext, volume: Volume): Promise<{ files: Files; mode: number } | undefined> {
   const { configMap, secret, downwardAPI, projected: projection } = volume;
   if (configMap) {
@@ -170,7 +170,7 @@ async function allProjected(
   throw new MissingSourceError(more.length === 0 ? first : `[${[first, ...more].join(', ')}]`);
 }
 
-/** Makes the folder once, so that changes by containers stay. */
+/** Creates an emptyDir. It sets the mode only on creation, so that a container's later changes are kept. */
 async function makeEmptyDir(context: VolumeContext, folder: string, source: EmptyDirVolumeSource): Promise<void> {
   const { pod, node, isSimulated } = context;
   if ((await mkdir(folder, { recursive: true })) !== undefined) await chmod(folder, 0o777);

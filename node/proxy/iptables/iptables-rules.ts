@@ -33,11 +33,11 @@ export interface IptablesOptions {
   readonly family: Family;
   readonly view: ProxyView;
   readonly nodePortAddresses?: readonly string[];
-  /** true if all responses return through this node, also those to pods */
+  /** true to masquerade traffic from pods as well, so that all responses return through this node */
   readonly masqueradesAll?: boolean | undefined;
 }
 
-/** Services share this many chains, so that a change rewrites few rules. */
+/** Services are spread over this many chains by hash, so that a change rewrites only one small chain per table. */
 const bucketsCount = 64;
 const zonesMax = 65_535;
 const affinitySecondsDefault = 10_800;
@@ -78,7 +78,7 @@ class RuleWriter {
     return this.#chains.nat.has(name);
   }
 
-  /** Adds a rule for packets that have not been redirected yet. */
+  /** Adds a rule to a bucket's chain, which packets reach from the table's top-level chain. */
   lead(table: TableName, destination: Destination, bucket: number, rule: string): void {
     const name = `${table} ${destination} ${bucket}`;
     const rules = this.#buckets.get(name) ?? [];
@@ -91,7 +91,7 @@ class RuleWriter {
     this.#back.add(`-s ${ip} -d ${ip} -m conntrack --ctstate DNAT -j MASQUERADE`);
   }
 
-  /** Returns the matches for packets to this node's own addresses with NodePorts. */
+  /** Returns the matches for packets to those addresses of this node at which NodePorts are open. */
   #ownPorts(): string[] {
     const { family, nodePortAddresses = [], view } = this.#options;
     const local = '-m addrtype --dst-type LOCAL';

@@ -13,13 +13,13 @@ export interface IptablesFrame {
   readonly hooks: readonly (readonly [table: TableName, kernelChain: string, own: string])[];
 }
 
-/** Returns a name for any id. iptables allows 28 characters. */
+/** Returns a chain name with a hash of `id`, because iptables allows only 28 characters. */
 export const shortChain = (prefix: string, id: string): string =>
   `${prefix}-${createHash('sha256').update(id).digest('hex').slice(0, 16).toUpperCase()}`;
 
 export const noRules: IptablesRules = { raw: new Map(), mangle: new Map(), nat: new Map(), filter: new Map() };
 
-/** The rules in the kernel. A chain of an earlier process has unknown rules. */
+/** The rules in the kernel. A chain that an earlier process wrote maps to undefined: its rules are unknown. */
 export type WrittenRules = Readonly<Record<TableName, ReadonlyMap<string, readonly string[] | undefined>>>;
 
 export const tableNames = ['raw', 'mangle', 'nat', 'filter'] as const;
@@ -63,7 +63,7 @@ export const hookLines = (
 /**
  * Returns the input of `iptables-restore --noflush` that turns one state into the next. Each `COMMIT` ends a
  * transaction. An ordinary user's transactions are limited to about 200 KB, so large changes are split.
- * Packets never reach an incomplete rule in between.
+ * Between two transactions, packets never reach a half-written chain.
  */
 export function restoreScript(
   before: WrittenRules,

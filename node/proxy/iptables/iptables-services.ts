@@ -30,6 +30,6 @@ export class IptablesServices implements ServiceBackend {
     }
   }
 
-  /** Keeps the rules. */
+  /** Leaves the rules in the kernel, so that Services keep working. */
   async stop(): Promise<void> {}
 }

@@ -13,7 +13,7 @@ async function restore(family: Family, script: string): Promise<void> {
   if (script !== '') await runRulesProgram(`${programs[family]}-restore`, ['-w', '--noflush'], script);
 }
 
-/** Manages the rules of one purpose in the kernel, which outlive this process. */
+/** Manages one group of iptables rules, such as those for Services. The rules outlive this process. */
 export class IptablesTables {
   readonly #frame: IptablesFrame;
   readonly #family: Family;

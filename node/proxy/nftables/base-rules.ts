@@ -11,7 +11,7 @@ export interface BaseOptions {
   readonly podCidrs: readonly string[];
   /** the addresses for node ports; by default all addresses of this node but loopback */
   readonly nodePortAddresses?: readonly string[];
-  /** true if all responses return through this node, also those to pods */
+  /** true to masquerade traffic from pods as well, so that all responses return through this node */
   readonly masqueradesAll?: boolean | undefined;
   /** see `ProxyView` */
   readonly machineRange?: string | undefined;
@@ -35,7 +35,10 @@ function containers(address: string): Record<string, string> {
   };
 }
 
-/** No process listens on this port, so the kernel refuses connections to it. A loopback address would not work. */
+/**
+ * No process listens on this port, so the kernel refuses connections to it. Redirecting to a loopback address would not
+ * work.
+ */
 const deadPort = 1;
 
 function baseRules(table: string, options: BaseOptions): string[] {

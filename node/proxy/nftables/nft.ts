@@ -7,7 +7,7 @@ export type RunNft = (script: string) => Promise<string>;
 const program = 'nft';
 
 /**
- * Names the programs whose rules this machine's kernel has refused in a trial, such as `nft,iptables`.
+ * This variable lists the programs, such as `nft,iptables`, whose rules the kernel refused in a test run.
  * Nodes do not use these programs.
  */
 export const refusedVariable = 'KUORUM_REFUSED_RULES';

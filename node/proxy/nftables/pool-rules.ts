@@ -11,7 +11,7 @@ export interface Pool {
   readonly places: readonly EndpointPlace[];
   /** how long a client keeps its endpoint after its last connection */
   readonly affinitySeconds: number | undefined;
-  /** true for UDP, whose flows must leave endpoints that are gone */
+  /** true if UDP flows must move to another endpoint when theirs is removed. It needs nft_hash */
   readonly followsFlows: boolean;
 }
 

@@ -27,7 +27,7 @@ export class RuleBook {
   /** `ip kuorum-proxy-a` */
   readonly #table: string;
   readonly #parts = new Map<string, RulePart>();
-  /** container → element → owner → verdict. If several Services claim an address, the first by name gets it. */
+  /** map or set → element → owner → verdict. If several Services claim an address, the first by name gets it. */
   readonly #claims = new Map<string, Map<string, Map<string, string>>>();
 
   constructor(table: string) {
@@ -35,8 +35,8 @@ export class RuleBook {
   }
 
   /**
-   * Returns the steps that apply `changed`. They remove parts that are undefined.
-   * Chains may refer to each other, so all are emptied before the first is deleted.
+   * Returns the steps that apply `changed`. An undefined part is removed.
+   * Chains may refer to each other, so all obsolete chains are emptied before the first is deleted.
    */
   change(changed: ReadonlyMap<string, RulePart | undefined>): Step[] {
     const chains: Step[] = [];

@@ -20,7 +20,7 @@ import { SyncLoop } from '../sync-loop.ts';
 export interface NetworkPoliciesOptions {
   readonly client: KubeClient;
   readonly nodeName: string;
-  /** both by default */
+  /** IPv4 and IPv6 by default */
   readonly families?: readonly Family[];
   readonly nameserver?: Nameserver;
   readonly log: Log;
@@ -133,7 +133,7 @@ export class NetworkPolicies {
     this.#loop.wake();
   }
 
-  /** Keeps the rules. */
+  /** Stops watching. The rules stay in the kernel, so that the policies stay in effect. */
   async stop(): Promise<void> {
     await Promise.all([this.#loop.stop(), this.#factory.stop()]);
   }

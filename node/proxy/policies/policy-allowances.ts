@@ -55,7 +55,7 @@ export interface AllowedPort {
   readonly named?: readonly { readonly ip: string; readonly port: number }[];
 }
 
-/** Traffic that has one of the peers and one of the ports. Absent means any. */
+/** Allows traffic that matches one of the peers and one of the ports. An undefined field matches everything. */
 export interface Allowance {
   readonly peers: AllowedPeers | undefined;
   readonly ports: readonly AllowedPort[] | undefined;
@@ -67,7 +67,7 @@ export interface AllowancesOfPolicy {
   readonly directions: ReadonlyMap<Direction, readonly Allowance[]>;
 }
 
-/** A pod that gets only traffic that one of its policies allows. */
+/** A pod that policies select. In the directions that they cover, only traffic that one of them allows can pass. */
 export interface SelectedPod {
   /** `namespace/name` */
   readonly name: string;
@@ -141,7 +141,10 @@ class PolicyReader {
     };
   }
 
-  /** Allows only the nameserver's port, because other servers listen at the same addresses. */
+  /**
+   * Returns what an egress rule allows to the built-in nameserver: at most port 53, because other servers listen at the
+   * same addresses.
+   */
   #toNameserver({ peers, ports }: Rule): Allowance[] {
     const { nameserver, family } = this.#view;
     if (nameserver === undefined) return [];

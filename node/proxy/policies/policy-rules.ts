@@ -32,7 +32,7 @@ export function policyParts(policies: readonly NetworkPolicy[], view: PolicyView
   ]);
 }
 
-/** Returns the rules of a selected pod, which always reaches itself. */
+/** Returns the rules of a pod that policies select. They always let the pod reach itself. */
 function podPart({ name: pod, address, policies }: SelectedPod, family: Family): RulePart {
   const { ip } = familyKeywords[family];
   const chains: Record<string, string[]> = {};

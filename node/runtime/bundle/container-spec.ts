@@ -18,9 +18,9 @@ export interface MachineLimits {
   readonly capabilities: readonly string[];
   readonly hasSeccomp: boolean;
   readonly hasAppArmor: boolean;
-  /** message queues are mounted at /dev/mqueue */
+  /** true if the machine has /dev/mqueue for POSIX message queues */
   readonly hasQueues: boolean;
-  /** the lowest value that this runtime may set */
+  /** the lowest oom_score_adj that this runtime may set */
   readonly oomScoreAdjMin: number;
   /** the CPU architecture as Node.js names it, e.g. `x64` */
   readonly architecture: string;
@@ -55,7 +55,8 @@ export interface ContainerSpecInput {
 const defaultPath = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /**
- * Returns the pod's command, or else that of the image. If the pod sets a command, the image's arguments do not apply.
+ * Returns the container's command, or else that of the image. If the container sets a command, the image's arguments do
+ * not apply.
  */
 function argumentsOf({ command = [], args = [], image }: ContainerConfig, { Entrypoint, Cmd }: ImageConfig): string[] {
   const all =

@@ -26,7 +26,7 @@ async function deviceAt(hostPath: string, path: string): Promise<OciDevice | und
   };
 }
 
-/** Each container has its own terminals and shared memory. */
+/** Entries of /dev that are not taken from the machine, because each container has its own. */
 const ownFolders = ['pts', 'shm', 'mqueue', 'fd'];
 const ownDevices = ['console', 'ptmx'];
 

@@ -33,7 +33,7 @@ export function podIdsOf({ usernsOptions }: Partial<NamespaceOption> = {}): PodI
   return users;
 }
 
-/** For the OCI configuration of a container in the user namespace at `path`. */
+/** Returns the parts of an OCI configuration that put a container into the user namespace at `path`. */
 export function inUserNamespace(path: string, ids: PodIds) {
   const { first, count } = ids;
   const mappings = [{ containerID: 0, hostID: first, size: count }];

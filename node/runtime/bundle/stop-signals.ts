@@ -16,7 +16,7 @@ export function signalOf(number: number): string {
   return named[number] ?? String(firstRealTime + number - named.length);
 }
 
-/** Returns CRI's number for an image's `SIGTERM`, `TERM`, `15` or `SIGRTMIN+3`, or 0 if CRI has none. */
+/** Returns CRI's number for an image's `SIGTERM`, `TERM` or `SIGRTMIN+3`. Returns 0 for others, including `15`. */
 export function signalNumberOf(text: string): number {
   const realTime = /^(?:SIG)?RTMIN(?:\+(\d+))?$/.exec(text);
   if (realTime !== null) return named.length + Number(realTime[1] ?? 0);

@@ -187,7 +187,7 @@ export class Containers {
     }
   }
 
-  /** Sends the image's stop signal, and SIGKILL after `graceMs`. Resolves when the container has ended. */
+  /** Sends the container's stop signal, and SIGKILL after `graceMs`. Resolves when the container has ended. */
   async stop(record: ContainerRecord, graceMs: number): Promise<void> {
     const running = this.#running.get(record.id);
     if (running === undefined) return;
@@ -299,7 +299,7 @@ export class Containers {
   }
 
   /**
-   * Adopts a container. If it was about to start when the last runtime was killed, it is either running or never will.
+   * Adopts a container. If the last runtime was killed while starting it, its pid file shows whether it ever ran.
    */
   async #takeOver(record: ContainerRecord): Promise<void> {
     const sandbox = this.#options.sandboxes.records.get(record.sandboxId);

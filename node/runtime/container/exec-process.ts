@@ -79,8 +79,8 @@ export class ExecProcess {
   }
 
   /**
-   * Kills the process, or else the command that launches it, and waits for that command to exit. Does not wait for
-   * output that the process' children still hold open.
+   * Kills the process, or the launching command if the process has no pid yet, and waits for that command to exit. Does
+   * not wait for output that the process' children still hold open.
    */
   async kill(): Promise<void> {
     const pid = Number(await readFile(join(this.#folder, `${this.#name}.pid`), 'utf8').catch(() => 0));

@@ -30,7 +30,7 @@ const begin = readFileSync(new URL('./start-supervisor.sh', import.meta.url), 'u
 export interface Ending {
   readonly code: number;
   readonly atMs: number;
-  /** the supervisor was killed, so the code is not the container's */
+  /** true if the supervisor was killed, so that the code is not the container's */
   readonly isLost: boolean;
 }
 
@@ -111,7 +111,7 @@ export class SupervisedProcess {
     await setTerminalSize(join(this.#options.folder, 'tty'), size);
   }
 
-  /** The container keeps running; its output waits for the next runtime. */
+  /** Detaches from the container, which keeps running. Its output stays in the pipes for the next runtime. */
   async release(): Promise<void> {
     this.#released.abort();
     for (const pipe of this.#pipes) pipe.pause();

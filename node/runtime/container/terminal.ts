@@ -39,7 +39,10 @@ export async function terminalNameIn(file: string): Promise<string | undefined> 
   return undefined;
 }
 
-/** The OCI runtime forwards the size to the container's terminal. Does nothing if the terminal is closed. */
+/**
+ * Resizes the terminal of script(1). The OCI runtime forwards the size to the container's terminal. Does nothing if the
+ * terminal is closed.
+ */
 export async function setTerminalSize(nameFile: string, { width, height }: TerminalSize): Promise<void> {
   const terminal = await terminalNameIn(nameFile);
   if (terminal === undefined) return;

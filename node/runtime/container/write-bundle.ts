@@ -44,7 +44,7 @@ export interface WriteBundleInput extends Pick<
 const withoutUsers =
   'root is the only user here and runs all containers: install uidmap, and give this user ids in /etc/subuid and /etc/subgid';
 
-/** Drops all capabilities, so that root has no more rights than the user that it replaces. */
+/** Drops all capabilities, for a container that runs as root only because its own user does not exist here. */
 const withoutCapabilities = (config: ContainerConfig): ContainerConfig => ({
   ...config,
   linux: {

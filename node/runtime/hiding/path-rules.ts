@@ -35,7 +35,7 @@ async function targetsOfLinks(folder: string, prefix: string): Promise<string[]>
   return targets.filter((path) => !isAtOrBelow(folder, path) && !isBelow(path, '/dev'));
 }
 
-/** `HiddenPaths` at one moment, without links. */
+/** A snapshot of `HiddenPaths` with all symlinks resolved. */
 export class PathRules {
   readonly paths: HiddenPaths;
 
@@ -58,7 +58,7 @@ export class PathRules {
     return PathRules.of(text ? (JSON.parse(text) as HiddenPaths) : { homes: [], hidden: [], shown: [] });
   }
 
-  /** `path` has no links. */
+  /** True if pods may not see `path`, which must contain no symlinks. */
   hides(path: string): boolean {
     const { homes, hidden, shown } = this.paths;
     if (path === '/' || shown.includes(path)) return false;

@@ -30,7 +30,7 @@ const ticks = 1e7;
 const ioBytes = 'blkio.throttle.io_service_bytes_recursive';
 const ioCount = 'blkio.throttle.io_serviced_recursive';
 
-/** The kernel's counters for a cgroup and its descendants. Times are nanoseconds; 0 means no limit. */
+/** The kernel's counters for a cgroup and its descendants. Times are nanoseconds. A limit of 0 means no limit. */
 const sources = {
   cpuNs: { v1: of('cpuacct', 'cpuacct.usage'), v2: at('cpu.stat', 'usage_usec', microseconds) },
   cpuUserNs: { v1: of('cpuacct', 'cpuacct.stat', 'user', ticks), v2: at('cpu.stat', 'user_usec', microseconds) },

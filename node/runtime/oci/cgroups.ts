@@ -62,7 +62,7 @@ export class Cgroups {
     const { cpu = {}, memory = {}, unified = {}, ...more } = resources;
     const { cpus, mems, ...shares } = cpu;
     const sets = { ...(cpus && { cpus }), ...(mems && { mems }) };
-    // every container has CPU shares, which are a relative weight and not a limit
+    // only a CPU quota counts as a requested limit: every container has CPU shares, which are only a weight
     const asked = { cpu: shares.quota ? { quota: shares.quota } : {}, cpuset: sets, memory };
     const heldUnified = Object.fromEntries(Object.entries(unified).filter(([name]) => has(name.split('.')[0] ?? '')));
     return {

@@ -1,5 +1,5 @@
 /**
- * The machine code for each value of `process.arch`. It ignores SIGCHLD, so that the kernel reaps processes, and then
+ * The machine code by `process.arch`. The program ignores SIGCHLD, so that the kernel reaps its children, and then
  * sleeps.
  */
 const programs: Readonly<Record<string, { readonly machine: number; readonly code: string }>> = {

@@ -62,7 +62,7 @@ export async function mountOverlay(
 
 const copyInto = (target: string, source: string) => runProgram(['cp', '-a', '--reflink=auto', `${source}/.`, target]);
 
-/** Copies the layers, for file systems on which overlayfs can only read, for example inside another container. */
+/** Copies the layers, for file systems that allow only a read-only overlay, as inside another container. */
 async function copyLayers(
   folder: string,
   root: string,
@@ -86,7 +86,7 @@ async function copyLayers(
 
 export interface RootOptions {
   readonly inUserNamespace: boolean;
-  /** all files get other owners; overlayfs can store that without copying their content */
+  /** true if the caller will chown all files. With `metacopy`, overlayfs then does not copy their content */
   readonly changesOwners?: boolean;
   readonly onCopy: (reason: string) => void;
 }

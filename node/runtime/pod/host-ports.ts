@@ -32,7 +32,10 @@ interface Route {
 
 const anyAddressFor = (podIp: string): string => (isIPv6(podIp) ? '::' : '0.0.0.0'); // each family has its own socket
 
-/** A wildcard UDP socket would reply from the address nearest to the client, and clients drop such replies. */
+/**
+ * Returns the node's addresses of the pod's family, to bind a UDP socket to each. A wildcard socket may reply from
+ * another address than the client sent to, and clients drop such replies.
+ */
 const eachAddressFor = (podIp: string): string[] =>
   Object.values(networkInterfaces())
     .flatMap((addresses = []) => addresses)

@@ -130,7 +130,7 @@ export class PodNetwork {
     return this.#addresses?.cidr;
   }
 
-  /** for the network namespaces of pods */
+  /** The sysctls that this network needs in each pod's network namespace. */
   get podSysctls(): Readonly<Record<string, string>> {
     return {
       ...(this.#gateways.some(({ isV6 }) => isV6) && sysctlsV6),
@@ -184,7 +184,7 @@ export class PodNetwork {
         `link add ${name} mtu ${this.#mtu} type veth peer name eth0 mtu ${this.#mtu} netns ${podNamespace}`,
         `link set ${name} master ${bridge} up`,
         ...addresses.map(routeTo),
-        // pods could reach each other by link-local addresses and bypass NetworkPolicies
+        // isolate the port, or pods could reach each other by link-local addresses and bypass NetworkPolicies
         ...(this.#gateways.some(({ isV6 }) => isV6) ? [`link set ${name} type bridge_slave isolated on`] : []),
       );
       await links(
@@ -221,7 +221,7 @@ export class PodNetwork {
     this.#addresses?.release(addresses);
   }
 
-  /** Removes its own network namespace. In the namespace of the process, the bridge stays for the next start. */
+  /** Removes the namespace that `own` created. After `current` it does nothing: the bridge stays for the next start. */
   async remove(): Promise<void> {
     if (this.#ownFolder !== undefined) await removeNamespaces(this.#ownFolder);
   }

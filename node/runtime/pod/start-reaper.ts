@@ -15,7 +15,10 @@ interface ReaperOptions {
   readonly users?: ReturnType<typeof inUserNamespace>;
 }
 
-/** Starts the init process of a pod whose containers share a PID namespace. It ends when `id` is removed. */
+/**
+ * Starts the init process of a pod whose containers share a PID namespace. It runs as the OCI container `id`, and ends
+ * when that container is removed.
+ */
 export async function startReaper(
   commands: OciCommands,
   cgroups: Cgroups,

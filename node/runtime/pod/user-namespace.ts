@@ -6,7 +6,7 @@ import { runProgram } from '../run-program.ts';
 
 export type PodNamespace = 'network' | 'ipc';
 
-/** Makes the user namespace first. It owns the others then, so the pod's root can change them. */
+/** The script creates the user namespace first, so that it owns the other ones and the pod's root can change them. */
 const script = readFileSync(new URL('./make-user-namespace.sh', import.meta.url), 'utf8');
 
 /**

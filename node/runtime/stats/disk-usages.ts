@@ -29,7 +29,7 @@ export class DiskUsages {
     }
   }
 
-  /** Forgets all other folders. */
+  /** Forgets the sizes of all folders except these. */
   keepOnly(folders: ReadonlySet<string>): void {
     for (const folder of this.#known.keys()) if (!folders.has(folder)) this.#known.delete(folder);
   }

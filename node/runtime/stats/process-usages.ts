@@ -59,7 +59,7 @@ export class ProcessUsages {
   }
 }
 
-/** `stats`: contents of /proc/PID/stat. The kernel adds the CPU time of exited processes to their parents. */
+/** Sums the usage in these contents of /proc/PID/stat. CPU time includes that of children that have exited. */
 export function usageIn(stats: readonly string[]): ProcessUsage {
   let cpuNs = 0;
   let rssBytes = 0;

@@ -10,7 +10,7 @@ const loopback = ['127.0.0.1', '::1'];
 
 /**
  * kubectl half-closes the stream when its client disconnects, and sends nothing else.
- * So the server gets this long for the rest of its answer; containerd gives it one second.
+ * So the server in the pod gets this long for the rest of its answer; containerd gives it one second.
  */
 const lastAnswerMs = 5000;
 

@@ -49,7 +49,7 @@ const commandProtocols = [...newCommandProtocols, 'channel.k8s.io', 'base64.chan
 const tunnelProtocol = 'SPDY/3.1+portforward.k8s.io';
 /** A channel number is one byte, and each port uses two channels. */
 const portsMax = 127;
-/** in order of preference */
+/** The WebSocket subprotocols for each kind of stream, in order of preference. */
 const webSocketProtocols = {
   exec: commandProtocols,
   attach: commandProtocols,

@@ -19,7 +19,7 @@ export interface CsiDriversOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly nodeName: string;
-  /** the kubelet's folder, in which drivers put their sockets into `plugins_registry` */
+  /** the kubelet's folder. Drivers put their registration sockets into its subfolder `plugins_registry` */
   readonly dataDir: string;
   readonly node: () => Node | undefined;
 }
@@ -101,7 +101,10 @@ export class CsiDrivers {
     this.#watch([]);
   }
 
-  /** Watches the folders anew, because one may have been replaced. After a failure, the regular checks are enough. */
+  /**
+   * Watches the folders anew, because one may have been replaced. If a watch fails, the periodic scans still find new
+   * sockets.
+   */
   #watch(folders: readonly string[]): void {
     const before = this.#watchers;
     this.#watchers = folders.flatMap((folder) => {

@@ -8,7 +8,7 @@ import type { VolumeCapability } from './csi-proto.ts';
 
 /** A volume that a pod needs from a driver: a persistent one, or one in the pod's spec. */
 export interface WantedVolume {
-  /** the name of the folder below the pod's */
+  /** the name of the PersistentVolume or of the inline volume. It also names the volume's folder in the pod's folder */
   readonly name: string;
   readonly source: CSIPersistentVolumeSource;
   /** undefined if the volume is in the pod's spec */
@@ -39,8 +39,8 @@ export function capabilityOf(
 }
 
 /**
- * True if the volume's files get the pod's fsGroup. By default, this needs a volume with one writer and a known file
- * system.
+ * True if the volume's files get the pod's fsGroup. By default, this needs the access mode ReadWriteOnce or
+ * ReadWriteOncePod, and an `fsType`.
  */
 export function takesGroup(driver: CSIDriver | undefined, { source, mode }: WantedVolume): boolean {
   const policy = driver?.spec.fsGroupPolicy ?? 'ReadWriteOnceWithFSType';
@@ -77,7 +77,10 @@ async function tokensOf(pod: Pod, driver: CSIDriver | undefined, sources: PodSou
   return Object.keys(tokens).length === 0 ? {} : { [tokensKey]: JSON.stringify(tokens) };
 }
 
-/** Returns the data about the pod for the driver, in addition to the volume's attributes and secrets. */
+/**
+ * Returns the pod information and service account tokens that the CSIDriver object asks for. The caller adds them to
+ * the volume's own attributes and secrets.
+ */
 export async function podContext(
   pod: Pod,
   driver: CSIDriver | undefined,

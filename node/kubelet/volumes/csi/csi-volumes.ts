@@ -89,7 +89,8 @@ function inlineOf(pod: Pod, { name, csi }: Volume): WantedVolume {
 
 /**
  * A driver may trust the attributes of persistent volumes, which only administrators write.
- * So it must allow inline volumes explicitly.
+ * Any pod's author can write those of an inline volume, so this throws unless the driver explicitly allows inline
+ * volumes.
  */
 function checkLifecycleMode({ wanted, driver }: Mounting): void {
   const mode = wanted.claim === undefined ? 'Ephemeral' : 'Persistent';
@@ -169,7 +170,7 @@ export class CsiVolumes {
     }
   }
 
-  /** Returns undefined if the volume belongs to no claim or no driver. */
+  /** Returns the claim and its bound volume. Undefined unless the pod's volume is a claim bound to a CSI volume. */
   async #claimed(pod: Pod, volume: Volume): Promise<ClaimedVolume | undefined> {
     const { sources } = this.#options;
     const name = claimNameOf(pod, volume);
@@ -218,7 +219,10 @@ export class CsiVolumes {
     };
   }
 
-  /** Records the volume before it is mounted, so that a restarted kubelet can unmount it. */
+  /**
+   * Stages the volume if the driver needs that. It first records the volume, so that a restarted kubelet can unmount
+   * it.
+   */
   async #stage(pod: Pod, podDir: string, mounting: Mounting): Promise<void> {
     const { wanted, socket, stagingPath, targetPath } = mounting;
     const { source } = wanted;
