@@ -80,6 +80,8 @@ export class DiskStats {
     const known = this.#pods.get(uid);
     if (known && this.#options.clock.monotonicMs() - known.readMs < maxAgeMs) return known;
     const disk = await this.#read(pod);
+    // deleted pods would stay forever
+    for (const [other, { readMs }] of this.#pods) if (disk.readMs - readMs >= keptMs) this.#pods.delete(other);
     this.#pods.set(uid, disk);
     return disk;
   }
@@ -108,10 +110,5 @@ export class DiskStats {
       ...(volumes.length > 0 && { volume: volumes }),
       'ephemeral-storage': { ...limits, usedBytes: total('usedBytes'), inodesUsed: total('inodesUsed') },
     };
-  }
-
-  /** Forgets deleted pods. */
-  keepOnly(uids: ReadonlySet<string>): void {
-    for (const uid of this.#pods.keys()) if (!uids.has(uid)) this.#pods.delete(uid);
   }
 }
