@@ -28,7 +28,7 @@ export interface BodyStep extends StepResource {
 export interface EncodingInput {
   readonly form: Form;
   readonly json: string;
-  /** set if the object is an item of this list in protobuf */
+  /** the list's kind, if the object is encoded as an item of a protobuf list */
   readonly list?: GroupVersionKind;
 }
 

@@ -25,7 +25,7 @@ export function setTrustingContext(server: Pick<Server, 'setSecureContext'>, opt
   server.setSecureContext(options);
   if (options.ca === undefined) return;
   const own = server as unknown as ServerContext;
-  // clients can resume sessions only if this name stays the same
+  // clients can resume sessions only if `sessionIdContext` stays the same
   const { sessionIdContext } = own;
   own._sharedCreds = trustingContext({ honorCipherOrder: true, ...options, sessionIdContext });
 }

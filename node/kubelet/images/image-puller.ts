@@ -33,7 +33,7 @@ export function pullPolicyOf(container: Container): string {
   return tag === 'latest' ? 'Always' : 'IfNotPresent';
 }
 
-/** Reads the secrets that exist. A pull may succeed without the others. */
+/** Reads the pod's pull secrets. A missing one causes only a warning, because the pull may succeed without it. */
 async function pullSecrets({ pod, sources, event }: PullContext): Promise<Secret[]> {
   const { imagePullSecrets = [] } = pod.spec ?? {};
   const names = imagePullSecrets.flatMap(({ name }) => (name ? [name] : []));
@@ -84,7 +84,7 @@ export interface PullContext {
   readonly sources: PodSources;
   readonly nowMs: () => number;
   readonly event: (type: 'Normal' | 'Warning', reason: string, message: string) => void;
-  /** if true, no registry can be reached, and a local image suffices for every pull policy */
+  /** if true, no registry can be reached, so a local image is used even with the pull policy `Always` */
   readonly isOffline?: boolean;
 }
 

@@ -31,7 +31,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
   };
   const security = (securityContext: LinuxContainerSecurityContext) => ({ linux: { securityContext } });
 
-  await t.test('a container has the name, the files and the limits of its pod', async (t) => {
+  await t.test('a container gets its hostname, user, working directory and memory limit', async (t) => {
     const lines = await output('hostname; cat /etc/hostname; echo $HOSTNAME; id -u; pwd; ls /proc | grep -c "^[0-9]"');
     t.match(lines, /^once\nonce\nonce\n0\n\/\n[2-4]\n$/);
     // if root is the only mapped user, it stands in for all users
@@ -130,23 +130,26 @@ export async function testOciRuntime(t: Test): Promise<void> {
     },
   );
 
-  await t.test('a container that uses up its memory is OOMKilled; a missing program is named', async (t) => {
-    const linux = { resources: { memoryLimitInBytes: 16 * 1024 * 1024 } };
-    const greedy = containerOf(limitsMemory ? 'x=$(yes | head -c 200000000)' : 'false', { linux });
-    const { containerId, podSandboxId } = await startContainer(node.client, podNamed('greedy', logs), greedy);
-    await ended(containerId);
-    t.match(await statusOf(containerId), { reason: limitsMemory ? 'OOMKilled' : 'Error' });
-    t.equal(node.runtime.shortcomings.all.has('memory'), !limitsMemory, 'a limit that is not enforced is reported');
-    const config = containerOf('', { command: ['/nothing'] });
-    const made = await node.client.call('CreateContainer', { podSandboxId, config });
-    await t.rejects(node.client.call('StartContainer', made), { message: /\/nothing.*no such file/i });
-    t.hasStrict(await statusOf(made.containerId), {
-      state: containerState.exited,
-      exitCode: 128,
-      reason: 'StartError',
-    });
-    await node.client.call('RemovePodSandbox', { podSandboxId });
-  });
+  await t.test(
+    'a container that uses up its memory is OOMKilled; the start error names a missing executable',
+    async (t) => {
+      const linux = { resources: { memoryLimitInBytes: 16 * 1024 * 1024 } };
+      const greedy = containerOf(limitsMemory ? 'x=$(yes | head -c 200000000)' : 'false', { linux });
+      const { containerId, podSandboxId } = await startContainer(node.client, podNamed('greedy', logs), greedy);
+      await ended(containerId);
+      t.match(await statusOf(containerId), { reason: limitsMemory ? 'OOMKilled' : 'Error' });
+      t.equal(node.runtime.shortcomings.all.has('memory'), !limitsMemory, 'a limit that is not enforced is reported');
+      const config = containerOf('', { command: ['/nothing'] });
+      const made = await node.client.call('CreateContainer', { podSandboxId, config });
+      await t.rejects(node.client.call('StartContainer', made), { message: /\/nothing.*no such file/i });
+      t.hasStrict(await statusOf(made.containerId), {
+        state: containerState.exited,
+        exitCode: 128,
+        reason: 'StartError',
+      });
+      await node.client.call('RemovePodSandbox', { podSandboxId });
+    },
+  );
 
   await t.test('ExecSync answers with output and exit code, and kills a command that times out', async (t) => {
     const { containerId, podSandboxId } = await startContainer(

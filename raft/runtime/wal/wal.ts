@@ -143,7 +143,10 @@ export class Wal {
     this.#running ??= this.#run();
   }
 
-  /** Deletes segments without entries above `index`. Call it only after a mark that starts the log there is durable. */
+  /**
+   * Deletes the segments that have no entries above `index`. The caller must first sync a snapshot mark that moves the
+   * log's start to `index`.
+   */
   async releaseTo(index: LogIndex): Promise<void> {
     let removed = false;
     while (this.#segments.length > 1 && this.#segments[1]!.firstIndex <= index + 1) {
@@ -230,8 +233,9 @@ export class Wal {
    */
   #syncedWrite(): DiskFile['writevSynced'] {
     const { fsync, diskFault, faultPoint } = this.#options;
-    const alone = fsync && diskFault === undefined && faultPoint === undefined && this.#unsyncedFrom === this.#size;
-    return alone ? this.#handle.writevSynced : undefined;
+    const canCombine =
+      fsync && diskFault === undefined && faultPoint === undefined && this.#unsyncedFrom === this.#size;
+    return canCombine ? this.#handle.writevSynced : undefined;
   }
 
   async #write(group: readonly Queued[], syncedWrite: DiskFile['writevSynced']): Promise<void> {

@@ -17,7 +17,7 @@ export const noObserver: ApplyObserver = {
   auth() {},
 };
 
-/** Applies an entry in memory, like a running member. */
+/** Replays an entry offline and in memory, as a running member would apply it. */
 export function applyEntry(state: StoreState, { type, index, term, data }: Entry): void {
   if (index <= state.appliedIndex) return;
   state.appliedIndex = index;
