@@ -113,24 +113,26 @@ const setUps: Readonly<Record<string, readonly AnyObject[]>> = {
     ...workload(),
     service({ ports: [{ port: 9090, protocol: 'TCP' }] }),
   ],
-  'a port for a feature that is off': [
+  'a Service with a second, named target port that its pods do not declare': [
     ...workload(),
     service({ ports: ['http', 'metrics'].map((targetPort, port) => ({ port, targetPort, protocol: 'TCP' })) }),
   ],
-  'a Service for standbys of a single database': [
+  'a Service that selects standby pods, while the database has only its primary': [
     ...workload({ kind: 'StatefulSet', podLabels: { role: 'primary' } }),
     service({ selector: { ...labels, role: 'replica' } }),
   ],
   "an operator's Service that waits for its pods": [custom({}), service({}, ownedBy('Database', 'main'))],
   'a Service that monitors a hosted control plane': [service({ clusterIP: 'None' }, { namespace: 'kube-system' })],
-  'a Service without a selector that only holds settings': [service({ selector: undefined, clusterIP: 'None' })],
+  'a headless Service with neither a selector nor endpoints': [service({ selector: undefined, clusterIP: 'None' })],
   'a Service for the pods of a Job that has ended': [
     service(),
     job(conditions('Complete', 'True'), { template: { metadata: { labels } } }),
   ],
   'an ExternalName outside the cluster': [service({ externalName: 'db.example.com' })],
   'an ExternalName of another cluster': [service({ externalName: 'db.data.svc.clusterset.local' })],
-  'an address of an optional Service': workload({ container: { args: ['--traces=jaeger.tracing.svc:4317'] } }),
+  'a container argument that names a Service that does not exist': workload({
+    container: { args: ['--traces=jaeger.tracing.svc:4317'] },
+  }),
   'pods that deny all ingress': [...served, policy('Ingress')],
   'pods that deny all egress': [...served, policy('Egress')],
   'a policy for clients that run only at night': [
@@ -154,11 +156,11 @@ const setUps: Readonly<Record<string, readonly AnyObject[]>> = {
       },
     }),
   ],
-  'a budget that protects a single pod': [
+  'a disruption budget that protects a single pod': [
     ...workload(),
     budget({ observedGeneration: 1, disruptionsAllowed: 0, currentHealthy: 1, desiredHealthy: 1, expectedPods: 1 }),
   ],
-  'a budget for a disabled component': [budget({})],
+  'a disruption budget that selects no pods': [budget({})],
   'an autoscaler at its maximum': [
     ...workload(),
     autoscaler(conditions('ScalingLimited', 'True', { reason: 'TooManyReplicas' })),

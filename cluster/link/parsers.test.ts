@@ -51,7 +51,7 @@ void t.test('a mutated token is either refused or well-formed', (t) => {
   t.end();
 });
 
-void t.test('tables and addresses with any value replaced are refused', (t) => {
+void t.test('machine tables and address records with any one invalid value are refused', (t) => {
   const machine = { name: 'a', key: k1, replicas: [1], nodes: [2], isLearner: false, isFirst: true };
   const samples = [
     [isTable, { id: k1, version: 1, machines: [machine], removed: [k2] }],

@@ -19,7 +19,7 @@ const routes = new PacketRoutes([
   { to: 'c', ranges: rangesOf({ podCidr: '10.244.3.0/24', addresses: ['10.95.0.4'] }) },
 ]);
 
-void t.test('a packet goes to the machine with its pod or node', (t) => {
+void t.test('a packet is routed to the machine that hosts its destination pod or node', (t) => {
   const addresses = [
     '10.244.2.9',
     '10.95.0.3',

@@ -2,7 +2,10 @@ import t from 'tap';
 import { healingObstacle } from './healing-obstacle.ts';
 import type { MemberView } from './healing-obstacle.ts';
 
-/** Takes a letter for each member: leader, follower, old term, no leader, damaged, stopped, or a joining learner. */
+/**
+ * Takes a letter for each member: `L` leader, `f` follower, `o` in an old term, `n` knows no leader, `d` damaged,
+ * `s` stopped, `j` a joining learner.
+ */
 function obstacleOf(letters: string, alarms: string[] = []): string | undefined {
   const all = letters.split('').map((letter, i) => ({ letter, name: `r${i + 1}` }));
   const members = all.map(({ letter, name }) => ({

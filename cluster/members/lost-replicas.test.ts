@@ -58,12 +58,12 @@ void t.test('lostReplicas: in an older version’s cluster, all replicas count a
 });
 
 const majorities: readonly [string, number, number[], number[], boolean][] = [
-  ['none of three', 3, [], [], true],
-  ['one of three', 3, [], [2], true],
-  ['two of three', 3, [], [2, 3], false],
-  ['two of five', 5, [], [1, 5], true],
-  ['one of the two that remain after a removal', 3, [1], [2], false],
-  ['the only one', 1, [], [1], false],
+  ['none of three replicas', 3, [], [], true],
+  ['one of three replicas', 3, [], [2], true],
+  ['two of three replicas', 3, [], [2, 3], false],
+  ['two of five replicas', 5, [], [1, 5], true],
+  ['one of the two replicas that remain after a removal', 3, [1], [2], false],
+  ['the only replica', 1, [], [1], false],
 ];
 
 for (const [name, replicas, removed, lost, isLeft] of majorities) {

@@ -86,7 +86,7 @@ void t.test('chooseSurvivor chooses the survivor with the later term', (t) => {
 });
 
 const refusals: readonly [string, readonly (readonly [string, Given | string])[], RegExp][] = [
-  ['nothing is left', [['a', 'gone']], /No member has usable data\. Restore a backup/],
+  ['no member has usable data', [['a', 'gone']], /No member has usable data\. Restore a backup/],
   [
     'a quorum is left',
     [

@@ -30,7 +30,7 @@ function firstViolation(
   return undefined;
 }
 
-void t.test('no command breaks a rule, on any machine at any moment', (t) => {
+void t.test('no random sequence of commands and faults breaks one of the five rules', (t) => {
   const completed = new Set<string>();
   t.equal(firstViolation(first, last, [], completed), undefined);
   t.equal(firstViolation(7860, 7860, []), undefined, 'a machine loses its disk during its interrupted removal');

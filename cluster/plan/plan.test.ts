@@ -238,7 +238,7 @@ void t.test('plan refuses to start if a majority has lost its data', (t) => {
   t.end();
 });
 
-void t.test('plan refuses a change of the replicas that cannot work', (t) => {
+void t.test('plan refuses to scale down to a removed replica, or to scale while an older version runs', (t) => {
   const removed = { ...stopped, members: { 'replica-1': 'removed' } } as const;
   t.throws(() => plan({ config: sized(1) }, removed), /replica-1 was removed. First run `kuorum member add replica-1`/);
   const older = { ...stopped, processes: run(all), older: ['front', 'node-1'] };

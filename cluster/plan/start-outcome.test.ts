@@ -5,9 +5,9 @@ const members = ['replica-1', 'replica-2', 'replica-3'];
 const cases: readonly [string, boolean, readonly string[], boolean][] = [
   ['one of three replicas', false, ['replica-2'], true],
   ['a replica and all nodes', false, ['replica-2', 'node-1', 'node-2'], true],
-  ['a majority', false, ['replica-2', 'replica-3'], false],
+  ['a majority of the replicas', false, ['replica-2', 'replica-3'], false],
   ['the balancer', false, ['front'], false],
-  ['anything on the first start', true, ['node-1'], false],
+  ['a node of a new cluster', true, ['node-1'], false],
 ];
 
 for (const [name, isNew, failing, goesOn] of cases) {

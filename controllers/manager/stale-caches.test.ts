@@ -86,7 +86,7 @@ void t.test('an owner of a kind that is not served yet does not count as deleted
   await eventually('the owner is looked up', () => asked > 2);
   test.ok(store.find(secrets, 'default', 'kept'));
   server.intercept = () => undefined;
-  await eventually('an owner that is really gone', () => !store.find(secrets, 'default', 'kept'));
+  await eventually('deleted once the owner is known to be gone', () => !store.find(secrets, 'default', 'kept'));
 });
 
 void t.test('a token is not deleted while its new service account is missing from the cache', async (test) => {

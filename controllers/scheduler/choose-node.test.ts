@@ -256,7 +256,7 @@ for (const [name, nodes, pods, wanted, expected] of cases) {
 
 void t.test('pods of a service spread over hosts by default', (t) => {
   const service: Service = { metadata: { name: 's', namespace: 'default' }, spec: { selector: { app: 'a' } } };
-  // the other pods on n2 and n3 make them look no emptier than n1
+  // n2 and n3 get unrelated pods, so that all nodes are equally full and only spreading decides
   const pods = [on('n1'), on('n2', { labels: { app: 'x' } }), on('n3', { labels: { app: 'x' } })];
   t.equal(outcomesOf(cacheOf([node('n1'), node('n2'), node('n3')], pods, [service]), pod()), 'n2 n3');
   t.end();
@@ -348,7 +348,7 @@ void t.test('a pod gets a node that can use its volumes', (t) => {
     ['a claim that already has a selected node', ['chosen'], 'a1'],
     ['a free volume', ['disk'], 'b1'],
     ['one volume, two claims', ['disk', 'disk-2'], "3 node(s) didn't find available persistent volumes to bind"],
-    ['apart', ['on-a2', 'in-b'], "didn't match PersistentVolume's node affinity"],
+    ['two claims that need different zones', ['on-a2', 'in-b'], "didn't match PersistentVolume's node affinity"],
     ['an unbound Immediate claim', ['now'], 'available: pod has unbound immediate PersistentVolumeClaims.'],
     [
       'unbound immediate claim next to a lost one',
@@ -403,6 +403,6 @@ void t.test('a node accepts as many volumes of a CSI driver as its CSINode allow
   t.equal(place(using('a'), on('n1', using('a', 'b')), on('n2', using('b'))), 'n1', 'pods share a volume');
   const full = [on('n1', using('a', 'b')), on('n2', using('c'))];
   t.equal(place(using('new'), ...full), '0/2 nodes are available: 2 node(s) exceed max volume count.');
-  t.equal(place({}, ...full), 'n1 n2', 'other pods do not count');
+  t.equal(place({}, ...full), 'n1 n2', 'a pod without volumes fits on both nodes');
   t.end();
 });

@@ -287,7 +287,7 @@ void t.test('an event that makes an unschedulable pod fit wakes the pod', (t) =>
       if (fits && !isWoken) t.fail(`seed ${seed}, step ${step}: ${before.message} ${JSON.stringify(events)}`);
     }
   }
-  t.ok(fitted > 20, `${fitted} came to fit`);
-  t.ok(slept > 20, `${slept} were left alone`);
+  t.ok(fitted > 20, `${fitted} pods became schedulable`);
+  t.ok(slept > 20, `${slept} pods were not woken`);
   t.end();
 });

@@ -63,7 +63,7 @@ void t.test('a pod that fits on no node reports why, and is bound when there is 
   t.equal(get('big').spec?.nodeName, 'n2');
 });
 
-void t.test('a failed binding is retried, and the pod’s resources are free in the meantime', async (t) => {
+void t.test('a failed binding is retried', async (t) => {
   const { create, isBound, server } = await cluster(t, ['n1']);
   let refusals = 1;
   server.intercept = (_, path) =>
@@ -73,7 +73,7 @@ void t.test('a failed binding is retried, and the pod’s resources are free in 
   t.ok(refusals < 0);
 });
 
-void t.test('a binding that finally fails wakes the pods that needed its resources', async (t) => {
+void t.test('a binding that fails permanently wakes the pods that needed its resources', async (t) => {
   const { create, get, isBound, server } = await cluster(t, ['n1']);
   server.intercept = (_, path) =>
     path.endsWith('/pods/gone/binding') ? new FakeStatus(404, 'NotFound', 'pods "gone" not found') : undefined;
@@ -83,7 +83,7 @@ void t.test('a binding that finally fails wakes the pods that needed its resourc
   t.equal(get('next').spec?.nodeName, 'n1');
 });
 
-void t.test('hundreds of pods per second are bound without overloading a node', async (t) => {
+void t.test('400 pods fill 20 nodes exactly, without overloading one', async (t) => {
   const names = Array.from({ length: 20 }, (_, i) => `n${i}`);
   const { create, isBound, server } = await cluster(t, names);
   const startedMs = systemClock.monotonicMs();
@@ -192,7 +192,7 @@ void t.test('an unschedulable pod is tried again after each change that may help
     };
     const term = { topologyKey: 'zone', ...selectors };
     const podAntiAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [term] };
-    const shy = await refused('it keeps away', {}, { affinity: { podAntiAffinity } });
+    const shy = await refused('anti-affinity blocks it', {}, { affinity: { podAntiAffinity } });
     store.patch(namespaces, '', 'other', { metadata: { labels: { team: 'y' } } }, '');
     await eventually('anti-affinity ignores the other team', () => isBound(shy));
   });

@@ -14,7 +14,7 @@ import { scheduledCluster } from './testing/scheduled-cluster.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 
-/** Starts an extender on loopback, and returns the file that names it. */
+/** Starts an extender on loopback, and returns the text of a scheduler configuration that uses it. */
 async function extender(test: Test, fields: string, answer: (verb: string, body: Body) => unknown): Promise<string> {
   const reply = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const value = answer(request.url?.split('/').at(-1) ?? '', (await json(request)) as Body);

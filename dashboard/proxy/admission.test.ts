@@ -24,7 +24,7 @@ const cases = [
   { name: 'no Host', headers: {}, isAllowed: false },
 ];
 
-void t.test('fileRefusal serves only pages of the dashboard', (t) => {
+void t.test('fileRefusal refuses a foreign Host, and requests from other sites except followed links', (t) => {
   for (const { name, headers, isAllowed } of cases) t.equal(fileRefusal(headers, 9100) === undefined, isAllowed, name);
   t.equal(fileRefusal({ host: '127.0.0.1' }, 80), undefined, 'browsers omit port 80');
   t.end();

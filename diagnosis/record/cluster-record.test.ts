@@ -72,7 +72,7 @@ void t.test('a write without a visible difference is not recorded as a change, a
   t.end();
 });
 
-void t.test('addPast puts the changes of another record before its own', (t) => {
+void t.test('addPast inserts another record’s changes as the earlier history of this record', (t) => {
   const kind = 'deployments.apps';
   const { record: past, at: pastAt } = recordAt();
   const first = deployment('web', 1);

@@ -95,7 +95,7 @@ async function garbage(t: Test, ports: readonly number[], client: WireClient): P
       Buffer.from('POST /v3/kv/put HTTP/1.1\r\n'),
     ];
     caller.socket.write(Buffer.concat([starts[i % starts.length] ?? preface, bytes]));
-    if (i % 100 === 0) await answers(t, client, `beside garbage ${i}`);
+    if (i % 100 === 0) await answers(t, client, `during garbage ${i}`);
   }
   await answers(t, client, 'after garbage');
   for (const caller of callers) await caller.hangUp();
@@ -146,10 +146,10 @@ void t.test('a member without TLS survives invalid input', async (t) => {
       for (const { socket } of batch) socket.write(Buffer.concat([preface, emptySettings]));
     }
     t.comment(`${count} connections`);
-    await answers(t, client, 'beside all of them');
+    await answers(t, client, 'while all connections are open');
     t.ok(
       callers.every(({ ended }) => !ended),
-      'all stay',
+      'all connections stay open',
     );
     await Promise.all(callers.map((caller) => caller.hangUp()));
     await answers(t, client, 'after they hung up');
@@ -213,7 +213,7 @@ void t.test('a member with mutual TLS survives invalid input', async (t) => {
       t.not(await greet(port, foreign, ours.ca), '', `${name}: a certificate of another CA`);
       t.not(await greet(port, {}, ours.ca), '', `${name}: none`);
     }
-    await answers(t, client, 'after strangers');
+    await answers(t, client, 'after the refused clients');
   });
 
   await t.test('random bytes and plain HTTP on both ports do no harm', async (t) => {

@@ -59,7 +59,7 @@ void t.test('create, read, replace, patch and delete objects', async (t) => {
     namespace,
     body: changed(read, { data: { a: '2' } }),
   });
-  t.not(replaced.metadata?.resourceVersion, read.metadata?.resourceVersion, 'each change is a version of its own');
+  t.not(replaced.metadata?.resourceVersion, read.metadata?.resourceVersion, 'an update changes the resourceVersion');
   const conflict = await refusal(core.replaceNamespacedConfigMap({ name, namespace, body: read }));
   t.hasStrict(conflict, { httpCode: 409, kind: 'Status', status: 'Failure', reason: 'Conflict', code: 409 });
   t.match(conflict.message, /^Operation cannot be fulfilled on configmaps "cm": the object has been modified/);

@@ -15,7 +15,7 @@ const helms = ['helm', 'helm-3', 'helm-4'].flatMap((name) => {
 });
 const skip = (helms.length === 0 && 'helm not installed') || (kubectl === '' && 'kubectl not installed');
 
-/** Helm waits for ReplicaSets; a Deployment's ready count follows a moment later. */
+/** Polls, because Helm waits only for the ReplicaSet, and the Deployment's ready count follows a moment later. */
 const readyLike = (pattern: string): string => untilMatches('kubectl get deploy shop -o wide', pattern);
 
 /** `chart` is the path of the chart */
@@ -28,7 +28,7 @@ const steps = (chart: string): readonly Step[] => [
   ['kubectl get pod shop-migration', /Completed/],
   ['helm list', /shop\s+\S+\s+1\s[^]*deployed\s+shop-0\.1\.0\s+1\.0/],
   ['helm status shop', /STATUS: deployed/],
-  // the status may still change between the two reads of a diff
+  // retry, because an object's status may change between the two reads of a diff
   ['until helm get manifest shop | kubectl diff -f - > $HOME/diff; do sleep 0.5; done; echo the same', /^the same$/],
   [`helm upgrade shop ${chart} --set replicas=3,image=nginx:2 --wait --timeout 150s`, /REVISION: 2/],
   [readyLike('shop +3/3.*nginx:2'), /shop/],

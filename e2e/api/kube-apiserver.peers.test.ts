@@ -230,7 +230,7 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
     });
   });
 
-  await t.test('it compacts the store, and reads of compacted revisions fail with Expired', async (t) => {
+  await t.test('kube-apiserver compacts the store, and reads of compacted revisions fail with Expired', async (t) => {
     await eventually(
       'a compaction',
       async () => {
@@ -286,7 +286,7 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
     },
   );
 
-  await t.test('kill -9 of the leader under write load', async (t) => {
+  await t.test('writes continue after kill -9 of the store’s leader, and none is lost', async (t) => {
     const writer = countingWriter(apiserver.kubeconfig, 'counter');
     await eventually('it writes', () => writer.acknowledged.length >= 10, waitMsMax);
     const place = await view.leader();
@@ -300,9 +300,9 @@ void t.test('the real kube-apiserver on a store of three', { skip }, async (t) =
     );
     const first = writer.acknowledged.find(({ startedMs }) => startedMs > killedMs);
     t.comment(
-      `the first write begun after the kill is through after ${Math.round((first?.endedMs ?? 0) - killedMs)} ms`,
+      `the first write begun after the kill completed after ${Math.round((first?.endedMs ?? 0) - killedMs)} ms`,
     );
-    await eventually('and continues', () => writer.acknowledged.length >= before + 20, waitMsMax);
+    await eventually('writes continue', () => writer.acknowledged.length >= before + 20, waitMsMax);
     await writer.stop();
     t.strictSame(await writer.faults(), []);
     t.ok(apiserver.isAlive());

@@ -19,7 +19,7 @@ const versionSteps: readonly Step[] = [
   ['kubectl create deployment web --image=nginx:1 --replicas=2', /deployment.apps\/web created/],
   ['kubectl rollout status deploy/web --timeout=150s', /successfully rolled out/],
   ['kubectl get deploy,rs,pods,svc,cm,secret -o wide', /deployment.apps\/web +2\/2[^]*secret\/sec +Opaque +1/],
-  // its status may be written between the get and the apply
+  // retry, because the Deployment's status may be written between the get and the apply
   ['until kubectl get deploy web -o yaml | kubectl apply -f -; do sleep 0.5; done', /configured/],
   ['kubectl get cm cm -o yaml | sed "s/a: b/a: c/" | kubectl diff -f - | grep "^+  a"', /\+ {2}a: c/],
   ['EDITOR="sed -i s/nginx:1/nginx:2/" kubectl edit deploy web', /edited/],

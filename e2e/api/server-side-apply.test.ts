@@ -77,7 +77,7 @@ void t.test('kubectl apply --server-side', { skip: kubectl === undefined && 'kub
   t.teardown(end);
   tool.write('web.json', deployment('nginx:1'));
 
-  await t.test('creates, shows the managers of fields, and applies again', async (t) => {
+  await t.test('apply creates an object, records its field managers, and can be repeated', async (t) => {
     t.match(await tool.run('apply --server-side -f web.json'), { output: 'deployment.apps/web serverside-applied\n' });
     const shown = await tool.run('get deployment web -o yaml --show-managed-fields');
     t.match(shown.output, /managedFields:\n {2}- apiVersion: apps\/v1\n {4}fieldsType: FieldsV1\n/);
@@ -87,7 +87,7 @@ void t.test('kubectl apply --server-side', { skip: kubectl === undefined && 'kub
     t.equal((await tool.run('apply --server-side -f web.json')).code, 0);
   });
 
-  await t.test('names the conflicting manager, and takes over the fields when forced', async (t) => {
+  await t.test('apply names the conflicting manager, and takes over the fields when forced', async (t) => {
     t.equal((await tool.run('scale deployment web --replicas=5')).code, 0);
     const refused = await tool.run('apply --server-side -f web.json');
     t.equal(refused.code, 1);
@@ -108,7 +108,7 @@ void t.test('kubectl apply --server-side', { skip: kubectl === undefined && 'kub
     t.equal((await tool.run('get deployment web -o jsonpath={..image}')).output, 'nginx:1');
   });
 
-  await t.test('migrates objects of client-side apply', async (t) => {
+  await t.test('server-side apply takes over an object that client-side apply created', async (t) => {
     tool.write('conf.json', configMap({ a: '1', b: '1' }));
     t.match(await tool.run('apply -f conf.json'), { output: 'configmap/conf created\n' });
     t.match((await tool.run('apply view-last-applied configmap/conf')).output, /a: "1"\n {2}b: "1"/);
@@ -130,7 +130,7 @@ void t.test('kubectl apply --server-side', { skip: kubectl === undefined && 'kub
     t.equal((await tool.run('apply -f conf.json')).code, 0, 'client-side apply works again');
   });
 
-  await t.test('a dry run of the server shows the result', async (t) => {
+  await t.test('a server-side dry run shows the result, and stores nothing', async (t) => {
     tool.write('conf.json', configMap({ a: '3' }));
     const dry = await tool.run('apply --server-side --force-conflicts --dry-run=server -o json -f conf.json');
     t.equal((JSON.parse(dry.output) as { data: { a: string } }).data.a, '3');
@@ -138,7 +138,7 @@ void t.test('kubectl apply --server-side', { skip: kubectl === undefined && 'kub
   });
 });
 
-void t.test('@kubernetes/client-node applies', async (t) => {
+void t.test('@kubernetes/client-node applies an object, and overrides a conflict only when forced', async (t) => {
   const { server, end } = await start();
   t.teardown(end);
   const config = new KubeConfig();

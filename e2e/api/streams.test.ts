@@ -19,6 +19,7 @@ const transports: readonly (readonly [name: string, env: Readonly<Record<string,
   ['SPDY', { KUBECTL_REMOTE_COMMAND_WEBSOCKETS: 'false', KUBECTL_PORT_FORWARD_WEBSOCKETS: 'false' }],
 ];
 
+/** Longer than the 16 KiB that Node.js allows for request headers by default. */
 const longerThanNodesHeaders = 'a'.repeat(20_000);
 
 void t.test('exec on the embedded runtime fails with the reason', { skip: noKubectl }, async (t) => {

@@ -26,7 +26,7 @@ const configMaps = '/api/v1/namespaces/default/configmaps';
 const sizes = [0, 100, 16_000, 20_000, 64_000, 70_000, 300_000];
 const sizeMax = 3_000_000;
 
-// reads take a moment, so that clients can leave before their answers begin
+// delay the store's reads, so that clients can disconnect before their answers begin
 const store = new MemoryEtcd().client();
 const range: typeof store.range = (request) => sleep(8).then(() => store.range(request));
 const api = await startTestServer({
@@ -123,7 +123,7 @@ await t.test('HTTP/1.1: a large request that arrives during a large answer gets 
   const body = JSON.stringify({ metadata: { name: 'b' }, data: { b: 'b'.repeat(200_000) } });
   const list = `${head('GET', `${configMaps}/a`)}\r\n`;
   const socket = connect({ ...place, port: api.server.port, ca: api.ca.cert });
-  // more than the buffers of both sides hold
+  // the answers to these requests are larger than the socket buffers of both sides
   socket.write(list.repeat(12));
   await once(socket, 'readable');
   await sleep(200);

@@ -95,7 +95,7 @@ void t.test('a port in use is reported, and nothing is created', async (t) => {
     close();
   }
   t.notOk(existsSync(join(cluster.dataDir, 'cluster.json')));
-  t.equal((await cluster.tryRun(...up, '--port', '0')).code, 0, 'a free one is found');
+  t.equal((await cluster.tryRun(...up, '--port', '0')).code, 0, '--port 0 finds a free port');
 });
 
 void t.test('each invalid API request gets one Status, and no data is lost', async (t) => {
@@ -204,7 +204,12 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
     for (const [name, args, message] of commandLines) refused(t, await cluster.tryRun(...args), message, name);
     t.equal((await cluster.status()).replicas[0]?.pid, pid, 'the replica was left alone');
     await cluster.run('stop', 'replica-1');
-    refused(t, await cluster.tryRun('kill', '1'), /replica-1 is not running; start it with/, 'kill of what is stopped');
+    refused(
+      t,
+      await cluster.tryRun('kill', '1'),
+      /replica-1 is not running; start it with/,
+      'killing a stopped replica',
+    );
     await cluster.run('start', 'replica-1');
     await keeps(t);
   });
@@ -218,7 +223,7 @@ function segmentOf(): string {
 }
 
 void t.test('a damaged log is repaired or refused', async (t) => {
-  await t.test('a last record cut off by a crash is repaired', async (t) => {
+  await t.test('a replica starts although a crash cut off the last record of its log', async (t) => {
     await cluster.run('kill', 'replica-1');
     const segment = segmentOf();
     const bytes = readFileSync(segment);

@@ -106,7 +106,7 @@ void t.test('KUBECONFIG selects the cluster, but not for `kuorum reset`', async 
   t.match(await tryIn('.', 'reset --yes', env), { code: 1, stderr: /no cluster in/ });
 });
 
-void t.test('a copy of the project never changes the original', async (t) => {
+void t.test('commands in a copy of the project never change the original’s cluster', async (t) => {
   for (const copy of ['copy', 'other']) cpSync(at('shop'), at(copy), { recursive: true });
   t.match(await tryIn('copy', 'down'), { code: 1, stderr: /a copy of .*shop/ });
   t.match(await tryIn('copy', 'up --detach'), { code: 1, stderr: /whose cluster is running/ });

@@ -46,7 +46,8 @@ pages: 7
 `;
 
 void t.test('kuorum run gives a command a cluster of its own', async (t) => {
-  // use a short path, because Kuorum puts a socket in another folder if its path would be too long
+  // Keep the path short: Kuorum moves a socket whose path is too long out of the cluster's folder, to a `kuorum-*.sock`
+  // file that `folders()` could count.
   const temporary = mkdtempSync(join(tmpdir(), 'run-'));
   t.teardown(() => rmSync(temporary, { recursive: true, force: true }));
   const folders = (): string[] => readdirSync(temporary).filter((name) => name.startsWith('kuorum-'));
@@ -71,7 +72,7 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     t.strictSame(folders(), []);
   });
 
-  await t.test('a failed command leaves a recording, which opens as a cluster', async (t) => {
+  await t.test('a failed command leaves a recording, which `kuorum replay` serves as a cluster', async (t) => {
     const failing = kuorumProgram([...shell, 'cat; exit 7']);
     const result = await execute(failing.command, failing.args, {
       env: { ...failing.env, TMPDIR: temporary },

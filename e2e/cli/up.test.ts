@@ -86,7 +86,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
   const upArguments = ['up', ...size, '--port', `${cluster.port}`, '--data-dir', dataDir];
 
   await t.test(
-    'prints one line per component, the kubeconfig and three commands; Ctrl-C stops every process',
+    '`up` prints one line per component, the kubeconfig and three commands; Ctrl-C stops every process',
     async (t) => {
       t.match(await dryRun(t, upArguments, dataDir), /1\. save the settings of a new cluster\n[^]* start replica-1\n/);
       const up = new Foreground(upArguments);
@@ -102,7 +102,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
       const again = await kuorum(upArguments);
       t.equal(again.code, 0, 'a second up waits until all is ready, and leaves it running');
       t.match(again.stdout, /✓ replica-1 +was running[^]*The cluster was already running and stays up/);
-      t.strictSame(pidsOf(await cluster.status()), pidsOf(status), 'and disturbs nothing');
+      t.strictSame(pidsOf(await cluster.status()), pidsOf(status), 'a second up restarts no process');
 
       t.equal(await up.stop('SIGINT'), 0);
       t.match(up.output, /SIGINT: stopping\nStopped\. The data is kept/);
@@ -123,7 +123,7 @@ void t.test('kuorum up in the foreground, down, reset', async (t) => {
     t.strictSame(pidsOf(await cluster.status()), []);
   });
 
-  await t.test('ends when another command stops the cluster', async (t) => {
+  await t.test('`up` in the foreground exits when another command stops the cluster', async (t) => {
     const up = new Foreground(upArguments);
     t.teardown(() => up.stop('SIGKILL'));
     await up.printed(/replicas 1\/1/);

@@ -57,7 +57,7 @@ void t.test('five replicas', async (t) => {
       const read = await answered(() => rest.request('GET', `${path}/counter`, { timeoutMs }));
       t.ok(read.status >= 500, `the read is refused: ${read.status} ${String(read.json['message'])}`);
       t.equal(read.json['kind'], 'Status');
-      t.comment(`told after ${Math.round(performance.now() - startedMs)} ms`);
+      t.comment(`refused after ${Math.round(performance.now() - startedMs)} ms`);
       await cluster.until(
         'no replica says that it is healthy',
         ({ replicas }) => !replicas.some((replica) => replica.health === 'healthy'),

@@ -29,7 +29,7 @@ void t.test('`up` heals two of five replicas', async (t) => {
   flipBit('replica-1');
   rmSync(join(cluster.dataDir, 'replica-4', 'raft'), { recursive: true });
   await cluster.run('up', '--detach');
-  t.equal(healings(await cluster.until('all replicas hold the same', converged)), 'healed - - healed -');
+  t.equal(healings(await cluster.until('the replicas have converged', converged)), 'healed - - healed -');
   t.equal((await cluster.run('member', 'list')).match(/voter/g)?.length, 5);
   t.strictSame(setAside(), ['replica-1', 'replica-4']);
 });

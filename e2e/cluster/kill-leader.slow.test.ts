@@ -33,7 +33,7 @@ void t.test('a cluster of three survives kill -9, pauses and the end of all proc
     }
     t.comment(`measured: outage: median ${rounded([median(outagesMs)])}, worst ${rounded([Math.max(...outagesMs)])}`);
     const boundMs = Math.round(electionTimeoutMs + extraWrites * usualWriteMs(writers));
-    // a busy machine makes some outages long, but a slow election makes all of them long
+    // check the shortest outage: a busy machine makes some outages long, but a slow election makes all of them long
     t.ok(Math.min(...outagesMs) <= boundMs, `the shortest outage takes at most ${boundMs} ms`, { outagesMs });
     await cluster.until('the replicas have converged', converged);
   });
@@ -50,7 +50,7 @@ void t.test('a cluster of three survives kill -9, pauses and the end of all proc
     // a busy machine may cause extra elections
     t.ok(
       last?.name !== outage.replica || (last.term ?? 0) > (next?.term ?? 0),
-      'the killed replica leads again only in a later term',
+      'the paused replica leads again only in a later term',
       { next, last },
     );
     const boundMs = Math.round(5 * electionTimeoutMs + extraWrites * usualWriteMs(writers));

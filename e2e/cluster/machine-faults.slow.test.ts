@@ -25,7 +25,7 @@ void t.test('a cluster of several machines', { skip: machinesSkipReason(), timeo
   for (const machine of [b, c]) await machine.ok('cat >cluster.yaml', 'nodes: {count: 0}');
   await d.ok('cat >cluster.yaml', 'nodes: {runtime: simulated}');
 
-  await step('one machine opens no port; an unused invitation closes it again (kubernetes#86936)', async (t) => {
+  await step('a lone machine has no outside port, also after its invitation expires (kubernetes#86936)', async (t) => {
     const outside = "ss -Hltn | grep -vE '127.0.0.1|::1' | wc -l";
     t.equal(await a.ok(outside), '0');
     const line = await a.ok('kuorum invite --ttl 1s');
@@ -85,7 +85,7 @@ void t.test('a cluster of several machines', { skip: machinesSkipReason(), timeo
   });
 
   await step('each machine upgrades while the others keep the majority', async (t) => {
-    // with another copy of Node.js, Kuorum counts as another installation
+    // run a copy of the Node.js binary, so that `kuorum upgrade` sees a different installation
     const upgrade = 'mkdir -p next; cp -nL bin/node next/; PATH=~/next:$PATH kuorum upgrade';
     await c.ok('kuorum stop replica-5');
     t.match((await b.run(upgrade)).stderr, /would cost the majority, because replica-5 is not healthy/);
@@ -162,7 +162,7 @@ void t.test('a cluster of several machines', { skip: machinesSkipReason(), timeo
     t.equal((await d.ok('kubectl get configmaps -o name')).match(/write-/g)?.length, writes);
   });
 
-  await step('a dead machine is removed with one command, and gets nothing when it returns (k3s#10408)', async (t) => {
+  await step('a dead machine is removed with one command, and is refused when it returns (k3s#10408)', async (t) => {
     t.match(await d.ok('kuorum machine remove a'), /^Removed a with replica-1, node-1\./);
     await a.boot();
     t.match((await a.run('kuorum up --detach')).stderr, /this machine was removed from the cluster/);

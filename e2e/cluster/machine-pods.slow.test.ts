@@ -61,7 +61,7 @@ void t.test('pods on several machines', { skip: machinesSkipReason(), timeout },
 
   await step("the guide's session works", (t) => play(t, guide.slice(0, leaving)));
 
-  await step('image load serves all machines, also one that joins later', async (t) => {
+  await step('a loaded image reaches all machines, including one that joins later', async (t) => {
     await a.ok('kubectl delete deployment hello');
     const layout = await buildImages(join(a.home, 'box'), { shell: shellLayer }, [
       { names: ['box:1'], layers: ['shell'], config: {} },

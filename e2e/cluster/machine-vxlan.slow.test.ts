@@ -39,7 +39,7 @@ void t.test('the kernel carries the packets of pods', { skip: machinesSkipReason
     t.equal(await call(from!, to!), addresses[from!], `${from} to ${to}`);
 
   await b.ok('kuorum pause link');
-  t.equal(await call('a', 'b'), addresses['a'], 'no process of Kuorum is in between');
+  t.equal(await call('a', 'b'), addresses['a'], 'packets bypass the paused link process');
   await b.ok('kuorum kill link && kuorum start link');
   b.changeAddress('198.51.100.22');
   t.equal(await call('a', 'b'), addresses['a'], 'after a restart of the link, at another address');

@@ -25,7 +25,7 @@ void t.test('replicas are replaced, removed and added while a client keeps writi
     t.match(refused.stderr, /replica-2 was not started, because it has lost its data .*`kuorum replace replica-2`/);
     t.match(await cluster.run('replace', 'replica-2'), /replica-2 replaced; ready after/);
     await cluster.until('the replicas have converged', converged);
-    t.strictSame(asideOf('replica-2'), [], 'the data of the old one is deleted');
+    t.strictSame(asideOf('replica-2'), [], 'the old member’s data is deleted');
     t.equal((await cluster.run('member', 'list')).match(/voter/g)?.length, 3);
   });
 

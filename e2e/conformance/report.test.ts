@@ -121,7 +121,7 @@ void t.test('setOf puts a test into one set at most', async (t) => {
   t.strictSame(Object.keys(cases).map(setOf), Object.values(cases));
 });
 
-void t.test('runInLanes runs each test once, serial ones alone, and stops between batches', async (t) => {
+void t.test('runInLanes runs each test once, serial ones alone, and can stop between batches', async (t) => {
   const names = ['a [Serial]', ...Array.from({ length: 60 }, (_, i) => `t${i}`)];
   const done: string[] = [];
   let running = 0;

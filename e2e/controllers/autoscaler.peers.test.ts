@@ -92,7 +92,7 @@ interface Outcome {
   readonly steps: readonly string[];
 }
 
-/** The decisions of a controller, without times. */
+/** Returns the controller's decisions for each autoscaler, without timestamps. */
 async function outcomes(cluster: Cluster): Promise<Record<string, Outcome>> {
   const scales = new Map(
     (await items<Deployment>(cluster, deployments)).map(({ metadata, spec }) => [metadata?.name, spec?.replicas]),

@@ -1,4 +1,4 @@
-/** `cloud: external`, as docs/guides/cloud-providers.md tells authors of providers to try it. */
+/** Tests `cloud: external` with the steps that docs/guides/cloud-providers.md gives to authors of providers. */
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

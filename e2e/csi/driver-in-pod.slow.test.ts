@@ -28,7 +28,7 @@ const driver = 'disks.kuorum.test';
 const source = fileURLToPath(new URL('disk-driver.ts', import.meta.url));
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** The driver runs with this machine's programs. */
+/** The driver's pod chroots into the host's file system, to use the host's Node.js and tools. */
 const driverPod = {
   apiVersion: 'v1',
   kind: 'Pod',

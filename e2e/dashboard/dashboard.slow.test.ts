@@ -73,7 +73,7 @@ void t.test('the dashboard of a running cluster', { skip: skipUnlessInstalled('c
     input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: causes.map(({ object }) => object) }),
   });
 
-  await t.test('finds five causes why a pod does not start', async (t) => {
+  await t.test('the dashboard explains five different reasons why a pod does not start', async (t) => {
     for (const { says, shows } of causes) {
       await page.getByRole('button', { name: says }).click();
       await page.locator('.evidence', { hasText: shows }).waitFor();
@@ -81,13 +81,13 @@ void t.test('the dashboard of a running cluster', { skip: skipUnlessInstalled('c
     }
   });
 
-  await t.test('merges the logs of a workload, and follows them', async (t) => {
+  await t.test('the dashboard shows the logs of a workload’s pods', async (t) => {
     await page.evaluate("location.hash = '#/object/deployments.apps/default/crash?tab=logs'");
     await page.locator('.lines', { hasText: 'the password is missing' }).waitFor();
     t.pass('the log is there');
   });
 
-  await t.test('shows the cluster as it was before a change', async (t) => {
+  await t.test('the dashboard shows the cluster as it was before a change', async (t) => {
     await cluster.kubectl(['delete', 'deployment', 'no-room']);
     await page.evaluate("location.hash = '#/changes'");
     const change = page.locator('.change.deleted', { hasText: 'no-room' });
@@ -99,7 +99,7 @@ void t.test('the dashboard of a running cluster', { skip: skipUnlessInstalled('c
     t.pass('it is gone now');
   });
 
-  await t.test('replays a rollout', async (t) => {
+  await t.test('the dashboard replays a rollout', async (t) => {
     await page.evaluate("location.hash = '#/object/deployments.apps/default/no-config?tab=rollout'");
     await page.locator('.event', { hasText: 'It was created' }).waitFor();
     await page.getByRole('slider').press('End');
@@ -107,7 +107,7 @@ void t.test('the dashboard of a running cluster', { skip: skipUnlessInstalled('c
     t.strictSame(await barriersOf(page), []);
   });
 
-  await t.test('every view works with a screen reader, in light and dark', async (t) => {
+  await t.test('axe finds no accessibility violation in any view, in light and dark mode', async (t) => {
     for (const colorScheme of ['light', 'dark'] as const) {
       // reduce motion, because axe would otherwise measure colours during a transition
       await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
@@ -118,7 +118,7 @@ void t.test('the dashboard of a running cluster', { skip: skipUnlessInstalled('c
       }
     }
   });
-  await t.test('shows who leads, and how another replica takes over', async (t) => {
+  await t.test('the dashboard shows the leader, and its successor after a kill or a partition', async (t) => {
     await page.evaluate("location.hash = '#/replicas'");
     const leader = page.locator('tr.leader');
     await leader.waitFor();

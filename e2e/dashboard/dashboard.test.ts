@@ -24,7 +24,7 @@ void t.test('a page of the dashboard', { skip: skipUnlessInstalled('chromium') }
   const link = dashboard.newLink();
   const { page, faults } = await openPage(browser, link);
 
-  await t.test('says what is wrong, and shows the wrong field after a click', async (t) => {
+  await t.test('the dashboard names a problem, and shows the wrong field after a click', async (t) => {
     await page.getByRole('button', { name: /web cannot start: its image does not exist/ }).click();
     await page.locator('.marked', { hasText: 'image: web:9' }).waitFor();
     await page.locator('.events', { hasText: markup }).waitFor();
@@ -32,7 +32,7 @@ void t.test('a page of the dashboard', { skip: skipUnlessInstalled('chromium') }
     t.notOk(page.url().includes('link'), 'the URL contains no secret');
   });
 
-  await t.test('finds an object, and scales it after a dry run', async () => {
+  await t.test('the dashboard finds a Deployment by name, and scales it after a dry run', async () => {
     await page.keyboard.press('Control+k');
     await page.getByRole('combobox', { name: 'Name, kind or namespace' }).fill('cart');
     await page.getByRole('option', { name: /Deployment in shop/ }).waitFor();

@@ -70,8 +70,8 @@ for (const release of etcdReleases) {
     t.teardown(() => other.close());
     t.strictSame(await contentOf(other), before, 'a real etcd serves the same');
 
-    await other.call('KV/Put', { key: bytes('k1'), value: bytes('theirs'), lease: 77n }); // 28
-    await other.call('KV/DeleteRange', { key: bytes('k2') }); // 29
+    await other.call('KV/Put', { key: bytes('k1'), value: bytes('theirs'), lease: 77n }); // revision 28
+    await other.call('KV/DeleteRange', { key: bytes('k2') }); // revision 29
     const after = await contentOf(other);
     const back = join(directory, 'theirs.db');
     await succeed(kuorum(['snapshot', 'save', back, '--endpoints', etcd.urls[0]!]));
@@ -157,8 +157,8 @@ for (const release of etcdReleases) {
       t.teardown(() => etcd.stop());
       const client = new TestClient(etcd.urls[0]!);
       t.teardown(() => client.close());
-      await client.call('KV/Put', { key: bytes('a'), value: bytes('1') }); // 2
-      await client.call('KV/DeleteRange', { key: bytes('a') }); // 3
+      await client.call('KV/Put', { key: bytes('a'), value: bytes('1') }); // revision 2
+      await client.call('KV/DeleteRange', { key: bytes('a') }); // revision 3
       await client.call('KV/Compact', { revision: 3, physical: true });
       const cases: [string, () => Promise<unknown>, number][] = [
         ['nothing-left', () => Promise.resolve(), 3],

@@ -145,7 +145,7 @@ void t.test('a running cluster takes new certificates, including those of a new 
 
   // first all members trust both CAs, then they use the new certificate, then they drop the old CA
   folder.write('ca.crt', `${old.cert}\n${next.cert}`);
-  await succeeds('the new authority counts', 'foreign', 'get', 'k');
+  await succeeds('the new CA is trusted', 'foreign', 'get', 'k');
   folder.pair('server', await next.tlsFor('server-2'));
   for (const url of cluster.urls) {
     await eventually(
@@ -155,7 +155,7 @@ void t.test('a running cluster takes new certificates, including those of a new 
   }
   folder.write('ca.crt', next.cert);
   await eventually('the old CA is distrusted', async () => (await run('client', 'get', 'k')).code !== 0);
-  await succeeds('the new one is not', 'foreign', 'put', 'k', '2');
+  await succeeds('the new CA is still trusted', 'foreign', 'put', 'k', '2');
   await succeeds('the members reach each other', 'foreign', 'endpoint', 'health', '--cluster');
   folder.write('server.crt', 'broken');
   t.equal(

@@ -99,7 +99,7 @@ void t.test('etcd3 on a store of three', async (t) => {
     const loss = new Promise((resolve) => lost.once('lost', resolve));
     await etcd.leaseClient.leaseRevoke({ ID: id });
     await lost.keepaliveOnce().catch(() => {});
-    t.match(await within(loss, 'the loss is told'), { message: /is expired or revoked/ });
+    t.match(await within(loss, 'the loss is reported'), { message: /is expired or revoked/ });
   });
 
   await t.test('locks: one client holds the lock, and another is refused and gets it later', async (t) => {
@@ -112,7 +112,7 @@ void t.test('etcd3 on a store of three', async (t) => {
 
   await t.test('watchers: from now, from a revision, of a prefix, of deletions only', async (t) => {
     const all = await etcd.watch().prefix('w/').create();
-    // etcd3's `ignore` passes only the events that it is given
+    // despite its name, etcd3's `ignore('delete')` delivers only the deletions
     const one = await etcd.watch().key('w/a').ignore('delete').create();
     const allEvents = eventsOf(all);
     const oneTold = eventsOf(one);
@@ -215,7 +215,7 @@ void t.test('etcd3 on a store of three', async (t) => {
     const hosts = store.urls.slice(1);
     const strangers = hosts.map((host) => new Etcd3({ hosts: host }));
     t.teardown(() => strangers.forEach((stranger) => stranger.close()));
-    /** the change reaches each member a moment later */
+    /** Waits for all members, because each applies a change of authentication a moment later. */
     const untilAll = (what: string, refuse: boolean): Promise<void> =>
       eventually(what, async () => {
         const asked = strangers.map((stranger) => stranger.get('r/1').then(() => false, String));

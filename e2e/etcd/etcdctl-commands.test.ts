@@ -88,7 +88,7 @@ async function commands(t: Test, program: string): Promise<void> {
     t.pass();
   });
 
-  await t.test('lock: a second waits for the first; a command runs while it is held', async (t) => {
+  await t.test('lock runs a command under the lock, and a second client waits for the first', async (t) => {
     t.match(await etcdctl('lock gate echo held'), /held/);
     const first = runInBackground('lock gate');
     await first.prints(/^gate\/[0-9a-f]+\n/m);

@@ -112,7 +112,7 @@ void t.test('etcdctl adds, promotes and removes members as in its documentation'
   t.match(second.output(), /the member has been permanently removed from the cluster/);
   const again = member(2, '--initial-cluster-state', 'existing');
   await eventually('m2 exits again', () => again.child.exitCode !== null);
-  t.equal(await again.ended, 1, 'and does not start again');
+  t.equal(await again.ended, 1, 'the removed member does not start again');
   t.match(again.output(), /kuorum: the member has been permanently removed from the cluster/);
   t.equal(await etcdctl('put', 'k', 'v2'), 'OK', 'the other continues alone');
 });

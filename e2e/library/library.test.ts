@@ -101,7 +101,7 @@ void t.test('with controllers: false, only the API server runs, and it accepts p
   const { items } = await client.resource(leases).list({ namespace: 'kube-system' });
   t.notOk(items.some(({ metadata }) => /^kube-(controller-manager|scheduler)$/.test(metadata?.name ?? '')));
   t.match(await client.request('GET', '/api/v1/nodes'), { items: { length: 0 } });
-  await t.rejects(client.request('GET', '/apis/batch/v1'), { code: 404 }, 'as its flag says');
+  await t.rejects(client.request('GET', '/apis/batch/v1'), { code: 404 }, 'the flag has disabled batch/v1');
 });
 
 void t.test('startCluster refuses impossible options, and leaves no folder', async (t) => {
@@ -155,7 +155,7 @@ void t.test('a cluster ends with its program, even if the program is killed', as
   t.equal(processStateOf(child.pid ?? 0), 'gone');
 });
 
-void t.test('a program learns that its cluster has ended during the start', async (t) => {
+void t.test('startCluster rejects if the cluster’s process is killed during the start', async (t) => {
   const program = `
     const starting = require(${JSON.stringify(path)}).startCluster({ nodes: 0 });
     const stop = () => require('node:child_process').spawnSync('pkill', ['-P', String(process.pid)]);

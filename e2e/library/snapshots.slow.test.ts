@@ -105,7 +105,7 @@ async function contentOf(client: KubeClient): Promise<string[]> {
 }
 
 for (const replicas of [1, 3] as const) {
-  void t.test(`after random changes, restore brings back a cluster of ${replicas}`, async (t) => {
+  void t.test(`after random changes, restore returns to the snapshot (replicas: ${replicas})`, async (t) => {
     const cluster = await startCluster({ replicas, nodes: 1, runtime: 'simulated' });
     t.teardown(() => cluster.stop());
     const client = createKubeClient(loadKubeconfig(cluster.kubeconfig));

@@ -134,7 +134,7 @@ void t.test('a new cluster begins with a saved snapshot', async (t) => {
   const client = createKubeClient(loadKubeconfig(cluster.kubeconfig));
   t.teardown(() => client.close());
   const book = await client.request<KubeObject>('GET', books);
-  await eventually('the node has the pods of the old one', async () => {
+  await eventually('the pods of the snapshot are ready', async () => {
     const { items } = await client.resource(pods).list({ namespace: 'default' });
     const uids = [...items.filter(isReady), book].map(({ metadata }) => metadata?.uid);
     return saved.uids.every((uid) => uids.includes(uid));

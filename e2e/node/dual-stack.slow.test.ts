@@ -56,7 +56,7 @@ async function answerOutside(t: Test): Promise<void> {
   }
 }
 
-/** Prints its addresses, and for each URL of its arguments the status of the answer. */
+/** Prints the pod's addresses, and then the HTTP status of each URL in its arguments. */
 const client = `
 const { get } = require(process.env.SCHEME === 'https' ? 'node:https' : 'node:http');
 const ask = (url, family) =>

@@ -106,8 +106,8 @@ else {
     const [pod = ''] = (await kubectl('get pods -o name')).split('\n');
     const fromPod = async (host: string, at: number): Promise<string> =>
       (await cluster.kubectl(['exec', pod, '--', process.execPath, '-e', askFromPod, host, String(at)])).trim();
-    t.equal(await fromPod(second, port), 'Hello', 'pods reach it, including its own backend pod');
-    t.equal(await fromPod(nodeAddresses[1] ?? '', nodePort), 'Hello', 'and NodePorts');
+    t.equal(await fromPod(second, port), 'Hello', 'a backend pod reaches its own load balancer');
+    t.equal(await fromPod(nodeAddresses[1] ?? '', nodePort), 'Hello', 'a pod reaches a NodePort');
     t.equal(await fromPod(second, 9), 'ECONNREFUSED');
     t.equal(await fromPod('127.0.0.1', 8080), 'Hello', 'localhost is still the pod');
     t.equal(await fromPod('127.0.0.1', port), 'ECONNREFUSED');

@@ -22,7 +22,7 @@ void t.test(
     const seen = { '/metrics': yes, '/metrics/resource': yes, '/stats/summary': yes };
     t.strictSame(await codes(metrics), { ...seen, '/configz': no, '/pods': no, '/healthz': no });
     t.strictSame((await codes(configuration))['/configz'], yes);
-    t.equal((await ask(node, '/metrics', '')).code, 401, 'nobody');
+    t.equal((await ask(node, '/metrics', '')).code, 401, 'no token');
     t.equal((await ask(node, '/metrics', `${metrics}x`)).code, 401, 'an invalid token');
     t.match(await ask(node, '/pods', metrics), {
       text: 'Forbidden (user=system:serviceaccount:default:metrics, verb=get, resource=nodes, subresource(s)=[pods proxy])',

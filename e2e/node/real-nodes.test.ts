@@ -135,7 +135,7 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
     return now?.state === 'running' && now.pid !== before;
   });
   await kuorum('kill', 'router', ...at);
-  t.match(await boundary(), { state: /^stopped$/, stopReason: /kuorum kill/ }, 'unless it was killed by a command');
+  t.match(await boundary(), { state: /^stopped$/, stopReason: /kuorum kill/ }, 'after `kuorum kill` it stays stopped');
   await kuorum('start', 'boundary', ...at);
   t.hasStrict(await boundary(), { state: 'running' });
   t.equal(one()?.pid, pid, 'containers keep running meanwhile');
@@ -147,7 +147,7 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
 
   await kuorum('down', ...at);
   t.strictSame([...sleeper(), ...processesWith(dataDir)], [], 'down leaves no process');
-  t.notMatch(readFileSync('/proc/self/mountinfo', 'utf8'), dataDir, 'and no mount');
+  t.notMatch(readFileSync('/proc/self/mountinfo', 'utf8'), dataDir, 'down leaves no mount');
   await kuorum('reset', ...at);
   t.notOk(existsSync(dataDir), 'reset deletes files of all users');
 }

@@ -96,7 +96,7 @@ void t.test('a running cluster renews its certificates without a restart', async
   t.equal(log.status, 200, log.text);
   t.equal((await cluster.status()).replicas[0]?.pid, before, 'the replica was not restarted');
 
-  await t.test('the balancer renews them by itself', async (t) => {
+  await t.test('the balancer’s periodic task renews certificates that expire soon', async (t) => {
     await shorten(layout);
     const renewal = certificateRenewal(layout, silentLog, 100);
     t.teardown(() => renewal.stop());
@@ -105,7 +105,7 @@ void t.test('a running cluster renews its certificates without a restart', async
     await eventually('all certificates are renewed', () => names.every(isNew), 60_000);
   });
 
-  await t.test('a key without its certificate is replaced together with it', async (t) => {
+  await t.test('a key that does not match its certificate is replaced, and so is the certificate', async (t) => {
     writeFileSync(join(layout.pkiDir, 'scheduler.key'), readPair(layout.pkiDir, 'admin').key);
     t.strictSame(await ensurePki(layout), ['scheduler']);
     t.strictSame(await ensurePki(layout), []);

@@ -68,7 +68,7 @@ async function requestFor(name: string, subject: string, signerName: string, usa
 const kubeletSigner = 'kubernetes.io/kube-apiserver-client-kubelet';
 const kubeletUsages = ['digital signature', 'client auth'];
 
-void t.test('certificates, roles and tokens of the controllers', async (t) => {
+void t.test('controllers sign certificates, aggregate roles and manage tokens', async (t) => {
   const { admin, clientOf, signing } = await start(t);
   const statusOf = async (name: string) => (await admin.resource(requests).get(name)).status;
   const issued = async (name: string): Promise<X509Certificate> => {

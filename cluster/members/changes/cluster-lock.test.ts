@@ -7,7 +7,7 @@ import { withClusterLock, changeCluster } from './cluster-lock.ts';
 const dir = mkdtempSync(join(tmpdir(), 'kuorum-alone-'));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
 
-void t.test('withClusterLock: a second command waits for the first, then fails with its process ID', async (t) => {
+void t.test('withClusterLock waits for the lock, and names the holder’s process ID if it times out', async (t) => {
   const done: string[] = [];
   let end = (): void => {};
   const ended = new Promise<void>((resolve) => (end = resolve));

@@ -9,7 +9,7 @@ const node = (name: string, labels = {}, annotations = {}, spec = {}): Node => (
   spec,
 });
 
-void t.test('planNodes removes surplus nodes of the cluster, and no others', (t) => {
+void t.test('planNodes removes surplus nodes only if `kuorum up` manages them', (t) => {
   const ofFleet = { metadata: { name: 'node-60', annotations: { 'kuorum.dev/volumes-folder': '' } } };
   const ofUser = { metadata: { name: 'node-3', annotations: { 'kuorum.dev/volumes-folder': '/k/volumes' } } };
   const all = [node('node-1'), node('node-2'), ofFleet, ofUser, { metadata: { name: 'node-4' } }];

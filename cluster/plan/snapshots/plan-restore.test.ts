@@ -70,7 +70,11 @@ void t.test('planRestore leaves heartbeats unchanged', (t) => {
   const cases: Readonly<Record<string, readonly [now: Content, snapshot: Content, plan: readonly string[]]>> = {
     'the Lease of a node that joined later': [{ 'leases/kube-node-lease/n': lease(2) }, {}, []],
     "an operator's renewed Lease": [{ 'leases/d/operator': lease(2) }, { 'leases/d/operator': lease(1) }, []],
-    'the Lease of an operator from this test': [{ 'leases/d/operator': lease(2) }, {}, ['-leases/d/operator']],
+    'an operator’s Lease that was created after the snapshot': [
+      { 'leases/d/operator': lease(2) },
+      {},
+      ['-leases/d/operator'],
+    ],
     'the addresses of API servers': [{ 'masterleases/1': 'x' }, { 'masterleases/2': 'x' }, []],
     'the heartbeat of a node': [{ 'minions/n': node(2) }, { 'minions/n': node(1) }, []],
     'a node that was cordoned': [

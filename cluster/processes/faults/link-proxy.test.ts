@@ -54,7 +54,7 @@ void t.test('a link in pass mode forwards bytes both ways', async (t) => {
   t.equal(client.received, 'hello');
 });
 
-void t.test('a dropping link closes nothing, and delivers held data when it passes again', async (t) => {
+void t.test('a link in drop mode closes nothing, and delivers the held data once it is in pass mode', async (t) => {
   const { link, dial } = await setUp(t);
   const before = await dial();
   before.socket.write('a');
@@ -70,7 +70,7 @@ void t.test('a dropping link closes nothing, and delivers held data when it pass
   t.strictSame([before.received, during.received], ['ab', 'c']);
 });
 
-void t.test('a delayed link keeps the order, also when the delay ends', async (t) => {
+void t.test('a link in delay mode keeps bytes in order, even across a switch to pass mode', async (t) => {
   const { link, dial } = await setUp(t);
   const client = await dial();
   link.set('delay', 60);

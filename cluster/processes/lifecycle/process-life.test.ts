@@ -28,7 +28,7 @@ void t.test('a component whose log is on a full disk keeps serving and stops on 
   const ended = new Promise((resolve) => child.once('exit', (code, signal) => resolve(signal ?? code)));
   const next = (): Promise<unknown> => Promise.race([new Promise((heard) => child.once('message', heard)), ended]);
   t.equal(await next(), 'ready');
-  await sleep(200); // the first line has failed
+  await sleep(200); // wait until the write of the first log line has failed
   child.send('go on');
   t.equal(await next(), 'served');
   child.kill('SIGTERM');

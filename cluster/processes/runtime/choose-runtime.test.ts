@@ -63,7 +63,7 @@ void t.test('a node that ran real containers is never simulated after a failure'
   t.strictSame(await runtimeForNode(layout, first, works), real);
   await t.rejects(runtimeForNode(layout, first, fails), /^node-1 has run real containers, but now .*the disk is full/);
   t.match(await runtimeForNode(layout, second, fails), { endpoint: 'embedded', note: /the disk is full/ });
-  t.strictSame(await runtimeForNode(layout, second, works), real, 'a node becomes real as soon as it can');
+  t.strictSame(await runtimeForNode(layout, second, works), real, 'a simulated node switches once the probe passes');
 });
 
 void t.test('an unusable runtime named in cluster.yaml is refused with the reason', async (t) => {

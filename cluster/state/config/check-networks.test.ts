@@ -8,7 +8,7 @@ const check =
   (): void =>
     checkNetworks({ network: { serviceCidr, podCidr, nodeCidr }, nodes: { count } });
 
-void t.test('checkNetworks refuses overlapping ranges, and names them', (t) => {
+void t.test('checkNetworks refuses and names ranges that overlap, are too small or differ in IP family', (t) => {
   const both = /network\.serviceCidr \(.*\) and network\.podCidr \(.*\) overlap/;
   t.throws(check('10.0.0.0/16', '10.0.0.0/16'), both, 'equal');
   t.throws(check('10.96.0.0/16', '10.0.0.0/8'), both, 'one within the other');
@@ -54,7 +54,7 @@ void t.test('nodes get a free range if cluster.yaml names none', (t) => {
   t.end();
 });
 
-void t.test('default ranges have the same families as a chosen one', (t) => {
+void t.test('default ranges get the IP families of the range that cluster.yaml sets', (t) => {
   const network = (source: string) => parseClusterConfig(`network: {${source}}`, 'c').network;
   const v4 = { podCidr: '10.244.0.0/16', serviceCidr: '10.96.0.0/16' };
   const v6 = { podCidr: 'fd00:10:244::/56', serviceCidr: 'fd00:10:96::/112' };

@@ -26,7 +26,7 @@ void t.test('ranges in flags override those of cluster.yaml, and the other range
   t.end();
 });
 
-void t.test('ranges of cluster.yaml do not change, and are refused if their families differ', (t) => {
+void t.test('without flags, the ranges of cluster.yaml are kept, and refused if their IP families differ', (t) => {
   const network = networkOf(`network: {serviceCidr: 10.96.0.0/16, podCidr: "${dual}"}`, {});
   t.equal(network.serviceCidr, '10.96.0.0/16');
   t.throws(() => checkNetworks({ network, nodes: { count: 1 } }), { message: /network\.serviceCidr .* for IPv4/ });

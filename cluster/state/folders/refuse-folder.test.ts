@@ -8,7 +8,10 @@ import { shellQuote } from '../../../base/text/shell-quote.ts';
 const root = mkdtempSync(join(tmpdir(), 'kuorum-folders-'));
 t.teardown(() => rmSync(root, { recursive: true, force: true }));
 
-/** `files`: a Kuorum log begins with `KUOR`, and an etcd log with a record's length. */
+/**
+ * Creates a folder with these files. Those under `raft/` begin like a Kuorum WAL, unless `name` is `damaged`. All
+ * others begin like an etcd WAL, with a record's length.
+ */
 function folder(name: string, ...files: readonly string[]): string {
   for (const file of ['', ...files]) {
     const path = join(root, name, file);

@@ -23,7 +23,7 @@ users:
     password: 00123
 `;
 
-void t.test('mergeEntry adds the cluster as current context; removeEntry leaves the file as it was', (t) => {
+void t.test('mergeEntry adds the cluster as current context; removeEntry removes it and keeps the rest', (t) => {
   const merged = mergeEntry(theirs, entry);
   t.hasStrict(parse(merged), {
     'current-context': 'kuorum',

@@ -68,7 +68,7 @@ void t.test('kubeconfigPaths equal kubectl’s, and the first existing file is w
   t.end();
 });
 
-void t.test('changeKubeconfig writes through a link, does not wait, and leaves no lock', (t) => {
+void t.test('changeKubeconfig follows a symlink, releases its lock, and fails if the file is locked', (t) => {
   const folder = join(dir, 'linked');
   mkdirSync(folder);
   const real = join(folder, 'real');

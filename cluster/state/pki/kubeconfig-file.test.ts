@@ -29,7 +29,7 @@ void t.test('certificates that are not yet valid are replaced, also in the kubec
   t.not(readFileSync(layout.kubeconfig, 'utf8'), edited);
 });
 
-void t.test('the kubeconfig has its EC key as EC PRIVATE KEY, even if an older version wrote it', async (t) => {
+void t.test('the kubeconfig’s key is an EC PRIVATE KEY block, and a key in the old format is converted', async (t) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-pki-'));
   t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));
   const layout = layoutOf({ ...parseClusterConfig('', 'cluster.yaml'), dataDir });

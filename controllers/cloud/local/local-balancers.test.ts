@@ -86,9 +86,9 @@ void t.test('nodeAddress gives each node with real containers its own address', 
   t.equal(nodeAddress(node('node-2', '10.95.0.3'), 6443), '127.25.43.2');
   t.equal(nodeAddress(node('node-2', '10.95.0.3'), 7443), '127.29.19.2', 'another cluster has other node addresses');
   t.equal(nodeAddress(node('node-2', '127.0.0.1'), 6443), undefined, 'nothing answers at a simulated node');
-  t.equal(nodeAddress(node('node-2', '::1'), 6443), undefined, 'also by IPv6');
+  t.equal(nodeAddress(node('node-2', '::1'), 6443), undefined, 'a simulated node with IPv6 gets none either');
   t.equal(nodeAddress(node('node-51', '10.95.0.52'), 6443), undefined, 'this address is a load balancer’s');
-  t.equal(nodeAddress(node('laptop', '192.0.2.7'), 6443), undefined, 'a node that somebody else runs');
+  t.equal(nodeAddress(node('laptop', '192.0.2.7'), 6443), undefined, 'a node that is not named node-N gets none');
   t.end();
 });
 

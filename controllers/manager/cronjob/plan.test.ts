@@ -55,7 +55,7 @@ void t.test('planStart starts a Job for the last due time, unless its deadline h
     ['Replace', cronJob({ schedule: '30 * * * *', concurrencyPolicy: 'Replace' }, running), '10:30:00', 3570],
     ['in its time zone', cronJob({ schedule: '0 16 * * *', timeZone: 'Asia/Kolkata' }), '10:30:00', 86370],
     ['no such zone', cronJob({ timeZone: 'Mars/Base' }), undefined, undefined, 'UnknownTimeZone'],
-    ['no schedule', cronJob({ schedule: 'soon' }), undefined, undefined, 'UnparseableSchedule'],
+    ['an invalid schedule', cronJob({ schedule: 'soon' }), undefined, undefined, 'UnparseableSchedule'],
     ['never due', cronJob({ schedule: '0 0 31 2 *' }), undefined, undefined, 'InvalidSchedule'],
     ['30 February', cronJob({ schedule: '0 0 30 2 *' }), undefined, undefined, 'InvalidSchedule'],
     [
@@ -70,8 +70,8 @@ void t.test('planStart starts a Job for the last due time, unless its deadline h
   for (const [name, of, due, waitSeconds, reason] of cases) {
     const plan = planStart(of, of.status ?? {}, nowMs, 'UTC');
     test.equal(plan.dueMs && new Date(plan.dueMs).toISOString().slice(11, 19), due, name);
-    test.equal(plan.waitMs, waitSeconds === undefined ? undefined : waitSeconds * 1000 + 100, `${name}: looks again`);
-    test.equal(plan.notes[0]?.reason, reason, `${name}: ${reason ?? 'nothing to say'}`);
+    test.equal(plan.waitMs, waitSeconds === undefined ? undefined : waitSeconds * 1000 + 100, `${name}: next check`);
+    test.equal(plan.notes[0]?.reason, reason, `${name}: ${reason ?? 'no event'}`);
   }
   test.end();
 });

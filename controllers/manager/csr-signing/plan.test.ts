@@ -60,7 +60,7 @@ const cases: [title: string, signer: string, asked: RequestedCertificate, usages
     ['digital signature'],
     'missing required usage for client certificate: client auth',
   ],
-  ['anything', signers.legacy, asked({ organizations: [] }), ['cert sign'], ''],
+  ['the legacy signer accepts any request', signers.legacy, asked({ organizations: [] }), ['cert sign'], ''],
 ];
 
 void t.test('signerProblem returns why a signer refuses a request', (t) => {

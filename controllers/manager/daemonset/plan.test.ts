@@ -62,7 +62,7 @@ void t.test('planDaemons creates and deletes pods so that each selected node has
     ],
     ['NoExecute evicts the pod', view('a', [node('a', [taint('x', 'NoExecute')])]), '-a'],
     [
-      'cordoned and unreachable nodes keep their pods',
+      'a cordoned and unreachable node still gets a pod',
       view('', [
         node('a', [
           taint('node.kubernetes.io/unschedulable', 'NoSchedule'),

@@ -121,7 +121,7 @@ class Simulation {
     );
   }
 
-  /** True if every node that should have a pod has an updated one, and all other pods are allowed to stay. */
+  /** True if every node that should have a pod has one, and all pods are ready and up to date. */
   get isRolledOut(): boolean {
     const { desired, served } = this.#count();
     const isNew = (pod: Pod): boolean => pod.metadata?.labels?.['controller-revision-hash'] === this.#hash;
@@ -149,7 +149,7 @@ function faultOf(seed: number): string | undefined {
     if (fault) return explain(fault);
     simulation.live(false);
   }
-  return simulation.isRolledOut ? undefined : explain('the update does not come to its end');
+  return simulation.isRolledOut ? undefined : explain('the rollout does not finish');
 }
 
 void t.test('a DaemonSet keeps its guarantees in random histories, and finally rolls out', (t) => {

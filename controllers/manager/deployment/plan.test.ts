@@ -25,7 +25,7 @@ interface SetFacts {
   revision?: number;
 }
 
-/** Named sets are created in alphabetical order, a second apart. */
+/** The first letter of `name` sets the creation time: `a` is the oldest, `b` a second younger, and so on. */
 function set(
   name: string,
   replicas: number,
@@ -248,7 +248,7 @@ void t.test('newSetAnnotations sets a ReplicaSet’s revision, and records its e
   test.end();
 });
 
-void t.test('templateHash is stable and depends on the collision count; sameTemplate ignores its label', (test) => {
+void t.test('templateHash is stable and depends on the collision count; sameTemplate ignores the hash', (test) => {
   const template = { metadata: { labels: { app: 'a' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
   const reordered = { spec: { containers: [{ image: 'i', name: 'c' }] }, metadata: { labels: { app: 'a' } } };
   test.equal(templateHash(template), templateHash(reordered));

@@ -96,7 +96,7 @@ class Simulation {
       return `${this.#kept} of ${kept} serving pods are left, and ${wanted - maxUnavailable} were promised`;
     }
     return this.#size > Math.max(size, wanted + maxSurge)
-      ? `${this.#size} pods, and at most ${wanted + maxSurge} may be`
+      ? `${this.#size} pods, but at most ${wanted + maxSurge} are allowed`
       : undefined;
   }
 

@@ -48,7 +48,7 @@ void t.test('planBudget computes how many pods a budget allows to be evicted', (
       [expected, desired, healthy, allowed],
       name,
     );
-    test.equal(conditions?.[0]?.status, allowed > 0 ? 'True' : 'False', `${name}: told`);
+    test.equal(conditions?.[0]?.status, allowed > 0 ? 'True' : 'False', `${name}: condition`);
   }
   test.equal(planBudget(view({ maxUnavailable: 1 }, 'a bu')).unmanaged.length, 1);
   test.match(failedStatus(view({}, '', { disruptionsAllowed: 3 }), 'why'), { disruptionsAllowed: 0 });

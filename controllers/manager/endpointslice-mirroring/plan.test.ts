@@ -20,10 +20,10 @@ const shapeOf = (slices: EndpointSlice[]) =>
 void t.test('isMirrored is true for Endpoints that users maintain', (t) => {
   const service = (spec = {}): Service => ({ metadata: { name: 'db' }, spec });
   const cases: [name: string, endpoints: Endpoints | undefined, service: Service | undefined, mirrored: boolean][] = [
-    ['of a service without a selector', endpoints([]), service(), true],
-    ['of one with a selector', endpoints([]), service({ selector: { app: 'a' } }), false],
+    ['the Service has no selector', endpoints([]), service(), true],
+    ['the Service has a selector', endpoints([]), service({ selector: { app: 'a' } }), false],
     ['without a service', endpoints([]), undefined, false],
-    ['that are gone', undefined, service(), false],
+    ['the Endpoints are deleted', undefined, service(), false],
     [
       'with the skip-mirror label',
       endpoints([], { labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } }),
@@ -31,7 +31,7 @@ void t.test('isMirrored is true for Endpoints that users maintain', (t) => {
       false,
     ],
     [
-      'that are a leader election lock',
+      'the Endpoints are a leader election lock',
       endpoints([], { annotations: { 'control-plane.alpha.kubernetes.io/leader': '{}' } }),
       service(),
       false,
@@ -41,7 +41,7 @@ void t.test('isMirrored is true for Endpoints that users maintain', (t) => {
   t.end();
 });
 
-void t.test('planMirror skips an address that slices refuse', (t) => {
+void t.test('planMirror skips addresses that are invalid in an EndpointSlice', (t) => {
   const kept = endpoints([
     { addresses: [{ ip: '127.0.0.1' }, { ip: '10.0.0.1' }], notReadyAddresses: [{ ip: '::1' }] },
   ]);

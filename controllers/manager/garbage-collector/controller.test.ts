@@ -55,7 +55,7 @@ void t.test('an unlistable kind blocks foreground deletion, and delays other del
   create(secrets, { metadata: { name: 'foreground' } });
   store.delete(secrets, 'default', 'foreground', { propagationPolicy: 'Foreground' });
   create(secrets, owned('lost'));
-  await eventually('asked for', () => server.requests.some((line) => line.includes(`${list}?`)));
+  await eventually('a list is requested', () => server.requests.some((line) => line.includes(`${list}?`)));
   await sleep(300);
   test.ok(store.find(secrets, 'default', 'lost'), 'waits');
   aheadMs = 30_000;

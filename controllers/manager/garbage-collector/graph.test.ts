@@ -58,7 +58,7 @@ void t.test(
     put(meta('p', [owner('r', true)]));
     put(meta('q', [owner('r', true)]));
     const outside = put(meta('outside', [owner('r', true)], { namespace: '' }));
-    test.strictSame(examined(outside), ['outside'], 'may stay, and does not block');
+    test.strictSame(examined(outside), ['outside'], 'a cluster-scoped dependent is examined at once');
     const leaving = { deletionTimestamp: 'x', finalizers: ['foregroundDeletion'] };
     test.strictSame(examined(put(meta('r', [], leaving))), ['outside', 'p', 'q', 'r']);
     const node = g.get('r');

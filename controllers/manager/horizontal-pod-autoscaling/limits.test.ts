@@ -107,7 +107,7 @@ const cases: Record<string, readonly [current: number, desired: number, rules: C
   ],
 };
 
-void t.test('behaviours limit the speed of scaling', (t) => {
+void t.test('spec.behavior limits the speed of scaling', (t) => {
   for (const [title, [current, desired, rules, expected]] of Object.entries(cases)) {
     t.equal(limitedBy(current, desired, rules), expected, title);
   }

@@ -37,7 +37,9 @@ void t.test('a Job creates pods until enough succeed, and counts each once', asy
   test.match(job()?.status, { succeeded: 5, failed: 0, active: 0 });
   test.strictSame([list(pods).length, tracked()], [5, 0]);
   test.ok(most <= 2, 'no more than two ran at once');
-  await eventually('told', () => list(events).some((event) => (event as { reason?: string }).reason === 'Completed'));
+  await eventually('an event', () =>
+    list(events).some((event) => (event as { reason?: string }).reason === 'Completed'),
+  );
 });
 
 void t.test('a pod that is deleted before it is counted counts as a failure, and then disappears', async (test) => {

@@ -31,7 +31,7 @@ class Simulation {
   #backoff: Backoff = noBackoff;
   /** the number of pods running right after the last creation */
   #sideBySide = 0;
-  /** the true outcomes, by uid or by index */
+  /** the pods that really succeeded: their indexes in an Indexed Job, and otherwise their uids */
   readonly #succeeded = new Set<string | number>();
 
   constructor(random: Random) {

@@ -78,7 +78,7 @@ void t.test('nodes that share a folder can all use a volume, and remove it', (t)
   t.ok(isVolumeReachable(plan.volume, shares('n2')));
   t.notOk(isVolumeReachable(plan.volume, ready));
   t.equal(removerOf(plan.volume, [ready, shares('n2')])?.metadata?.name, 'n1', 'the chosen node');
-  t.equal(removerOf(plan.volume, [shares('n2')])?.metadata?.name, 'n2', 'or another');
+  t.equal(removerOf(plan.volume, [shares('n2')])?.metadata?.name, 'n2', 'another node if that one is gone');
   t.equal(removerOf(plan.volume, []), undefined);
   t.end();
 });

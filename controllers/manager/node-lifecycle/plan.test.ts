@@ -81,7 +81,7 @@ void t.test('planEvictions starts on one node at a time, and on none if all node
   const b = node('b', 'Unknown');
   const ok = node('ok', 'True');
   test.strictSame(names([a, b, ok, node('ok2', 'True')]), ['a']);
-  test.strictSame(names([a, b, ok, node('ok2', 'True')], 5), ['a'], 'also if its taint comes late');
+  test.strictSame(names([a, b, ok, node('ok2', 'True')], 5), ['a'], 'no second node after five seconds');
   test.strictSame(names([a, b, ok, node('ok2', 'True')], 10), ['a', 'b'], 'the next one ten seconds later');
   test.strictSame(
     names([node('a', 'Unknown', { taints: unreachable }), b, ok, ok]),

@@ -183,7 +183,7 @@ void t.test('planClaim reports why a claim waits', (t) => {
   const asked = planClaim(chosen, view([])).claim?.metadata?.annotations;
   t.hasStrict(asked, { [storageProvisioner]: 'example.com/disk' }, 'its provisioner is asked once it has a node');
   const unclassed = planClaim(claim({ storageClassName: undefined }), view([], [], 'now'));
-  t.equal(unclassed.claim?.spec?.storageClassName, 'now', 'a default class that came later');
+  t.equal(unclassed.claim?.spec?.storageClassName, 'now', 'a claim without a class gets the default class');
   t.end();
 });
 

@@ -5,7 +5,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { startCluster, template } from '../testing/cluster.ts';
 
 void t.test(
-  'a ReplicationController keeps its pods, and releases one that it does not select any more',
+  'a ReplicationController creates its pods, and releases and replaces one that stops matching',
   async (test) => {
     const controllers = ['replicationcontroller-controller'];
     const { create, patch, list, store, runPods } = await startCluster(test, { controllers, leaderElect: false });

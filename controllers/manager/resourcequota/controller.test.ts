@@ -39,7 +39,7 @@ void t.test('a kind that cannot be listed does not delay other quotas', async (t
   await eventually('counted once the list succeeds', () => JSON.stringify(used('q1')) === '{"count/configmaps":"0"}');
 });
 
-void t.test('the quota usage of a deleted pod is released', async (test) => {
+void t.test('a deleted pod’s quota usage is released, even if a late write charges it again', async (test) => {
   const controllers = ['resourcequota-controller'];
   const { create, store, patch } = await startCluster(test, { controllers, leaderElect: false });
   const quota = (): ResourceQuota => store.get(resourceQuotas, 'default', 'q');

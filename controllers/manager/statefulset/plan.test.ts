@@ -12,7 +12,7 @@ const setOf = (spec: Partial<StatefulSetSpec> = {}): StatefulSet => ({
   spec: { replicas: 3, template: {}, serviceName: 'svc', ...spec },
 });
 
-/** `0` up and new, `1o` old, `2x` not ready, `3d` terminating, `4f` failed */
+/** The digit is the ordinal: `0` is ready and up to date, `1o` old, `2x` not ready, `3d` terminating, `4f` failed */
 const podOf = (text: string): Pod => ({
   metadata: {
     name: `web-${Number.parseInt(text, 10)}`,

@@ -129,7 +129,7 @@ function faultOf(seed: number): string | undefined {
     if (fault) return explain(fault);
     simulation.live(false);
   }
-  return simulation.isRolledOut ? undefined : explain('the update does not come to its end');
+  return simulation.isRolledOut ? undefined : explain('the rollout does not finish');
 }
 
 void t.test('a StatefulSet keeps its guarantees in random histories, and finally rolls out', (t) => {

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { TtlSteps } from './plan.ts';
 
-void t.test('TtlSteps raises the TTL as the cluster grows, and lowers it only at a smaller node count', (t) => {
+void t.test('TtlSteps raises the TTL as the cluster grows, and lowers it with hysteresis', (t) => {
   const steps = new TtlSteps();
   const sizes = [0, 100, 101, 95, 89, 101, 5_000, 1_800, 1_799, 1];
   t.strictSame(

@@ -50,7 +50,7 @@ void t.test('a pod’s devices are written to its claim, and its reservation is 
   const released = [{ $patch: 'delete', uid }];
   await eventually('the claim is free', () => isDeepStrictEqual(claimNow().status?.reservedFor, released));
   store.delete(pods, 'default', 'gone', undefined);
-  // applies the patch like an API server
+  // the fake server stores `$patch: delete` literally, so remove the reservation as a real server would
   store.patch(resourceClaims, 'default', 'gpu', { status: { reservedFor: [] } }, 'status');
   create('a');
   await eventually('the pod is bound', () => isBound('a'));

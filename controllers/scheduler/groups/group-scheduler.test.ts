@@ -56,7 +56,7 @@ void t.test('a gang is bound when minCount of its pods fit together', async (t) 
   await eventually('the group is scheduled', () => state('gang')?.status === 'True');
 });
 
-void t.test('a gang waits for its PodGroup and for minCount pods; later pods are bound, too', async (t) => {
+void t.test('a gang waits for its PodGroup and for minCount pods; a later pod without room unbinds none', async (t) => {
   const { group, member, bound, create, isBound } = await start(t, 'n1');
   member('a', 'gang', '1');
   create('alone', '100m');
@@ -64,7 +64,7 @@ void t.test('a gang waits for its PodGroup and for minCount pods; later pods are
   group('gang', 2);
   create('alone too', '100m');
   await eventually('others continue', () => isBound('alone too'));
-  t.notOk(isBound('a'), 'one of two pods is here');
+  t.notOk(isBound('a'), 'the gang has only one of its two pods');
   member('b', 'gang', '1');
   await eventually('both are bound', () => isBound('a') && isBound('b'));
   member('c', 'gang', '4');
@@ -84,7 +84,7 @@ void t.test('if two gangs compete for capacity, one is bound completely and the 
   await eventually('the other gang is bound', () => bound().length === 2 && bound()[0]?.[0] !== first?.[0]);
 });
 
-void t.test('another scheduler completes a gang of which some pods are bound', async (t) => {
+void t.test('a new scheduler binds the remaining pods of a partly bound gang', async (t) => {
   const { server, scheduler, client, group, member, bound } = await start(t, 'n1');
   server.intercept = (_, path) =>
     path.endsWith('/pods/b/binding') ? new FakeStatus(500, 'InternalError', 'not now') : undefined;

@@ -53,7 +53,7 @@ void t.test('new volumes go to the node where their driver has the most free cap
   t.end();
 });
 
-void t.test('a pod goes to the node where its claim gets its first alternative', (t) => {
+void t.test('a pod prefers the node that satisfies the first subrequest of its claim’s firstAvailable', (t) => {
   const claim = { metadata: { name: 'gpu', namespace: 'd', uid: 'c' } };
   const firstAvailable = ['large', 'small'].map((name) => ({ name, deviceClassName: name }));
   const choices = choicesFor({ resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }, (stored) => {

@@ -284,7 +284,7 @@ void t.test('diagnose finds sizes with a wrong unit', async (t) => {
   t.equal((await findingsOf({ status: running, objects: [claim] }))[0]?.what, 'has a storage request of only 10 bytes');
 });
 
-void t.test('a crash loop keeps its start time, and its log excerpt includes the error line', async (t) => {
+void t.test('a crash loop is dated from the pod’s start, and its log excerpt includes the error line', async (t) => {
   for (const seconds of [200, 3]) {
     const status = ended(1, { startedAt: ago(seconds + 1), finishedAt: ago(seconds) });
     const [finding] = await findingsOf({ status, log: `up\nTypeError: x\n${'    at f (a.js)\n'.repeat(40)}bye` });
