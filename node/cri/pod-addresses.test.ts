@@ -9,7 +9,7 @@ void t.test('PodAddresses gives each pod an address of each range', (t) => {
   t.end();
 });
 
-void t.test('PodAddresses allocates addresses in order, and reuses a released one when the range is full', (t) => {
+void t.test('PodAddresses allocates addresses in order, and reuses a released one after the last', (t) => {
   const addresses = new PodAddresses('10.244.1.0/29');
   const all = Array.from({ length: 5 }, () => addresses.take()?.[0]);
   t.strictSame(all, ['10.244.1.2', '10.244.1.3', '10.244.1.4', '10.244.1.5', '10.244.1.6']);
@@ -19,7 +19,7 @@ void t.test('PodAddresses allocates addresses in order, and reuses a released on
   t.end();
 });
 
-void t.test('if one family’s range is full, no address of the other family is allocated', (t) => {
+void t.test('if one family’s range is full, the pod gets no address of either family', (t) => {
   const addresses = new PodAddresses('10.244.1.0/30,fd00::/64');
   t.strictSame(addresses.take(), ['10.244.1.2', 'fd00::2']);
   t.equal(addresses.take(), undefined);

@@ -127,7 +127,7 @@ void t.test('the SRV records of an answer share a weight of 100', async (t) => {
   t.strictSame(await weights('db'), [33, 33, 33]);
 });
 
-void t.test('an answer stays valid until something changes', async (t) => {
+void t.test('an answer is cached until the source’s revision changes', async (t) => {
   let revision = 1;
   let services: Service[] = [];
   const service = (): Service | undefined => services[0];
@@ -161,6 +161,6 @@ void t.test('an ExternalName that refers to itself gets an answer', async (t) =>
   t.match(await ask('A', 'loop.shop.svc.cluster.local'), /^(loop\.shop\.svc\.cluster\.local ?)+$/);
 });
 
-void t.test('a message that is not a query gets SERVFAIL', async (t) => {
+void t.test('a malformed query gets SERVFAIL', async (t) => {
   t.equal((await dns(Buffer.from('000100000001000000000000ff', 'hex'))).readUInt8(3) & 15, 2);
 });

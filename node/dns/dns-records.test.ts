@@ -37,7 +37,7 @@ const answerOf = (count: number): Buffer =>
   });
 
 void t.test('withShortNames keeps the content in fewer bytes', (t) => {
-  const long = answerOf(400); // pointers reach the first 16 KiB only
+  const long = answerOf(400); // compression pointers can only point into the first 16 KiB
   const short = withShortNames(long);
   t.ok(short.length < long.length * 0.7, `${long.length} → ${short.length} bytes`);
   t.strictSame({ ...decode(short) }, { ...decode(long) });

@@ -7,7 +7,7 @@ import type { KubeClient, KubeObject } from '../../client/types.ts';
 import { KnownNames } from './known-names.ts';
 
 const count = 5000;
-/** without sharing equal parts, the names take 10.9 MB */
+/** If equal parts of the objects were not shared, the names would take 10.9 MB. */
 const usedMbMax = 8.5;
 
 const metadata = (i: number): object => ({

@@ -51,7 +51,7 @@ void t.test('each node of a fleet serves the logs of its pods', async (t) => {
   };
 
   await eventually('all nodes report their ports', () => places.every(({ name }) => portOf(name) > 0));
-  t.equal(new Set(places.map(({ name }) => portOf(name))).size, places.length, 'each has its own');
+  t.equal(new Set(places.map(({ name }) => portOf(name))).size, places.length, 'each node has its own port');
   const command = ['sh', '-c', 'echo hello; sleep 1000; echo never'];
   const containers = [{ name: 'c', image: 'busybox', command }];
   api.store.create(pods, 'x', { metadata: { name: 'a' }, spec: { nodeName: 'node-1', containers } } as Pod);

@@ -56,9 +56,9 @@ void t.test('a fleet runs the pods of its nodes, but not of one that is halted',
   t.equal(get('late')?.status?.phase, undefined, 'a halted node does not start its pod');
   halted.clear();
   fleet.look();
-  await eventually('it runs once the node works again', () => get('late')?.status?.phase === 'Running');
+  await eventually('the late pod runs once its node resumes', () => get('late')?.status?.phase === 'Running');
   t.equal(get('stranger')?.status?.phase, undefined, 'pods of other nodes are left alone');
 
   await client.resource(pods).delete('a', 'x');
-  await eventually('it ends when it is deleted', () => get('a') === undefined);
+  await eventually('a deleted pod is removed', () => get('a') === undefined);
 });

@@ -80,7 +80,7 @@ const cases: { name: string; pod: Pod; atS: number; phase: string; state: object
       restarts: 0,
       nextS: 4,
     },
-    { name: 'after it', pod: withInit, atS: 5, phase: 'Running', state: { running: {} }, restarts: 0 },
+    { name: 'after the init container', pod: withInit, atS: 5, phase: 'Running', state: { running: {} }, restarts: 0 },
     {
       name: 'an image pull that the annotation makes fail',
       pod: podOf({ containers: [{ name: 'c' }] }, { 'kuorum.dev/simulate': 'pull=fail' }),

@@ -23,7 +23,7 @@ interface Setup {
   readonly root: string;
 }
 
-/** `hosts`: the `hosts.toml` of registries */
+/** `hosts` maps a registry's name to the text of its `hosts.toml`. */
 async function setup(t: Test, hosts: Readonly<Record<string, string>> = {}): Promise<Setup> {
   const registry = await startRegistry();
   t.teardown(() => registry.close());
@@ -58,7 +58,7 @@ void t.test('pull chooses this machine’s image from an index, and downloads on
   const next = makeImage([['base'], ['next']]);
   registry.putImage('v1', next);
   t.not((await store.pull(`${name}:v1`)).id, pulled.id, 'a tag may move');
-  t.strictSame((await store.resolve(`${name}@${digestOf(index)}`))?.names, [], 'its old image keeps its digest');
+  t.strictSame((await store.resolve(`${name}@${digestOf(index)}`))?.names, [], 'a digest finds the old image');
   t.equal(blobRequests(registry, digestOf(image.layers[0] ?? Buffer.alloc(0))).length, 1);
   t.strictSame(await readdir(join(root, 'store', 'incoming')), []);
   const text = `has no image for linux/${thisPlatform().architecture}: it has linux/s390x`;
@@ -191,7 +191,7 @@ void t.test('pull gets a token with its credentials, which no other host sees', 
   );
 });
 
-void t.test('pull supports basic authentication, in all forms of Docker’s configuration', async (t) => {
+void t.test('pull supports basic authentication, with a username and password or an encoded auth field', async (t) => {
   const { registry, store } = await setup(t);
   registry.putImage('latest', makeImage([['secret']]));
   const encoded = Buffer.from('ann:secret').toString('base64');
@@ -205,7 +205,7 @@ void t.test('pull supports basic authentication, in all forms of Docker’s conf
   await t.rejects(store.pull(`${registry.host}/app`, { auth: 'x' }), { code: 'unauthorized' });
 });
 
-void t.test('mirrors come first, without credentials, and then the registry', async (t) => {
+void t.test('pull tries the mirrors first, without credentials, and then the registry', async (t) => {
   const mirror = await startRegistry();
   t.teardown(() => mirror.close());
   const down = await startRegistry();
@@ -278,7 +278,7 @@ void t.test('a pull records that a registry answered, even without the image', a
   t.ok(lastAnswerMs(folder) > 0);
 });
 
-void t.test('a saved login is used, and an expired one does not hide public images', async (t) => {
+void t.test('pull uses a saved login, and still gets public images if the login is rejected', async (t) => {
   const { registry, store, root } = await setup(t);
   registry.putImage('private', makeImage([['private']]));
   registry.putImage('public', makeImage([['public']]));

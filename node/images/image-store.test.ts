@@ -18,7 +18,7 @@ import { loadedIn } from './testing/loaded-in.ts';
 const run = promisify(execFile);
 const other = { os: 'linux', architecture: 's390x' };
 
-/** as `docker save` wrote it before version 25 */
+/** Builds an archive in the format of `docker save` before Docker 25. */
 function dockerArchive(images: readonly { image: MadeImage; tags: readonly string[] | null }[]): Buffer {
   const manifest = images.map(({ image, tags }, i) => ({
     Config: `${i}.json`,
@@ -224,7 +224,7 @@ void t.test('an interrupted or damaged layer never looks complete', async (t) =>
     t.equal(await store.resolve('app'), undefined);
     t.equal((await readdir(join(root, 'store', 'layers'))).length, 1, 'only the valid layer is stored');
   }
-  // as a killed process leaves it
+  // create the half-unpacked layer that a killed process would leave behind
   const diffId = (JSON.parse(image.config.toString()) as { rootfs: { diff_ids: string[] } }).rootfs.diff_ids[1] ?? '';
   await mkdir(join(root, 'store', 'layers', `.${diffId.slice(7)}.new-0`, 'files'), { recursive: true });
   await writeFile(join(root, 'whole'), dockerArchive([{ image, tags: ['app'] }]));

@@ -3,7 +3,7 @@ import { nameOf, parseReference } from './reference.ts';
 
 const digest = `sha256:${'0a'.repeat(32)}`;
 
-void t.test('parseReference completes names like Docker', async (t) => {
+void t.test('parseReference adds the default registry and tag, as Docker does', async (t) => {
   const cases = {
     nginx: 'docker.io/library/nginx:latest',
     'nginx:1.27': 'docker.io/library/nginx:1.27',

@@ -18,7 +18,7 @@ const run = promisify(execFile);
 const isRoot = process.getuid?.() === 0;
 const rules: LayerRules = { ...rightsOf(), unpackedBytesMax: 10_000_000, entriesMax: 1000 };
 
-/** splits the archive into chunks that ignore block boundaries */
+/** Splits the archive into chunks that are not aligned with tar's blocks. */
 function* pieces(archive: Buffer, bytes = 700): Generator<Buffer> {
   for (let at = 0; at < archive.length; at += bytes) yield archive.subarray(at, at + bytes);
 }

@@ -43,7 +43,7 @@ void t.test('the node registers itself, is Ready, and keeps its lease', async (t
   await eventually('the lease is renewed', () => renewTime() !== first);
 });
 
-void t.test('a pod becomes Running and Ready in well under a second', async (t) => {
+void t.test('a pod becomes Running and Ready in under a second', async (t) => {
   const { create, get, condition } = await startNode(t);
   const readyAfterMs = async (name: string): Promise<number> => {
     const startedMs = systemClock.monotonicMs();
@@ -288,7 +288,7 @@ void t.test('containers restart while no API server answers, and the status foll
   );
 });
 
-void t.test('a restart of the kubelet keeps running pods, and ends those deleted meanwhile', async (t) => {
+void t.test('a restarted kubelet keeps a running pod’s container, and starts new pods', async (t) => {
   const cluster = await startNode(t);
   cluster.create('kept');
   cluster.create('removed');
@@ -303,7 +303,7 @@ void t.test('a restart of the kubelet keeps running pods, and ends those deleted
   t.equal(cluster.get('kept')?.status?.containerStatuses?.[0]?.restartCount, 0);
 });
 
-void t.test('an unknown simulated program exits in an init container, a Job or a Helm hook', async (t) => {
+void t.test('an unknown simulated program exits only in an init container, a Job or a Helm hook', async (t) => {
   const { create, phase, server, condition } = await startNode(t);
   create('has-init', { initContainers: [container(['app', 'migrate'], { name: 'migrate' })] });
   const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'Job', name: 'j', uid: 'j', controller: true }];

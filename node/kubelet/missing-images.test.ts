@@ -14,7 +14,7 @@ interface Registry {
   readonly present?: readonly string[];
   /** registries answer from the first pull on */
   readonly answers?: boolean;
-  /** the pull takes longer than a pod waits for it here */
+  /** the pull succeeds, but only after 500 ms */
   readonly isLarge?: boolean;
 }
 
@@ -42,7 +42,7 @@ void t.test('reasonFor names the first missing image', async (t) => {
   const { missing, pulls } = setup({ present: ['a:1'] });
   t.match(await missing.reasonFor(podWith('a:1', 'b:1', 'c:1')), /image "b:1" is not here \(.*ECONNREFUSED\)/);
   await missing.reasonFor(podWith('b:1'));
-  t.strictSame(pulls, ['b:1', 'c:1'], 'and does not ask for it again at once');
+  t.strictSame(pulls, ['b:1', 'c:1'], 'a failed pull is not repeated at once');
 });
 
 const realPods: Readonly<Record<string, [Pod, Registry]>> = {

@@ -54,7 +54,7 @@ ls ${shown}
 touch ${shown}/file 2>&1 | grep -o 'Read-only'
 `;
 
-/** With cgroup v1, which has a cgroup for each controller, runs a command for each of the node's cgroups. */
+/** A script that runs `command` for each controller's cgroup (`$each`) with cgroup v1, and does nothing with v2. */
 const inCgroups = (command: string): string =>
   `[ -f /sys/fs/cgroup/cgroup.controllers ] || for each in /sys/fs/cgroup/*; do [ ! -f "$each/cgroup.procs" ] || ${command}; done 2>/dev/null`;
 

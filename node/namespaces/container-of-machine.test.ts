@@ -23,7 +23,7 @@ void t.test('containerOfMachine shows the folders and links of this machine, wit
   t.end();
 });
 
-void t.test('containerOfMachine has only root if the user lacks ids for users or groups', (t) => {
+void t.test('containerOfMachine maps only root if the user lacks subordinate UIDs or GIDs', (t) => {
   const alone = containerOfMachine(entries, ids, '/').config.linux;
   t.strictSame(alone.uidMappings, [{ containerID: 0, hostID: 1001, size: 1 }]);
   t.strictSame(alone.gidMappings, [{ containerID: 0, hostID: 1002, size: 1 }]);

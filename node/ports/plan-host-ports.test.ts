@@ -56,7 +56,7 @@ const cases: Case[] = [
     ],
   },
   {
-    name: 'a port that is free at 127.0.0.1 only',
+    name: 'a port in use only at the nodes’ addresses, and one in use at 127.0.0.1 too',
     services: [service('web', 'NodePort', [port(80, 30080), port(81, 30081)])],
     refused: { 30081: 'EADDRINUSE' },
     refusedAtNodes: { 30080: 'EADDRINUSE', 30081: 'EADDRINUSE' },

@@ -75,7 +75,7 @@ void t.test('the proxy follows the API, and writes all rules again if the kernel
     endpoints: [pod('10.244.1.8', 'n'), pod('10.244.7.7', 'fake')],
   });
   await eventually('its endpoint is used', hasWritten(/dnat to 10\.244\.1\.8:8080/));
-  t.notOk(hasWritten(/10\.244\.7\.7/)(), 'and no simulated pod');
+  t.notOk(hasWritten(/10\.244\.7\.7/)(), 'the endpoint on the simulated node is not used');
   const health = await answerOf(healthPort);
   t.hasStrict([health.code, JSON.parse(health.text)], [200, { service: { name: 'web' }, localEndpoints: 1 }]);
 

@@ -49,7 +49,7 @@ function anyPart(name: string, random: Random): RulePart {
   return serviceRules(service, [slice], 'IPv4', view);
 }
 
-void t.test('after random changes, the rules equal those computed from scratch, and each step is complete', (t) => {
+void t.test('after random changes, the rules equal those computed from scratch, and each step is valid', (t) => {
   for (let seed = 1; seed <= 8; seed++) {
     const random = seededRandom(seed);
     const book = new RuleBook('ip t');
@@ -74,7 +74,7 @@ void t.test('after random changes, the rules equal those computed from scratch, 
   t.end();
 });
 
-/** Policies that select some pods, and pods that come, go and change their labels. */
+/** Returns the rules for a random set of NetworkPolicies and of pods with random labels. */
 function anyRules(random: Random): Map<string, RulePart> {
   const one = <T>(...all: readonly T[]): T => all[random.below(all.length)] as T;
   const pods = ['1', '2', '3', '4'].flatMap((name): Pod[] => {

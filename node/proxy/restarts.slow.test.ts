@@ -96,7 +96,7 @@ else {
       execFileSync('nft', ['flush', 'ruleset']);
       proxy = start();
       // the hooks of each family are written last
-      await eventually('the new one has written its rules', () => {
+      await eventually('the new proxy has written its rules', () => {
         const rules = rulesNow();
         return ['ip', 'ip6'].every((family) => `${family} kuorum-proxy chain dnat-in` in rules);
       });

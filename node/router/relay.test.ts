@@ -67,7 +67,7 @@ void t.test('a relay applies backpressure to a server whose client does not read
     before = sent;
     await new Promise((resolve) => setTimeout(resolve, 200));
   }
-  t.ok(sent < 50_000_000, `${sent} bytes lie in buffers`);
+  t.ok(sent < 50_000_000, `${sent} bytes are buffered`);
   socket.destroy();
 });
 

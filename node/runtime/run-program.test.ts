@@ -24,12 +24,12 @@ void t.test('a failed program causes an error with its last output', async (t) =
   await t.rejects(runProgram(['true'], { cwd: '/no-such-folder' }), { message: /no-such-folder/ });
 });
 
-void t.test('programs that have ended leave nothing behind', async (t) => {
+void t.test('programs that have ended do not pile up as zombies', async (t) => {
   for (let i = 0; i < 50; i++) await runProgram(['true']);
   const { stdout } = await promisify(execFile)('ps', ['-eo', 'pid,ppid,stat,args']);
   const processes = stdout.split('\n').map((line) => line.trim().split(/\s+/));
   const shell = processes.find(([, parent, , program]) => parent === String(process.pid) && program === '/bin/sh');
-  t.ok(shell, 'the shell that starts them');
+  t.ok(shell, 'the shell that starts the programs is running');
   const ended = processes.filter(([, parent, state]) => parent === shell?.[0] && state?.startsWith('Z'));
-  t.ok(ended.length <= 2, `${ended.length} of them`);
+  t.ok(ended.length <= 2, `${ended.length} zombie processes`);
 });

@@ -92,7 +92,7 @@ void t.test('a program that waits for input ends soon after a client attaches', 
   await eventually('it ended', async () => (await statusOf(client, containerId)).state === containerState.exited);
   const { exitCode, finishedAt } = await statusOf(client, containerId);
   t.equal(exitCode, 0);
-  t.ok(finishedAt / 1e6 - attachedAtMs > 999, 'soon, not at once');
+  t.ok(finishedAt / 1e6 - attachedAtMs > 999, 'it ends a second or more after the attach');
 });
 
 void t.test('a container is created, runs, prints, stops on SIGTERM and is removed', async (t) => {

@@ -48,7 +48,7 @@ const completing: [name: string, argv: string[], exit: { code: number; afterMs: 
   ['pause', ownCommandOf('registry.k8s.io/pause:3.10'), undefined],
 ];
 for (const [name, argv, exit] of completing) {
-  void t.test(`simulatedProcess exits in a container that runs to completion: ${name}`, (t) => {
+  void t.test(`simulatedProcess guesses the exit in a container that runs to completion: ${name}`, (t) => {
     t.strictSame(simulatedProcess(argv, {}, true).exit, exit);
     t.end();
   });
@@ -92,7 +92,7 @@ void t.test("a container's own annotation overrides the pod’s", (t) => {
   t.end();
 });
 
-void t.test('parseDurationMs refuses other strings', (t) => {
+void t.test('parseDurationMs reads a bare number as seconds, and refuses invalid text', (t) => {
   t.strictSame(['1m', '5', 'x', ''].map(parseDurationMs), [60_000, 5000, undefined, undefined]);
   t.end();
 });

@@ -52,7 +52,7 @@ void t.test(
     t.strictSame(
       storage.entries(3, 5, 0).map((e) => e.index),
       [3],
-      'at least one',
+      'at least one entry is returned, whatever the size limit',
     );
     t.end();
   },

@@ -216,7 +216,7 @@ void t.test('5.3: a follower replaces conflicting entries with the leader’s', 
   const cases: [name: string, index: number, logTerm: number, entries: Entry[], terms: number[]][] = [
     ['conflict at the end', 2, 2, [entry(3, 3)], [1, 2, 3]],
     ['conflict before', 1, 1, [entry(2, 3), entry(3, 4)], [1, 3, 4]],
-    ['from the beginning', 0, 0, [entry(1, 1)], [1, 2]],
+    ['the first entry again, no conflict', 0, 0, [entry(1, 1)], [1, 2]],
     ['all entries conflict', 0, 0, [entry(1, 3)], [3]],
   ];
   for (const [name, index, logTerm, entries, terms] of cases) {
@@ -292,7 +292,7 @@ void t.test('6: members refuse votes soon after a leader’s heartbeat', (t) => 
   t.end();
 });
 
-void t.test('7: a snapshot replaces the log, unless the log contains it', (t) => {
+void t.test('7: a snapshot replaces the log, unless the log contains the snapshot’s last entry', (t) => {
   const confState = { voters: ['1', '2', '3'], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
   const behind = new Subject({ log: [1, 1] });
   t.strictSame(text(behind.receive('snap', '2', 3, { snapshot: { index: 9, term: 3, confState } })), [
@@ -307,7 +307,7 @@ void t.test('7: a snapshot replaces the log, unless the log contains it', (t) =>
   t.end();
 });
 
-void t.test('8: a leader commits an empty entry at the start of its term', (t) => {
+void t.test('8: a leader appends an empty entry at the start of its term', (t) => {
   const subject = new Subject({ log: [1] });
   subject.lead();
   t.strictSame(subject.terms, [1, 2]);

@@ -39,7 +39,7 @@ void t.test('a leader sends a heartbeat every heartbeatTicks while a member lack
   t.strictSame(heartbeatTicks(behind, 12), [4, 8, 12], 'one follower is cut off');
   behind.cut.clear();
   heartbeatTicks(behind, 4);
-  t.strictSame(heartbeatTicks(behind, 20), [10, 20], 'it has caught up');
+  t.strictSame(heartbeatTicks(behind, 20), [10, 20], 'the follower has caught up');
 
   const reading = settled();
   reading.read('1');

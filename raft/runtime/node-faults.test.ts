@@ -7,7 +7,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { startGroup } from './testing/toy-group.ts';
 import type { ToyGroup } from './testing/toy-group.ts';
 
-/** A group in which one follower is down and so far behind that only a snapshot helps. */
+/** A group in which one follower is down and so far behind that it needs a snapshot to catch up. */
 async function withLaggard(t: { teardown(fn: () => unknown): unknown }): Promise<{ group: ToyGroup; id: NodeId }> {
   const group = await startGroup(t, 3, { snapshotCount: 20, catchUpEntries: 5 });
   await group.write(await group.leader(), 'first');

@@ -34,7 +34,7 @@ void t.test('a single member leads at once, also after a restart', async (t) => 
   const again = await group.open(only.id);
   await group.leader();
   await eventually('replay', () => again.machine.values.includes('not flushed') || undefined);
-  t.equal(again.machine.values.length, 21, 'each once');
+  t.equal(again.machine.values.length, 21, 'each value is applied once');
 });
 
 void t.test('repeated kills of the leader lose no acknowledged write', async (t) => {
@@ -128,7 +128,7 @@ void t.test('an isolated leader serves no reads and commits no writes', async (t
   await group.agreeOn('without the old leader');
 });
 
-void t.test('leadership passes on request, quickly', async (t) => {
+void t.test('transferLeadership makes the chosen follower the leader', async (t) => {
   const group = await startGroup(t, 3);
   const leader = await group.leader();
   const to = group.follower();
@@ -182,7 +182,7 @@ void t.test(
   },
 );
 
-void t.test('a stopped member refuses with a typed error', async (t) => {
+void t.test('a stopped member refuses proposals and reads', async (t) => {
   const group = await startGroup(t, 1);
   const { member } = await group.leader();
   await member.stop();

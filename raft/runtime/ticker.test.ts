@@ -14,7 +14,7 @@ class StillClock implements Clock {
   nowMs = (): number => this.ms;
   monotonicMs = (): number => this.ms;
   soon(): void {
-    throw new Error('a ticker has no need of it');
+    throw new Error('a ticker must not call soon()');
   }
   /** fires at multiples of the period, like the system clock */
   every(periodMs: number, action: () => void): () => void {

@@ -7,7 +7,7 @@ import { addMember } from './member-changes.ts';
 import { RunStats } from './stats.ts';
 import { bytesOf } from '../../check/wire.ts';
 
-/** A simulation cannot run inside a microtask. */
+/** Runs `action` in a macrotask, because a simulation cannot run inside a microtask. */
 const inMacroTask = (action: () => void): Promise<void> =>
   new Promise((resolve, reject) => {
     setImmediate(() => {

@@ -26,7 +26,7 @@ void t.test('shrink keeps only the necessary faults and time', (t) => {
   };
   const shrunk = shrink(run(seed, {}), {}, { runsMax: 400, run });
   t.strictSame(shrunk.options.only, needs, 'two faults are left');
-  t.equal(shrunk.options.clients, 3, 'and three clients');
+  t.equal(shrunk.options.clients, 3, 'three clients are left');
   const { safetyMs } = drawConfig(seed, shrunk.options);
   t.ok(safetyMs > b!.atMs && safetyMs < b!.atMs + 2000, 'the run ends soon after the last fault');
   t.ok(shrunk.runs < 150, `in ${shrunk.runs} runs`);

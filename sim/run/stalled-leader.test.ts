@@ -51,7 +51,7 @@ void t.test('a leader whose large messages vanish is replaced, and the write is 
   }
 });
 
-void t.test('a leader that loses large messages is not re-elected again and again over slow members', async (t) => {
+void t.test('a leader that loses large messages is not re-elected repeatedly if other disks are slow', async (t) => {
   const fault = (sim: Simulator, leader: SimMember, others: SimMember[]) => {
     loseLarge(sim, leader, others);
     for (const { disk } of others) disk.slowSyncs(3000, Infinity);

@@ -43,7 +43,7 @@ void t.test('file creations and renames become durable when their directory is s
   await t.rejects(run(files.readFile('/d/a')), { code: 'ENOENT' });
 });
 
-void t.test('the first unsynced directory changes may survive', async (t) => {
+void t.test('a power failure keeps a random prefix of the unsynced directory changes', async (t) => {
   const outcomes = new Set<string>();
   for (let seed = 0; seed < 40; seed++) {
     const { disk, files, run } = machine(seed);
@@ -77,7 +77,7 @@ void t.test('a trap fires once, during or right after its disk operation', async
   }
   t.strictSame([...moments].sort(), ['after', 'during']);
   const { disk, files, run } = machine();
-  disk.trap('name', 1, () => t.fail('it was removed'))();
+  disk.trap('name', 1, () => t.fail('a removed trap fired'))();
   await run(files.mkdir('/d'));
 });
 

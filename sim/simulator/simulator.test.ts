@@ -163,7 +163,7 @@ void t.test(
   },
 );
 
-void t.test('a run inside a promise job is refused, because nothing would resolve', async (t) => {
+void t.test('a run inside a microtask is refused, because no promise could settle during it', async (t) => {
   await Promise.resolve();
   const sim = createSimulator({ seed: 1 });
   await Promise.resolve().then(() => t.throws(() => sim.runFor(1), { name: 'CannotDrainError' }));

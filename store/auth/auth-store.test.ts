@@ -125,7 +125,7 @@ void t.test('authentication needs the user root with the role root', (t) => {
   t.end();
 });
 
-void t.test('each change makes a revision, except for enabling and changes without an effect', (t) => {
+void t.test('each change increments the revision, except for enabling and changes without an effect', (t) => {
   const store = populated();
   t.equal(store.revision, 7);
   store.enable();
@@ -190,14 +190,14 @@ void t.test('administrators are users with the role root', (t) => {
 
 void t.test('a user created with noPassword never gets a password', (t) => {
   const store = new AuthStore();
-  const unasked = (): Uint8Array => t.fail('nobody needs it') as never;
+  const unasked = (): Uint8Array => t.fail('the password must not be computed') as never;
   store.userAdd({ name: 'c', password: unasked, noPassword: true });
   store.userChangePassword('c', unasked);
   t.strictSame(store.users.get('c'), { name: 'c', password: noBytes, noPassword: true, roles: [] });
   t.end();
 });
 
-void t.test('names are in the order of their bytes, not of UTF-16', (t) => {
+void t.test('names are sorted by their UTF-8 bytes, not by UTF-16 code units', (t) => {
   const store = new AuthStore();
   for (const name of ['\u{1f600}', '\uff5e', 'b', 'a']) {
     store.roleAdd(name);

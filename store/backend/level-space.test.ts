@@ -27,7 +27,7 @@ function noise(length: number, seed: number): Buffer {
 /** keys increase with the revision, as in a real store, and a compaction deletes the oldest */
 const keyOf = (n: number): Buffer => Buffer.from(`r${String(n).padStart(12, '0')}`);
 
-void t.test('freed space is reused, and compact returns it, during reads and writes', async (t) => {
+void t.test('freed disk space is reused, and compact releases it while reads and writes continue', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-space-'));
   const backend = await LevelBackend.open(folder);
   t.teardown(async () => {

@@ -26,7 +26,7 @@ function make(backend: Gated, more = {}) {
   return { writer, seen };
 }
 
-void t.test('writes in order, with the index in the batch that it describes (etcd 13766)', async (t) => {
+void t.test('WriteBehind writes the applied index in the same batch as its data (etcd 13766)', async (t) => {
   const backend = new Gated();
   const { writer, seen } = make(backend);
   for (const [i, key] of ['a', 'b', 'c'].entries()) {

@@ -120,7 +120,7 @@ void t.test('entries in a wrong order or number are refused', async (t) => {
   }, /that the plan was made of/);
 });
 
-void t.test('damage is found or harmless, and never changes the content silently', async (t) => {
+void t.test('a flipped bit is reported with its offset, or changes at most one entry', async (t) => {
   const content = {
     key: Array.from({ length: 200 }, (_, i) => [`k${String(i).padStart(4, '0')}`, Buffer.alloc(100, i)] as const),
     meta: [],
@@ -141,7 +141,7 @@ void t.test('damage is found or harmless, and never changes the content silently
       // bbolt has no checksum over keys and values, so only the snapshot's SHA-256 detects a flipped bit in them
       const changed = entries.filter(([key, value]) => !values.has(`${key}=${value.toString('hex')}`));
       if (entries.length !== content.key.length || changed.length > 1)
-        t.fail(`byte ${at}: ${changed.length} entries are others`);
+        t.fail(`byte ${at}: ${changed.length} entries differ`);
     } catch (error) {
       found++;
       if (!(error instanceof BoltFileError)) throw error;

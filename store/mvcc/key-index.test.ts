@@ -68,7 +68,7 @@ void t.test('an old revision is found by jumps between segments', (t) => {
       if (log.modRevision(found) !== revision) t.fail(`at ${revision} there is ${log.modRevision(found)}`);
     }
   });
-  t.ok(ms < 3000, '300 lookups take milliseconds, not seconds');
+  t.ok(ms < 3000, '300 lookups take less than 3 s of CPU time');
   t.end();
 });
 
@@ -106,7 +106,7 @@ void t.test('keys are found, listed and counted like in a plain map', (t) => {
   t.end();
 });
 
-void t.test('the example drawn in key-table.ts behaves as described', (t) => {
+void t.test('KeyTable finds exactly the keys that were added and not removed', (t) => {
   const log = new RecordLog();
   const table = new KeyTable(log);
   const put = (name: string): Position => {

@@ -328,7 +328,7 @@ void t.test(
     const later = compacted(6, [record(3), record(6)]);
     t.strictSame(later.commitAt(5)?.events, []);
     t.equal(later.commitAt(6)?.events.length, 1);
-    t.throws(() => compacted(7, [record(3), record(7)]), /without a gap/, 'but nothing else may be missing');
+    t.throws(() => compacted(7, [record(3), record(7)]), /without a gap/, 'later revisions must not be missing');
     t.throws(() => compacted(7, [record(3)]), /each revision since the compaction/);
     t.end();
   },

@@ -68,7 +68,7 @@ class Held {
   }
   moved(from: Position, to: Position): void {
     const place = this.positions.indexOf(from);
-    if (place < 0) throw new Error('what nobody has is not moved');
+    if (place < 0) throw new Error('a record was moved that this key does not hold');
     this.positions[place] = to;
     const next = this.positions[place + 1];
     if (next !== undefined) this.#log.setPrevious(next, to);
@@ -142,7 +142,7 @@ void t.test('an old record moves, so that its neighbours’ memory becomes free'
   t.end();
 });
 
-void t.test('a record larger than a segment gets its own', (t) => {
+void t.test('a record larger than a segment gets a segment of its own', (t) => {
   const log = new RecordLog(pairs);
   const large = 'v'.repeat(1000);
   const at = ['a', large, 'b'].map((value, i) => log.append(record(i + 2, 'k', value), noPosition));

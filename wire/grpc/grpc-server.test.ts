@@ -138,7 +138,7 @@ each('bidi: a handler may answer, and fail, after the client has half-closed', a
   }
 });
 
-each('server-stream and client-stream are seen as streams', async (t, kind) => {
+each('handlers of server-stream and client-stream methods both get a stream', async (t, kind) => {
   const server = await serve(t, kind, [
     {
       kind: 'server-stream',

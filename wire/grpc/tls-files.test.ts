@@ -72,7 +72,7 @@ function shown(port: number, more: ConnectionOptions = {}): Promise<string> {
   });
 }
 
-/** the response, or the status */
+/** Calls the echo method. Returns its response, or the status code and details of its error. */
 function ask(port: number, authority: TestCa, pair?: Pair): Promise<string> {
   const credentials = grpc.credentials.createSsl(
     Buffer.from(authority.cert),
@@ -120,7 +120,7 @@ for (const [name, serve] of [
     return { authority, files, errors, refused, port: server.ports[0]! };
   };
 
-  void t.test(`${name}: new connections get a replaced certificate, and open connections stay open`, async (t) => {
+  void t.test(`${name}: new connections get a replaced certificate, without a logged error`, async (t) => {
     const { authority, files, errors, port } = await setUp(t);
     const own = await authority.tlsFor('client');
     t.equal(await shown(port, own), 'first');

@@ -30,7 +30,7 @@ void t.test('an invalid block is refused each time, for its own stream', (t) => 
   t.end();
 });
 
-void t.test('the cache is bounded', (t) => {
+void t.test('100 different blocks decode correctly, and a long block is not cached', (t) => {
   const cache = new HeadCache(new HpackDecoder(1000), requestHead);
   for (let i = 0; i < 100; i++) {
     t.equal(cache.decode(request(literalField(':path', `/${i}`))).head(1).path, `/${i}`);

@@ -67,7 +67,7 @@ void t.test('decode fills in defaults, and leaves absent members undefined', (t)
   t.end();
 });
 
-void t.test('decode refuses messages that are too short or too long', (t) => {
+void t.test('decode refuses truncated fields and overlong varints with a WireError', (t) => {
   const bytes = all.encode({ text: 'hello', inner: { name: 'x' } });
   for (let i = 1; i < bytes.length; i++) {
     try {

@@ -22,7 +22,7 @@ void t.test('kuorum.dev/hello is in every store, even after remove or prune', as
   await t.rejects(store.pull('kuorum.dev/other'), { code: 'not-found', message: /the only image/ });
 });
 
-void t.test('other images never get files from the host', async (t) => {
+void t.test('a loaded image with the name and label of kuorum.dev/hello does not count as built in', async (t) => {
   const root = t.testdir();
   const image = makeImage([['app']], { config: { Labels: { 'dev.kuorum.hello': 'latest' } } });
   await writeLayout(join(root, 'layout'), [pointerTo(image, named('kuorum.dev/hello:latest'))], [image]);
@@ -32,7 +32,7 @@ void t.test('other images never get files from the host', async (t) => {
   t.match(await store.resolve('kuorum.dev/hello'), { isBuiltIn: true });
 });
 
-void t.test('its program answers in plain text and, to browsers, with a page', async (t) => {
+void t.test('the hello program answers in plain text, and with HTML to browsers', async (t) => {
   const root = t.testdir();
   const store = await ImageStore.open(join(root, 'store'));
   const image = await store.resolve('kuorum.dev/hello');

@@ -19,7 +19,7 @@ async function registryWithImage(t: Test, tls?: Parameters<typeof startRegistry>
 }
 const storeIn = (t: Test): Promise<ImageStore> => ImageStore.open(t.testdir(), { hostsFolders: [] });
 
-void t.test('the pull of a stored image sends only HEAD, unless the registry refuses that', async (t) => {
+void t.test('the pull of a stored image sends only HEAD, and succeeds even if the registry refuses HEAD', async (t) => {
   const registry = await registryWithImage(t);
   const store = await storeIn(t);
   const name = `${registry.host}/app`;

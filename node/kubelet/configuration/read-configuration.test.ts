@@ -73,7 +73,7 @@ void t.test('readConfiguration names fields that it cannot use', (t) => {
   t.end();
 });
 
-void t.test('unsupported fields may have their default, and tuning fields have no effect', (t) => {
+void t.test('an unsupported field may be set to its default, and tuning fields are listed as ignored', (t) => {
   const { ignored } = readConfiguration(`${head}cpuManagerPolicy: none\nkubeAPIQPS: 7\n`);
   t.strictSame(ignored, ['kubeAPIQPS']);
   t.end();

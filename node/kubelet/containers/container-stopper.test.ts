@@ -87,10 +87,10 @@ void t.test('SIGTERM waits until no Service routes to the pod, but only if the p
     return stopper.stop({ pod: deleted, action, untilMs: 10_000, isCurrent: () => true, event: () => {} });
   };
   const all = [stop('deleted', '2026-01-01T00:00:00Z'), stop('restarted')];
-  await eventually('the restarted one ends', () => calls.length === 1);
+  await eventually('the container that restarts gets SIGTERM', () => calls.length === 1);
   t.strictSame(calls, ['restarted 10 s']);
   release();
-  await eventually('the deleted one ends', () => calls.length === 2);
+  await eventually('the deleted pod’s container gets SIGTERM', () => calls.length === 2);
   end('deleted');
   end('restarted');
   await Promise.all(all);

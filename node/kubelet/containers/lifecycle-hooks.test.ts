@@ -27,14 +27,14 @@ async function serverOf(t: Test): Promise<{ port: number; requests: IncomingMess
   return { port: (server.address() as AddressInfo).port, requests };
 }
 
-void t.test('an HTTP hook succeeds with any answer, and fails without one', async (t) => {
+void t.test('an HTTP hook succeeds with any status code, and fails for an unknown port name', async (t) => {
   const { port, requests } = await serverOf(t);
   for (const path of ['200', '404', '500']) t.equal(await run({ httpGet: { port, path } }), undefined, path);
   t.equal(requests[0]?.headers['user-agent'], 'kube-lifecycle/1.37');
   t.match(await run({ httpGet: { port: 'none' } }), /none/);
 });
 
-void t.test('an HTTPS hook falls back to plain HTTP, without its password', async (t) => {
+void t.test('an HTTPS hook falls back to plain HTTP, without its Authorization header', async (t) => {
   const { port, requests } = await serverOf(t);
   const httpHeaders = [
     { name: 'Authorization', value: 'secret' },
@@ -63,6 +63,6 @@ void t.test('an exec hook has no time limit', async (t) => {
   t.hasStrict(calls, [['ExecSync', { timeout: 0 }, { timeoutMs: Infinity }]]);
 });
 
-void t.test('a TCP hook fails like in Kubernetes', async (t) => {
+void t.test('a TCP hook fails as an invalid handler, as in Kubernetes', async (t) => {
   t.match(await run({ tcpSocket: { port: 1 } }), /invalid handler/);
 });

@@ -142,7 +142,7 @@ void t.test('volumes become folders of files', async (t) => {
   for (const [volume, message] of refused) await t.rejects(prepare(volume), { message });
 });
 
-void t.test('volumes of a running pod follow their objects, and stay if those are deleted', async (t) => {
+void t.test('a running pod’s volume is updated with its source, and keeps its files if that is deleted', async (t) => {
   const podDir = await mkdtemp(join(tmpdir(), 'kuorum-volumes-'));
   t.teardown(() => rm(podDir, { recursive: true }));
   let settings: Record<string, string> | undefined = { a: '1', b: '2' };
@@ -201,7 +201,7 @@ void t.test('restarts back off from ten seconds to five minutes, and reset after
   t.equal(backoffLeftMs(entry, 1000, 2000), 299_000);
   t.equal(nextBackoff(entry, 600_001).delayMs, 10_000);
   const short = nextBackoff(nextBackoff(undefined, 0, 5000), 0, 5000);
-  t.equal(short.delayMs, 5000, 'as configured');
+  t.equal(short.delayMs, 5000, 'the configured maximum limits the delay');
   t.equal(backoffLeftMs(short, 9000, 10_001), 0, 'a shorter maximum also resets sooner');
   t.strictSame([10_000, 160_000, 300_000].map(durationText), ['10s', '2m40s', '5m0s']);
   t.end();
@@ -224,7 +224,7 @@ void t.test('a probe’s result changes after successThreshold successes or fail
   t.end();
 });
 
-void t.test('a hostname is shortened like in Kubernetes', (t) => {
+void t.test('a hostname is cut to 63 characters and loses a trailing dash, as in Kubernetes', (t) => {
   t.equal(hostnameOf({ metadata: { name: `${'a'.repeat(62)}-b` } }), 'a'.repeat(62));
   t.end();
 });

@@ -68,7 +68,7 @@ void t.test('all mounts of a pod in a user namespace are mapped to it', { skip }
   );
 });
 
-void t.test('recursiveReadOnly is applied, skipped if allowed, or refused', (t) => {
+void t.test('recursiveReadOnly needs the runtime’s support: without it, IfPossible is off and Enabled fails', (t) => {
   const configOf = (recursiveReadOnly: string, recursiveReadOnlyMounts: boolean) => {
     const mount = { name: 'v', mountPath: '/v', readOnly: true, recursiveReadOnly };
     const handler = { recursiveReadOnlyMounts, userNamespaces: false };

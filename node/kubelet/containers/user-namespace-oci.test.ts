@@ -25,7 +25,7 @@ touch /v/new /own && echo wrote
 echo again >/dev/stdout
 exec sleep 1000`;
 
-/** A host path with files of two users, in a pod with its own user namespace. */
+/** Starts a pod that has its own user namespace and mounts a host path with the files of two users. */
 async function runWithHostPath(t: Test) {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-host-path-'));
   t.teardown(() => rm(folder, { recursive: true }));
@@ -46,7 +46,7 @@ async function runWithHostPath(t: Test) {
 const newRunc = findPeer('runc-1.4');
 const canMap = (runc: string): boolean => /idmap/.test(String(spawnSync(runc, ['features']).stdout));
 
-/** Makes this program the only OCI runtime in this mount namespace. */
+/** Makes the runc at `path` the only OCI runtime in this mount namespace. */
 function useRunc(path: string): void {
   for (const own of ['/usr/sbin/runc', '/usr/bin/runc', '/usr/bin/crun'].filter(existsSync)) {
     execFileSync('mount', ['--bind', '/dev/null', own]);
@@ -77,7 +77,7 @@ else {
     }
     useRunc(newRunc);
     const { folder, node } = await runWithHostPath(t);
-    await eventually('it has listed them', async () => (await node.logOf('own')).includes('root\n'));
+    await eventually('the pod has listed the files', async () => (await node.logOf('own')).includes('root\n'));
     const log = (await node.logOf('own')).replace(/^\S+ stdout F /gm, '');
     t.match(log, /^ra/, 'its root reads files of all users');
     t.match(log, / 1000 +1000 .* ann$/m);
@@ -106,7 +106,7 @@ else {
     t.match(log, /^uid=0 gid=0/);
     const first = Number(/^ +0 +(\d+) +65536$/m.exec(log)?.[1]);
     t.ok(first >= 65_536, 'its IDs map to different host IDs');
-    t.match(log, /-rwxr-xr-x +1 0 +0 .*busybox/, "the image's files are its own");
+    t.match(log, /-rwxr-xr-x +1 0 +0 .*busybox/, "the pod's root owns the image's files");
     t.match(log, /secretwrote\nagain\n/, 'it reads its volumes, and writes');
     await node.end('own');
   });

@@ -14,7 +14,7 @@ void t.test('each pod has its own range of ids, also after a restart of the kube
   };
   t.equal(await hostIdOf('a'), 65_536, "the host's own users are left out");
   t.equal(await hostIdOf('b'), 2 * 65_536);
-  t.equal(await hostIdOf('a'), 65_536, 'the same again');
+  t.equal(await hostIdOf('a'), 65_536, 'a pod keeps its range');
   await t.rejects(hostIdOf('c'), { message: /could not find an empty slot/ });
   rmSync(join(dir, 'a'), { recursive: true });
   t.equal(await hostIdOf('c'), 65_536, 'removing the pod’s folder frees its range');

@@ -48,7 +48,7 @@ void t.test('planEviction waits for the grace period of soft thresholds, and kee
   t.strictSame(look(0, 500), [[], undefined]);
   t.strictSame(look(10, 250), [pressure, undefined], 'the soft threshold is crossed');
   t.strictSame(look(20, 90), [pressure, 'hard'], 'a hard threshold applies at once');
-  t.strictSame(look(30, 120), [pressure, 'hard'], 'it stays active until the minimum reclaim is reached');
+  t.strictSame(look(30, 120), [pressure, 'hard'], 'the hard threshold applies until the minimum reclaim is reached');
   t.strictSame(look(40, 160), [pressure, 'soft'], 'the soft threshold’s grace period has passed');
   t.strictSame(look(50, 400), [pressure, undefined], 'the condition stays');
   t.strictSame(look(99, 400), [pressure, undefined]);
@@ -72,7 +72,7 @@ const using = (bytes: number, more: Partial<PodStats> = {}): PodStats => ({
   ...more,
 });
 
-void t.test('rankPods: above requests first, then low priority, then the largest excess; never critical pods', (t) => {
+void t.test('rankPods orders by usage above requests, low priority and excess, and omits critical pods', (t) => {
   const within = { containers: [container('c', { memory: '1Gi' })] };
   const candidates = [
     { pod: pod('critical', { priority: 2_000_000_000 }), stats: using(900 * Mi) },
@@ -89,7 +89,7 @@ void t.test('rankPods: above requests first, then low priority, then the largest
 
 void t.test('evictionMessage matches Kubernetes’ wording', (t) => {
   const [threshold] = thresholdsOf(settings({ evictionHard: { 'memory.available': '100Mi' } }));
-  if (threshold === undefined) throw new Error('there is one');
+  if (threshold === undefined) throw new Error('expected one threshold');
   const candidate = { pod: pod('p', { containers: [container('c', { memory: '1Mi' })] }), stats: using(3 * Mi) };
   t.equal(
     evictionMessage(candidate, threshold, memoryFree(90 * Mi)),

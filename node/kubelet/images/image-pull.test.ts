@@ -46,9 +46,9 @@ void t.test('a deletion does not wait for an image, and no container starts afte
 
   const containers = [{ name: 'c', image: 'app' }];
   server.store.create(pods, 'default', { metadata: { name: 'a' }, spec: { nodeName: 'n1', containers } } as Pod);
-  await eventually('the image is pulled', () => pull.begun);
+  await eventually('the pull has begun', () => pull.begun);
   server.store.delete(pods, 'default', 'a', undefined);
-  await eventually('its sandbox is gone', () => runtime.sandboxes.size === 0);
+  await eventually('the pod’s sandbox is gone', () => runtime.sandboxes.size === 0);
   pull.end();
   const reasons = (): (string | undefined)[] =>
     server.store.list(events, 'default').map((event) => (event as { reason?: string }).reason);

@@ -77,7 +77,7 @@ void t.test('errors of a pull secret do not show its content', (t) => {
   t.end();
 });
 
-void t.test('matchesWildcards is fast for all patterns', (t) => {
+void t.test('matchesWildcards handles * and ?, and does not hang on a pattern with 1000 stars', (t) => {
   t.ok(matchesWildcards('a*c?e*', 'abbcdef'));
   t.notOk(matchesWildcards('a*c', 'abcd'));
   t.notOk(matchesWildcards(`${'*a'.repeat(1000)}b`, 'a'.repeat(5000)));

@@ -21,15 +21,15 @@ void t.test('planEnd stops containers, then sidecars in reverse order, then the 
     ],
     ['a sidecar does not wait for exited containers', observed(all.slice(1, 2)), ['stop side-0'], false],
     ['an init container', observed([found('i1', running), all[1]!]), ['stop i1-0', 'stop side-0'], false],
-    ['the sandbox', observed([found('c', exited), found('side', exited)]), ['stop-sandbox s0'], false],
+    ['the sandbox is stopped last', observed([found('c', exited), found('side', exited)]), ['stop-sandbox s0'], false],
     [
       'a dead sandbox is stopped to release its network',
       observed([found('c', exited)], [lost('s0')]),
       ['stop-sandbox s0'],
       false,
     ],
-    ['the end', observed([found('c', exited)], [lost('s0')]), [], true, stopped('s0')],
-    ['nothing', observed([], []), [], true],
+    ['the sandbox is stopped already', observed([found('c', exited)], [lost('s0')]), [], true, stopped('s0')],
+    ['no sandbox and no containers', observed([], []), [], true],
   ];
   for (const [name, state, actions, finished, known = record()] of steps) {
     const next = planEnd({ pod: ending, observed: state, record: known }, 1000, false);

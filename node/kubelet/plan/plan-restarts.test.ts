@@ -77,7 +77,7 @@ const ends: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, action
     'Failed',
   ],
   [
-    'sidecars do not keep a pod alive, and it runs until they end',
+    'a pod whose containers have exited stays Running until its sidecars end',
     { restartPolicy: 'Never', initContainers: [side] },
     observed([found('c', exited), found('side', running)]),
     [],
@@ -110,7 +110,13 @@ void t.test('an exit code can restart all containers, init containers first', (t
     statusOf(pod(spec), state).conditions?.find(({ type }) => type === 'AllContainersRestarting')?.status;
   const first = [found('i', exited), failed('c', 42)];
   const steps: [name: string, ObservedPod, actions: string[], phase: string, restarting: string][] = [
-    ['before', observed([found('i', exited), found('c', running), found('d', running)]), [], 'Running', 'False'],
+    [
+      'before the exit',
+      observed([found('i', exited), found('c', running), found('d', running)]),
+      [],
+      'Running',
+      'False',
+    ],
     ['running containers are stopped', observed([...first, found('d', running)]), ['stop d-0'], 'Pending', 'True'],
     ['then the init container runs again', observed([...first, failed('d', 137)]), ['start i/1'], 'Pending', 'True'],
     [

@@ -24,7 +24,12 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     observed([found('c', running), found('side', running)], [lost('s0')]),
     ['stop c-0', 'stop side-0 after c-0'],
   ],
-  ['then a new sandbox is created', {}, observed([found('c', exited)], [lost('s0')]), ['sandbox 1']],
+  [
+    'a new sandbox is created once the containers have exited',
+    {},
+    observed([found('c', exited)], [lost('s0')]),
+    ['sandbox 1'],
+  ],
   [
     'if two sandboxes are ready, both are stopped',
     {},

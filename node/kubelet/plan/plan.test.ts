@@ -20,8 +20,18 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
   ['a running container is left alone', {}, observed([found('c', running)]), []],
   ['init containers go first, one at a time', inits, observed([]), ['start i1/0']],
   ['an init container that runs is waited for', inits, observed([found('i1', running)]), []],
-  ['the next init container', inits, observed([found('i1', exited)]), ['start i2/0']],
-  ['after the init containers', inits, observed([found('i1', exited), found('i2', exited)]), ['start c/0']],
+  [
+    'the next init container starts when the previous one has succeeded',
+    inits,
+    observed([found('i1', exited)]),
+    ['start i2/0'],
+  ],
+  [
+    'containers start after the last init container',
+    inits,
+    observed([found('i1', exited), found('i2', exited)]),
+    ['start c/0'],
+  ],
   ['a failed init container runs again', inits, observed([found('i1', exited, { exitCode: 1 })]), ['start i1/1']],
   [
     'with Never, a failed init container does not run again',
@@ -37,14 +47,19 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     [],
     { started: false },
   ],
-  ['a sidecar lets the others continue', { initContainers: [side] }, observed([found('side', running)]), ['start c/0']],
+  [
+    'containers start while a sidecar runs',
+    { initContainers: [side] },
+    observed([found('side', running)]),
+    ['start c/0'],
+  ],
   [
     'a sidecar that ended runs again',
     { initContainers: [side] },
     observed([found('side', exited), found('c', running)]),
     ['start side/1'],
   ],
-  ['Always restarts', {}, observed([found('c', exited)]), ['start c/1']],
+  ['Always restarts a successful container', {}, observed([found('c', exited)]), ['start c/1']],
   [
     'OnFailure does not restart a successful container',
     { restartPolicy: 'OnFailure' },
@@ -64,9 +79,9 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     [],
   ],
   ['a container that failed to start is replaced', {}, observed([found('c', created)]), ['remove c-0', 'start c/1']],
-  ['a failed liveness probe', {}, observed([found('c', running)]), ['stop c-0'], { live: false }],
+  ['a failed liveness probe stops the container', {}, observed([found('c', running)]), ['stop c-0'], { live: false }],
   [
-    'another image',
+    'a changed image stops the container',
     { containers: [container('c', { image: 'app:2' })] },
     observed([found('c', running)]),
     ['stop c-0'],
@@ -140,7 +155,11 @@ void t.test('a container that was stopped for its new definition is replaced, ev
   const stopping = plan({ ...input, observed: observed([found('c', exited), found('d', running)]), record: record() });
   t.hasStrict(stopping.actions, [{ type: 'stop-container', id: 'd-0', replaced: true }]);
   const stopped = observed([found('c', exited), found('d', exited)]);
-  t.strictSame(plan({ ...input, observed: stopped, record: record() }).actions, [], 'it ended by itself');
+  t.strictSame(
+    plan({ ...input, observed: stopped, record: record() }).actions,
+    [],
+    'a container that exited by itself is not replaced',
+  );
   const replacing = plan({ ...input, observed: stopped, record: record({ replaced: new Set(['d-0']) }) });
   t.strictSame(replacing.actions.map(text), ['start d/1']);
   t.end();

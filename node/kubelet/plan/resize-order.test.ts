@@ -4,7 +4,7 @@ import { othersAfterEarlierResizes } from './resize-order.ts';
 import type { Holder } from './resize-order.ts';
 import { resizePending } from './resize.ts';
 
-/** A pod that has 100m of CPU and waits for more. */
+/** A pod with 100m of CPU whose resize to `cpu` has been deferred since `sinceMs`. */
 function waiting(sinceMs: number, { priority = 0, cpu = '600m', isGuaranteed = false } = {}): Holder {
   const requests = { cpu, memory: '1Mi' };
   const resources = { requests, ...(isGuaranteed && { limits: requests }) };

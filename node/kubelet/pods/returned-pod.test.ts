@@ -27,7 +27,7 @@ void t.test('a simulated pod that comes back from a snapshot continues with its 
   await eventually('it has a new log', async () => ![undefined, firstLog].includes(await logFile()));
   create('b');
   await eventually('another pod runs', () => get('b')?.status?.phase === 'Running');
-  t.strictSame(get('a')?.status, before.status, 'with its address, start and readiness');
+  t.strictSame(get('a')?.status, before.status, 'the pod keeps its IP, start time and readiness');
   t.not(get('b')?.status?.podIP, before.status?.podIP);
   const created = reasons()
     .slice(told)

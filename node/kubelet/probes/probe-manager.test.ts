@@ -60,7 +60,11 @@ void t.test('ProbeManager gives a new container as much time to start as Kuberne
     ['startup 0', 'started,ready,live', 'liveness 20'],
     'the initial delay also holds after a startup probe',
   );
-  t.strictSame(await play({ livenessProbe: {} }, 0, { metadata: { deletionTimestamp: 'now' } }), [], 'a deleted pod');
+  t.strictSame(
+    await play({ livenessProbe: {} }, 0, { metadata: { deletionTimestamp: 'now' } }),
+    [],
+    'a deleted pod gets no liveness probes',
+  );
 });
 
 void t.test('a ready container stays ready when the kubelet restarts', async (t) => {

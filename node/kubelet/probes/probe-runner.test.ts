@@ -173,7 +173,7 @@ void t.test('an HTTP probe needs a complete response, and a hook does not', asyn
   await Promise.all(results);
 });
 
-void t.test('an exec probe gets the literal values of variables', async (t) => {
+void t.test('an exec probe expands $(NAME) only from literal env values, not from valueFrom', async (t) => {
   const call = (_: string, { cmd }: { cmd: string[] }) =>
     Promise.resolve({ exitCode: 1, stdout: Buffer.from(cmd.join('|')), stderr: Buffer.alloc(0) });
   const container = {

@@ -34,8 +34,12 @@ const requests: Readonly<Record<string, [CriMethodName, object, string]>> = {
   'a sandbox whose pod asks for simulation': ['RunPodSandbox', { config: asks }, 'simulated'],
   'a sandbox of any other pod': ['RunPodSandbox', { config: configWith({ 'kuorum.dev/other': '' }) }, 'real'],
   'an image for a simulated pod': ['PullImage', { image: { image: 'a' }, sandboxConfig: asks }, 'simulated'],
-  'whether that image is there': ['ImageStatus', { image: { image: 'a', annotations: asks.annotations } }, 'simulated'],
-  'whether an image is there for any pod': ['ImageStatus', { image: { image: 'a' } }, 'real'],
+  'the status of a simulated pod’s image': [
+    'ImageStatus',
+    { image: { image: 'a', annotations: asks.annotations } },
+    'simulated',
+  ],
+  'the status of any other image': ['ImageStatus', { image: { image: 'a' } }, 'real'],
   'the state of the node': ['Status', {}, 'real'],
 };
 
@@ -45,7 +49,7 @@ for (const [name, [method, request, wanted]] of Object.entries(requests)) {
   });
 }
 
-void t.test('joinRuntimes lists the pods of both, even if the simulator lacks the method', async (t) => {
+void t.test('joinRuntimes merges the lists of both runtimes, and skips a simulator without the method', async (t) => {
   t.hasStrict(await join().call('ListPodSandbox', {}), { items: ['real', 'simulated'] });
   t.hasStrict(await join().call('ListPodSandboxStats', {}), { stats: ['real'] });
 });
@@ -60,7 +64,7 @@ void t.test('joinRuntimes gives each runtime its own half of the addresses', asy
   t.strictSame(halvesOf('10.244.1.0/30'), ['10.244.1.0/30', '10.244.1.0/30'], 'too small to be shared');
 });
 
-void t.test('joinRuntimes delivers the events of both, until one of them ends', async (t) => {
+void t.test('joinRuntimes delivers the events of both runtimes, until one stream fails', async (t) => {
   const eventsOf = (id: string, failure?: Error) =>
     async function* (signal: AbortSignal): AsyncGenerator<ContainerEvent> {
       yield { containerId: id } as ContainerEvent;

@@ -30,7 +30,7 @@ else {
     t.equal(node.statusOf('simulated')?.ready, false, 'its annotation answers the probe');
     const lastOctet = (name: string): number =>
       Number(/^10\.9\.1\.(\d+)$/.exec(node.get(name)?.status?.podIP ?? '')?.[1]);
-    t.ok(lastOctet('real') < 128 && lastOctet('simulated') >= 128, 'each kind has its half of the addresses');
+    t.ok(lastOctet('real') < 128 && lastOctet('simulated') >= 128, 'each runtime has its half of the addresses');
 
     const before = ['real', 'simulated'].map((name) => node.statusOf(name)?.containerID);
     await node.restart();

@@ -30,10 +30,10 @@ void t.test('readLog returns the requested lines', async (t) => {
   const path = await fileWith(t, text);
   const cases: [name: string, options: Partial<LogOptions>, out: string][] = [
     ['all; partial lines are joined, and malformed lines are skipped', {}, 'one\ntwo\nthree\n'],
-    ['the last', { tailLines: 1 }, 'three\n'],
+    ['the last line', { tailLines: 1 }, 'three\n'],
     ['none', { tailLines: 0 }, ''],
     ['tailLines above the number of lines', { tailLines: 99 }, 'one\ntwo\nthree\n'],
-    ['bytes', { limitBytes: 5 }, 'one\nt'],
+    ['the first bytes', { limitBytes: 5 }, 'one\nt'],
     ['since a time', { sinceMs: Date.parse('2026-01-02T03:04:03Z') }, 'three\n'],
     [
       'timestamps, at the start of a line only',

@@ -10,7 +10,7 @@ import { readLog } from './log-reader.ts';
 
 const line = (second: number, text: string): string => `2026-01-02T03:04:0${second}.000000000Z stdout F ${text}\n`;
 
-/** A log with a compressed part, a plain one and the newest: 1 2 | 3 4 | 5 */
+/** Writes a log in three files: lines 1 and 2 rotated and compressed, 3 and 4 rotated, 5 in the current file. */
 async function rotatedLog(t: Test): Promise<string> {
   const dir = await mkdtemp(join(tmpdir(), 'kuorum-log-'));
   t.teardown(() => rm(dir, { recursive: true }));

@@ -19,7 +19,7 @@ void t.test('planShutdown gives critical pods the last part of the grace period'
   );
   t.strictSame(told, ['20000: web,low', '10000: dns']);
   t.equal(shutdownMs(twoPeriods), 30_000);
-  t.equal(shutdownMs(defaultSettings), 0, 'it is off by default');
+  t.equal(shutdownMs(defaultSettings), 0, 'graceful shutdown is off by default');
   const graces = [
     { priority: 100, shutdownGracePeriodSeconds: 5 },
     { priority: 0, shutdownGracePeriodSeconds: 60 },

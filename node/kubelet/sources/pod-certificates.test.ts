@@ -40,7 +40,7 @@ void t.test('a certificate is requested for each kind of key, and renewed when i
     const { made, certificates, pass } = startSigner(issued);
     const source = { signerName: 'example.com/s', keyType };
     const first = await certificates.get(pod, 'v/0', source);
-    t.equal(first.chain, '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n', 'without other text');
+    t.equal(first.chain, '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n', 'PEM blocks only');
     const stub = new Pkcs10CertificateRequest(Buffer.from(made[0]?.spec.stubPKCS10Request ?? '', 'base64'));
     t.ok(await stub.verify(), keyType);
     const ownKey = createPublicKey(createPrivateKey(first.key)).export({ type: 'spki', format: 'der' });

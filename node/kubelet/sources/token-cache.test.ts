@@ -42,7 +42,7 @@ void t.test('TokenCache renews a token after four fifths of its life', async (t)
   t.equal(await get('u', 1_000_000), 'token 7', 'setting the clock back does not delay the renewal');
 });
 
-void t.test('a token is renewed according to the server’s lifetime, not the requested one', async (t) => {
+void t.test('a token is renewed by the lifetime that the server granted, not the requested one', async (t) => {
   const cases: [name: string, answer: (nowMs: number) => object, lifeHours: number][] = [
     ['shorter', (nowMs) => ({ status: { expirationTimestamp: rfc3339(nowMs + hourMs / 2) } }), 0.5],
     ['longer', (nowMs) => ({ status: { expirationTimestamp: rfc3339(nowMs + 4 * hourMs) } }), 4],

@@ -71,7 +71,7 @@ void t.test('a pod with restartPolicy Never stays Running while its container is
       ending: false,
     }).phase;
   const second = found('c', created, { metadata: { name: 'c', attempt: 1 } });
-  t.equal(phase([found('c', exited)], ['c-0']), 'Running', 'the old one has ended');
+  t.equal(phase([found('c', exited)], ['c-0']), 'Running', 'the old container has ended');
   t.equal(phase([second, found('c', exited)], ['c-0']), 'Running', 'the new container is created');
   t.equal(phase([{ ...second, state: running }, found('c', exited)], ['c-0']), 'Running');
   t.equal(phase([found('c', exited, { exitCode: 1 })], []), 'Failed');

@@ -94,7 +94,7 @@ void t.test('a volume is found by its name, and made only once', async (t) => {
   const restored = await open('restored');
   await t.rejects(restored.folderOf(db), { message: /"of-db" is missing. It was made at .*first.shared.of-db/ });
   t.equal(await restored.folderOf(db, true), join(restored.folder, 'of-db'), 'a simulated pod needs no data');
-  await t.rejects(restored.folderOf(db), { message: /is missing/ }, 'and leaves no empty folder');
+  await t.rejects(restored.folderOf(db), { message: /is missing/ }, 'the simulated pod left no empty folder');
   await mkdir(join(top, 'restored/node/volumes/of-db'), { recursive: true });
   t.equal(
     await restored.folderOf(db),

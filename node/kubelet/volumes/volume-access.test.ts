@@ -141,7 +141,7 @@ void t.test(
   },
 );
 
-void t.test('variables come from files that containers have written', async (t) => {
+void t.test('env files are parsed, and a symlink cannot lead to a file outside the volume', async (t) => {
   const text = "# about\r\n\n  A='1 # 2' # note\nB='two\nlines'\nC= 'x'\nA='again'\nD=bare\nE='late'";
   t.strictSame(
     ['A', 'B', 'C'].map((key) => valueInEnvFile(text, key)),

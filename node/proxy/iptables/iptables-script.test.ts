@@ -29,7 +29,7 @@ function apply(script: string, chains: Map<string, string[]>): void {
   }
 }
 
-void t.test('restoreScript writes the difference, in which no rule points to a missing chain', (t) => {
+void t.test('restoreScript turns the old rules into the new ones, and never refers to a missing chain', (t) => {
   for (const bytesMax of [200, 100_000]) {
     const chains = new Map<string, string[]>();
     const first = rulesOf('a', 'b', 'c');

@@ -36,7 +36,7 @@ void t.test('serviceRules skips Services without a cluster IP, and those of othe
   t.end();
 });
 
-void t.test('the built-in nameserver answers while its Service has no real endpoint', (t) => {
+void t.test('the built-in nameserver’s Service gets no rules while it has no real endpoint', (t) => {
   const answeredElsewhere = ['10.96.0.9'];
   t.match(rulesOf(service({}), { answeredElsewhere }), /"service-ips"/);
   const empty = '{"chains":{},"sets":{},"elements":[]}';
@@ -72,7 +72,7 @@ void t.test(
     const own = '10.96.0.9 . tcp . 80';
     const inside = { machineRange: '127.25.43.0/24' };
     t.strictSame(leads(balanced('Proxy'), inside), [own, '127.25.43.51 . tcp . 80', '127.25.43.51 . tcp . 8080']);
-    t.strictSame(leads(balanced('Proxy'), {}), [own], 'a proxy in the machine’s own network leaves them alone');
+    t.strictSame(leads(balanced('Proxy'), {}), [own], 'without machineRange, only the cluster IP is routed');
     t.end();
   },
 );

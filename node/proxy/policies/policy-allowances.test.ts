@@ -20,7 +20,7 @@ const view = {
 void t.test('policies treat the built-in nameserver like the pods of CoreDNS, at its port only', async (t) => {
   const both = ['udp 53,53', 'tcp 53,53'];
   const cases: [name: string, rule: NetworkPolicyEgressRule, open: string[]][] = [
-    ['its label', { to: [{ ...system, podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } } }] }, both],
+    ['CoreDNS’ label', { to: [{ ...system, podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } } }] }, both],
     ['another label', { to: [{ ...system, podSelector: { matchLabels: { app: 'x' } } }] }, []],
     ['the pods in the policy’s namespace', { to: [{ podSelector: {} }] }, []],
     [

@@ -68,7 +68,7 @@ void t.test('mounts of the pod replace those of the runtime, and outer ones come
   t.end();
 });
 
-void t.test('processes have their own namespace, or that of the pod, of a target or of the machine', (t) => {
+void t.test('a container uses its own PID namespace, or that of its pod, a target or the machine', (t) => {
   const typesOf = (pid: number, path?: string) => {
     const namespaceOptions = { network: namespaceMode.pod, ipc: namespaceMode.node, pid };
     const namespaces = { network: '/p/net', ...(path && { pid: path }) };

@@ -29,7 +29,7 @@ void t.test('checkShown refuses hidden paths, also through links and before they
 });
 
 let containers = 0;
-/** Returns a line for each mount. A cover's line lists its entries. */
+/** Returns a line for each mount. A mount that hides a path is shown as `cover`, with the names that it contains. */
 async function guarded(mount: object, given = rules): Promise<string[]> {
   const folder = join(top, `container-${containers++}`);
   const mounts = await guardMounts([{ hostPath: home, containerPath: '/mnt', ...mount }], given, folder);

@@ -109,7 +109,7 @@ void t.test('pods reach each other by IPv6, but cannot bypass the node', { skip:
     return (await inPod('aaaa', process.execPath, '-e', client)).stdout;
   };
   await eventually('a request over IPv6 gets an answer', async () => (await ask('fd00:99:7::3')) === 'hello');
-  t.equal(await ask('10.99.7.3'), 'hello', 'and IPv4');
+  t.equal(await ask('10.99.7.3'), 'hello', 'a request over IPv4 gets an answer');
   const link = /inet6 (fe80:[^/]*)/.exec((await inPod('bbbb', 'ip', '-6', 'address', 'show', 'dev', 'eth0')).stdout);
   t.equal(await ask(`${link?.[1]}%eth0`), '', 'link-local addresses would bypass the node’s rules');
 });
@@ -131,7 +131,7 @@ void t.test(
     const pod = join(folder, 'pod', 'network');
     await makeNamespaces(join(folder, 'pod'), { own: ['network'], sysctls: network.podSysctls });
     await network.connect('pod', pod);
-    /** Returns how the pod's kernel routes a packet. With `from` another address, the packet is an incoming one. */
+    /** Returns how the pod's kernel routes a packet. `from ADDRESS iif eth0` describes an incoming packet. */
     const routeOf = async (text: string): Promise<string> => {
       const found = run('nsenter', [`--net=${pod}`, 'ip', 'route', 'get', ...text.split(' ')]);
       return found.then(

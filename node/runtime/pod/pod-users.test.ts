@@ -36,6 +36,6 @@ void t.test('howToGetIds suggests a line that provides ids for one more pod', (t
   t.match(howToGetIds(ids(1, 65_535), files), /^add the line ann:231072:65536 to/);
   t.match(howToGetIds(ids(1), { ...files, subuid: '', subgid: '' }), /ann:100000:131072 /);
   t.match(howToGetIds(ids(1, 99_999), files), /ann:231072:96608 /, 'up to the end of the next whole range');
-  t.equal(howToGetIds(ids(2 ** 32 - 1), files), '', 'root has all');
+  t.equal(howToGetIds(ids(2 ** 32 - 1), files), '', 'root already has all ids');
   t.end();
 });

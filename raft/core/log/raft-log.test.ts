@@ -89,7 +89,7 @@ void t.test(
     t.throws(
       () => logOf([1, 2, 3], 3).maybeAppend(1, 1, 0, ofTerms([4], 2)),
       LogCorruptionError,
-      'over a committed entry',
+      'a conflict with a committed entry',
     );
     t.end();
   },

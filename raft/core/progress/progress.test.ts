@@ -16,7 +16,7 @@ void t.test('Inflights is limited by count and bytes, and freed up to the acknow
   t.equal(window.count, 1, '6 covers the message that ends at 5');
   window.add(8, 1);
   window.add(9, 1);
-  t.ok(window.full, 'by count');
+  t.ok(window.full, 'the window is full at the message limit');
   window.freeTo(9);
   t.equal(window.count, 0);
   t.end();

@@ -7,10 +7,10 @@ const set = (ids: string): ReadonlySet<string> => new Set(ids);
 void t.test('majorityIndex is the largest index that a majority has', (t) => {
   const cases: [name: string, acked: number[], expected: number][] = [
     ['one', [7], 7],
-    ['two: both', [7, 5], 5],
-    ['three: two', [7, 5, 3], 5],
-    ['four: three', [7, 5, 3, 1], 3],
-    ['five: three', [9, 7, 4, 2, 0], 4],
+    ['both of two', [7, 5], 5],
+    ['two of three', [7, 5, 3], 5],
+    ['three of four', [7, 5, 3, 1], 3],
+    ['three of five', [9, 7, 4, 2, 0], 4],
     ['in any order', [0, 9, 4, 2, 7], 4],
   ];
   for (const [name, acked, expected] of cases) {

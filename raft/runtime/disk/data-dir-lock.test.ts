@@ -28,7 +28,7 @@ void t.test('a second process for a data directory gets an error that names the 
 const noSuchPid = 2 ** 22 - 1;
 const nonce = '0123456789abcdef';
 
-void t.test('only one of many simultaneous processes gets the lock, and a later one succeeds', async (t) => {
+void t.test('at most one of many simultaneous attempts gets the lock, and a later attempt succeeds', async (t) => {
   for (let round = 0; round < 5; round++) {
     const dir = await tempDir(t);
     await writeFile(join(dir, `lock.${noSuchPid}.1.${nonce}`), '');

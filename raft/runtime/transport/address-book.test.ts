@@ -12,7 +12,7 @@ void t.test('AddressBook contains listed members and callers, but not this membe
   t.equal(book.called('c', ['http://c']), true, 'a caller that is not listed yet');
   t.equal(book.called('c', ['http://c']), false, 'nothing new');
   t.equal(book.called('b', ['http://b']), false, 'a listed caller with the same URL');
-  t.equal(book.called('b', []), false, 'an older member sends no URLs');
+  t.equal(book.called('b', []), false, 'a member of an older version sends no URLs');
   t.equal(book.called('a', ['http://x']), false, 'a caller with this member’s ID is ignored');
   t.strictSame(shown(book), ['b=http://b', 'c=http://c']);
   t.equal(book.called('b', ['http://b2']), true, 'a caller has a new URL: both are tried');

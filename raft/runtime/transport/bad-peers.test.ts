@@ -84,7 +84,7 @@ async function speak(url: string, metadata: grpc.Metadata, batches: readonly Uin
   return ended;
 }
 
-void t.test('impossible messages of a peer are refused with the reason, and never reach Raft', async (t) => {
+void t.test('malformed messages of a peer are refused with the reason, and never reach Raft', async (t) => {
   const { url, messages, warnings } = await listen(t);
   for (const [name, { bytes, says }] of Object.entries(cases)) {
     const { code, details } = await speak(url, identityMetadata(stranger, 'b', 'urgent'), [bytes]);

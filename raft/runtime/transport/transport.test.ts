@@ -61,7 +61,7 @@ async function start(t: Teardown, id: string, change: Partial<TransportOptions> 
   };
 }
 
-/** The longest time, in ms, that this process could not run its timers. */
+/** Starts a measurement. `end` returns the longest time, in ms, that this process could not run its timers. */
 function watchStalls(): { end(): number } {
   let seenMs = systemClock.monotonicMs();
   let longestMs = 0;

@@ -175,7 +175,7 @@ void t.test(
   },
 );
 
-void t.test('unused space does not make a damaged last record look torn', async (t) => {
+void t.test('a damaged last record is refused, not taken for a torn write, even if unused space follows', async (t) => {
   const dir = await tempDir(t);
   const file = segmentFile(join(dir, 'wal'), 1, 2);
   const { wal } = await openWal(optionsFor(dir));

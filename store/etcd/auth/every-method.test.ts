@@ -127,5 +127,5 @@ void t.test('rights for each method with authentication (CVE-2023-32082, CVE-202
   await told(any, ['Maintenance/HashKV', {}, any, any], root, 'root');
   await client.call('Auth/AuthDisable', {}, root);
   await told('OK', ['KV/Range', { key }, any, any], {}, 'without a name, when authentication is off');
-  await told('OK', ['KV/Range', { key }, any, any], { token: 'garbage' }, 'a token means nothing then');
+  await told('OK', ['KV/Range', { key }, any, any], { token: 'garbage' }, 'a bad token, when authentication is off');
 });

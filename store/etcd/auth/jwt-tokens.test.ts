@@ -69,7 +69,7 @@ for (const [name, option] of methods) {
     fixture.nowMs += 89_000;
     t.hasStrict(await other.owner(token, 7), { user: 'ü' });
     fixture.nowMs += 2000;
-    t.equal(await tokens.owner(token, 7), undefined, 'over');
+    t.equal(await tokens.owner(token, 7), undefined, 'expired');
     t.equal(await other.owner(token, 7), undefined, 'expired, even though it was cached');
   });
 }
@@ -111,7 +111,7 @@ for (const [option, says] of wrong) {
   });
 }
 
-void t.test('--auth-token= refuses all tokens', async (t) => {
+void t.test('an empty --auth-token issues no tokens and accepts none', async (t) => {
   const tokens = await open('');
   t.throws(() => tokens.issue('u', applied(1)), { message: 'auth-failed' });
   t.equal(await tokens.owner('a.1', 1), undefined);

@@ -67,7 +67,7 @@ void t.test(
   },
 );
 
-void t.test('a restore with a bump has a higher revision, and all earlier revisions are compacted', async (t) => {
+void t.test('a restore with bumpRevision raises the revision, and compacts all earlier revisions', async (t) => {
   const cluster = await TestCluster.start(1);
   const client = new TestClient(cluster.clientUrl(0));
   const { options, remove } = await reserveOptions(1);
@@ -98,7 +98,7 @@ void t.test('a restore with a bump has a higher revision, and all earlier revisi
   }
 });
 
-void t.test('a restored member cannot join the old cluster', async (t) => {
+void t.test('a restored member has a new cluster ID, unlike an empty member with the same flags', async (t) => {
   const { options, remove } = await reserveOptions(2);
   const cluster = await TestCluster.start(1);
   t.teardown(async () => {
@@ -189,7 +189,7 @@ for (const grpcServer of ['lean', 'grpc-js'] as const) {
       for await (const { remainingBytes, blob, version } of snapshotResponses(cluster.clientUrl(0))) {
         total ??= remainingBytes + blob.length;
         if (remainingBytes > 0) received += blob.length;
-        if (received + remainingBytes !== total && remainingBytes > 0) t.fail('remaining_bytes is what is to come');
+        if (received + remainingBytes !== total && remainingBytes > 0) t.fail('remaining_bytes is wrong');
         if (blob.length > 64 * 1024 || version !== '3.6.0') t.fail('a blob that is too large, or without version');
       }
       t.ok(total! > 8_000_000);

@@ -7,7 +7,7 @@ import { eventually } from '../../../testing/eventually.ts';
 
 const zero = new Uint8Array(1);
 
-void t.test('a member catches up by a snapshot, and its watchers continue', async (t) => {
+void t.test('a member catches up by a snapshot, and serves a watch from the restored history', async (t) => {
   const told: string[] = [];
   const log: Log = { ...silentLog, info: (_fields, message) => void told.push(message), child: () => log };
   const cluster = await TestCluster.start(3, { snapshotCount: 50, catchUpEntries: 10, log });

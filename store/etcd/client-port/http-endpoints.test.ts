@@ -23,7 +23,7 @@ async function get(url: string, method = 'GET'): Promise<Answer> {
 /** over HTTP/2, grpc-js serves only gRPC */
 const plainHttp2 = grpcServerFrom(process.env) === 'lean';
 
-/** as curl --http2-prior-knowledge */
+/** Sends a GET over HTTP/2 without an upgrade, like `curl --http2-prior-knowledge`. */
 function getHttp2(url: string, path: string): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const client = http2.connect(url);

@@ -30,7 +30,7 @@ void t.test('withPolicy allows only whitelisted hosts on unencrypted connections
   t.equal((await ask(withPolicy({ hosts: [], origins: [] }, handler), { host: 'any' })).status, 200);
 });
 
-void t.test('withPolicy sends allowed origins the necessary headers', async (t) => {
+void t.test('withPolicy sends CORS headers only to allowed origins, and answers preflight requests', async (t) => {
   const origin = 'access-control-allow-origin';
   const some = withPolicy({ hosts: ['*'], origins: ['https://a.example'] }, handler);
   t.equal((await ask(some, { origin: 'https://a.example' })).headers[origin], 'https://a.example');

@@ -77,7 +77,7 @@ void t.test('running members detect a damaged member: alarm, status, refused wri
   await cluster.stopMember(2);
   await damage(cluster, 2, 0x58);
   await cluster.startMember(2);
-  await eventually('the alarm names it', async () => (await alarmsOf(client)).includes(`${id}/2`), 60_000);
+  await eventually('the alarm names the member', async () => (await alarmsOf(client)).includes(`${id}/2`), 60_000);
   t.strictSame(await alarmsOf(client), [`${id}/2`]);
   const refusal = { code: 15, details: 'etcdserver: corrupt cluster' };
   await t.rejects(put('k/1', 'x'), refusal);
@@ -100,10 +100,10 @@ void t.test('running members detect a damaged member: alarm, status, refused wri
   await cluster.stopMember(2).catch(() => {});
   await client.call('Maintenance/Alarm', { action: 2, memberID: BigInt(`0x${id}`), alarm: 2 });
   await put('k/1', 'x');
-  t.pass('once it is gone and the alarm disarmed, writes are taken again');
+  t.pass('writes are accepted again once the damaged member is removed and the alarm is disarmed');
 });
 
-void t.test('without a majority, the alarm names no member', async (t) => {
+void t.test('if no majority agrees on a hash, the alarm names no member', async (t) => {
   const { cluster, client } = await startCluster(t, { ...eager, everyMs: 300 });
   await cluster.stopMember(1);
   await cluster.stopMember(2);
@@ -143,7 +143,7 @@ void t.test(
     const at = await hashes(header.revision);
     t.equal(new Set(at).size, 1, 'the hashes match right away, at a past revision');
     t.not(at[0], before[0]);
-    t.strictSame(await hashes(header.revision), at, 'and again');
+    t.strictSame(await hashes(header.revision), at, 'a second call gives the same hashes');
     // after a restart, a member has only the compacted data from its disk
     await cluster.stopMember(2);
     await cluster.startMember(2);

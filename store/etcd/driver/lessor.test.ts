@@ -76,7 +76,7 @@ void t.test('a follower, or a leader without a quorum, revokes nothing (etcd PR 
   t.strictSame(fixture.revoked, [], 'a leader whose term ended during the check revokes nothing');
 });
 
-void t.test('a leader that a quorum confirms renews a lease without the log', async (t) => {
+void t.test('a leader renews a lease without a log entry once a quorum confirms its leadership', async (t) => {
   const { lessor, fixture, leases, grant, pass } = make();
   grant(1n, 5);
   pass(3000);

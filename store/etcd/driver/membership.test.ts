@@ -105,7 +105,7 @@ void t.test('invalid changes are refused with etcd’s codes and messages', asyn
   t.equal((await asked.call<Changed>('Cluster/MemberList', {})).members.length, 3, 'nothing changed');
 });
 
-void t.test('strict check: one of three is down', async (t) => {
+void t.test('with one of three members down, the strict check allows only that member’s removal', async (t) => {
   const { cluster, client } = await start(t, 3, { healthyAfterMs: 300 });
   const down = ((await cluster.leader()) + 1) % 3;
   const [a = 0, b = 0] = [0, 1, 2].filter((i) => i !== down);
@@ -173,7 +173,7 @@ void t.test('a change is applied once if the leader stops during it', async (t) 
   );
 });
 
-void t.test('a learner is promoted during a change of the leader', async (t) => {
+void t.test('a learner can be promoted during or after a change of the leader', async (t) => {
   const { cluster, client } = await start(t, 3);
   const place = await cluster.reserve();
   const { member } = await client(0).call<Changed>('Cluster/MemberAdd', {
@@ -204,7 +204,7 @@ void t.test('a learner is promoted during a change of the leader', async (t) => 
 });
 
 void t.test(
-  'a change that needs unstarted members is refused at once, even when the cluster cannot write',
+  'an addition is refused at once if too few members have started, even when the cluster cannot write',
   async (t) => {
     const { client } = await start(t, 1);
     const add = (port: number) => client(0).call('Cluster/MemberAdd', { peerURLs: [`http://127.0.0.1:${port}`] });

@@ -51,7 +51,7 @@ const failure = (action: Promise<unknown>): Promise<string> =>
     (error: GrpcError) => error.message,
   );
 
-void t.test('requests of one turn share an entry, and each gets its own outcome', async (t) => {
+void t.test('requests of one event loop turn share an entry, and each gets its own outcome', async (t) => {
   const { proposer, proposed, arrived } = make();
   const first = proposer.submit(put);
   const second = failure(proposer.submit(put));

@@ -86,7 +86,7 @@ void t.test('a watcher gets matching events once, in order, with complete revisi
   t.strictSame(recorder.take(), []);
 });
 
-void t.test('a watch from the past catches up and continues without a gap', async (t) => {
+void t.test('a watch from a past revision catches up and continues without a gap', async (t) => {
   const { recorder, put, watch } = make();
   put('a', 'b', 'a');
   watch('a', '', 1);
@@ -96,7 +96,7 @@ void t.test('a watch from the past catches up and continues without a gap', asyn
   t.strictSame(recorder.take(), ['+a@2 +a@4 +a@5 to 5', '+a@6 to 6']);
 });
 
-void t.test('a watch from the future gets no older events (etcd 20221)', (t) => {
+void t.test('a watch from a future revision gets no older events (etcd 20221)', (t) => {
   const { recorder, hub, put, watch } = make();
   watch('a', '', 5);
   put('a', 'a');
@@ -120,7 +120,7 @@ void t.test(
   },
 );
 
-void t.test('a compacted start is refused; one at the compaction revision is not', async (t) => {
+void t.test('a watch may start at the compaction revision, but not before it', async (t) => {
   const { store, recorder, put, watch } = make();
   put('a', 'a', 'a');
   store.compact(3);
@@ -162,7 +162,7 @@ void t.test('progress comes after all events up to its revision (etcd 15220)', a
   recorder.full = true;
   put('a');
   hub.requestProgress(outlet);
-  t.strictSame(recorder.take(), ['+a@4 to 4'], 'nor while its transport is full');
+  t.strictSame(recorder.take(), ['+a@4 to 4'], 'no progress while the transport is full');
   recorder.drain();
   await turns();
   t.strictSame(recorder.take(), ['progress 4']);

@@ -193,9 +193,9 @@ void t.test(
   },
 );
 
-void t.test('invalid bodies do no harm (every path, 600 seeded bodies)', async (t) => {
+void t.test('invalid bodies do no harm (600 seeded bodies)', async (t) => {
   const random = seededRandom(23);
-  // methods that change the membership, or wait
+  // left out: methods that change the membership, enable authentication, or block
   const left = /cluster|enable|watch|lock\/lock|campaign|observe|defragment|snapshot|keepalive/;
   const paths = [...gatewayRoutes.keys()].filter((path) => !left.test(path)).map((path) => path.slice('/v3/'.length));
   const bits = [
@@ -228,7 +228,7 @@ void t.test('invalid bodies do no harm (every path, 600 seeded bodies)', async (
   t.match(await post('kv/range', { key: base64('w') }), { status: 200 });
 });
 
-void t.test('the gateway needs --enable-grpc-gateway', async (t) => {
+void t.test('with --enable-grpc-gateway=false, the gateway’s paths answer 404', async (t) => {
   const other = await TestCluster.start(1, { enableGrpcGateway: false });
   t.teardown(() => other.stop());
   const response = await fetch(`${other.clientUrl(0)}/v3/kv/range`, { method: 'POST', body: '{}' });

@@ -33,7 +33,7 @@ function setUp(t: { teardown(fn: () => void): unknown }, mode: AutoCompaction) {
   return { state, pass };
 }
 
-void t.test('periodic compaction below an hour runs every period', async (t) => {
+void t.test('periodic compaction with a period below an hour runs once each period', async (t) => {
   const { state, pass } = setUp(t, { mode: 'periodic', periodMs: 30 * minuteMs });
   await pass(35);
   t.strictSame(state.compacted, [], 'no revision is old enough');
@@ -41,7 +41,7 @@ void t.test('periodic compaction below an hour runs every period', async (t) => 
   t.strictSame(state.compacted, ['36:3', '66:33', '96:63']);
 });
 
-void t.test('periodic compaction above an hour runs every hour', async (t) => {
+void t.test('periodic compaction with a period above an hour runs every hour', async (t) => {
   const { state, pass } = setUp(t, { mode: 'periodic', periodMs: 120 * minuteMs });
   await pass(119);
   t.strictSame(state.compacted, []);

@@ -6,7 +6,7 @@ import { TestClock } from '../testing/test-clock.ts';
 
 const mib = 1024 * 1024;
 
-void t.test('isWasteful is true above twice the used size', (t) => {
+void t.test('isWasteful is true if the files exceed twice the used size plus a fixed allowance', (t) => {
   t.equal(isWasteful(120 * mib, 0), false);
   t.equal(isWasteful(130 * mib, 0), true);
   t.equal(isWasteful(2000 * mib, 1000 * mib), false);

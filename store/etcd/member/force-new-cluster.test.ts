@@ -129,7 +129,7 @@ void t.test('a member whose peers are removed only by uncommitted entries can st
   t.strictSame(member.status().confState.voters, [nodeId]);
 });
 
-void t.test('--force-new-cluster recovers at the start, and does nothing for a single member', async (t) => {
+void t.test('--force-new-cluster makes a member a cluster of one, and is harmless at the next start', async (t) => {
   const { cluster, client } = await start(t, 3);
   await client(0).call('KV/Put', { key: bytes('k'), value: bytes('1') });
   await cluster.settled();

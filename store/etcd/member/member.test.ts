@@ -111,7 +111,7 @@ void t.test('watch: created, events with previous values, progress, cancel, comp
   t.hasStrict(await watch.next(), { watchId: -1, canceled: true, cancelReason: 'mvcc: watcher range is empty' });
   await put('x', '1');
   await client.call('KV/DeleteRange', { key: bytes('x') });
-  t.match(await watch.next(), { watchId: 7, events: [{ type: 1 }] }, 'no puts');
+  t.match(await watch.next(), { watchId: 7, events: [{ type: 1 }] }, 'the filter drops puts');
   watch.send({ cancelRequest: { watchId: 7 } });
   t.match(await watch.next(), { watchId: 7, canceled: true });
 
@@ -173,7 +173,7 @@ void t.test('above the quota, writes are refused until space is free and the ala
     memberID: cluster.members[0] ? BigInt(`0x${cluster.members[0].id}`) : 0n,
     alarm: 1,
   });
-  t.equal(await refused(put(3000)), 'ok', 'without defragmentation');
+  t.equal(await refused(put(3000)), 'ok', 'writes succeed again without defragmentation');
 });
 
 void t.test('Describe is JSON, and the metrics are Prometheus text', async (t) => {

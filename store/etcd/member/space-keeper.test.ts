@@ -37,14 +37,14 @@ void t.test('NOSPACE is raised above the quota, and cleared when there is space'
   await client.call('KV/DeleteRange', { key: bytes('nothing') });
   t.pass('deleting is allowed');
   await client.call('KV/Compact', { revision });
-  t.pass('compacting too');
+  t.pass('compacting is allowed');
   await eventually('the alarm is cleared', async () => (await alarms(client)) === 0);
   await put('k');
   const described = await cluster.settled();
   t.strictSame(
     described.map(({ alarms: each }) => each.length),
     [0, 0, 0],
-    'on every member',
+    'no member has the alarm',
   );
 });
 

@@ -49,7 +49,7 @@ class Folders {
     this.#like010 = like010;
   }
 
-  /** Starts all of them again, as an ordinary `up` does. */
+  /** Starts or restarts all members, as `kuorum up` does. */
   async startAll(): Promise<void> {
     this.#identities = places.map(() => undefined);
     for (const place of places) this.#identities[place] = await this.#start(place);

@@ -92,7 +92,7 @@ void t.test('only the current password is accepted', async (t) => {
   t.match(await client(0).call<AuthStatusResponse>('Auth/AuthStatus', {}), { enabled: true, authRevision: 10 });
 });
 
-void t.test('CVE-2021-28235: no password is logged', async (t) => {
+void t.test('CVE-2021-28235: no password is written to the data directory in plain text', async (t) => {
   const { cluster, client } = await start(t, 1, { auth });
   const words = ['correct horse', 'battery staple', 'wrong guess'];
   await client(0).call('Auth/UserAdd', { name: 'root', password: words[0] });
@@ -148,7 +148,7 @@ void t.test('a watch needs read permission only when it starts', async (t) => {
   const { events } = await watch.next();
   t.equal(text(events[0]?.kv?.key), 'mine/a');
   watch.send({ createRequest: prefixOf('mine/') });
-  t.match(await watch.next(), { canceled: true, cancelReason }, 'a new watch is authorized again');
+  t.match(await watch.next(), { canceled: true, cancelReason }, 'a new watch is refused after the revocation');
   t.equal(cluster.running[0]!.describe().watchers, 1);
 });
 

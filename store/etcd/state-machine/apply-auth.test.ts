@@ -52,7 +52,7 @@ async function open(backend = new MemoryBackend()) {
 }
 type Opened = Awaited<ReturnType<typeof open>>;
 
-/** root; u, who may use k and read r; authentication is on */
+/** Adds the users root, cert (no password) and u (may read and write k, and read r), and enables authentication. */
 function populate({ apply }: Opened): void {
   const commands: LooseCommand[] = [
     { auth: { userAdd: { name: 'root', hashedPassword } } },

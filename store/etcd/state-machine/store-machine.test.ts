@@ -83,7 +83,7 @@ void t.test('if a batch of entries fails midway, none of it is written, and the 
 });
 
 /**
- * Found by simulation: an image may hold records that a compaction has not cleaned up yet.
+ * An image may hold records that a compaction has not cleaned up yet.
  * If the receiver drops them only from memory, they reappear once all newer records of their key are gone.
  */
 void t.test('the pending clean-up of a restored image also happens on disk', async (t) => {
@@ -164,7 +164,7 @@ void t.test(
   },
 );
 
-void t.test('a full store refuses puts on every member, but accepts deletes', async (t) => {
+void t.test('a NOSPACE alarm of any member makes the store refuse puts, but not deletes', async (t) => {
   const { machine, apply } = await open();
   apply(1, put('a'));
   apply(2, { alarm: { action: 1, memberID: 5n, alarm: 1 } });

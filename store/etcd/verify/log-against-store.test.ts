@@ -44,7 +44,7 @@ class Member {
     await this.#append(entryCodec.encode({ session, sequence, proposal, commands: [commandCodec.encode(command)] }));
   }
 
-  /** An entry that was proposed twice has an effect once. */
+  /** Appends a retry of the entry that is `back` places before the last. The store must not apply it again. */
   async repeat(back: number): Promise<void> {
     const entry = this.entries.at(-1 - back);
     if (entry === undefined) return;
@@ -215,7 +215,7 @@ void t.test('log against store: random writes pass wherever the log is truncated
     await member.damage(await member.revision);
     const { faults: told, compared: isSure } = await member.compare(cut);
     if (told.length > 0) found++;
-    else if (isSure) wrong.push(`seed ${seed}, cut ${cut}: damage is called sound`);
+    else if (isSure) wrong.push(`seed ${seed}, cut ${cut}: the damage was missed`);
   }
   t.strictSame(wrong, []);
   t.ok(found > damaged * 0.9, `${found} of ${damaged}: the rest had too few entries to compare`);

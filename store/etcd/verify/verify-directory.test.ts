@@ -224,7 +224,7 @@ void t.test('verify compares the last puts of a truncated log', async (t) => {
 });
 
 void t.test(
-  'a running member is left alone; one restored from a backup is intact before and after its first start',
+  'verify refuses a running member, and finds a restored one intact before and after its first start',
   async (t) => {
     const cluster = await TestCluster.start(1);
     const client = new TestClient(cluster.clientUrl(0));

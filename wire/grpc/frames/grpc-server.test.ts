@@ -272,7 +272,7 @@ void t.test('random bytes and broken frames never harm the server (2,000 seeded 
     stream.on('error', reject);
   });
   stream.end(Buffer.from([0, 0, 0, 0, 1, 42]));
-  t.strictSame(await answer, Buffer.from([0, 0, 0, 0, 1, 42]), 'and the next call is answered');
+  t.strictSame(await answer, Buffer.from([0, 0, 0, 0, 1, 42]), 'the next call is answered');
 });
 
 void t.test('h2spec passes', { skip: skipUnlessInstalled('h2spec') }, async (t) => {

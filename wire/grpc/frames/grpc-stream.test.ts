@@ -53,14 +53,14 @@ void t.test('messages of all sizes pass in both directions, in order and within 
   t.strictSame(seen.ends, []);
 });
 
-void t.test("the server's status ends the call, with its message, also for an unknown method", async (t) => {
+void t.test("the server's status ends the call, with its message", async (t) => {
   const url = await serve(t, () => Promise.reject(new GrpcError(grpcCode.failedPrecondition, 'not ours: 100 % – ü')));
   const { seen } = open(t, url);
   await eventually('end', () => seen.ends.length > 0);
   t.strictSame(seen.ends, ['9 not ours: 100 % – ü']);
 });
 
-void t.test('refused, closed and invalid connections each end the call once', async (t) => {
+void t.test('a refused or invalid connection calls onEnd once, and close() does not call it', async (t) => {
   const silent = createServer((socket) =>
     socket
       .resume()

@@ -22,7 +22,7 @@ void t.test('a driver gets tokens for its audiences, in the requested field', as
   t.hasStrict(secretly.volumeContext, { 'csi.storage.k8s.io/pod.name': 'p', 'csi.storage.k8s.io/ephemeral': 'true' });
 });
 
-void t.test('a driver gets only calls that it supports', (t) => {
+void t.test('capabilityOf uses only the access modes and the mount group that the driver supports', (t) => {
   const wanted = {
     name: 'v',
     source: { driver: 'd', volumeHandle: 'h' },

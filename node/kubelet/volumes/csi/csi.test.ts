@@ -155,7 +155,7 @@ void t.test('pods use volumes of a CSI driver', { skip: ociMissing() ?? false },
 
   await client.resource(pods).delete('one', 'default', { gracePeriodSeconds: 0 });
   await eventually('its volume is unpublished', () => driver.calls.includes('unpublish vol-1'));
-  t.notOk(driver.calls.includes('unstage vol-1'), 'the other pod uses it');
+  t.notOk(driver.calls.includes('unstage vol-1'), 'the volume stays staged for the other pod');
   await kubelet.stop();
   kubelet = await start();
   t.strictSame(await inUse(), [`kubernetes.io/csi/${driver.name}^vol-1`]);
