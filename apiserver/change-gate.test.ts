@@ -27,7 +27,7 @@ void t.test('ChangeGate refuses writes that are based on the state before a rest
   t.equal(await create('closed'), 409);
   const lease = { metadata: { name: 'operator' }, spec: { holderIdentity: 'me' } };
   const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
-  t.equal((await admin.request('POST', leases, { body: lease })).status, 201, 'Leases can be renewed');
+  t.equal((await admin.request('POST', leases, { body: lease })).status, 201, 'Leases can be written');
   t.equal((await admin.request('GET', configMaps)).status, 200);
 
   const written = version + 1; // the Lease stands in for the writes of a restore
@@ -41,7 +41,7 @@ void t.test('ChangeGate refuses writes that are based on the state before a rest
   let event;
   const untilMs = Date.now() + 30_000; // a regular bookmark comes after a minute
   do {
-    if ((await create('late', written - 1)) !== 409) t.fail('a late change is refused');
+    if ((await create('late', written - 1)) !== 409) t.fail('a write based on the old state was not refused');
     event = await Promise.race([announced, sleep(20)]);
   } while (event === undefined && Date.now() < untilMs);
   t.equal(event?.value?.type, 'BOOKMARK', 'a watch that begins after the restore learns the version, too');

@@ -10,7 +10,7 @@ import { startTestServer, type TestServer } from './testing/test-server.ts';
 
 const run = promisify(execFile);
 
-/** The newest and the oldest kubectl of this machine. */
+/** Returns the paths of the oldest and the newest installed kubectl. */
 function kubectls(): string[] {
   const found = (process.env['PATH'] ?? '').split(':').map((folder) => join(folder, 'kubectl'));
   const first = found.find((path) => existsSync(path));

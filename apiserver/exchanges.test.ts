@@ -25,7 +25,7 @@ const replacements: readonly (readonly [RegExp, string])[] = [
 ];
 const normal = (text: string): string => replacements.reduce((out, [from, to]) => out.replaceAll(from, to), text);
 
-/** conditions: a scheduler writes them, and this test has none */
+/** Node ports differ between servers. Conditions come from a scheduler, and this test runs none. */
 const ignoredKeys: ReadonlySet<string> = new Set(['nodePort', 'conditions']);
 /** The volume of service account tokens, which this test server does not project. */
 const tokenVolume = /^kube-api-access-/;

@@ -1,4 +1,4 @@
-/** Regression tests for harmful requests that the fuzzer (`npm run fuzz`) found, one line each. */
+/** Regression tests for harmful requests that the fuzzer (`npm run fuzz`) found. */
 import t from 'tap';
 import { systemClock } from '../base/clock.ts';
 import { startTestServer } from './testing/test-server.ts';

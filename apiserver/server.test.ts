@@ -22,7 +22,7 @@ void t.test('two API servers on one store', async (t) => {
     await two.stop();
   });
 
-  await t.test('the other server shows each acknowledged write', async (t) => {
+  await t.test('a write acknowledged by one server is visible on the other at once', async (t) => {
     for (let i = 0; i < 20; i++) {
       const name = `c${i}`;
       t.equal((await one.admin.request('POST', configMaps, { body: { metadata: { name } } })).status, 201);
@@ -95,7 +95,7 @@ void t.test('two API servers on one store', async (t) => {
     );
   });
 
-  await t.test('the Service kubernetes has both servers as endpoints, and then the remaining one', async (t) => {
+  await t.test('the Service kubernetes lists both servers as endpoints, and drops one that stops', async (t) => {
     const path = '/api/v1/namespaces/default/endpoints/kubernetes';
     const ports = async (): Promise<number[]> => {
       const { json } = await one.admin.request('GET', path);
@@ -160,7 +160,7 @@ void t.test('deletion', async (t) => {
     t.equal((await admin.request('DELETE', `${namespaces}/default`)).status, 403);
   });
 
-  await t.test('of a collection removes the selected objects', async (t) => {
+  await t.test('deleting a collection removes the selected objects', async (t) => {
     for (const name of ['d1', 'd2']) {
       await admin.request('POST', configMaps, { body: { metadata: { name, labels: { d: 'd' } } } });
     }
@@ -198,7 +198,7 @@ void t.test('bad requests', async (t) => {
 
   const cases: [string, string, string, number, RegExp][] = [
     ['an unknown kind', 'GET', '/api/v1/namespaces/default/foos', 404, /could not find the requested resource/],
-    ['a path that is not encoded', 'GET', '/api/v1/namespaces/%zz/pods', 400, /BadRequest/],
+    ['a path with invalid percent-encoding', 'GET', '/api/v1/namespaces/%zz/pods', 400, /BadRequest/],
     ['an unsupported method', 'PUT', configMaps, 405, /MethodNotAllowed/],
     ['an unknown subresource', 'GET', `${configMaps}/x/status`, 404, /could not find the requested resource/],
     [
@@ -268,7 +268,7 @@ void t.test('stop ends watches and frees the port', async (t) => {
   await server.stop();
 });
 
-void t.test('a port in use causes one clear error and leaves nothing behind', async (t) => {
+void t.test('starting on a port in use fails with EADDRINUSE', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   await t.rejects(startTestServer({ securePort: server.server.port, etcdServers: ['http://127.0.0.1:1'] }), {

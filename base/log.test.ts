@@ -31,6 +31,6 @@ void t.test('a log line has each field once, with the value of the innermost log
   );
 });
 
-void t.test('files have JSON lines, or text on request', async (t) => {
+void t.test('a log file has readable lines if the format is text', async (t) => {
   t.match((await written('text'))[1], /^[\d:.]+ INFO {2}raft: two member=a term=2$/);
 });

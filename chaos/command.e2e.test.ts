@@ -6,7 +6,7 @@ import type { ChaosResult } from './report/run-result.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
-void t.test('kuorum chaos runs a command while it kills a running cluster’s leader, then restarts it', async (t) => {
+void t.test('kuorum chaos kills and restarts a running cluster’s leader while a command runs', async (t) => {
   const cluster = await startCluster({ replicas: 1, nodes: 0 });
   t.teardown(() => cluster.destroy());
   const report = t.testdir();

@@ -15,7 +15,7 @@ const shapes: Readonly<Record<string, Shape>> = {
 };
 
 for (const [name, shape] of Object.entries(shapes)) {
-  void t.test(`checkHistory and the search find nothing wrong with valid histories: ${name}`, (t) => {
+  void t.test(`checkHistory and checkLinearizability accept valid histories: ${name}`, (t) => {
     let wrong = 0;
     for (let seed = 1; seed <= 150 && wrong < 3; seed++) {
       const history = randomHistory(seededRandom(seed), { ...shape, watches: 2 });
@@ -35,13 +35,13 @@ for (const [name, shape] of Object.entries(shapes)) {
 const isOrderChecker = (checker: string): boolean => ['Linearizable', 'Durable', 'Lease'].includes(checker);
 
 for (const [name, shape] of Object.entries(shapes)) {
-  void t.test(`the check by revisions agrees with the search on corrupted histories: ${name}`, (t) => {
+  void t.test(`the check by revisions agrees with checkLinearizability on corrupted histories: ${name}`, (t) => {
     const counts = { valid: 0, invalid: 0, onlySearch: 0 };
     let wrong = 0;
     for (let seed = 1; seed <= 1000 && wrong < 3; seed++) {
       const random = seededRandom(seed);
       let history = randomHistory(random, shape);
-      // the search does not know when revisions were applied
+      // drop the times of the revisions, because the linearizability search does not use them
       history = { ...history, revisions: history.revisions?.map(({ revision, events }) => ({ revision, events })) };
       for (let n = 1 + random.below(2); n > 0; n--) history = mutateRandomOperation(random, history);
       const found = checkHistory(history, { searchOperationsMax: 0 }).violations;
@@ -49,7 +49,7 @@ for (const [name, shape] of Object.entries(shapes)) {
       const slow = checkLinearizability(new EtcdModel(history), timedOperations(history)).verdict;
       counts[slow === 'ok' ? 'valid' : 'invalid']++;
       if (fast === slow) continue;
-      // only the search knows the outcomes that leases and compaction allow
+      // with leases and compaction, the linearizability search finds violations that the check by revisions misses
       const isAllowed = shape.leases === true && fast === 'ok';
       if (isAllowed) counts.onlySearch++;
       else {

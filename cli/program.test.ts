@@ -56,7 +56,7 @@ function helpOf(command: Command): string {
   return help;
 }
 
-void t.test('the help lists each command under a task, in one line', (t) => {
+void t.test('the help groups commands by task, with one line for each command', (t) => {
   const help = helpOf(createProgram());
   t.match(help, /\nRun a cluster:\n {2}up +start a cluster\n[^]*\nInject faults:\n[^]*\nMeasure:\n/);
   t.notMatch(help, /\nCommands:/);

@@ -67,7 +67,7 @@ void t.test('discoverResources reads aggregated discovery in two requests', asyn
   });
   const { resources, failures } = await discoverResources(client);
   t.strictSame(resources, [pods, shirts]);
-  t.hasStrict(failures, [{ groupVersion: 'b.io/v1' }], 'the resources of a silent server are unknown, not absent');
+  t.hasStrict(failures, [{ groupVersion: 'b.io/v1' }], 'a stale group version is reported as a failure');
   t.strictSame(paths, ['/apis', '/api']);
 });
 

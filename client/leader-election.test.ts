@@ -71,7 +71,7 @@ void t.test('stop releases the lease, and another candidate acquires it at once'
   test.equal(lease()?.leaseTransitions, 1);
 });
 
-void t.test('a waiting candidate sends no requests, and learns by a watch that the lease is free', async (test) => {
+void t.test('a waiting candidate does not poll, and learns from a watch that the lease is free', async (test) => {
   const server = new FakeApiServer([leases]);
   const client = createKubeClient({ servers: [await server.listen()] });
   // with these times polling would take minutes
@@ -211,7 +211,7 @@ void t.test('a candidate measures the lease’s duration by its own clock, despi
   const store = new FakeStore();
   const server = new FakeApiServer([leases], store);
   const client = createKubeClient({ servers: [await server.listen()] });
-  // The dead holder's clock was a day ahead.
+  // The dead holder's clock was far ahead.
   const spec = { holderIdentity: 'dead', leaseDurationSeconds: 1, renewTime: '2999-01-01T00:00:00.000000Z' };
   store.create(leases, 'kube-system', { metadata: { name: 'x' }, spec } as Lease);
   let led = false;

@@ -55,7 +55,7 @@ void t.test('path elements are normalized, printed and ordered as in Kubernetes'
   t.end();
 });
 
-void t.test('FieldSet operations keep a node’s membership separate from its descendants’', (t) => {
+void t.test('FieldSet operations treat a path and the paths below it as separate members', (t) => {
   const a = setOf([spec], [spec, 'f:replicas'], [spec, 'f:template', 'f:metadata']);
   t.strictSame(a, { 'f:spec': { '.': {}, 'f:replicas': {}, 'f:template': { 'f:metadata': {} } } });
   t.strictSame(texts(a), ['.spec', '.spec.replicas', '.spec.template.metadata']);

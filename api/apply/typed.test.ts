@@ -50,7 +50,7 @@ void t.test('compareObjects returns removed and changed fields', (t) => {
   const tcp = [...container, 'f:ports', 'k:{"containerPort":80,"protocol":"TCP"}'];
   const udp = [...container, 'f:ports', 'k:{"containerPort":80,"protocol":"UDP"}'];
   const { removed, changed } = compareObjects(left, right, pod);
-  t.strictSame(removed, setOf(tcp, [...tcp, 'f:containerPort']), 'a key left out has its default');
+  t.strictSame(removed, setOf(tcp, [...tcp, 'f:containerPort']), 'an omitted key field gets its default');
   const added = [udp, [...udp, 'f:containerPort'], [...udp, 'f:protocol']];
   t.strictSame(changed, setOf([...container, 'f:image'], ['f:spec', 'f:nodeSelector'], ...added));
   t.end();

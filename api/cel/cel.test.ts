@@ -186,7 +186,7 @@ void t.test('evaluate stops expressions that take too long', async (t) => {
   t.ok('error' in evaluate(refund, { object: fromJson(list) }, 100), 'a negative depth does not lower the cost');
 });
 
-void t.test('flatten takes a long inner list', async (t) => {
+void t.test('flatten handles an inner list of 200,000 items', async (t) => {
   const nested = fromJson([Array.from({ length: 200_000 }, () => 1)]);
   t.hasStrict(evaluate(compiled('object.flatten().size()'), { object: nested }), { value: 200_000n });
 });
@@ -231,7 +231,7 @@ const schema: SchemaNode = {
   },
 };
 
-void t.test('a schema gives values their types', async (t) => {
+void t.test('values get their CEL types from an OpenAPI schema', async (t) => {
   const shape = shapeOf(schema, 'self')!;
   const env = kubernetesEnvironment.withStructs(structsOf(shape)).withVariables({ self: shape.type });
   const self = {

@@ -122,7 +122,7 @@ void t.test('bodies that are not the expected object are refused', (t) => {
   t.end();
 });
 
-void t.test('objects have Go’s form', (t) => {
+void t.test('a decoded object omits and keeps empty fields as Go’s JSON encoding does', (t) => {
   const { object } = decodeBody(
     encode(
       '{"metadata":{"name":"x","labels":{},"annotations":null,"creationTimestamp":null},"spec":{"paused":false,"replicas":0}}',

@@ -39,7 +39,7 @@ void t.test('protobuf from k8s.io/api decodes to the same JSON as in Go', (t) =>
     // Go reads a required list without items as nil
     const decoded = decodeObject(fromHex(hex));
     t.strictSame(nullAsEmpty(decoded), nullAsEmpty(json), input.slice(0, 80));
-    t.equal(toHex(encodeObject(decoded, kindOf(json))), hex, 'and encode to the same bytes again');
+    t.equal(toHex(encodeObject(decoded, kindOf(json))), hex, 're-encoding gives the same bytes');
   }
   t.end();
 });
@@ -54,7 +54,7 @@ function nullAsEmpty(value: unknown): unknown {
 void t.test('unknown field numbers of any wire type are skipped', (t) => {
   const plain = encodeObject({ metadata: { name: 'x' }, data: { a: 'b' } }, configMap);
   const known = toHex(plain);
-  // the raw field (12) grows by: field 900 varint, 901 bytes, 902 fixed64, 903 fixed32
+  // appended to the envelope's `raw` field (tag 0x12): fields 900 (varint), 901 (bytes), 902 (fixed64), 903 (fixed32)
   const extra = ['a03801', 'aa380161', 'b1380000000000000000', 'bd3800000000'].join('');
   const at = known.indexOf('12', 8 + 2 * 17);
   const length = parseInt(known.slice(at + 2, at + 4), 16) + extra.length / 2;
@@ -132,7 +132,7 @@ void t.test('kubectl create in protobuf gives the same object as in JSON', (t) =
   t.end();
 });
 
-void t.test('only the object in a watch event has an envelope', (t) => {
+void t.test('a watch event has no envelope, but the object inside it has one', (t) => {
   const object = { metadata: { name: 'x' } };
   const event = encodeWatchEvent('ADDED', object, configMap);
   const inner = toHex(encodeObject(object, configMap));

@@ -73,7 +73,7 @@ void t.test('unchanged invalid values are accepted in updates', (t) => {
       items: object({ k: { type: 'string' }, v: short }),
     },
   });
-  t.strictSame(texts({ a: 'long', b: 'x' }, schema, { a: 'long', b: 'y' }), [], 'a field beside one that changed');
+  t.strictSame(texts({ a: 'long', b: 'x' }, schema, { a: 'long', b: 'y' }), [], 'only another field changed');
   t.strictSame(texts({ a: 'longer' }, schema, { a: 'long' }), ['a: Too long: may not be more than 2 bytes']);
   t.strictSame(texts({ list: ['long'] }, schema, { list: ['long'] }), [], 'a list that is the same');
   t.equal(

@@ -7,11 +7,11 @@ import { builtInGroups } from './lookup.ts';
 
 const nameOf = ({ group, version, resource }: (typeof resources)[number]): string => `${resource}.${version}.${group}`;
 
-void t.test('every resource of the type table has one record', (t) => {
+void t.test('every resource in the type table has exactly one kind record', (t) => {
   t.strictSame(
     kinds.map(({ info }) => nameOf(info)).sort(),
     resources.map(nameOf).sort(),
-    'missing: npx tsx tools/new-kind.ts',
+    'to add a missing record, run npx tsx tools/new-kind.ts',
   );
   t.end();
 });
@@ -50,7 +50,7 @@ void t.test('every built-in group has an entry in groupOrder', (t) => {
   t.end();
 });
 
-void t.test('a type has the same defaults in all records', (t) => {
+void t.test('all kind records use the same defaulting function for a shared type', (t) => {
   const known = new Map<string, unknown>();
   for (const { info, defaults, partDefaults = {} } of kinds) {
     const home = info.typeName.slice(0, info.typeName.lastIndexOf('.') + 1);

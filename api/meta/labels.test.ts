@@ -53,7 +53,7 @@ void t.test('bad selectors are refused with Kubernetes’ messages', (t) => {
 
 void t.test('LabelSelector objects are matched and validated as in Kubernetes', (t) => {
   t.equal(matcherOfSelector(undefined).matches({ a: 'b' }), false, 'a missing selector selects nothing');
-  t.equal(matcherOfSelector({}).matches({ a: 'b' }), true, 'an empty one everything');
+  t.equal(matcherOfSelector({}).matches({ a: 'b' }), true, 'an empty selector selects everything');
   const selector = { matchLabels: { a: 'b' }, matchExpressions: [{ key: 'c', operator: 'NotIn', values: ['d'] }] };
   t.equal(matcherOfSelector(selector).matches({ a: 'b' }), true);
   t.equal(matcherOfSelector(selector).matches({ a: 'b', c: 'd' }), false);

@@ -43,6 +43,6 @@ void t.test('malicious strings are refused immediately', (t) => {
   for (const text of ['9'.repeat(300), '1e999999999', '1E99999999999999999999', '', ' 1', '1 ', '١']) {
     t.throws(() => parseQuantity(text), QuantityError, text.slice(0, 20));
   }
-  t.equal(canonicalQuantity('1e-999999'), '1e-9', 'too small rounds up to the smallest');
+  t.equal(canonicalQuantity('1e-999999'), '1e-9', 'a value below 1e-9 rounds up to 1e-9');
   t.end();
 });

@@ -11,7 +11,7 @@ const container = (name: string, requests?: Record<string, string>, limits?: Rec
 });
 const pod = (spec: Partial<PodSpec>): Pod => ({ spec: { containers: [], ...spec } });
 
-void t.test('podRequests is the peak over the pod’s life', (t) => {
+void t.test('podRequests returns the most that the pod’s containers request at any one time', (t) => {
   const cases: [name: string, spec: Partial<PodSpec>, expected: Record<string, number>][] = [
     [
       'containers add up',

@@ -47,7 +47,7 @@ function expectedKind(exchange: Exchange): GroupVersionKind {
 }
 
 /**
- * Skipped cases. Reviews are never stored and have no name.
+ * Exchanges that the test of defaults skips. Reviews are never stored and have no name.
  * The server adds a selector to Jobs and a finalizer to claims.
  */
 const reviews = /^selfsubject|^job |^persistentvolumeclaim/;

@@ -13,7 +13,7 @@ const portsOf = (...ports: ContainerPort[]): string[] =>
     text.replaceAll('spec.containers[0].ports', '').replace(' port definition', ''),
   );
 
-void t.test('overlapping volumes are reported in the order of the files', (t) => {
+void t.test('overlapping paths in a volume are reported in the order of its items', (t) => {
   t.strictSame(filesAt('a/b', 'a.b', 'c', 'a//', 'a/b/c', 'c'), [
     '"a" with "a/b"',
     '"a/b/c" with "a/b"',

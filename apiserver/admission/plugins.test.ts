@@ -8,7 +8,7 @@ import { admissionRequest, admit } from './testing/admission-request.ts';
 const names = (...choice: Parameters<typeof chosenPlugins>): string[] =>
   chosenPlugins(...choice).map(({ name }) => name);
 
-void t.test('flags add and remove plugins in chosenPlugins', (t) => {
+void t.test('chosenPlugins adds enabled plugins and removes disabled ones', (t) => {
   t.notOk(names().includes('AlwaysPullImages'));
   const chosen = names({ enable: ['AlwaysPullImages'], disable: ['Priority'] });
   t.ok(chosen.includes('AlwaysPullImages'));
@@ -33,7 +33,7 @@ void t.test('chosenPlugins rejects unknown plugin names', (t) => {
   t.end();
 });
 
-void t.test('AlwaysPullImages sets the policy of every container and image volume', async (t) => {
+void t.test('AlwaysPullImages sets the pull policy of every container and image volume', async (t) => {
   const spec = {
     initContainers: [{ name: 'i', image: 'a' }],
     containers: [{ name: 'c', image: 'b', imagePullPolicy: 'IfNotPresent' }],

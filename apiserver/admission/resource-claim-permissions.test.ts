@@ -14,7 +14,7 @@ const allocation = {
 const reported = { allocation, devices: [device] };
 const specOf = (more = {}) => ({ devices: { requests: [{ name: 'r', exactly: { deviceClassName: 'c', ...more } }] } });
 
-/** Changes the status as a pod on `node` that has one permission. */
+/** Changes a claim's status as the service account of a pod on `node`. The account has only `permission`. */
 function change(permission: string, node: string, before: object, now: object): Promise<void> {
   const authorizer: Authorizer = {
     authorize: (_, { verb, subresource, name }) => ({
@@ -49,7 +49,7 @@ void t.test('updating a device’s status needs a permission for its driver and 
   await t.rejects(change('arbitrary-node:patch driver other', 'n1', reported, { allocation }), { code: 422 });
 });
 
-void t.test('claims on a server', async (t) => {
+void t.test('ResourceClaims on a running API server', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const path = '/apis/resource.k8s.io/v1/namespaces/default';

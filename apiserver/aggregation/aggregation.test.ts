@@ -27,7 +27,7 @@ interface Extension {
   close(): void;
 }
 
-/** A tiny extension API server: one kind, kept in memory, and it trusts the front proxy's headers. */
+/** A tiny extension API server. It keeps one kind in memory, and accepts only the front proxy's certificate. */
 async function startExtension(ca: TestCa, proxyCa: TestCa): Promise<Extension> {
   const asked: IncomingMessage[] = [];
   const stored = new Map<string, unknown>();
@@ -160,7 +160,7 @@ void t.test('an extension API server behind the API server', async (t) => {
   t.teardown(() => server.stop());
   const { admin } = server;
 
-  await t.test('the APIs of this server have their own APIService objects', async (t) => {
+  await t.test('built-in APIs have APIService objects too', async (t) => {
     await eventually('v1.apps exists', async () => (await admin.request('GET', `${services}/v1.apps`)).status === 200);
     const { json } = await admin.request('GET', `${services}/v1.apps`);
     t.hasStrict(json, {
@@ -183,7 +183,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     });
   });
 
-  await t.test('reports each reason for being unavailable', async (t) => {
+  await t.test('the APIService reports each reason why the extension server is unavailable', async (t) => {
     const spec = {
       group,
       version: 'v1alpha1',
@@ -220,7 +220,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     t.match(await conditionOf(server), { status: /^True$/, message: 'all checks passed', lastTransitionTime: String });
   });
 
-  await t.test('answers requests, and receives the user’s identity', async (t) => {
+  await t.test('the extension server receives authorized requests, with the user’s identity', async (t) => {
     extension.asked.length = 0;
     const body = { kind: 'Flunder', metadata: { name: 'a' } };
     const headers = {
@@ -230,7 +230,7 @@ void t.test('an extension API server behind the API server', async (t) => {
       'impersonate-group': 'a,b',
     };
     const denied = await admin.request('POST', flunders, { body, headers });
-    t.equal(denied.status, 403, 'this server authorizes the request first');
+    t.equal(denied.status, 403, 'the main API server authorizes the request first');
     t.equal(extension.asked.length, 0);
     const created = await admin.request('POST', `${flunders}?dryRun=All`, {
       body,
@@ -247,7 +247,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     t.strictSame((await admin.request('GET', flunders)).json, { kind: 'FlunderList', items: [body] });
   });
 
-  await t.test('forwards non-ASCII user names', async (t) => {
+  await t.test('non-ASCII user names reach the extension server', async (t) => {
     const jörg = await server.clientFor('O=system:masters,CN=jörg');
     extension.asked.length = 0;
     t.equal((await jörg.request('GET', flunders)).status, 200);
@@ -255,7 +255,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     t.equal(Buffer.from(told, 'latin1').toString(), 'jörg');
   });
 
-  await t.test('streams watches', async (t) => {
+  await t.test('watch events from the extension server are streamed to the client', async (t) => {
     const abort = new AbortController();
     const frames = admin.watch(`${flunders}?watch=1`, abort.signal);
     t.strictSame((await frames.next()).value, { type: 'ADDED', object: { kind: 'Flunder' } });
@@ -263,7 +263,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     await frames.next().catch(() => {});
   });
 
-  await t.test('forwards upgraded connections', async (t) => {
+  await t.test('upgraded connections are forwarded to the extension server', async (t) => {
     const identity = await server.ca.issue('O=system:masters,CN=ada');
     const dial = (path: string): ReturnType<typeof dialUpgrade> =>
       dialUpgrade({
@@ -295,7 +295,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     t.equal((await refused.body.toArray()).join(''), 'no console');
   });
 
-  await t.test('appears in discovery and OpenAPI', async (t) => {
+  await t.test('the extension API appears in discovery and OpenAPI', async (t) => {
     const groups = (await admin.request('GET', '/apis')).json['groups'] as { name: string }[];
     t.hasStrict(
       groups.find((each) => each.name === group),
@@ -318,7 +318,7 @@ void t.test('an extension API server behind the API server', async (t) => {
   });
 
   await t.test(
-    'is refused with a certificate from another CA, and disappears when its APIService is deleted',
+    'the extension API is unavailable with the wrong caBundle, and disappears when its APIService is deleted',
     async (t) => {
       const { json } = await admin.request('GET', `${services}/${name}`);
       const spec = { ...(json['spec'] as object), caBundle: Buffer.from(proxyCa.cert).toString('base64') };

@@ -60,7 +60,7 @@ void t.test('the first matching rule sets the level of the record', (t) => {
   t.equal(level({ path: '/healthz/etcd' }), 'None');
   t.equal(level({ path: '/version/x' }), 'Metadata');
   t.equal(level({ resource: 'configmaps', namespace: 'x' }, { name: 'x', groups: ['quiet'] }), 'None');
-  t.equal(policy(undefined, requestInfo({ path: '/x' })).level, 'Metadata', 'nobody');
+  t.equal(policy(undefined, requestInfo({ path: '/x' })).level, 'Metadata', 'a request without a user');
   const decision = policy(jane, requestInfo({ resource: 'pods', subresource: 'log', namespace: 'x' }));
   t.strictSame([...decision.omitStages].sort(), ['Panic', 'RequestReceived']);
   t.equal(decision.omitManagedFields, true);
@@ -103,7 +103,7 @@ void t.test('requests are recorded', async (t) => {
   const maps = '/api/v1/namespaces/default/configmaps';
   const take = (): Record<string, unknown>[] => sink.events.splice(0);
 
-  await t.test('with the request body and the response body', async (t) => {
+  await t.test('the level RequestResponse records the request body and the response body', async (t) => {
     const body = { metadata: { name: 'a' }, data: { x: 'y' } };
     const headers = { 'audit-id': 'my-request', 'user-agent': 'test/1', 'x-forwarded-for': '192.0.2.7' };
     const answer = await admin.request('POST', `${maps}?fieldManager=t`, { body, headers });
@@ -134,7 +134,7 @@ void t.test('requests are recorded', async (t) => {
     });
   });
 
-  await t.test('without bodies at the level Metadata, so a Secret’s data is never logged', async (t) => {
+  await t.test('the level Metadata records no bodies, so a Secret’s data is not logged', async (t) => {
     const body = { metadata: { name: 's' }, stringData: { password: 'hunter2' } };
     await admin.request('POST', '/api/v1/namespaces/default/secrets', { body });
     const [, complete] = take();
@@ -142,7 +142,7 @@ void t.test('requests are recorded', async (t) => {
     t.notMatch(JSON.stringify(complete), /hunter2|requestObject/);
   });
 
-  await t.test('with the real and the impersonated user if they are forbidden', async (t) => {
+  await t.test('a forbidden request is recorded with the real and the impersonated user', async (t) => {
     const answer = await admin.request('GET', maps, { headers: { 'impersonate-user': 'jane' } });
     t.equal(answer.status, 403);
     const [, complete] = take();
@@ -154,7 +154,7 @@ void t.test('requests are recorded', async (t) => {
     });
   });
 
-  await t.test('without a user if authentication fails', async (t) => {
+  await t.test('a request that fails authentication is recorded without a user', async (t) => {
     const nobody = await server.clientFor(undefined);
     t.equal((await nobody.request('GET', maps, { headers: { authorization: 'Bearer x' } })).status, 401);
     t.match(take(), [
@@ -166,7 +166,7 @@ void t.test('requests are recorded', async (t) => {
     ]);
   });
 
-  await t.test('at the start and at the end of a watch', async (t) => {
+  await t.test('a watch is recorded when it starts and when it ends', async (t) => {
     const abort = new AbortController();
     const frames = admin.watch('/api/v1/pods?watch=1&timeoutSeconds=60', abort.signal);
     const first = frames.next().catch(() => undefined);
@@ -179,7 +179,7 @@ void t.test('requests are recorded', async (t) => {
     take();
   });
 
-  await t.test('or fail with 500 if the audit event cannot be written', async (t) => {
+  await t.test('a request fails with 500 if its audit event cannot be written', async (t) => {
     sink.refuses = true;
     const answer = await admin.request('GET', '/apis');
     t.equal(answer.status, 500);

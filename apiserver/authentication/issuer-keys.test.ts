@@ -52,7 +52,7 @@ void t.test('IssuerKeys finds an issuer behind redirects and proxies', async (t)
 
   redirects = { [discovery]: '/a', '/a': `https://127.0.0.1:${port}/b`, '/keys': 'new-keys' };
   t.equal(await subject(), 'jane');
-  t.strictSame(proxy.asked, [], 'this machine needs no proxy');
+  t.strictSame(proxy.asked, [], 'requests to loopback bypass the proxy');
   redirects = { '/keys': 'https://issuer.test/new-keys' };
   t.equal(await subject(), 'jane');
   t.equal(await subject({ issuer: 'https://issuer.test' }), 'jane');

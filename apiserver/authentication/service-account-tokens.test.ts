@@ -66,13 +66,13 @@ void t.test('invalid tokens identify no user', async (t) => {
   const publicKey = createPublicKey(rsa);
   const other = (await setup(ec)).tokens;
   const elsewhere = tokenOf(await tokens.mint({ spec: { audiences: ['vault'] } }, 'n', 's'));
-  /** signed with the public key, as if it were a secret */
+  /** Returns a token with an HMAC signature. The cases pass the public key as `secret`. */
   const keyed = (alg: string, secret: string | Buffer): string => {
     const body = `${encoded({ ...read(header), alg })}.${claims}`;
     return `${body}.${createHmac('sha256', secret).update(body).digest('base64url')}`;
   };
   const headed = (changes: object): string => `${encoded({ ...read(header), ...changes })}.${claims}.${signature}`;
-  /** signed by another key, with a modified header */
+  /** Returns a token with a modified header, signed by another key. */
   const forged = (changes: object): string => {
     const body = `${encoded({ ...read(header), ...changes })}.${claims}`;
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });

@@ -6,7 +6,7 @@ const encoded = Buffer.from('a token?').toString('base64url');
 const read = (protocols: string, upgrade = 'websocket'): ReturnType<typeof webSocketToken> =>
   webSocketToken({ upgrade, 'sec-websocket-protocol': protocols });
 
-void t.test('webSocketToken reads a browser’s token from the protocols', async (t) => {
+void t.test('webSocketToken reads a browser’s token from Sec-WebSocket-Protocol', async (t) => {
   t.strictSame(read(`${prefix}${encoded}, v5.channel.k8s.io`), {
     token: 'a token?',
     otherProtocols: 'v5.channel.k8s.io',

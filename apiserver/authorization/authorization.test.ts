@@ -89,7 +89,7 @@ const cases: [string, User, RequestInfo, boolean][] = [
   ['a node’s name without the group system:nodes', user('system:node:n1'), can('get', 'nodes', { name: 'n1' }), false],
 ];
 
-void t.test('the default policy applies before and after it is stored', async (t) => {
+void t.test('the default RBAC policy applies before and after it is stored', async (t) => {
   for (const store of [new FakeStore(), await seededStore()]) {
     const { authorizer } = authOf(store);
     for (const [name, who, what, allowed] of cases) {
@@ -113,7 +113,7 @@ const binding = (
   subjects: [subject],
 });
 
-void t.test('the default policy applies while it is being stored', async (t) => {
+void t.test('the default RBAC policy applies while it is being stored', async (t) => {
   const store = new FakeStore();
   const { authorizer, hooks } = authOf(store);
   const ensure = store.ensure.bind(store);
@@ -201,7 +201,7 @@ void t.test('stored roles and bindings determine access', async (t) => {
   }
 });
 
-void t.test('forbidden names the user and the action as Kubernetes does', (t) => {
+void t.test('the message of forbidden() names the user and the action as Kubernetes does', (t) => {
   const words: [RequestInfo, string][] = [
     [
       can('list', 'pods', inDefault),
@@ -222,7 +222,7 @@ void t.test('forbidden names the user and the action as Kubernetes does', (t) =>
   t.end();
 });
 
-void t.test('seeding writes each default once, roles before bindings', async (t) => {
+void t.test('seeding writes each default RBAC object once, and ClusterRoleBindings last', async (t) => {
   const store = await seededStore();
   const seeded = [...store.objects.values()].flat().length;
   const wanted = bootstrapObjects.length;

@@ -3,7 +3,7 @@ import { startTestServer } from '../testing/test-server.ts';
 
 const root = '/api/v1/namespaces/default';
 
-void t.test('a kubelet can read its pods’ objects from their binding to their deletion', async (t) => {
+void t.test('a kubelet can read a pod’s Secret only while the pod is bound to its node', async (t) => {
   const served = await startTestServer();
   t.teardown(() => served.stop());
   const { admin } = served;

@@ -107,8 +107,8 @@ void t.test('tokens of an OpenID issuer', async (t) => {
       { groups: ['g:a'] },
       'one group as a string',
     );
-    t.equal(await issuers.authenticateToken('abcdef.0123456789abcdef'), undefined, 'no token of this kind');
-    t.equal(await issuers.authenticateToken(await token({ iss: 'https://elsewhere' })), undefined, 'of another issuer');
+    t.equal(await issuers.authenticateToken('abcdef.0123456789abcdef'), undefined, 'not a JWT');
+    t.equal(await issuers.authenticateToken(await token({ iss: 'https://elsewhere' })), undefined, 'another issuer');
   });
 
   await t.test('invalid tokens are refused', async (t) => {
@@ -213,7 +213,7 @@ void t.test('tokens of an OpenID issuer', async (t) => {
     outside.answers.set('/keys', () => ({ keys: [jwk] }));
   });
 
-  await t.test('tokens of an unreachable issuer are refused, without one discovery request each', async (t) => {
+  await t.test('after discovery fails, tokens are refused without a new discovery request', async (t) => {
     outside.answers.delete('/.well-known/openid-configuration');
     outside.asked.length = 0;
     const issuers = issuersWith({});
@@ -292,7 +292,7 @@ void t.test('a bootstrap token is accepted only with a matching, valid Secret', 
     groups: ['system:bootstrappers', 'system:bootstrappers:kubeadm:default-node-token'],
   });
   t.equal(await tokens.authenticateToken('abcdef.0123456789abcdeg'), undefined, 'another secret');
-  t.equal(await tokens.authenticateToken('ABCDEF.0123456789abcdef'), undefined, 'no token');
+  t.equal(await tokens.authenticateToken('ABCDEF.0123456789abcdef'), undefined, 'a malformed token');
   const bad: [string, Record<string, string>, string?][] = [
     ['expired', { ...good, expiration: '2025-12-31T00:00:00Z' }],
     ['an invalid expiration', { ...good, expiration: 'soon' }],
@@ -339,18 +339,18 @@ void t.test('a webhook token’s audiences are the requested ones that the webho
   const cases: Record<string, readonly [confirmed: string[] | undefined, asked: string[], told: string[] | undefined]> =
     {
       'some of them': [['vault', 'elsewhere'], ['api', 'vault'], ['vault']],
-      'in the order of the question': [
+      'in the order of the request': [
         ['b', 'a'],
         ['a', 'b'],
         ['a', 'b'],
       ],
       'none of them': [['elsewhere'], ['api'], undefined],
       // a response without audiences counts as confirming only this server's audience
-      'says nothing: this server': [undefined, ['vault', 'api'], ['api']],
-      'says nothing, and another is meant': [undefined, ['vault'], undefined],
+      'no audiences in the response, this server requested': [undefined, ['vault', 'api'], ['api']],
+      'no audiences in the response, another audience requested': [undefined, ['vault'], undefined],
       // a request without audiences asks for this server's audience
-      'nobody asked about: this server': [['api'], [], ['api']],
-      'nobody asked about, and for another': [['vault'], [], undefined],
+      'none requested, this server confirmed': [['api'], [], ['api']],
+      'none requested, another audience confirmed': [['vault'], [], undefined],
     };
   outside.answers.set('/review', ({ spec }) => {
     const [confirmed] = cases[(spec as { token: string }).token] ?? [];
@@ -370,7 +370,7 @@ void t.test('a webhook token’s audiences are the requested ones that the webho
   for (const [name, [, asked, told]] of Object.entries(cases)) {
     t.strictSame((await bearer.review(name, asked))?.audiences, told, name);
   }
-  const headers = { authorization: 'Bearer nobody asked about, and for another' };
+  const headers = { authorization: 'Bearer none requested, another audience confirmed' };
   await t.rejects(
     bearer.authenticate(fakeContext({ headers })),
     { code: 401 },
@@ -447,7 +447,7 @@ void t.test('WebhookAuthorizer asks the webhook, and follows its failure policy'
 
   outside.answers.set('/access', () => ({ status: { allowed: false } }));
   const undecided = authorizerOf(configuration({}, { type: 'AlwaysAllow', name: 'all' }));
-  t.equal((await undecided.authorize(jane, pods)).allowed, true, 'the next one decides');
+  t.equal((await undecided.authorize(jane, pods)).allowed, true, 'the next authorizer decides');
 
   const conditions = (...expressions: string[]): object => ({
     matchConditionSubjectAccessReviewVersion: 'v1',

@@ -50,7 +50,7 @@ void t.test('a label cannot aggregate a privileged role into an ordinary one', a
   );
 });
 
-void t.test('the client certificate for kubelets gives no access to the server itself', async (t) => {
+void t.test('the API server rejects the client certificate that it presents to kubelets', async (t) => {
   const ca = await TestCa.make();
   const issue = () => ca.issue('O=system:masters,CN=kube-apiserver-kubelet-client');
   let shown = await issue();

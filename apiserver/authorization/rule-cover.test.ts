@@ -13,7 +13,7 @@ void t.test('missingRights compares a billion permissions quickly', async (t) =>
   t.strictSame(missingRights([{ ...all, resources: ['*'] }], [rule]), []);
   t.strictSame(missingRights(halves, [rule]), [], 'covered by several rules together');
   const last = { ...rule, resources: [...rule.resources, 'secrets'] };
-  t.not(missingRights(halves, [last]).length, 0, 'and finds the one that is missing');
+  t.not(missingRights(halves, [last]).length, 0, 'one uncovered resource is found');
 });
 
 void t.test('missingRights distinguishes names and paths', async (t) => {

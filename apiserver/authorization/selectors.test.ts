@@ -17,7 +17,7 @@ void t.test('webhooks get the selectors of a request as requirements', async (t)
       ],
     },
   });
-  t.strictSame(reviewSelectors(requestSelectors(review)), review, 'a review passes them on unchanged');
+  t.strictSame(reviewSelectors(requestSelectors(review)), review, 'requirements round-trip unchanged');
   t.strictSame(reviewSelectors({ fieldSelector: 'broken', labelSelector: '((' }), {});
 });
 

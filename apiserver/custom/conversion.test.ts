@@ -68,7 +68,7 @@ const v2 = { name: 'v2', served: true, storage: false, schema: schema('picture')
 const v1 = { name: 'v1', served: true, storage: true, schema: schema('image'), deprecated: true };
 const specOf = ({ json }: { json: KubeObject }): unknown => json['spec'];
 
-void t.test('several versions', async (t) => {
+void t.test('a custom resource with several versions', async (t) => {
   const etcd = new MemoryEtcd();
   const server = await startTestServer({ etcdClient: etcd.client() });
   const webhook = await startConverter(await server.ca.issue('CN=webhook'));
@@ -94,7 +94,7 @@ void t.test('several versions', async (t) => {
       body: { apiVersion: `stable.example.com/${version}`, kind: 'CronTab', metadata: { name }, spec },
     });
 
-  await t.test('discovery prefers the newer version, and the older one warns', async (t) => {
+  await t.test('discovery prefers the newer version; a request for the deprecated one gets a warning', async (t) => {
     t.hasStrict((await admin.request('GET', group)).json, { preferredVersion: { version: 'v2' } });
     const { headers } = await admin.request('GET', path('v1'));
     const text = 'stable.example.com/v1 CronTab is deprecated; use stable.example.com/v2 CronTab';

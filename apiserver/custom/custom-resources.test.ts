@@ -57,7 +57,7 @@ void t.test('custom resources', async (t) => {
     const { status, json, headers } = await post(body);
     t.equal(status, 201);
     t.strictSame(json['spec'], { image: 'x', cronSpec: '5 0 * * *' });
-    t.notOk(json['status'], 'only /status sets it');
+    t.notOk(json['status'], 'only /status sets the status');
     t.equal(json.metadata?.generation, 1);
     t.equal(headers.get('warning'), '299 - "unknown field \\"spec.foo\\""');
     const strict = await post(body, '?fieldValidation=Strict');
@@ -147,7 +147,7 @@ void t.test('custom resources', async (t) => {
     t.match(stale.json, { code: 422, message: /metadata.resourceVersion: Invalid value: .*must be specified/ });
   });
 
-  await t.test('/scale reads and writes the defined paths', async (t) => {
+  await t.test('/scale reads and writes the fields that the definition names', async (t) => {
     const status = { status: { replicas: 2, labelSelector: 'a=b' } };
     await admin.request('PATCH', `${path}/counted/status`, { body: status, ...merge });
     t.hasStrict((await admin.request('GET', `${path}/counted/scale`)).json, {

@@ -83,7 +83,7 @@ void t.test('all versions of a resource have the storageVersionHash of the store
   }
 });
 
-void t.test('unknown groups answer 404 in plain text, and unknown paths in known groups with a Status', async (t) => {
+void t.test('an unknown group gets a plain-text 404, and an unknown path in a known group a Status', async (t) => {
   for (const path of ['/apis/apps/v2', '/api/v2', '/apis/apps/v1/x']) {
     await t.rejects(ask(path), { code: 404, message: 'the server could not find the requested resource' }, path);
   }
@@ -94,7 +94,7 @@ void t.test('unknown groups answer 404 in plain text, and unknown paths in known
   }
 });
 
-void t.test('a POST gets 404 for an unknown version and 405 for a document', async (t) => {
+void t.test('a POST gets 404 for an unknown version and 405 for a discovery document', async (t) => {
   await t.rejects(ask('/apis/apps/v1beta9/deployments', {}, 'POST'), { code: 404 });
   await t.rejects(ask('/apis/apps/v1', {}, 'POST'), { code: 405 });
 });

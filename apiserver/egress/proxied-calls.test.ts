@@ -18,7 +18,7 @@ import { Egress } from './egress.ts';
 import { startConnectProxy, type TestProxy } from './testing/connect-proxy.ts';
 
 const timeoutMs = 20_000;
-/** no server listens there, so calls without the proxy fail */
+/** no server listens at this address, so calls without the proxy fail */
 const away = '127.9.9.9';
 
 async function listen(server: ReturnType<typeof createPlainServer>): Promise<number> {

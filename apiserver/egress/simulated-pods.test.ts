@@ -104,7 +104,7 @@ void t.test('the API server never calls simulated pods', async (t) => {
   };
   const create = (): Promise<RestAnswer> => admin.request('POST', crontabs, { body: object });
   await eventually('it is served', async () => [201, 409].includes((await create()).status));
-  await eventually('the converter is refused', async () => {
+  await eventually('the call to the conversion webhook is refused', async () => {
     const { text } = await admin.request('GET', `${crontabs.replace('/v1/', '/v2/')}/a`);
     return /conversion webhook for .* failed: pod default\/hook is simulated/.test(text);
   });

@@ -37,7 +37,7 @@ void t.test('a webhook from a kubeconfig can use plain HTTP, and gets the header
   ]);
 });
 
-void t.test('calls are retried as long as the server responds with Retry-After', async (t) => {
+void t.test('a 429 or 503 with Retry-After in seconds is retried, up to ten times', async (t) => {
   const answers: [code: number, retryAfter?: string][] = [];
   let asked = 0;
   const url = await serve(t, (_request, response) => {

@@ -125,7 +125,7 @@ const ask = (of: PriorityLevel, flow: string, waitMsMax = 10_000, seats = 1) =>
   of.wait({ flow, schema: 's', seats, waitMsMax, signal: new AbortController().signal });
 
 void t.test('PriorityLevel', async (t) => {
-  await t.test('uses all seats, and queues further requests', async (t) => {
+  await t.test('a level queues requests once all its seats are taken', async (t) => {
     const own = level(2);
     const a = own.tryStart(1);
     const b = own.tryStart(1);
@@ -148,7 +148,7 @@ void t.test('PriorityLevel', async (t) => {
     t.equal(own.counts.executingSeats, 0);
   });
 
-  await t.test('refuses requests if the queues are full', async (t) => {
+  await t.test('a level refuses requests if its queues are full', async (t) => {
     const own = level(1, { queues: 1, handSize: 1 });
     own.tryStart(1);
     void ask(own, 'x');
@@ -157,7 +157,7 @@ void t.test('PriorityLevel', async (t) => {
     t.equal(own.counts.rejected, 1);
   });
 
-  await t.test('limits the wait, and drops requests of disconnected clients', async (t) => {
+  await t.test('a queued request times out, and is dropped if its client disconnects', async (t) => {
     const own = level(1);
     own.tryStart(1);
     t.equal(await ask(own, 'x', 10), 'time-out');
@@ -180,7 +180,7 @@ void t.test('PriorityLevel', async (t) => {
     const all = [...Array.from({ length: 20 }, () => run('greedy')), run('modest')];
     first?.();
     await Promise.all(all);
-    t.ok(order.indexOf('modest') < 10, `the other one is served among the first: ${order.indexOf('modest')}`);
+    t.ok(order.indexOf('modest') < 10, `the quiet flow is among the first ten: ${order.indexOf('modest')}`);
   });
 
   await t.test('a request that needs more seats than the level has is served alone', (t) => {
@@ -331,7 +331,7 @@ void t.test('a server with few seats', async (t) => {
   );
   t.match(metrics, /apiserver_flowcontrol_nominal_limit_seats\{priority_level="workload-low"\} 7/);
 
-  await t.test('reports that a schema’s priority level is missing', async () => {
+  await t.test('a FlowSchema’s status reports whether its priority level exists', async () => {
     const path = '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas';
     for (const [level, reason] of [
       ['absent', 'NotFound'],
@@ -345,7 +345,7 @@ void t.test('a server with few seats', async (t) => {
     }
   });
 
-  await t.test('applies changes to its configuration', async (t) => {
+  await t.test('a new FlowSchema and priority level take effect without a restart', async (t) => {
     const path = '/apis/flowcontrol.apiserver.k8s.io/v1';
     const reject = { type: 'Limited', limited: { nominalConcurrencyShares: 0, limitResponse: { type: 'Reject' } } };
     const body = { metadata: { name: 'nobody' }, spec: reject };

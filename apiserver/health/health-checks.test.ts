@@ -3,7 +3,7 @@ import type { EtcdClient } from '../storage/etcd-client.ts';
 import type { Storages } from '../objects/storages.ts';
 import { healthChecks } from './health-checks.ts';
 
-void t.test('the store’s check reads from a quorum again if the member has lost its leader', async (t) => {
+void t.test('the etcd health check bypasses its cached result if the member has lost its leader', async (t) => {
   let reads = 0;
   let leader = '7';
   const client = {

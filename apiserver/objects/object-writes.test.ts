@@ -106,7 +106,7 @@ void t.test('a dry run shows the result and stores nothing', async (t) => {
   t.hasStrict((await getObject(write)).object, { data: { value: '1' } });
 });
 
-void t.test('changeObject decides again when another client has written in between', async (t) => {
+void t.test('changeObject reapplies its change when another client has written in between', async (t) => {
   const { write } = setUp(t);
   await createObject(write, map('1'));
   const count = (current: KubeObject): KubeObject =>

@@ -29,7 +29,7 @@ async function setUp(): Promise<Storages> {
   return new Storages(client, 'registry', systemClock, silentLog);
 }
 
-void t.test('concurrent reads of a custom object each get their own version', async (t) => {
+void t.test('concurrent reads of a custom object each get the API version that they asked for', async (t) => {
   const storages = await setUp();
   t.teardown(() => storages.stop());
   const stores = entriesOf(definitionOf('1 * * * *')).entries.map((entry) => storages.of(entry).store);

@@ -32,7 +32,7 @@ function* refsOf(value: unknown): Generator<string> {
   }
 }
 
-void t.test('v3 documents have no empty lists, which Go drops when it writes them again', (t) => {
+void t.test('v3 documents have no empty lists, because Go drops them when it re-encodes a document', (t) => {
   const withEmpty = [...byGroupVersion(resources)].flatMap(([path, served]) =>
     [...JSON.stringify(documentV3(served)).matchAll(/"([\w-]+)":\[\]/g)].map(([, key]) => `${path} ${key}`),
   );
@@ -73,7 +73,7 @@ void t.test('schemas agree with the type table', (t) => {
   });
   t.notOk(probe?.default, 'a field that is a pointer in Go has no default');
   const volume = schemaOf(core, 'io.k8s.api.core.v1.AWSElasticBlockStoreVolumeSource');
-  t.match(volume.description, /AWS\.\n\nAn AWS EBS disk/, 'lines are broken as in the sources');
+  t.match(volume.description, /AWS\.\n\nAn AWS EBS disk/, 'descriptions keep their paragraph breaks');
   t.match(volume.properties?.['volumeID'], { default: '' });
   const port = schemaOf(core, 'io.k8s.api.core.v1.ContainerPort');
   t.hasStrict(port.properties?.['protocol'], { type: 'string', default: 'TCP', enum: ['SCTP', 'TCP', 'UDP'] });

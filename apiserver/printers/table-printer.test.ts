@@ -326,7 +326,7 @@ void t.test('rows equal those of Kubernetes', async (t) => {
 void t.test('every resource has as many cells as columns, even for an object with only a name', async (t) => {
   for (const of of resources.filter((r) => r.verbs.includes('list'))) {
     const table = tablePrinter.table(of, [{ metadata: { name: 'x' } }], { includeObject: 'None', nowMs });
-    // the real server gives IPAddresses an age, and no column for it
+    // kube-apiserver's rows for IPAddresses have an age cell without a matching column
     const more = of.resource === 'ipaddresses' ? 1 : 0;
     t.equal(table.rows[0]?.cells.length, table.columnDefinitions.length + more, `${of.resource}.${of.group}`);
     t.equal(table.rows[0]?.cells[table.columnDefinitions.findIndex((column) => column.name === 'Name')], 'x');

@@ -9,7 +9,7 @@ void t.test('logQueryOf passes the options on to the kubelet', async (t) => {
   t.equal(params.toString(), 'follow=true&timestamps=true&sinceSeconds=9&tailLines=5');
 });
 
-void t.test('logQueryOf refuses with Kubernetes’ messages', async (t) => {
+void t.test('logQueryOf refuses invalid options with Kubernetes’ messages', async (t) => {
   const cases: [query: string, code: number, message: RegExp][] = [
     ['tailLines=x', 400, /^strconv.ParseInt: parsing "x": invalid syntax$/],
     ['sinceTime=yesterday', 400, /^parsing time "yesterday" as "2006-01-02T15:04:05Z07:00"/],

@@ -58,7 +58,7 @@ void t.test('a beta version whose schema differs from v1 is converted for watche
   t.match(refused, { status: 403, text: /exceeded quota: gpus/ });
 });
 
-void t.test('an older version of Kubernetes has fewer resources', async (t) => {
+void t.test('a server that emulates an older Kubernetes version serves fewer resources', async (t) => {
   const server = await startTestServer({ emulatedMinor: 36 });
   t.teardown(() => server.stop());
   t.hasStrict((await server.admin.request('GET', '/version')).json, { minor: '37', emulationMinor: '36' });

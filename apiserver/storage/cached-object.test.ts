@@ -58,12 +58,12 @@ void t.test('packing keeps the identity of an object that is still referenced', 
 void t.test('the error for an undecodable value names its key', (t) => {
   const edited = Buffer.from(encodeForStore(pod()));
   edited[edited.indexOf('"name"')] = 0x20;
-  t.throws(() => stored(edited), { name: 'UnreadableError', message: /registry\/pods\/a/ }, 'edited, with our mark');
+  t.throws(() => stored(edited), { name: 'UnreadableError', message: /registry\/pods\/a/ }, 'a corrupted value');
   t.throws(() => stored(encoder.encode('{"kind":')), { name: 'UnreadableError', message: /registry\/pods\/a/ });
   t.end();
 });
 
-void t.test('managedFields are left out, whatever strings they contain', (t) => {
+void t.test('the slim form omits managedFields, whatever strings they contain', (t) => {
   for (const manager of ['kubectl', 'a}],', 'a}],"name":"b', '"}],"name":"', '\\"}],"', 'é"}']) {
     const managedFields = [{ manager, fieldsV1: { 'f:metadata': { [`k:{"name":"${manager}"}`]: {} } } }];
     const metadata = { name: 'a', labels: { a: 'b' }, managedFields: [...managedFields, ...managedFields] };

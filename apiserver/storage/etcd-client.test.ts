@@ -156,7 +156,7 @@ conformance('a store member in this process', async () => {
   const platform = { ...systemMemberPlatform, serve: port.serve.bind(port) };
   const member = await startEtcdMember(options[0]!, platform);
   const ownMember = () => port.connect({ peer: 'test', commonName: undefined });
-  // no server listens there; the client must not use it
+  // no server listens at this URL: the client must use `ownMember` instead
   const client = new GrpcEtcdClient({ servers: ['http://127.0.0.1:1'], ownMember });
   return { client, stop: () => member.stop().then(remove) };
 });
@@ -204,7 +204,7 @@ if (program !== undefined) {
     }
     const tookMs = performance.now() - started;
     t.comment(`moved on after ${Math.round(tookMs)} ms`);
-    t.ok(tookMs < 30_000, 'it did not wait for the paused one');
+    t.ok(tookMs < 30_000, 'the client did not wait for the paused member');
     await eventually('event after the pause', () => seen.events.length === 2);
     t.strictSame(
       seen.events.map((e) => e.kv.key),

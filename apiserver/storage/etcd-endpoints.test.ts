@@ -29,7 +29,7 @@ void t.test(
   },
 );
 
-void t.test('EtcdEndpoints returns to its own member some time after that works again', async (t) => {
+void t.test('EtcdEndpoints switches back to its own member some time after it recovers', async (t) => {
   const status = etcdWire.codec('etcdserverpb.StatusResponse');
   const open = new Set<string>();
   const connect = (url: string): EtcdTransport => {

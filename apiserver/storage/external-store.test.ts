@@ -33,7 +33,7 @@ function clientOf(t: Test, options: GrpcEtcdClientOptions): GrpcEtcdClient {
   return client;
 }
 
-/** Starts a link to a store. `moveTo` breaks its connections, and redirects new ones to another store. */
+/** Starts a TCP proxy to a store. `moveTo` breaks its connections, and redirects new ones to another store. */
 async function startLink(t: Test, first: string, bytesPerMs = Infinity) {
   let target = first;
   const open = new Set<Socket>();
@@ -120,7 +120,7 @@ void t.test('kine is refused with an error that names it', async (t) => {
   t.equal(await clientOf(t, { servers: [await startStore(t)] }).isKine(), false);
 });
 
-void t.test('a client notices lost writes, even if others have raised the revision again', async (t) => {
+void t.test('a client detects that the store lost writes, even if its revision is higher again', async (t) => {
   const url = await startStore(t);
   const restored = await startStore(t);
   const other = clientOf(t, { servers: [restored] });

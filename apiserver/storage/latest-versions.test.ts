@@ -41,7 +41,7 @@ async function setUp() {
 }
 
 void t.test('LatestVersions', async (t) => {
-  await t.test('returns the cached version if it is the latest, with one request for all callers', async (t) => {
+  await t.test('one store request confirms for all callers that their cached versions are the latest', async (t) => {
     const { cache, of, asked, reads } = await setUp();
     const [a, again, b, none] = await Promise.all([of('a'), of('a'), of('b'), of('none')]);
     t.equal('cached' in a && a.cached, cache.get(`${prefix}a`));
@@ -53,7 +53,7 @@ void t.test('LatestVersions', async (t) => {
     t.strictSame(reads, []);
   });
 
-  await t.test('reads newer versions from the store', async (t) => {
+  await t.test('a version that is newer than the cached one is read from the store', async (t) => {
     const { cache, put, of, reads } = await setUp();
     cache.stop();
     const revision = await put('a', 'newer');
@@ -65,7 +65,7 @@ void t.test('LatestVersions', async (t) => {
     t.strictSame(reads, [`${prefix}a`, `${prefix}new`]);
   });
 
-  await t.test('sends a new request for a caller that arrives while one is in flight', async (t) => {
+  await t.test('a caller that arrives while a request is in flight gets a new request', async (t) => {
     const { of, asked } = await setUp();
     const first = of('a');
     await Promise.resolve();
@@ -74,7 +74,7 @@ void t.test('LatestVersions', async (t) => {
     t.equal(asked.length, 2);
   });
 
-  await t.test('respects etcd’s limit of comparisons', async (t) => {
+  await t.test('a request has at most 100 comparisons, to stay within etcd’s limit', async (t) => {
     const { of, asked } = await setUp();
     await Promise.all(Array.from({ length: 250 }, (_, i) => of(`object-${i}`)));
     t.strictSame(
@@ -83,7 +83,7 @@ void t.test('LatestVersions', async (t) => {
     );
   });
 
-  await t.test('retries a request after a lost response, and reports other errors', async (t) => {
+  await t.test('a lost response falls back to a plain read, and other errors reach the caller', async (t) => {
     const { of, reads, fail } = await setUp();
     fail(new EtcdError('unknown-outcome', 'lost'));
     t.match(await of('a'), { stored: { key: `${prefix}a` } });

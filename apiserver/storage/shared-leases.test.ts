@@ -32,7 +32,7 @@ function leases(): { shared: SharedLeases; granted: number[]; pass: (ms: number)
 const same = async (lease: string): Promise<string> => lease;
 
 void t.test('SharedLeases', async (t) => {
-  await t.test('gives many objects one lease, which lasts long enough for the last one', async (t) => {
+  await t.test('many objects share one lease, which lasts long enough for the last of them', async (t) => {
     const { shared, granted, pass } = leases();
     t.strictSame(await Promise.all([shared.write(3600, same), shared.write(3600, same)]), ['1', '1']);
     pass(leaseReuseSeconds * 1000 - 1);
@@ -43,13 +43,13 @@ void t.test('SharedLeases', async (t) => {
     t.strictSame(granted, [3600 + leaseReuseSeconds, 3600 + leaseReuseSeconds, 60 + leaseReuseSeconds]);
   });
 
-  await t.test(`gives a lease at most ${leaseObjectsMax} objects`, async (t) => {
+  await t.test(`at most ${leaseObjectsMax} objects are attached to one lease`, async (t) => {
     const { shared, granted } = leases();
     for (let i = 0; i <= leaseObjectsMax; i++) await shared.write(5, same);
     t.equal(granted.length, 2);
   });
 
-  await t.test('replaces a lost lease once', async (t) => {
+  await t.test('a write whose lease is gone is retried once with a new lease', async (t) => {
     const { shared, granted } = leases();
     await shared.write(5, same);
     const gone = new EtcdError('lease-not-found', 'etcdserver: requested lease not found');
@@ -65,7 +65,7 @@ void t.test('SharedLeases', async (t) => {
     t.equal(granted.length, 3);
   });
 
-  await t.test('requests a new lease after a failed grant, and keeps it after other errors', async (t) => {
+  await t.test('the next write repeats a failed grant, and a failed write keeps its lease', async (t) => {
     const { shared, failNext } = leases();
     failNext();
     await t.rejects(shared.write(5, same), { message: 'no leader' });

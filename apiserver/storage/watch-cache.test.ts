@@ -98,7 +98,7 @@ void t.test('a long batch of events is applied whole, before later ones', async 
 void t.test('a watch from an old version gets the original objects, even if they were packed', async (t) => {
   const client = new MemoryEtcd().client();
   const cache = await startCache(t, { client });
-  // only every other version was sent to a watch
+  // encode the JSON of every second version only, as if a watch had sent just those
   cache.subscribe({ event: ({ current, revision }) => revision % 2 === 0 && current.json, reset: () => {} });
   const key = `${prefix}a`;
   const expected: object[] = [];

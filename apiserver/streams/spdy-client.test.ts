@@ -11,7 +11,7 @@ const data = (id: number, flags: number, text: string): Buffer => {
   return Buffer.concat([head, Buffer.from(text)]);
 };
 
-/** `1: {streamtype: stdin}` of the first SYN_STREAM */
+/** Returns the decompressed header block of the first SYN_STREAM frame. */
 function firstHeaders(frame: Buffer): string {
   const block = frame.subarray(18, 8 + frame.readUIntBE(5, 3));
   return inflateSync(block, { finishFlush: constants.Z_SYNC_FLUSH }).toString('latin1');

@@ -25,7 +25,7 @@ void t.test('a watch over WebSocket sends one message for each event', async (t)
     await admin.request('POST', configMaps, { body: { metadata: { name }, data: { k: 'v'.repeat(1000) } } });
   }
 
-  await t.test('as text, with existing objects first, until the watch ends', async (t) => {
+  await t.test('JSON events arrive as text messages, existing objects first, until the watch ends', async (t) => {
     const socket = open('labelSelector=!hidden&timeoutSeconds=3');
     const seen: string[] = [];
     socket.on('message', (data: Buffer, isBinary) => {
@@ -38,7 +38,7 @@ void t.test('a watch over WebSocket sends one message for each event', async (t)
     t.strictSame(seen, ['text ADDED a', 'text ADDED b', 'text ADDED c']);
   });
 
-  await t.test('as binary protobuf without a length, with the offered protocol', async (t) => {
+  await t.test('protobuf events are binary, without a length prefix, and the subprotocol is echoed', async (t) => {
     const accept = 'application/vnd.kubernetes.protobuf;stream=watch';
     const socket = open('fieldSelector=metadata.name=a', ['mine'], { accept });
     const [data, isBinary] = (await once(socket, 'message')) as [Buffer, boolean];
@@ -50,7 +50,7 @@ void t.test('a watch over WebSocket sends one message for each event', async (t)
     await once(socket, 'close');
   });
 
-  await t.test('answers errors before the start as HTTP', async (t) => {
+  await t.test('an error before the upgrade is a plain HTTP response', async (t) => {
     const socket = open('fieldSelector=nonsense');
     const [, response] = await once(socket, 'unexpected-response');
     t.equal(response.statusCode, 400);
@@ -58,7 +58,7 @@ void t.test('a watch over WebSocket sends one message for each event', async (t)
     socket.terminate();
   });
 
-  await t.test('reports a compacted version by an event of type ERROR', async (t) => {
+  await t.test('a watch from a compacted version gets an ERROR event', async (t) => {
     const socket = open('resourceVersion=1');
     const [data] = await once(socket, 'message');
     t.hasStrict(JSON.parse(String(data)), { type: 'ERROR', object: { code: 410, reason: 'Expired' } });

@@ -42,7 +42,7 @@ const rows: readonly Row[] = [
   ['a bad definition', 'POST', definitionsPath, badDefinition()],
   ['a job takes the labels of its template', 'POST', jobs, { metadata: { name: 'a' }, spec: { template: pod } }],
   ['replace', 'PUT', `${configMaps}/known`, { metadata: { name: 'known' }, data: { b: '2' } }],
-  ['replace another', 'PUT', `${configMaps}/known`, { metadata: { name: 'other' } }],
+  ['PUT with another name', 'PUT', `${configMaps}/known`, { metadata: { name: 'other' } }],
   ['PUT with a stale version', 'PUT', `${configMaps}/known`, { metadata: { name: 'known', resourceVersion: '1' } }],
   ['patch', 'PATCH', `${configMaps}/known`, { data: { a: null, b: '2' } }, merge],
   ['patch the name', 'PATCH', `${configMaps}/known`, { metadata: { name: 'other' } }, merge],
@@ -120,7 +120,7 @@ void t.test('a body gets the same response whether the main or the compute threa
   await compare(customRows);
 });
 
-void t.test('the other thread writes large objects as correct protobuf and YAML', async (t) => {
+void t.test('the compute thread writes large objects as correct protobuf and YAML', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const data = { a: padding, b: 'ä' };

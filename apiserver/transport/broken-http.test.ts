@@ -56,7 +56,7 @@ const http1: Readonly<Record<string, readonly [text: string, outcome: RegExp]>> 
   ],
   'two lengths': [`${post}Content-Length: 4\r\nContent-Length: 5\r\n\r\nabcde`, /^HTTP\/1\.1 400 /],
   'a length below zero': [`${post}Content-Length: -1\r\n\r\n`, /^HTTP\/1\.1 400 /],
-  'a path that is not encoded': [
+  'a path with invalid percent-encoding': [
     'GET /api/v1/%zz HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n',
     /^HTTP\/1\.1 400 /,
   ],

@@ -81,17 +81,17 @@ void t.test('HttpServer', async (t) => {
     return seen;
   };
 
-  await t.test('answers requests without credentials before the body arrives', async (t) => {
+  await t.test('a request without credentials is answered before its body arrives', async (t) => {
     t.equal(await http1(undefined, 1_000, 10), '401');
     t.equal(await http2(undefined, 10, false), '401');
   });
-  await t.test('reads whole bodies', async (t) => {
+  await t.test('the handler receives the whole body', async (t) => {
     t.equal(await http1(identity, 10, 10), '200');
     t.equal(await http2(identity, 10, true), '200');
     t.equal(await http2(identity, 10, true, {}), '200');
     t.strictSame(bodies.slice(-3), [10, 10, 10], 'also a body without Content-Type and Content-Length');
   });
-  await t.test('answers other requests of a connection while large responses wait for the client', async (t) => {
+  await t.test('unread large responses do not block other requests on the same connection', async (t) => {
     const session = connectHttp2(`https://127.0.0.1:${patient.port}`, tls(identity));
     const waiting = Array.from({ length: 4 }, () => session.request({ ':path': '/large' }));
     for (const stream of waiting) stream.pause().on('error', () => {});
@@ -101,13 +101,13 @@ void t.test('HttpServer', async (t) => {
     t.equal(headers[':status'], 200);
     session.destroy();
   });
-  await t.test('stops waiting for a missing body', async (t) => {
+  await t.test('a request whose body does not arrive in time is closed', async (t) => {
     const started = performance.now();
     t.equal(await http1(identity, 1_000, 10, impatient), 'closed');
     t.equal(await http2(identity, 10, false, undefined, impatient), 'closed');
     t.ok(performance.now() - started >= 2 * shortTimeoutMs - 50);
   });
-  await t.test('keeps a stream open after a request without a body', async (t) => {
+  await t.test('the body timeout does not close a streaming response to a request without a body', async (t) => {
     const session = connectHttp2(`https://127.0.0.1:${impatient.port}`, tls(identity));
     const stream = session.request({ ':path': '/stream' }).on('error', () => {});
     await once(stream, 'data');
@@ -122,7 +122,7 @@ void t.test('HttpServer', async (t) => {
     session.destroy();
     request.destroy();
   });
-  await t.test('drops an incomplete body', async (t) => {
+  await t.test('a request with an incomplete body never reaches the handler', async (t) => {
     bodies.length = 0;
     const socket = connectTls({ port: patient.port, ALPNProtocols: ['h2'], ...tls(identity) });
     const session = connectHttp2(`https://127.0.0.1:${patient.port}`, { createConnection: () => socket });
@@ -137,7 +137,7 @@ void t.test('HttpServer', async (t) => {
     t.equal(await http2(identity, 10, true), '200');
     t.strictSame(bodies, [10]);
   });
-  await t.test('survives clients that disconnect at any moment', async (t) => {
+  await t.test('the server survives clients that disconnect at any moment', async (t) => {
     for (let i = 0; i < 20; i++) {
       const session = connectHttp2(`https://127.0.0.1:${patient.port}`, tls(identity));
       session.on('error', () => {});

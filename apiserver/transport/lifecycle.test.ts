@@ -36,7 +36,7 @@ void t.test('requestDeadline fails slow requests with 504, except watches', asyn
   t.pass('watches have no deadline');
 });
 
-void t.test('answers and connections', async (t) => {
+void t.test('HttpServer’s compression and GOAWAY', async (t) => {
   const ca = await TestCa.make();
   const large = JSON.stringify({ data: 'x'.repeat(200_000) });
   const server = new HttpServer({
@@ -96,7 +96,7 @@ void t.test('answers and connections', async (t) => {
   });
 });
 
-void t.test('a stopping server still serves for a while, and tells clients to reconnect', async (t) => {
+void t.test('a stopping server fails /readyz, but serves requests during its shutdown delay', async (t) => {
   const server = await startTestServer({ shutdownDelayMs: 5000 });
   const { admin } = server;
   const stopping = server.server.stop(200);

@@ -105,7 +105,7 @@ void t.test('clients that read nothing', async (t) => {
     }
   }
 
-  await t.test('a slow client gets the whole response', async (t) => {
+  await t.test('a client that reads slowly but steadily is not disconnected', async (t) => {
     const { port } = await start(generousMs);
     const session = connectHttp2(`https://127.0.0.1:${port}`, { ca: ca.cert });
     const stream = session.request({ ':path': '/stream', authorization: 'x' });
@@ -117,7 +117,7 @@ void t.test('clients that read nothing', async (t) => {
       if (bytes % (1024 * 1024) < chunk.length) await sleep(generousMs / 20);
       if (systemClock.monotonicMs() - startMs > 2 * generousMs) break;
     }
-    t.ok(systemClock.monotonicMs() - startMs > 2 * generousMs, 'it was not cut');
+    t.ok(systemClock.monotonicMs() - startMs > 2 * generousMs, 'the stream stayed open');
     session.destroy();
   });
 });

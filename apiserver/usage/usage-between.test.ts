@@ -2,7 +2,7 @@ import t from 'tap';
 import { kubeletReading } from './kubelet-reading.ts';
 import { usageBetween } from './usage-between.ts';
 
-/** A kubelet's response: `container` has used `cpu` seconds at `second`, and started at `started`. */
+/** A kubelet's metrics at time `second`: one container that started at `started` has used `cpu` CPU seconds. */
 const answer = (second: number, cpu: number, started = 0, bytes = 1000): string => {
   const labels = '{container="c",namespace="shop",pod="web"}';
   return [
@@ -31,7 +31,7 @@ void t.test('kubeletReading reads the series that metrics-server reads', (t) => 
     containers: new Map(),
   });
   const unmeasured = kubeletReading('container_cpu_usage_seconds_total{container="c",namespace="n",pod="p"} 1', 5);
-  t.equal(unmeasured.containers.size, 0, 'a container without memory is not measured yet');
+  t.equal(unmeasured.containers.size, 0, 'a container without a memory series is left out');
   t.end();
 });
 

@@ -24,7 +24,7 @@ void t.test('crc32c continues from a seed at any split', (t) => {
   t.end();
 });
 
-void t.test('flippedByte finds a single wrong byte, or reports more damage', (t) => {
+void t.test('flippedByte locates a single flipped bit, and returns -1 for more damage', (t) => {
   const bytes = Uint8Array.from({ length: 30 }, (_, i) => i * 7);
   const sound = crc32c(bytes);
   for (let at = 0; at < bytes.length; at++) {

@@ -21,7 +21,7 @@ for (const write of [writeWhole, writeWholeSync]) {
   });
 }
 
-void t.test('after concurrent writes, the file has the complete content of one', async (t) => {
+void t.test('after concurrent writes, the file has the complete content of one write', async (t) => {
   const path = join(t.testdir(), 'state');
   const texts = ['a', 'b', 'c'].map((letter) => letter.repeat(700_000));
   await Promise.all(texts.map((text) => writeWhole(path, text)));

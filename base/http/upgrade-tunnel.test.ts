@@ -3,7 +3,7 @@ import { createServer, type Socket } from 'node:net';
 import t from 'tap';
 import { dialUpgrade } from './upgrade-tunnel.ts';
 
-/** A server that sends this string on each connection. */
+/** Starts a server that sends `answer` when a connection's first data arrives. */
 async function listen(answer: string): Promise<{ url: URL; connection: Promise<Socket>; close: () => void }> {
   const server = createServer((socket) => {
     socket.on('error', () => {});
@@ -18,7 +18,7 @@ async function listen(answer: string): Promise<{ url: URL; connection: Promise<S
 
 const headers = { connection: 'Upgrade', upgrade: 'x' };
 
-void t.test('a connection that breaks before it has a listener harms no other', async (t) => {
+void t.test('a reset of an upgraded socket without an error listener does not crash the process', async (t) => {
   const { url, connection, close } = await listen(
     'HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: x\r\n\r\n',
   );

@@ -43,7 +43,7 @@ void t.test(
   },
 );
 
-void t.test('a service moves into a child of its cgroup only if it is alone there', async (t) => {
+void t.test('the process moves into a child cgroup only if no other process shares its cgroup', async (t) => {
   const root = t.testdir({
     'alone.service': { 'cgroup.procs': `${process.pid}\n`, own: '0::/alone.service\n' },
     'shared.scope': { 'cgroup.procs': `1\n${process.pid}\n`, own: '0::/shared.scope\n' },

@@ -58,7 +58,7 @@ void t.test('a task may cancel itself and others, and an exception does not stop
     calls.push('second');
     if (calls.length === 2) endSecond();
   });
-  const endLast = beat.every(100, () => t.fail('it was ended before its turn'));
+  const endLast = beat.every(100, () => t.fail('a cancelled task ran'));
   t.match(await thrown, { message: 'corrupt' });
   while (calls.length < 2) await sleep(10);
   await sleep(150);

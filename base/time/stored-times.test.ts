@@ -48,7 +48,7 @@ void t.test('StoredTimes keeps only the times that each owner used last', async 
 void t.test('the system clock notifies its listeners when the machine’s clock is set', async (t) => {
   t.teardown(() => shiftWallClock(0));
   const told = new Promise<number>((resolve) => t.teardown(systemClock.onAdvance?.(resolve) ?? (() => {})));
-  t.teardown(systemClock.after(60_000, () => {})); // the checks do not keep the process alive
+  t.teardown(systemClock.after(60_000, () => {})); // the clock's own timer does not keep the process alive
   shiftWallClock(3_600_000);
   t.equal(await told, 0);
 });

@@ -41,7 +41,7 @@ void t.test('at a fixed rate, a stall counts for each call that was due during i
   t.ok(latencies.percentile(0.5) >= 280, 'the median call was due 100 ms into the stall');
 });
 
-void t.test('a failure or the signal ends a run', async (t) => {
+void t.test('a failed call or an aborted signal ends a run', async (t) => {
   const failing = numbered((number) => (number === 3 ? Promise.reject(new Error('refused')) : sleep(1)));
   await t.rejects(repeat(failing, Infinity, 2), { message: 'refused' });
   await t.rejects(
@@ -100,7 +100,7 @@ void t.test(
   },
 );
 
-void t.test('a cold workload makes as many calls as its name says, however short the duration is', async (t) => {
+void t.test('a cold workload makes all of its callsMax calls, however short the duration is', async (t) => {
   const [outcome] = await measure({ ...calling, isCold: true, callsMax: 20 }, [server(2)], {
     durationMs: 1,
     rounds: 1,

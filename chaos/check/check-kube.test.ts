@@ -145,7 +145,7 @@ for (const [name, [change, told]] of Object.entries(seeded)) {
   });
 }
 
-void t.test('checkKubeHistory does not expect events during a gap of the history', (t) => {
+void t.test('checkKubeHistory does not expect events during a recorded gap in a watch', (t) => {
   const log = { ...good.watches[0]!, gaps: [[105, 115] as const] };
   const rest = events.filter(({ number }) => number !== 2);
   t.strictSame(checkKubeHistory({ ...good, watches: [{ ...log, events: rest }] }), []);

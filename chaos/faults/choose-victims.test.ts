@@ -10,7 +10,7 @@ const plannedOf = (entry: string) => {
   return { ...planned!, pick: 0 };
 };
 
-/** replica-1 leads; an active fault has hit replica-3 */
+/** replica-1 leads. `lasting`, if set, is a fault that is still active on replica-3. */
 const cases: readonly (readonly [fault: string, lasting: string | undefined, chosen: string[] | string])[] = [
   ['kill, target: leader', undefined, ['replica-1']],
   ['kill, target: follower', undefined, ['replica-2']],

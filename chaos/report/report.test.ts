@@ -68,7 +68,7 @@ void t.test('outagesByFault counts an outage once, although a second fault begin
   t.end();
 });
 
-void t.test('throughputOf returns calls per second, with the remaining time in the last bucket', (t) => {
+void t.test('throughputOf returns calls per second, and merges leftover time into the last bucket', (t) => {
   t.strictSame(throughputOf(sampleCalls, 600).rates, [8, 11]);
   t.end();
 });

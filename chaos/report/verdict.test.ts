@@ -47,7 +47,7 @@ void t.test('junitReport has a failure for a failed check, and an error for an i
   t.match(report, 'name="a &lt; b"><failure message="wrong ?&quot;here&quot;">');
 });
 
-void t.test('judgeSpans names the fault before each long span, and ignores the time before the first', async (t) => {
+void t.test('judgeSpans names the fault before each long span, and ignores spans before any fault', async (t) => {
   const spans = [
     [0, 2000],
     [2000, 3500],

@@ -15,7 +15,7 @@ expect:
   - { ready: Deployment/web, within: 5s }
 `;
 
-void t.test('readScenario reads a file in the formats that editors save', async (t) => {
+void t.test('readScenario accepts byte order marks, UTF-16, CR, CR LF and a trailing ---', async (t) => {
   const folder = t.testdir({
     plain: text,
     windows: `\ufeff${text.replaceAll('\n', '\r\n')}`,

@@ -25,7 +25,7 @@ void t.test('a summary says first how many plans did not run', async (t) => {
   ]);
 });
 
-void t.test('JUnit has the plans that did not run first, and the warnings', async (t) => {
+void t.test('the JUnit report lists plans that did not run first, and includes the warnings', async (t) => {
   const text = junitReport({ ...resultOf(passed, notRun), warnings: ['a <warning>'] }, 'kuorum');
   t.match(text, /skipped="1".*name="notRun" value="1".*name="down:1".*name="crash:1".*a &\S+warning/s);
 });

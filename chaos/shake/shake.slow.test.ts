@@ -1,4 +1,4 @@
-/** `kuorum shake` finds an operator's bug with each fault, and no bug in any plan of the fixed operator. */
+/** Each fault type of `kuorum shake` exposes the bug of a sample operator, and the fixed operators pass all plans. */
 import t from 'tap';
 import { sharedShaker } from './testing/shared-shaker.ts';
 

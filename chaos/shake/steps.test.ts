@@ -80,7 +80,7 @@ void t.test('canned answers apply from their step on, and later files take prece
     '30-answers.yaml': `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}`,
   });
   const { steps, answers } = await readScenario(folder, undefined, noNote);
-  t.equal(steps.length, 3, 'a manifest of that name is a step');
+  t.equal(steps.length, 3, '30-answers.yaml is a step, because it contains a manifest');
   t.equal(answerToExec(answers, 1, 'db-0', 'ctl size')?.stdout, '1\n');
   t.equal(answerToExec(answers, 1, 'db-0', 'ctl join'), undefined);
   t.equal(answerToExec(answers, 2, 'db-0', 'ctl size')?.exitCode, 3);

@@ -139,7 +139,7 @@ void t.test('a full disk or missing folder is reported, and no partial file stay
   t.notOk(readdirSync(directory).some((name) => name.startsWith('full')));
 });
 
-void t.test('a damaged backup is discarded and replaces no older one', async (t) => {
+void t.test('a snapshot that fails its check is discarded and leaves no file', async (t) => {
   const cluster = await oneMember(t);
   const file = join(directory, 'unsound.db');
   const check = (): Promise<void> => Promise.reject(new Error('it is damaged'));

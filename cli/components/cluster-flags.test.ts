@@ -10,7 +10,7 @@ import { checkClusterFlags, readClusterFlags } from './cluster-flags.ts';
 const read = (flags: ComponentFlags): object =>
   readClusterFlags(layoutOf(parseClusterConfig('', 'test')), { flags }, silentLog);
 
-void t.test('the flags of a cluster change only what they name', (t) => {
+void t.test('a cluster’s component flags change only the settings that they name', (t) => {
   t.strictSame(
     read({
       'kube-controller-manager': { controllers: ['*', '-cronjob-controller'], 'node-monitor-grace-period': '10s' },

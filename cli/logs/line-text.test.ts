@@ -30,7 +30,7 @@ void t.test(
     const first = colored(line('a'));
     const second = colored(line('a', 'web-2'));
     t.not(first.replace('web-1', ''), second.replace('web-2', ''));
-    t.equal(colored(line('b')), first.replace(/a$/, 'b'), 'it stays the same');
+    t.equal(colored(line('b')), first.replace(/a$/, 'b'), 'a pod keeps its colour');
     t.ok(colored(line('\u001b[31mred')).endsWith('\u001b[31mred\u001b[0m'));
     const evil = 'a\tb\u001b]0;title\u0007\u001b[2J';
     t.match(colored(line(evil)), /a\tb\\u001b\]0;title\\u0007\\u001b\[2J$/);

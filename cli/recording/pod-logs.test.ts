@@ -20,7 +20,7 @@ void t.test('logsOf lists the log of each container that has run, and the previo
   t.end();
 });
 
-void t.test('lastPart begins with a whole line', (t) => {
+void t.test('lastPart cuts a log at the start of a line', (t) => {
   t.equal(lastPart(Buffer.from('first\nsecond\nthird\n'), 10).toString(), 'third\n');
   t.equal(lastPart(Buffer.from('short\n'), 10).toString(), 'short\n');
   t.end();

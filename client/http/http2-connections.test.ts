@@ -53,7 +53,7 @@ async function textOf(answer: HttpAnswer | undefined): Promise<string> {
   return text;
 }
 
-void t.test('calls above the server’s limit get another connection', async (test) => {
+void t.test('requests beyond the server’s limit of concurrent streams get another connection', async (test) => {
   const held: ServerHttp2Stream[] = [];
   const { connections, sessions } = await start(test, 3, (stream, path) => {
     stream.respond({ ':status': 200 });
@@ -101,7 +101,7 @@ void t.test('the error shows whether the server may have processed the request',
   await test.rejects(connections.send(asking('/refused', post)), NotSentError);
   const broken: unknown = await connections.send(asking('/broken', post)).catch((error: unknown) => error);
   test.ok(broken instanceof Error && !(broken instanceof NotSentError), 'it may have been carried out', { broken });
-  await test.rejects(textOf(await connections.send(asking('/cut'))), 'half an answer is none');
+  await test.rejects(textOf(await connections.send(asking('/cut'))), 'a truncated response is an error');
   test.equal((await connections.send(asking('/again')))?.statusCode, 204, 'the next one gets a new connection');
   test.equal(sessions.length, 2);
 });

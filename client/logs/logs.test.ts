@@ -30,7 +30,7 @@ const textsOf = async (lines: AsyncIterable<LogLine[]>): Promise<string[]> => {
 
 const at = (second: number, text: string, fraction = ''): string => `2026-01-02T03:04:0${second}${fraction}Z ${text}\n`;
 
-void t.test('readLines joins chunks, and gives a line without a timestamp the previous line’s', async (t) => {
+void t.test('readLines joins chunks; a line without a timestamp gets the time of the previous line', async (t) => {
   const euro = Buffer.from('€');
   const parts = [
     at(1, 'a', '.25').slice(0, 9),
@@ -78,7 +78,7 @@ const podWith = (status: object): Pod => ({
 });
 const ended = (containerID: string): object => ({ terminated: { containerID, exitCode: 0 } });
 
-void t.test('sourcesOfPod names the runs whose logs the API server has', (t) => {
+void t.test('sourcesOfPod lists the container runs whose logs can be requested', (t) => {
   const cases: [string, object, current: string[], previous: string[]][] = [
     ['waits for its first start', { state: { waiting: {} } }, [], []],
     ['runs', { state: { running: {} }, containerID: 'c1' }, ['c1'], []],

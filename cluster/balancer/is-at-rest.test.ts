@@ -15,7 +15,7 @@ const cases = [
   { name: 'a process that is paused, gone or unknown', backend: { ...resting, runs: () => false }, expected: false },
 ];
 
-void t.test('the balancer pings an idle API server less often', (t) => {
+void t.test('isAtRest is true only for a healthy API server that no client is waiting for', (t) => {
   for (const { name, backend, expected } of cases) t.equal(isAtRest(backend), expected, name);
   t.end();
 });

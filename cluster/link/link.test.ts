@@ -109,7 +109,7 @@ void t.test('streams of a pool reuse one connection, no matter how they end', as
   t.equal(dials, 1);
 });
 
-void t.test('a removed machine loses its streams at once, and is only told that it was removed', async (t) => {
+void t.test('a removed machine loses its streams, learns of its removal, and gets no other reply', async (t) => {
   const { a, b, c, table, machines, folder, dialA } = await threeLinks(t);
   const streams = await Promise.all([0, 1].map((to) => c.open(machines[to]!, { service: 'echo' })));
   await Promise.all(streams.map((stream) => (stream.write('x'), once(stream, 'data'))));
@@ -147,7 +147,7 @@ void t.test('a copy of a connected machine is refused and reported, and a restar
 });
 
 void t.test(
-  'a machine that a recovery removed learns how long ago that was, and can overrule the recovery',
+  'a machine that was removed by a recovery learns how long ago the recovery was, and can overrule it',
   async (t) => {
     const { a, b, machines, start } = await threeLinks(t);
     for (const link of [a, b]) link.stop();

@@ -1,4 +1,4 @@
-/** Actual and highest costs of expressions. The expected numbers come from Kubernetes 1.37.2. */
+/** Actual and estimated worst-case costs of expressions. The expected numbers come from Kubernetes 1.37.2. */
 import t from 'tap';
 import { compile, evaluate } from '../cel.ts';
 import { estimateCost } from './cost-estimate.ts';

@@ -62,7 +62,7 @@ void t.test('the server sets the requester; subresources set approval and certif
   t.match(approved.json, {
     status: { conditions: [{ type: /^Approved$/, lastUpdateTime: /Z$/, lastTransitionTime: /Z$/ }] },
   });
-  t.notMatch(approved.json, { status: { certificate: 'eA==' } }, 'no certificate comes with the approval');
+  t.notMatch(approved.json, { status: { certificate: 'eA==' } }, '/approval ignores a certificate');
   const changed = await send('PUT', '/r', withStatus({ conditions: [] }));
   t.equal(changed.status, 200, 'a plain update keeps the status');
   t.hasStrict(changed.json, { status: { conditions: [{ type: 'Approved' }] } });

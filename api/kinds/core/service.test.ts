@@ -30,7 +30,7 @@ void t.test('a PUT without node ports keeps the allocated ones', async (t) => {
     t.strictSame(nodePorts(await send('PUT', 'unnamed', { ports: [{ port: 8080 }] })), [only]);
   });
 
-  await t.test('healthCheckNodePort is kept too', async (t) => {
+  await t.test('a PUT without healthCheckNodePort keeps the allocated one', async (t) => {
     const spec: Partial<ServiceSpec> = { externalTrafficPolicy: 'Local', ports: [{ port: 80 }] };
     const { healthCheckNodePort } = await send('POST', 'local', spec);
     t.ok(healthCheckNodePort);

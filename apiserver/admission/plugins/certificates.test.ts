@@ -46,7 +46,7 @@ void t.test('CertificateApproval needs a permission for the signer or its domain
   });
 });
 
-void t.test('CertificateSigning checks changes of certificates and conditions', async (t) => {
+void t.test('CertificateSigning needs the sign permission to set a certificate', async (t) => {
   const plugin = certificateSigning(mayOnly('approve', signerName));
   const same = admissionRequest(resource, request(), { old: request(), subresource: 'status', user });
   await t.resolves(admit(plugin, same));

@@ -144,7 +144,7 @@ void t.test('PodSecurity warns about pods and about workloads', async (t) => {
   t.strictSame((await check(enforce, cronJob, 'batch/cronjobs')).warnings, [warning]);
 });
 
-void t.test('PodSecurity checks only updates that change the image', async (t) => {
+void t.test('PodSecurity checks an update of the image, but not an update of labels', async (t) => {
   const store = await storeWith({ [label('enforce')]: 'baseline' });
   const old = pod({ hostNetwork: true });
   const same = admissionRequest('pods', pod({ hostNetwork: true }, { labels: { a: 'b' } }), { old });
@@ -185,7 +185,7 @@ void t.test('PodSecurity warns about existing pods when a namespace gets a stric
   ]);
 });
 
-void t.test('PodSecurity ignores exempt users, runtime classes and namespaces', async (t) => {
+void t.test('PodSecurity admits any pod in an exempt namespace, and warns that its labels are ignored', async (t) => {
   const exemptions = { usernames: ['root'], namespaces: ['default'], runtimeClasses: [] };
   const configuration = { ...podSecurityDefault, exemptions };
   const store = await storeWith({ [label('enforce')]: 'baseline' });

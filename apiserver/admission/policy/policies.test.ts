@@ -27,7 +27,7 @@ interface Setting {
   readonly binding?: object;
 }
 
-/** A policy and its binding of the same name. */
+/** Creates the policy `name` and its binding `<name>-binding`. */
 const install = async (
   server: TestServer,
   sort: 'Validating' | 'Mutating',
@@ -69,7 +69,7 @@ void t.test('ValidatingAdmissionPolicy', async (t) => {
     const post = (body: KubeObject, query = ''): Promise<RestAnswer> =>
       server.admin.request('POST', `${configMaps}${query}`, { body });
 
-    await t.test('denies with Kubernetes’ message', async (t) => {
+    await t.test('a validating policy denies a request with Kubernetes’ message', async (t) => {
       await install(server, 'Validating', 'small', {
         spec: {
           matchConstraints: { resourceRules: [rule('configmaps')] },
@@ -112,10 +112,10 @@ void t.test('ValidatingAdmissionPolicy', async (t) => {
       t.equal((await post(configMap('kube-a', { a: '', b: '', c: '' }))).status, 201, 'match conditions exclude it');
       t.equal((await post(configMap('fine', { a: '' }))).status, 201);
       const update = await server.admin.request('PUT', `${configMaps}/fine`, { body: configMap('fine', { bad: '' }) });
-      t.equal(update.status, 422, 'updates too');
+      t.equal(update.status, 422, 'updates are validated too');
     });
 
-    await t.test('warns, and handles errors by failurePolicy', async (t) => {
+    await t.test('the Warn action reports failed validations and evaluation errors as warnings', async (t) => {
       await install(server, 'Validating', 'warns', {
         spec: {
           matchConstraints: { resourceRules: [rule('secrets')] },
@@ -137,7 +137,7 @@ void t.test('ValidatingAdmissionPolicy', async (t) => {
       t.match(bare.headers.get('warning'), /resulted in error: no such key: labels/);
     });
 
-    await t.test('finds params by name and selector, or uses none', async (t) => {
+    await t.test('a binding finds params by selector, and denies requests if none match', async (t) => {
       await server.admin.request('POST', configMaps, {
         body: configMap('params', { max: '3' }, { labels: { p: 'x' } }),
       });
@@ -174,7 +174,7 @@ void t.test('ValidatingAdmissionPolicy', async (t) => {
       t.match(missing.json['message'], new RegExp(`denied request: ${why}$`));
     });
 
-    await t.test('applies only to objects that its selectors match, and can call the authorizer', async (t) => {
+    await t.test('a policy applies only to selected objects, and can call the authorizer', async (t) => {
       await install(server, 'Validating', 'guard', {
         spec: {
           matchConstraints: {
@@ -213,7 +213,7 @@ void t.test('ValidatingAdmissionPolicy', async (t) => {
       t.equal((await post({ guarded: 'yes' }, 'kube-system')).status, 201);
     });
 
-    await t.test('validates custom resources, and uses them as params', async (t) => {
+    await t.test('a policy validates custom resources, and uses them as params', async (t) => {
       const schema = { type: 'object', properties: { max: { type: 'integer' }, size: { type: 'integer' } } };
       const definition = {
         apiVersion: 'apiextensions.k8s.io/v1',
@@ -255,7 +255,7 @@ void t.test('ValidatingAdmissionPolicy', async (t) => {
       t.match(denied.json['message'], /^boxes.example.com "a" is forbidden: .* denied request: too large$/);
     });
 
-    await t.test('ignores the objects that configure admission', async (t) => {
+    await t.test('a policy that denies everything can still be deleted', async (t) => {
       await install(server, 'Validating', 'deny-all', {
         spec: {
           matchConstraints: {
@@ -279,7 +279,7 @@ void t.test('MutatingAdmissionPolicy', async (t) => {
     const post = (body: KubeObject): Promise<RestAnswer> =>
       server.admin.request('POST', `${configMaps}?dryRun=All`, { body });
 
-    await t.test('applies configurations, and reinvokes a policy after later changes', async (t) => {
+    await t.test('ApplyConfiguration mutates an object; an IfNeeded policy reruns after changes', async (t) => {
       await install(server, 'Mutating', 'a-last', {
         spec: {
           reinvocationPolicy: 'IfNeeded',
@@ -318,7 +318,7 @@ void t.test('MutatingAdmissionPolicy', async (t) => {
       });
     });
 
-    await t.test('sees /scale as a Scale, and merges lists by all their keys', async (t) => {
+    await t.test('a mutating policy sees /scale as a Scale, and merges lists by all their keys', async (t) => {
       const mutate = (name: string, resource: string, expression: string) =>
         install(server, 'Mutating', name, {
           spec: {
@@ -354,10 +354,10 @@ void t.test('MutatingAdmissionPolicy', async (t) => {
       const scaled = await server.admin.request('PUT', `${path}/d/scale`, {
         body: { metadata: { name: 'd' }, spec: { replicas: 2 } },
       });
-      t.strictSame(scaled.json['spec'], { replicas: 21 }, 'and the policies for deployments do not apply');
+      t.strictSame(scaled.json['spec'], { replicas: 21 }, 'only the policy for deployments/scale applies');
     });
 
-    await t.test('applies JSON patches, and refuses failing ones', async (t) => {
+    await t.test('a policy applies a JSON patch, and denies the request if its expression fails', async (t) => {
       await install(server, 'Mutating', 'patches', {
         spec: {
           reinvocationPolicy: 'Never',

@@ -8,7 +8,7 @@ import { dialUpgrade } from '../../../base/http/upgrade-tunnel.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { install, patch, removeAll, setUp } from '../testing/webhook-server.ts';
 
-void t.test('webhooks see connections, and may change their options', async (t) => {
+void t.test('webhooks can deny CONNECT requests such as exec, and change their options', async (t) => {
   const setup = await setUp(t);
   const { server, hooks, ca } = setup;
   const { admin } = server;

@@ -15,7 +15,7 @@ void t.test('validating webhooks', async (t) => {
       ({ status }) => status !== 201,
     );
 
-  await t.test('refuse with Kubernetes’ message, and get the whole request', async (t) => {
+  await t.test('a webhook receives the whole request, and its denial has Kubernetes’ message', async (t) => {
     hooks.at('/deny', () => ({
       allowed: false,
       status: { message: 'not today', code: 403, reason: 'Forbidden' },
@@ -70,7 +70,7 @@ void t.test('validating webhooks', async (t) => {
     await removeAll(setup);
   });
 
-  await t.test('that do not respond follow their failurePolicy', async (t) => {
+  await t.test('failurePolicy decides the result when a webhook call fails or its response is invalid', async (t) => {
     const failing = async (name: string, change: object, wanted: RegExp): Promise<void> => {
       await install(setup, 'validating', name, change);
       const answer = await refused('a');
@@ -110,7 +110,7 @@ void t.test('validating webhooks', async (t) => {
     await removeAll(setup);
   });
 
-  await t.test('are called according to rules, selectors and conditions', async (t) => {
+  await t.test('a webhook is called only if its selectors and match conditions match', async (t) => {
     hooks.at('/some', () => ({ allowed: false }));
     await install(setup, 'validating', 'some', {
       objectSelector: { matchLabels: { ask: 'yes' } },
@@ -136,7 +136,7 @@ void t.test('validating webhooks', async (t) => {
     await removeAll(setup);
   });
 
-  await t.test('with side effects are refused', async (t) => {
+  await t.test('a webhook with side effects cannot be registered', async (t) => {
     await t.rejects(install(setup, 'validating', 'effects', { sideEffects: 'Some' }), /webhooks\[0\]\.sideEffects/);
   });
 
@@ -196,7 +196,7 @@ void t.test('mutating webhooks', async (t) => {
   const { hooks } = setup;
   const post = configMapCreator(setup);
 
-  await t.test('patch in order, and again if they request it', async (t) => {
+  await t.test('mutating webhooks run in order, and an IfNeeded webhook runs again after later changes', async (t) => {
     hooks.at('/a-first', ({ request }) =>
       request['object'] !== null && JSON.stringify(request['object']).includes('second')
         ? patch({ op: 'add', path: '/data/again', value: 'yes' })
@@ -214,7 +214,7 @@ void t.test('mutating webhooks', async (t) => {
     await removeAll(setup);
   });
 
-  await t.test('cannot add unknown fields to a custom object', async (t) => {
+  await t.test('a mutating webhook cannot add unknown fields to a custom object', async (t) => {
     const { admin } = setup.server;
     await admin.request('POST', definitionsPath, { body: cronTabs() });
     await waitServed(admin, 'crontabs.stable.example.com');
@@ -232,7 +232,7 @@ void t.test('mutating webhooks', async (t) => {
     await removeAll(setup);
   });
 
-  await t.test('for one version of a custom resource also get its other versions, converted', async (t) => {
+  await t.test('a webhook for v1 of a custom resource also receives v2 objects, converted to v1', async (t) => {
     const { admin } = setup.server;
     const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
     const version = (name: string, storage: boolean): object => ({ name, storage, served: true, schema });
@@ -265,7 +265,7 @@ void t.test('mutating webhooks', async (t) => {
     await removeAll(setup);
   });
 
-  await t.test('with invalid responses are refused', async (t) => {
+  await t.test('an invalid patch from a mutating webhook fails the request with 500', async (t) => {
     const cases: readonly (readonly [string, object, RegExp])[] = [
       ['untyped', { allowed: true, patch: 'W10=' }, /webhook returned response.patch but not response.patchType$/],
       [

@@ -41,7 +41,7 @@ void t.test('server-side apply', async (t) => {
   t.teardown(() => server.stop());
   const { admin } = server;
 
-  await t.test('creates a missing object, and owns the applied fields', async (t) => {
+  await t.test('apply creates a missing object, and its manager owns the applied fields', async (t) => {
     const made = await apply(admin, `${deployments}/new`, deployment('new'));
     t.equal(made.status, 201, made.text);
     t.strictSame(managers(made), ['one Apply']);
@@ -70,7 +70,7 @@ void t.test('server-side apply', async (t) => {
     t.equal(again.json.metadata?.resourceVersion, made.json.metadata?.resourceVersion, 'reapplying writes nothing');
   });
 
-  await t.test('treats swapping one empty selector for another as a change', async (t) => {
+  await t.test('apply treats swapping one empty selector for another as a change', async (t) => {
     const path = '/apis/networking.k8s.io/v1/namespaces/default/networkpolicies/peers';
     const policy = (peer: object): object => ({
       apiVersion: 'networking.k8s.io/v1',
@@ -88,7 +88,7 @@ void t.test('server-side apply', async (t) => {
     );
   });
 
-  await t.test('removes fields that are no longer applied, unless another manager owns them', async (t) => {
+  await t.test('apply removes fields that are no longer applied, unless another manager owns them', async (t) => {
     const path = `${configMaps}/shared`;
     const config = (data: object): object => ({
       apiVersion: 'v1',
@@ -103,7 +103,7 @@ void t.test('server-side apply', async (t) => {
     t.strictSame(managers(less), ['one Apply', 'two Apply'], '`one` still owns its empty `data` field');
   });
 
-  await t.test('reports conflicts with other managers, and can force them', async (t) => {
+  await t.test('apply reports conflicts with other managers, and force=true overrides them', async (t) => {
     const path = `${deployments}/contested`;
     await admin.request('POST', `${deployments}?fieldManager=kubectl`, { body: deployment('contested') });
     const wanted = deployment('contested', { replicas: 3 });
@@ -131,7 +131,7 @@ void t.test('server-side apply', async (t) => {
     t.notMatch(fieldsOf(forced, 'kubectl'), { 'f:spec': { 'f:replicas': {} } });
   });
 
-  await t.test('reports errors in a configuration', async (t) => {
+  await t.test('apply reports errors in the applied configuration', async (t) => {
     const path = `${configMaps}/bad`;
     const config = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'bad' }, data: { a: '1' } };
     const cases: [title: string, body: unknown, query: string, status: number, message: string][] = [
@@ -205,7 +205,7 @@ void t.test('server-side apply', async (t) => {
     t.hasStrict((await admin.request('GET', path)).json, { data: { a: '1' } });
   });
 
-  await t.test('reports a conflict for a stale resourceVersion', async (t) => {
+  await t.test('apply reports a conflict for a stale resourceVersion', async (t) => {
     const path = `${configMaps}/versioned`;
     const config = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'versioned' }, data: { a: '1' } };
     await apply(admin, path, config);
@@ -214,7 +214,7 @@ void t.test('server-side apply', async (t) => {
     t.match(old.json['message'], /the object has been modified/);
   });
 
-  await t.test('status and scale have their own entries', async (t) => {
+  await t.test('/status and /scale have their own managedFields entries', async (t) => {
     const path = `${deployments}/parts`;
     await apply(admin, path, deployment('parts'));
     const status = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'parts' }, status: { replicas: 1 } };
@@ -228,7 +228,7 @@ void t.test('server-side apply', async (t) => {
       contentType: 'application/merge-patch+json',
     });
     t.equal(scaled.status, 200);
-    t.equal(scaled.json.metadata?.managedFields, undefined, 'a Scale shows none');
+    t.equal(scaled.json.metadata?.managedFields, undefined, 'a Scale has no managedFields');
     const after = await admin.request('GET', path);
     t.strictSame(managers(after), ['controller Apply status', 'one Apply', 'scaler Update scale']);
     t.strictSame(fieldsOf(after, 'scaler'), { 'f:spec': { 'f:replicas': {} } });
@@ -249,14 +249,14 @@ void t.test('server-side apply', async (t) => {
   });
 });
 
-void t.test('managedFields of other writes', async (t) => {
+void t.test('managedFields of writes other than apply', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const { admin } = server;
   const path = `${configMaps}/kept`;
   const config = { metadata: { name: 'kept' }, data: { a: '1' } };
 
-  await t.test('name the user agent if the request names no manager', async (t) => {
+  await t.test('the user agent is the manager if the request names none', async (t) => {
     const made = await admin.request('POST', configMaps, { body: config, headers: { 'user-agent': 'tool/1.0 (x)' } });
     t.match(managedFields(made), [
       { manager: 'tool', operation: 'Update', apiVersion: 'v1', fieldsType: 'FieldsV1', time: /Z$/ },
@@ -264,7 +264,7 @@ void t.test('managedFields of other writes', async (t) => {
     t.strictSame(fieldsOf(made, 'tool'), { 'f:data': { '.': {}, 'f:a': {} } });
   });
 
-  await t.test('move with the fields that a write changes', async (t) => {
+  await t.test('a write takes ownership of the fields that it changes', async (t) => {
     const patched = await admin.request('PATCH', `${path}?fieldManager=patcher`, {
       body: { data: { a: '2' } },
       contentType: 'application/merge-patch+json',
@@ -277,7 +277,7 @@ void t.test('managedFields of other writes', async (t) => {
     t.equal(fieldsOf(put, 'patcher'), undefined, 'a manager without fields is removed');
   });
 
-  await t.test('in a body are kept if valid, and reset by an empty entry', async (t) => {
+  await t.test('invalid or missing managedFields in a body are ignored; an empty entry clears them', async (t) => {
     const before = await admin.request('GET', path);
     const { resourceVersion: _, ...metadata } = before.json.metadata ?? {};
     const garbage = [{ manager: 'x', operation: 'Other' }];
@@ -299,7 +299,7 @@ void t.test('managedFields of other writes', async (t) => {
     );
   });
 
-  await t.test('are merged if there are too many', async (t) => {
+  await t.test('the oldest entries are merged if there are more than ten', async (t) => {
     const body = { metadata: { name: 'many' }, data: { a: '1' } };
     await admin.request('POST', `${configMaps}?fieldManager=m0`, { body });
     let last: RestAnswer | undefined;
@@ -313,7 +313,7 @@ void t.test('managedFields of other writes', async (t) => {
     t.ok(managers(last as RestAnswer).includes('ancient-changes Update'));
   });
 
-  await t.test('refuse a manager that is too long or cannot be printed', async (t) => {
+  await t.test('a manager name that is too long or not printable is refused', async (t) => {
     const long = await admin.request('POST', `${configMaps}?fieldManager=${'x'.repeat(129)}`, { body: config });
     t.equal(long.status, 422);
     t.match(long.json['message'], /fieldManager: Too long: may not be more than 128 bytes/);

@@ -35,7 +35,7 @@ void t.test('generateName sets the name before the kind derives other fields fro
   t.teardown(() => server.stop());
   const { admin } = server;
 
-  await t.test('a Job gets another name if the first exists', async (t) => {
+  await t.test('a Job gets another generated name if the first is taken', async (t) => {
     const made = await admin.request('POST', jobs, { body: job });
     t.equal(made.status, 201);
     const { metadata = {}, spec } = made.json as { metadata?: ObjectMeta; spec: JobSpec };

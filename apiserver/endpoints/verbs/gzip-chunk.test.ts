@@ -10,5 +10,5 @@ void t.test('gzipChunk turns each chunk into a flushed gzip file', async (t) => 
   const flushed = Buffer.from([0, 0, 0xff, 0xff, 1, 0, 0, 0xff, 0xff]);
   for (const [i, file] of files.entries())
     t.strictSame(file.subarray(-17, -8), flushed, `data before the end of file ${i}`);
-  t.ok((files[2] as Buffer).length < 2_000, 'long ones are compressed');
+  t.ok((files[2] as Buffer).length < 2_000, 'long chunks are compressed');
 });

@@ -22,7 +22,7 @@ void t.test('list', async (t) => {
     (await admin.request('GET', `${path}?${query}`)).json as unknown as List;
   const namesOf = (list: List): string => list.items.map((item) => item.metadata.name).join('');
 
-  await t.test('pages show one version despite later writes', async (t) => {
+  await t.test('all pages of a list show the same resourceVersion despite later writes', async (t) => {
     const first = await get('limit=2');
     t.equal(namesOf(first), 'ab');
     t.equal(first.metadata.remainingItemCount, 3);
@@ -55,20 +55,20 @@ void t.test('list', async (t) => {
     t.ok(page.metadata.continue);
   });
 
-  await t.test('a future version is refused after a timeout', async (t) => {
+  await t.test('a future resourceVersion is refused after a timeout', async (t) => {
     const answer = await admin.request('GET', `${path}?resourceVersion=999999&resourceVersionMatch=NotOlderThan`);
     t.equal(answer.status, 504);
     t.match(answer.text, /Too large resource version/);
   });
 
-  await t.test('an exact earlier version is listed', async (t) => {
+  await t.test('resourceVersionMatch=Exact lists an earlier state', async (t) => {
     const now = await get('');
     await admin.request('POST', path, { body: { metadata: { name: 'g' } } });
     const before = await get(`resourceVersion=${now.metadata.resourceVersion}&resourceVersionMatch=Exact`);
     t.equal(namesOf(before), namesOf(now));
   });
 
-  await t.test('lists share encoded items only while they are current and in the same version', async (t) => {
+  await t.test('lists reuse an encoded item only if it is unchanged and in the same API version', async (t) => {
     const again = await get('');
     t.strictSame(await get(''), again);
     await admin.request('PATCH', `${path}/a`, {
@@ -89,7 +89,7 @@ void t.test('list', async (t) => {
   });
 });
 
-void t.test('a selector finds the same objects in a short list and in one of thousands', async (t) => {
+void t.test('a selector finds its objects among thousands, with and without a limit', async (t) => {
   const client = new MemoryEtcd().client();
   const operations = Array.from({ length: 2_500 }, (_, i) => {
     const metadata = {

@@ -24,7 +24,7 @@ void t.test('PUT of a missing name', async (t) => {
   const jane = await server.clientFor('CN=jane');
   const body = { metadata: { name: 'l' }, spec: { holderIdentity: 'jane' } };
 
-  await t.test('creates the object only for users who may create', async (t) => {
+  await t.test('PUT creates a missing object only for users with the create permission', async (t) => {
     const refused = await jane.request('PUT', `${leases}/l`, { body });
     t.equal(refused.status, 403);
     t.match(refused.json['message'], /User "jane" cannot create resource "leases"/);
@@ -34,7 +34,7 @@ void t.test('PUT of a missing name', async (t) => {
     t.equal((await jane.request('PUT', `${leases}/l`, { body: changed })).status, 200);
   });
 
-  await t.test('creates nothing if the body has the uid of a deleted object', async (t) => {
+  await t.test('PUT creates nothing if the body has the uid of a deleted object', async (t) => {
     const gone = { ...body, metadata: { name: 'm', uid: '8f5e2a9c-0000-4000-8000-000000000000' } };
     const answer = await admin.request('PUT', `${leases}/m`, { body: gone });
     t.equal(answer.status, 409);
@@ -82,7 +82,7 @@ void t.test('PUT recreates a deleted object, even if the watch cache still has t
   t.equal((await server.admin.request('PUT', `${leases}/l`, { body })).status, 201);
 });
 
-void t.test('Events share an etcd lease, and each write restarts their TTL', async (t) => {
+void t.test('Events share an etcd lease, and get a new one after it is revoked', async (t) => {
   const client = new MemoryEtcd().client();
   const granted: number[] = [];
   const leaseGrant = async (ttlSeconds: number): Promise<string> => {

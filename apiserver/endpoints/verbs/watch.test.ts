@@ -62,12 +62,12 @@ void t.test('watch', async (t) => {
   const first = await create('a', { app: 'x' });
   const second = await create('b');
 
-  await t.test('without a version begins with the current objects', async (t) => {
+  await t.test('a watch without a resourceVersion begins with the current objects', async (t) => {
     t.strictSame(brief(await frames(admin, '', 2)), ['ADDED a', 'ADDED b']);
     t.strictSame(brief(await frames(admin, 'resourceVersion=0', 2)), ['ADDED a', 'ADDED b']);
   });
 
-  await t.test('from a version begins after it', async (t) => {
+  await t.test('a watch from a resourceVersion sends only later events', async (t) => {
     t.strictSame(brief(await frames(admin, `resourceVersion=${first}`, 1)), ['ADDED b']);
     const coming = frames(admin, `resourceVersion=${second}`, 2);
     await sleep(50);
@@ -76,13 +76,13 @@ void t.test('watch', async (t) => {
     t.strictSame(brief(await coming), ['ADDED c', 'DELETED c']);
   });
 
-  await t.test('from a compacted version gets an ERROR 410 Expired', async (t) => {
+  await t.test('a watch from a compacted version gets an ERROR 410 Expired', async (t) => {
     const [frame] = await frames(admin, 'resourceVersion=1', 1);
     t.equal(frame?.type, 'ERROR');
     t.hasStrict(frame?.object, { kind: 'Status', code: 410, reason: 'Expired' });
   });
 
-  await t.test('with sendInitialEvents marks the end of the initial objects by a bookmark', async (t) => {
+  await t.test('a watch with sendInitialEvents marks the end of the initial objects with a bookmark', async (t) => {
     const query = 'sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true';
     const seen = await frames(admin, query, 3);
     t.strictSame(brief(seen), ['ADDED a', 'ADDED b', 'BOOKMARK ']);
@@ -91,10 +91,10 @@ void t.test('watch', async (t) => {
     const abort = new AbortController();
     const { headers } = await admin.fetch('GET', `${path}?watch=true&${query}`, {}, abort.signal);
     abort.abort();
-    t.equal(headers.get('content-encoding'), 'gzip', 'the client has read it compressed');
+    t.equal(headers.get('content-encoding'), 'gzip', 'the response is compressed');
   });
 
-  await t.test('with a selector sends ADDED or DELETED when an object starts or stops matching', async (t) => {
+  await t.test('a watch sends ADDED or DELETED when an object starts or stops matching its selector', async (t) => {
     const { json } = await admin.request('GET', path);
     const coming = frames(admin, `labelSelector=app%3Dy&resourceVersion=${json.metadata?.resourceVersion}`, 3);
     await sleep(50);
@@ -112,7 +112,7 @@ void t.test('watch', async (t) => {
     t.strictSame(brief(await coming), ['ADDED a', 'MODIFIED a', 'DELETED a']);
   });
 
-  await t.test('of one name shows only that object, in one namespace and in all', async (t) => {
+  await t.test('a watch of one name shows only that object, in one namespace or across all', async (t) => {
     const { json } = await admin.request('GET', path);
     const query = `fieldSelector=metadata.name%3Dd&resourceVersion=${json.metadata?.resourceVersion}`;
     const both = Promise.all([path, '/api/v1/configmaps'].map((from) => frames(admin, query, 3, from)));
@@ -125,14 +125,14 @@ void t.test('watch', async (t) => {
       t.strictSame(brief(seen), ['ADDED d', 'DELETED d', 'ADDED d'], 'no events for the other object');
   });
 
-  await t.test('through the legacy /watch/ path with a name shows only that object', async (t) => {
+  await t.test('a watch through the legacy /watch/ path with a name shows only that object', async (t) => {
     const old = '/api/v1/watch/namespaces/default/configmaps/b?timeoutSeconds=1&resourceVersion=0';
     const seen: Frame[] = [];
     for await (const frame of admin.watch(old)) seen.push(frame);
     t.strictSame(brief(seen), ['ADDED b']);
   });
 
-  await t.test('comes without managedFields if the client does not want them, like a list', async (t) => {
+  await t.test('omitManagedFields=true removes managedFields from watches and lists', async (t) => {
     const managed = async (query: string): Promise<boolean[]> => {
       const { json } = await admin.request('GET', `${path}?${query}`);
       const [event] = await frames(admin, `resourceVersion=0&${query}`, 1);
@@ -146,7 +146,7 @@ void t.test('watch', async (t) => {
     t.strictSame(await managed('omitManagedFields=true'), [false, false]);
   });
 
-  await t.test('ends after timeoutSeconds, with a bookmark if the client allows it', async (t) => {
+  await t.test('a watch ends after timeoutSeconds, with a bookmark if the client allows it', async (t) => {
     const started = performance.now();
     await create('z');
     const seen: Frame[] = [];
@@ -156,7 +156,7 @@ void t.test('watch', async (t) => {
     t.strictSame(brief(seen), ['BOOKMARK ']);
   });
 
-  await t.test('shows Tables, with columns only in the first', async (t) => {
+  await t.test('a watch of Tables has column definitions only in its first event', async (t) => {
     const response = await admin.fetch('GET', `${path}?watch=true&timeoutSeconds=1`, {
       headers: { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' },
     });
@@ -167,7 +167,7 @@ void t.test('watch', async (t) => {
     t.ok(tables.every(({ object }) => object.kind === 'Table' && object.rows?.length === 1));
   });
 
-  await t.test('sends protobuf', async (t) => {
+  await t.test('a watch sends protobuf if the client asks for it', async (t) => {
     const response = await admin.fetch('GET', `${path}?watch=true&timeoutSeconds=1`, {
       headers: { accept: 'application/vnd.kubernetes.protobuf;stream=watch' },
     });

@@ -37,7 +37,7 @@ void t.test('values are encrypted and decrypted', (t) => {
     t.equal(Buffer.from(opened?.value ?? []).toString(), plain.toString());
     t.equal(opened?.form, `k8s:enc:${kind}:v1:k1:`);
     sealed[sealed.length - 1]! ^= 1;
-    if (kind !== 'aescbc') t.throws(() => transformer?.open(sealed, at), 'changed since');
+    if (kind !== 'aescbc') t.throws(() => transformer?.open(sealed, at), 'a modified ciphertext is rejected');
     t.strictSame(transformer?.open(plain, at).form, '', 'unencrypted values are read as they are');
   }
   t.end();
@@ -57,7 +57,7 @@ void t.test('AES-GCM has Kubernetes’ layout: nonce, ciphertext, tag, with the 
   t.end();
 });
 
-void t.test('the most specific rule wins', (t) => {
+void t.test('the most specific rule that matches a resource wins', (t) => {
   const read = readEncryptionConfiguration(
     configuration(
       [['secrets'], gcm(['a', key(16, 1)])],
@@ -134,7 +134,7 @@ void t.test('an API server on an encrypted store', async (t) => {
     t.ok((await stored('a')).toString('latin1').startsWith('k8s:enc:aesgcm:v1:k2:'));
   });
 
-  await t.test('protobuf from a real kube-apiserver is readable', async (t) => {
+  await t.test('a Secret stored as encrypted protobuf, as kube-apiserver does, is readable', async (t) => {
     const object = { metadata: { name: 'p', namespace: 'default', uid: 'u' }, data: { x: 'eA==' }, type: 'Opaque' };
     const bytes = encodeObject(object, { group: '', version: 'v1', kind: 'Secret' });
     const at = '/registry/secrets/default/p';
@@ -162,7 +162,7 @@ void t.test('an API server on an encrypted store', async (t) => {
       reason: /^StorageReadError$/,
       details: { kind: /^secrets$/, causes: [{ field: '/registry/secrets/default/a' }, { field: /\/p$/ }] },
     });
-    t.equal((await other.admin.request('GET', '/api/v1/configmaps')).status, 200, 'other kinds are not touched');
+    t.equal((await other.admin.request('GET', '/api/v1/configmaps')).status, 200, 'other kinds still work');
 
     const gone = `${path}/a?ignoreStoreReadErrorWithClusterBreakingPotential=true`;
     const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';

@@ -3,10 +3,10 @@ import t from 'tap';
 import { measurements, names, readRaw } from './measurements.ts';
 import { pages, withFigures } from './pages.ts';
 
-/** The formatter pads the cells of tables. */
+/** Removes the padding that the formatter adds to Markdown tables. */
 const unpadded = (text: string) => text.replaceAll(/ +/g, ' ').replaceAll(/-+/g, '-');
 
-void t.test('the pages show the figures of the raw files', (t) => {
+void t.test('the figures in the docs match the raw benchmark results', (t) => {
   for (const page of pages) {
     const text = readFileSync(page, 'utf8');
     t.match(text, '<!-- figures: ', `${page} has figures`);

@@ -88,7 +88,7 @@ void t.test('differencesOf: a missed step’s object may be absent once a later 
   const texts = (...ranges: StepRange[]): string[] =>
     differencesOf(referenceOf([run, run], []), ranges, [current], runOf([current])).map(({ text }) => text);
   t.strictSame(texts({ from: 1, to: 2 }), ['Secret a is never made']);
-  t.strictSame(texts({ from: 1, to: 2 }, { from: 3, to: 3 }), ['Secret a is never made'], 'nor in later steps');
+  t.strictSame(texts({ from: 1, to: 2 }, { from: 3, to: 3 }), ['Secret a is never made'], 'the Job may stay absent');
   t.strictSame(texts({ from: 2, to: 2 }), ['Job migrate-1 is never made', 'Secret a is never made']);
 });
 
@@ -168,7 +168,7 @@ void t.test('describeUncomparedFields names the fields that differ between clean
 });
 
 void t.test(
-  'plansOf ranks first the old state that made the operator delete an object that it needs again',
+  'plansOf ranks first the old state in which the operator deleted an object that it needs again later',
   async (t) => {
     const claim = object('PersistentVolumeClaim', 'data');
     const watched = ['Shop', 'Pod'].map((kind) => ({ resource: kind.toLowerCase(), kind, allowsOld: true }));

@@ -4,11 +4,11 @@ import { errorLines, lastLines } from './operator.ts';
 const times = (count: number, line: (i: number) => string): string[] =>
   Array.from({ length: count }, (_, i) => line(i));
 const cases: Readonly<Record<string, [log: string[], shown: string[]]>> = {
-  'a stack of Node.js': [
+  'a Node.js stack trace': [
     ['TypeError: no bind', ...times(10, (i) => `    at f${'x'.repeat(i)} (node:loader:1:2)`), '', 'Node.js v20'],
     ['TypeError: no bind', 'Node.js v20'],
   ],
-  'a panic of Go': [
+  'the stack trace of a Go panic': [
     ['panic: nil map', 'goroutine 1 [running]:', 'main.(*R).Reconcile(0x0)', '\t/src/main.go:12 +0x1d'],
     ['panic: nil map', 'goroutine 1 [running]:'],
   ],

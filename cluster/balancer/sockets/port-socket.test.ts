@@ -34,7 +34,7 @@ const responseAt = (port: number, host = '127.0.0.1'): Promise<string | undefine
   });
 
 void t.test(
-  'the balancer opens and closes ports on request, reports ports that are in use, and keeps them between clients',
+  'the balancer opens and closes ports on request, reports ports in use, and keeps ports open between clients',
   async (t) => {
     const service = createServer({ allowHalfOpen: true }, (client) => client.on('error', () => {}).end('hello'));
     const inside = await listening(service);
@@ -87,7 +87,7 @@ void t.test(
   },
 );
 
-/** Returns the answer of a UDP port of this machine to this client. */
+/** Sends `text` from `client` to a local UDP port, and returns the reply. */
 const echoed = (client: UdpSocket, port: number, text: string): Promise<string> =>
   new Promise((resolve) => {
     client.once('message', (answer) => resolve(String(answer)));

@@ -125,7 +125,7 @@ void t.test('each line is exported once, across rotations, restarts and an absen
 
   receiver.first.push((response) => response.writeHead(400).end('not now'));
   appendFileSync(log, line('refused'));
-  await eventually('the refused line is not sent again', () => Promise.resolve(receiver.first.length === 0));
+  await eventually('the collector has refused the line', () => Promise.resolve(receiver.first.length === 0));
   appendFileSync(log, line('seven'));
   expected.push('seven');
   await arrived();
