@@ -42,12 +42,10 @@ const commands: { name: string; words: string[]; wanted: RegExp[] }[] = [
   { name: 'version', words: ['version', '-o', 'json'], wanted: [/"gitVersion": "v1\.37\.0\+kuorum"/] },
 ];
 
-void t.test('kubectl reads discovery, OpenAPI and version', async (t) => {
-  const kubectls = await findKubectls();
-  if (kubectls.length === 0) {
-    t.comment('no kubectl on the PATH');
-    return;
-  }
+const kubectls = await findKubectls();
+const skip = kubectls.length === 0 && 'no kubectl';
+
+void t.test('kubectl reads discovery, OpenAPI and version', { skip }, async (t) => {
   const served = (): typeof resources => resources;
   const server = await serveRoutes([
     ...discoveryRoutes({ served, serverAddress: 'test' }),

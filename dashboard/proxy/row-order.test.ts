@@ -17,7 +17,7 @@ void t.test('arrangeRows sorts and filters', (t) => {
   t.strictSame(namesOf({ filter: '', sortBy: 2, isDescending: true }), ['web-9', 'web-10', 'api']);
   t.strictSame(namesOf({ filter: '', sortBy: -1, isDescending: true }), ['web-9', 'web-10', 'api'], 'by namespace');
   t.strictSame(namesOf({ filter: 'RUNNING web' }), ['web-10'], 'every word, in any column');
-  t.strictSame(namesOf({ filter: 'a ' }), ['api', 'web-9', 'web-10'].slice(0, 1), 'a trailing space is ignored');
+  t.strictSame(namesOf({ filter: 'a ' }), ['api'], 'a trailing space is ignored');
   t.end();
 });
 

@@ -34,12 +34,9 @@ t.teardown(async () => {
 const configs = [await one.kubeconfig(), await two.kubeconfig()];
 const group = 'stable.example.com';
 
-void t.test('kubectl', async (t) => {
-  const [kubectl] = kubectlBinaries();
-  if (kubectl === undefined) {
-    t.comment('no kubectl on the PATH');
-    return;
-  }
+const [kubectl = ''] = kubectlBinaries();
+
+void t.test('kubectl manages custom resources', { skip: kubectl === '' && 'no kubectl' }, async (t) => {
   let turn = 0;
   const words = async (...args: string[]): Promise<string> => {
     const config = configs[turn++ % 2] as string;

@@ -14,7 +14,7 @@ const hierarchy = existsSync(join(root, 'memory')) ? join(root, 'memory') : root
 const canMake = process.getuid?.() === 0 && existsSync(join(hierarchy, 'cgroup.procs'));
 
 void t.test(
-  'removeLeftCgroups keeps the cgroups of running clusters and of other programs',
+  'removeLeftoverCgroups keeps the cgroups of running clusters and of other programs',
   { skip: !canMake && 'needs root and cgroups' },
   async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'kuorum-left-'));
