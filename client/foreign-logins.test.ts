@@ -59,7 +59,7 @@ void t.test(
     const extensions = [{ name: 'other' }, { name: 'client.authentication.k8s.io/exec', extension }];
     const paths = write({ server: url, extensions }, { provideClusterInfo: true });
     const after = (delayMs: number, action: () => void): (() => void) => {
-      runs(); // throws before the program has run
+      runs(); // fails the test if a timeout starts before the login program has run
       return systemClock.after(delayMs, action);
     };
     const client = createKubeClient(loadUsersCluster(paths, undefined, {}).config, { ...systemClock, after });

@@ -73,7 +73,7 @@ export class FileSink implements AuditSink {
     const extension = extname(path);
     const stamp = new Date(this.#clock.nowMs()).toISOString().slice(0, -1).replaceAll(':', '-');
     const rotatedPath = join(dirname(path), `${basename(path, extension)}-${stamp}${extension}`);
-    if (existsSync(path)) renameSync(path, rotatedPath); // an operator may have moved or deleted it
+    if (existsSync(path)) renameSync(path, rotatedPath); // an administrator may have moved or deleted it
     const full = this.#fd;
     this.#fd = this.#open();
     closeSync(full);

@@ -6,7 +6,8 @@ const hourMs = 3_600_000;
 const jumpsMs = [90_000, 3 * hourMs, 400 * 24 * hourMs].flatMap((ms) => [ms, -ms]);
 
 /**
- * A clock for tests. Its timers are real. Its wall clock can be set, or advanced as `advanceWallClock` does.
+ * A clock for tests. Its timers are real. `jump` shifts its wall clock, as an administrator would.
+ * `pass` skips time, so that the skipped time also counts as elapsed.
  */
 export function jumpingClock() {
   let setByMs = 0;

@@ -64,11 +64,12 @@ function answerHead(streamId: number, fields: HeaderFields): AnswerHead {
     headers[name] = name in headers ? `${headers[name]}, ${value}` : value;
   }
   const statusCode = Number(headers[':status']);
-  if (!Number.isInteger(statusCode)) throw new StreamError(streamId, errorCode.protocolError, 'an answer has a status');
+  if (!Number.isInteger(statusCode))
+    throw new StreamError(streamId, errorCode.protocolError, 'the answer has no status');
   return { statusCode, headers };
 }
 
-/** The requests of one connection, which handles many at the same time. */
+/** An HTTP/2 client connection that carries concurrent requests. */
 export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
   readonly #socket: TLSSocket;
   readonly #authority: string;

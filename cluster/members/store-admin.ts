@@ -12,7 +12,7 @@ import type { ReachedMember, StoreConnector } from './store-reach.ts';
 
 const callTimeoutMs = 8000;
 const pauseMs = 200;
-/** The time limit for retries. Adding a learner may need it: members count as healthy only after 5 s of connection. */
+/** The time limit for retries. The store accepts a learner only after 5 s of connection. */
 const defaultTimeoutMs = 30_000;
 /**
  * How long a learner may make no progress. It is long, because a learner shows no progress while it receives a

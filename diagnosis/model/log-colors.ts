@@ -1,7 +1,7 @@
 /** A part of a log line with one style. */
 export interface LogSpan {
   readonly text: string;
-  /** 0 to 7: black, red, green, yellow, blue, magenta, cyan, white. The page has a readable shade of each */
+  /** 0 to 7: black, red, green, yellow, blue, magenta, cyan, white. The dashboard shows each in a readable shade */
   readonly color?: number;
   readonly isBold?: boolean;
 }

@@ -35,7 +35,7 @@ export async function startOwnCluster(
       replicas: 1,
       lease: '60s',
       runtime: 'oci',
-      // some tests need an image that cannot be pulled
+      // some tests expect a pull to fail, so `offline: 'wait'` keeps nodes from simulating such pods
       settings: {
         nodes: { offline: 'wait' },
         network: { proxy: addons.includes('kube-proxy') ? 'external' : 'builtin' },

@@ -11,7 +11,7 @@ const retriesAfterTimeout = 3;
  * before the second starts.
  */
 const stepsPerRank = 3;
-/** The delay between retries doubles up to 2^this steps. */
+/** The delay between retries doubles at most this many times. */
 const backoffMax = 4;
 
 /**

@@ -14,7 +14,8 @@ export interface UnavailableReason {
 /** True for a simulated pod. On a node with real containers, simulated pods use the upper half of the pod CIDR. */
 function isSimulated({ addresses, nodeName }: Endpoint, nodes: readonly ClusterNode[]): boolean {
   const node = nodes.find(({ name }) => name === nodeName);
-  if (node === undefined) return nodes.length === 0; // a fleet simulates all pods
+  // without node processes, one process simulates all nodes and their pods (node/fleet)
+  if (node === undefined) return nodes.length === 0;
   if (node.kind !== 'real') return node.kind === 'simulated';
   const [real, simulated] = halvesOf(node.podCidr);
   return real !== simulated && addresses.some(addressesIn(simulated));
