@@ -307,7 +307,7 @@ for group in "${wanted[@]}"; do
     debian) install_debian "${debian_packages[@]}" ;;
     ci) install_debian "${ci_packages[@]}"; install_any_kubectl ;;
     java) install_debian default-jdk-headless maven ;;
-    systems) install_debian mmdebstrap qemu-system-x86; install_node 20; install_node 22; install_node 24; install_node 26 ;;
+    systems) install_debian mmdebstrap qemu-system-x86 qemu-user-static; install_node 20; install_node 22; install_node 24; install_node 26 ;;
     traefik) install_traefik ;;
     prometheus) install_prometheus ;;
     *) have go || { say "no go here: without $group"; continue; } ;;&
