@@ -52,7 +52,10 @@ export class RuntimeStats {
     return found;
   }
 
-  /** Measures all containers at once where measuring each one would be slow. Returns the processes if there are no cgroups. */
+  /**
+   * Measures all containers at once where measuring each one would be slow.
+   * Returns the processes if there are no cgroups.
+   */
   async #begin(records: readonly ContainerRecord[]): Promise<ProcessUsages | undefined> {
     const { containers, cgroups } = this.#runtime;
     const folderOf = ({ id }: ContainerRecord): string => containers.writtenFolderOf(id);
