@@ -112,10 +112,10 @@ export const storageGroup: KindGroup = {
       'claim: size changes': { 'spec.resources.requests.storage': '2Gi' },
       'claim: modes change': { 'spec.accessModes': ['ReadOnlyMany'] },
       'claim: volume name is added': { 'spec.volumeName': 'v' },
-      'claim: class is added': { 'spec.volumeName': 'v', 'spec.storageClassName': 's' },
+      'claim: class comes': { 'spec.volumeName': 'v', 'spec.storageClassName': 's' },
       'claim: volume changes': { 'spec.volumeName': 'w', 'spec.storageClassName': 's' },
     }),
-    claims.put('claim: is bound', 'claim: class is added', { 'metadata.name': 'claim' }, 'status'),
+    claims.put('claim: is bound', 'claim: class comes', { 'metadata.name': 'claim' }, 'status'),
     claims.patch('claim: status', 'claim', { status: { phase: 'Bound', capacity: { storage: '1Gi' } } }, 'status'),
     claims.patch('claim: status negative', 'claim', { status: { capacity: { storage: '-1' } } }, 'status'),
     claims.patch(
