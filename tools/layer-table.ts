@@ -13,7 +13,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   'wire/grpc': ['wire/http2'],
   'store/mvcc': [],
   'store/auth': ['store/mvcc'],
-  'store/backend': [],
+  'store/backend': ['wire/proto'],
   'store/bolt': [],
   'store/etcd': [
     'raft/core',

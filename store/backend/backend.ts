@@ -8,7 +8,10 @@ export interface Backend {
   /** Resolves once everything written before the call is on the disk. */
   sync(): Promise<void>;
   get(key: Uint8Array): Promise<Uint8Array | undefined>;
-  /** entries in order and in batches, as they are at the time of the call */
+  /**
+   * entries in order and in batches, as they are at the time of the call. Reading all of them is fastest before the
+   * first write after opening or `replace`.
+   */
   entries(range?: EntryRange): AsyncIterable<readonly BackendEntry[]>;
   /** a view that later writes do not change; close it after use */
   snapshot(): BackendSnapshot;

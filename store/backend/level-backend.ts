@@ -3,6 +3,7 @@ import type { ClassicLevel } from 'classic-level';
 import { Level } from 'level';
 import { open, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { sleep } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
@@ -10,7 +11,11 @@ import { syncDirectory } from '../../base/files/sync-directory.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
 import { BackendError } from './backend.ts';
 import type { Backend, BackendEntry, BackendSnapshot, EntryRange, WriteOp } from './backend.ts';
-import { cutAtGap } from './level-check/cut-at-gap.ts';
+import { cutAtGap } from './level-files/cut-at-gap.ts';
+import { holdLiveTables } from './level-files/live-tables.ts';
+import { filesInUse } from './level-files/manifest.ts';
+import { mergeTables } from './level-files/merge-tables.ts';
+import { tableFault } from './level-files/table.ts';
 
 /** In Node.js, `Level` is this class, but its own types lack the methods that only LevelDB has. */
 type Db = ClassicLevel<Uint8Array, Uint8Array>;
@@ -40,11 +45,22 @@ const entryOverheadBytes = 128;
 const noKey = new Uint8Array(1);
 /** sorts after all keys */
 const lastKey = new Uint8Array([0xff, 0xff]);
+/** larger than LevelDB's 4 KiB, because we read all entries and hardly ever a single one */
+const blockSize = 32 * 1024;
 const readBatchEntries = 2000;
 /** the size of the batches that LevelDB returns; its default of 16 KiB is just 45 entries */
 const readBatchBytes = 1024 * 1024;
 const replaceBatchBytes = 4 * 1024 * 1024;
 const views = { keyEncoding: 'view', valueEncoding: 'view' } as const;
+
+function undefinedIfMissing(error: NodeJS.ErrnoException): undefined {
+  if (error.code !== 'ENOENT') throw error;
+}
+
+function damagedStore(location: string, detail: string, options?: ErrorOptions): BackendError {
+  const advice = 'move the data directory away and let this member join again, or restore a backup';
+  return new BackendError('corrupt', `the store ${location} is damaged (${detail}): ${advice}`, options);
+}
 
 function openError(location: string, error: unknown): BackendError {
   const cause = (error as { cause?: { code?: string; message?: string } }).cause;
@@ -57,14 +73,23 @@ function openError(location: string, error: unknown): BackendError {
     return new BackendError('unusable', `cannot open the store ${location}: ${detail}: ${advice}`, { cause: error });
   }
   if (cause?.code === 'LEVEL_CORRUPTION' || /corrupt|checksum|missing files|no such file/i.test(detail)) {
-    const advice = 'move the data directory away and let this member join again, or restore a backup';
-    return new BackendError('corrupt', `the store ${location} is damaged (${detail}): ${advice}`, { cause: error });
+    return damagedStore(location, detail, { cause: error });
   }
   return new BackendError('unusable', `cannot open the store ${location}: ${detail}`, { cause: error });
 }
 
+/** LevelDB would take damaged bytes for data, and soon write them to new tables with right checksums. */
+async function refuseDamagedTables(location: string): Promise<void> {
+  for (const file of filesInUse(location).tables) {
+    // another process that has the database open may delete a table; `openDb` then refuses
+    const content = await readFile(file).catch(undefinedIfMissing);
+    const fault = content && tableFault(content);
+    if (fault !== undefined) throw damagedStore(location, `${file}, byte ${fault.offset}: ${fault.what}`);
+  }
+}
+
 async function openDb(location: string): Promise<Db> {
-  const options = { ...views, writeBufferSize: writeBufferBytes };
+  const options = { ...views, writeBufferSize: writeBufferBytes, blockSize };
   const db = new Level<Uint8Array, Uint8Array>(location, options) as unknown as Db;
   try {
     await db.open();
@@ -125,6 +150,19 @@ async function* read(
   }
 }
 
+/** Reads a database that was not written since it was opened. */
+async function* readUnwritten(db: Db): AsyncIterable<readonly BackendEntry[]> {
+  const tables = await holdLiveTables(db);
+  try {
+    for (const batch of mergeTables(tables.lists)) {
+      yield batch.filter(({ key }) => !isFormatKey(key));
+      await setImmediate();
+    }
+  } finally {
+    await tables.release();
+  }
+}
+
 const isFormatKey = (key: Uint8Array): boolean => key[0] === formatKey[0] && Buffer.compare(key, formatKey) === 0;
 
 async function fill(db: Db, entries: AsyncIterable<readonly BackendEntry[]>): Promise<void> {
@@ -168,6 +206,7 @@ export class LevelBackend implements Backend {
   #lastWrite: Promise<void> = Promise.resolve();
   /** an upper bound of the current log's size */
   #logBytes = 0;
+  #isWritten = false;
 
   private constructor(directory: string, name: string, db: Db) {
     this.#directory = directory;
@@ -179,14 +218,12 @@ export class LevelBackend implements Backend {
   static async open(directory: string, log: Log = silentLog): Promise<LevelBackend> {
     // As in etcd, only the owner may read the data. This usually also creates the data directory.
     await makeFolder(directory, 0o700);
-    const named = await readFile(join(directory, 'current'), 'utf8').catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return undefined;
-      throw error;
-    });
+    const named = await readFile(join(directory, 'current'), 'utf8').catch(undefinedIfMissing);
     const name = named?.trim() ?? 'db-1';
     if (!/^db-\d+$/.test(name)) {
       throw new BackendError('corrupt', `${join(directory, 'current')} names no database: ${JSON.stringify(name)}`);
     }
+    await refuseDamagedTables(join(directory, name));
     const gap = await cutAtGap(join(directory, name));
     if (gap !== undefined)
       log.warn({ ...gap }, 'removed writes after a gap in the store, probably left by a power failure');
@@ -198,6 +235,7 @@ export class LevelBackend implements Backend {
   }
 
   write(ops: readonly WriteOp[]): Promise<void> {
+    this.#isWritten = true;
     return this.#enqueueWrite(() => this.#write(ops));
   }
 
@@ -251,8 +289,8 @@ export class LevelBackend implements Backend {
     return this.#db.get(key);
   }
 
-  entries(range: EntryRange = {}): AsyncIterable<readonly BackendEntry[]> {
-    return read(this.#db, range);
+  async *entries(range?: EntryRange): AsyncIterable<readonly BackendEntry[]> {
+    yield* range === undefined && !this.#isWritten ? readUnwritten(this.#db) : read(this.#db, range ?? {});
   }
 
   snapshot(): BackendSnapshot {
@@ -287,6 +325,7 @@ export class LevelBackend implements Backend {
     this.#batch = rawBatch(db);
     this.#name = name;
     this.#logBytes = 0;
+    this.#isWritten = false;
     await old.close();
     await this.#removeOthers();
   }

@@ -61,8 +61,9 @@ export async function loadState(backend: Pick<Backend, 'entries' | 'get'>, sink:
   }
   const mvcc = new MvccStore(sink);
   mvcc.beginLoad({ ...meta, leases });
-  for await (const batch of backend.entries(recordRange)) {
-    for (const { key, value } of batch) mvcc.loadRecord(parseRecord(key, value));
+  // nearly all entries are values, and the backend reads everything faster than a range
+  for await (const batch of backend.entries()) {
+    for (const { key, value } of batch) if (key[0] === recordRange.gte[0]) mvcc.loadRecord(parseRecord(key, value));
   }
   mvcc.endLoad();
   return { mvcc, sessions, members, removed, alarms, auth, appliedIndex: index };

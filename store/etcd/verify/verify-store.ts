@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { checkLevelFiles } from '../../backend/level-check/check-level-files.ts';
+import { checkLevelFiles } from '../../backend/level-files/check-level-files.ts';
 import { LevelBackend } from '../../backend/level-backend.ts';
 import type { Backend } from '../../backend/backend.ts';
 import type { Identity } from '../state-machine/identity.ts';

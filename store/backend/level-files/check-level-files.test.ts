@@ -1,6 +1,6 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import t from 'tap';
 import { seededRandom } from '../../../base/random.ts';
 import { LevelBackend } from '../level-backend.ts';
@@ -72,6 +72,36 @@ void t.test('a log that ends inside a record is torn, but damage before intact r
     faults: [{ file, offset: 0, what: 'a record does not match its checksum' }],
     torn: { length: 0 },
   });
+});
+
+void t.test('half-written files of a crash are no fault, and the database opens', async (t) => {
+  const database = await makeDatabase(t);
+  const table = readdirSync(database).find((name) => name.endsWith('.ldb'))!;
+  writeFileSync(join(database, '000900.ldb'), readFileSync(join(database, table)).subarray(0, 5000));
+  writeFileSync(join(database, 'MANIFEST-000901'), 'half');
+  t.match(checkLevelFiles(database), { faults: { length: 0 } });
+  await t.resolves(async () => (await LevelBackend.open(dirname(database))).close());
+});
+
+void t.test('a database with a damaged table does not open, and stays as it is', async (t) => {
+  const database = await makeDatabase(t);
+  const names = readdirSync(database);
+  const file = join(
+    database,
+    names.find((name) => name.endsWith('.ldb'))!,
+  );
+  const sound = readFileSync(file);
+  const random = seededRandom(7);
+  // the last 500 bytes have the filter and the indexes
+  const offsets = [10, ...Array.from({ length: 30 }, () => sound.length - 49 - random.below(500))];
+  for (const at of offsets) {
+    const copy = Buffer.from(sound);
+    copy[at]! ^= 1 << random.below(8);
+    writeFileSync(file, copy);
+    const named = `${file}, byte ${checkLevelFiles(database).faults[0]?.offset}: a block does not match its checksum`;
+    await t.rejects(LevelBackend.open(dirname(database)), { kind: 'corrupt', message: named });
+  }
+  t.strictSame(readdirSync(database), names);
 });
 
 void t.test('unsnappy: literals, and copies that overlap themselves', (t) => {

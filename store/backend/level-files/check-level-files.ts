@@ -1,7 +1,8 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { scanLevelLog } from './log-scan.ts';
-import { tableFault } from './table-scan.ts';
+import { filesInUse } from './manifest.ts';
+import { tableFault } from './table.ts';
 
 export interface FileFault {
   readonly file: string;
@@ -17,30 +18,24 @@ export interface LevelFilesReport {
   readonly torn: readonly FileFault[];
 }
 
-const isTable = (name: string): boolean => /\.(ldb|sst)$/.test(name);
-const isLog = (name: string): boolean => /\.log$|^MANIFEST-/.test(name);
-
 /**
  * Checks all checksums in the files of a LevelDB database. It does not use LevelDB, because opening changes the files,
  * and LevelDB silently drops damaged records of a log. Reads one file at a time.
  */
 export function checkLevelFiles(directory: string): LevelFilesReport {
-  const names = readdirSync(directory).filter((name) => isTable(name) || isLog(name));
+  const { manifests, tables } = filesInUse(directory);
+  const logs = readdirSync(directory).filter((name) => name.endsWith('.log'));
+  const files = [...tables, ...logs.sort().map((name) => join(directory, name)), ...manifests];
   const faults: FileFault[] = [];
   const torn: FileFault[] = [];
   let bytes = 0;
-  for (const name of names.sort()) {
-    const file = join(directory, name);
+  for (const file of files) {
     const content = readFileSync(file);
     bytes += content.length;
-    if (isTable(name)) {
-      const fault = tableFault(content);
-      if (fault !== undefined) faults.push({ file, ...fault });
-      continue;
-    }
-    const { fault, atEnd } = scanLevelLog(content);
-    if (fault === undefined) continue;
-    (atEnd && name.endsWith('.log') ? torn : faults).push({ file, ...fault });
+    const { fault, atEnd } = file.endsWith('.ldb')
+      ? { fault: tableFault(content), atEnd: false }
+      : scanLevelLog(content);
+    if (fault !== undefined) (atEnd ? torn : faults).push({ file, ...fault });
   }
-  return { files: names.length, bytes, faults, torn };
+  return { files: files.length, bytes, faults, torn };
 }

@@ -9,9 +9,12 @@ import { maskedCrcFits } from './masked-crc.ts';
  */
 const blockBytes = 32 * 1024;
 const headerBytes = 7;
-const typeMax = 4;
+const wholeType = 1;
+const lastType = 4;
 
 export interface LogScan {
+  /** the content of the complete records before the first fault; a record can have several parts */
+  readonly payloads: readonly Buffer[];
   /** the first damaged record */
   readonly fault: { readonly offset: number; readonly what: string } | undefined;
   /** no valid data follows the fault, so a crash interrupted a write; LevelDB ignores that part */
@@ -25,7 +28,7 @@ function recordEnd(bytes: Buffer, at: number, blockEnd: number): number | string
   const type = bytes[at + 6]!;
   const end = at + headerBytes + length;
   if (type === 0 && length === 0 && bytes.readUInt32LE(at) === 0) return 'there are zeros where a record should be';
-  if (type > typeMax || end > blockEnd) return 'a record header is damaged';
+  if (type > lastType || end > blockEnd) return 'a record header is damaged';
   if (end > bytes.length) return 'a record is cut off';
   return maskedCrcFits(bytes.subarray(at + 6, end), bytes.readUInt32LE(at))
     ? end
@@ -35,6 +38,8 @@ function recordEnd(bytes: Buffer, at: number, blockEnd: number): number | string
 export function scanLevelLog(bytes: Buffer): LogScan {
   let fault: LogScan['fault'];
   let validDataFollows = false;
+  const payloads: Buffer[] = [];
+  let completeCount = 0;
   for (let at = 0; at < bytes.length;) {
     const blockEnd = at - (at % blockBytes) + blockBytes;
     const end = blockEnd - at < headerBytes ? blockEnd : recordEnd(bytes, at, blockEnd);
@@ -48,8 +53,12 @@ export function scanLevelLog(bytes: Buffer): LogScan {
       at = nextIsValid ? next : blockEnd;
     } else {
       validDataFollows ||= fault !== undefined && end - at > headerBytes;
+      if (fault === undefined && end - at >= headerBytes) {
+        payloads.push(bytes.subarray(at + headerBytes, end));
+        if (bytes[at + 6] === wholeType || bytes[at + 6] === lastType) completeCount = payloads.length;
+      }
       at = end;
     }
   }
-  return { fault, atEnd: !validDataFollows };
+  return { payloads: payloads.slice(0, completeCount), fault, atEnd: !validDataFollows };
 }

@@ -1,0 +1,27 @@
+import type { ClassicLevel } from 'classic-level';
+import { tableFile } from './manifest.ts';
+
+export interface LiveTables {
+  /** the files in lists whose keys ascend; the lists may overlap each other */
+  readonly lists: readonly (readonly string[])[];
+  release(): Promise<void>;
+}
+
+/**
+ * Lists the tables of an open database, and keeps LevelDB from deleting them until `release`. They contain everything
+ * that was written before the database was opened, because opening turns the logs into tables.
+ */
+export async function holdLiveTables(db: ClassicLevel<Uint8Array, Uint8Array>): Promise<LiveTables> {
+  const listing = db.getProperty('leveldb.sstables');
+  // LevelDB merges tables in the background, but deletes none that an iterator may need
+  const iterator = db.iterator();
+  if (listing !== db.getProperty('leveldb.sstables')) {
+    await iterator.close();
+    return holdLiveTables(db);
+  }
+  const fileOf = (number: string): string => tableFile(db.location, Number(number));
+  const levels = listing.split(/^--- level \d+ ---$/m).slice(1);
+  const [first = [], ...others] = levels.map((lines) => (lines.match(/(?<=^ )\d+/gm) ?? []).map(fileOf));
+  // only the tables of the first level overlap
+  return { lists: [...first.map((file) => [file]), ...others], release: () => iterator.close() };
+}

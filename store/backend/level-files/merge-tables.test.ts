@@ -1,0 +1,51 @@
+import { join } from 'node:path';
+import t from 'tap';
+import { seededRandom } from '../../../base/random.ts';
+import type { BackendEntry } from '../backend.ts';
+import { LevelBackend } from '../level-backend.ts';
+import { filesInUse } from './manifest.ts';
+import { mergeTables } from './merge-tables.ts';
+
+const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
+
+async function linesOf(batches: AsyncIterable<readonly BackendEntry[]>): Promise<string> {
+  const all: BackendEntry[] = [];
+  for await (const batch of batches) all.push(...batch);
+  return all.map(({ key, value }) => `${hex(key)} ${hex(value)}`).join('\n');
+}
+
+for (const seed of [1, 2, 3]) {
+  void t.test(`the tables give what was written, also while LevelDB merges them (seed ${seed})`, async (t) => {
+    const directory = t.testdir();
+    const random = seededRandom(seed);
+    const bytes = (count: number, kinds: number): Buffer =>
+      Buffer.from(Array.from({ length: count }, () => 255 - random.below(kinds)));
+    const values = [0, 1, 60, 61, 300, 300, 5000, 70_000].flatMap((size) =>
+      [1, 3, 256].map((kinds) => bytes(size, kinds)),
+    );
+    const keys = Array.from({ length: 900 }, (_, i) => bytes(i === 0 ? 40_000 : 1 + random.below(12), 4));
+    const model = new Map<string, string>();
+    // each start adds a table, and LevelDB merges them from the fourth on
+    for (let start = 0; start < 12; start++) {
+      const backend = await LevelBackend.open(directory);
+      const expected = [...model].map(([key, value]) => `${key} ${value}`).sort();
+      t.ok((await linesOf(backend.entries())) === expected.join('\n'), `${model.size} entries at start ${start}`);
+      const ops = Array.from({ length: random.below(600) }, () => ({
+        key: keys[random.below(keys.length)]!,
+        value: random.below(4) === 0 ? undefined : values[random.below(1 + random.below(values.length))]!,
+      }));
+      await backend.write(ops);
+      for (const { key, value } of ops) {
+        if (value === undefined) model.delete(hex(key));
+        else model.set(hex(key), hex(value));
+      }
+      if (random.below(6) === 0) await backend.compact();
+      await backend.close();
+    }
+    // after an opening, only tables have data
+    await (await LevelBackend.open(directory)).close();
+    const merged = [...mergeTables(filesInUse(join(directory, 'db-1')).tables.map((file) => [file]))].flat();
+    const found = merged.map(({ key }) => hex(key)).filter((key) => key !== hex(Buffer.from('!format')));
+    t.strictSame(found, [...model.keys()].sort(), 'the manifest names all tables');
+  });
+}

@@ -1,0 +1,51 @@
+const bytesMax = 256 * 1024 * 1024;
+/** up to this size, a loop copies bytes faster than a call */
+const loopBytesMax = 32;
+const literal = 0;
+const shortCopy = 1;
+
+/**
+ * Snappy's raw format: the length of the content as a varint, then pieces. Each piece is either literal or a copy of
+ * earlier output. The two low bits of its first byte tell which.
+ * https://github.com/google/snappy/blob/main/format_description.txt
+ *
+ *     0c 08 61 62 63 15 03     12 bytes: the literal "abc", then 9 bytes from 3 back: abcabcabcabc
+ *
+ * Returns undefined if the input is malformed.
+ */
+export function unsnappy(bytes: Buffer): Buffer | undefined {
+  const end = bytes.length;
+  let at = 0;
+  let total = 0;
+  do total += (bytes[at]! & 0x7f) * 2 ** (7 * at);
+  while (bytes[at++]! >= 0x80 && at < 5);
+  if (at > end || total > bytesMax) return undefined;
+  const out = Buffer.allocUnsafe(total);
+  let have = 0;
+  while (at < end) {
+    const tag = bytes[at++]!;
+    const kind = tag & 3;
+    const high = tag >> 2;
+    // after the first byte comes the distance of a copy, or the length of a long literal
+    const numberBytes = kind === literal ? Math.max(0, high - 59) : 1 << (kind - 1);
+    if (at + numberBytes > end) return undefined;
+    const number = numberBytes === 0 ? high : bytes.readUIntLE(at, numberBytes);
+    at += numberBytes;
+    const length = kind === literal ? number + 1 : kind === shortCopy ? (high & 7) + 4 : high + 1;
+    if (have + length > total) return undefined;
+    if (kind === literal) {
+      if (at + length > end) return undefined;
+      if (length > loopBytesMax) bytes.copy(out, have, at, at + length);
+      else for (let i = 0; i < length; i++) out[have + i] = bytes[at + i]!;
+      at += length;
+    } else {
+      const back = kind === shortCopy ? ((tag >> 5) << 8) | number : number;
+      if (back === 0 || back > have) return undefined;
+      // a piece may copy its own output, and that works only byte by byte
+      if (length > loopBytesMax && back >= length) out.copyWithin(have, have - back, have - back + length);
+      else for (let i = have; i < have + length; i++) out[i] = out[i - back]!;
+    }
+    have += length;
+  }
+  return have === total ? out : undefined;
+}
