@@ -64,6 +64,7 @@ const obstacles: readonly Obstacle[] = [
   { tests: /^\[sig-node\] Pod InPlace Resize /, why: exec },
   { tests: /^\[sig-node\] Pods should support (remote command|retrieving logs)/, why: exec },
   { tests: /^\[sig-node\] Pods should contain environment variables/, why: output },
+  { tests: /^\[sig-node\] Pods should run through the lifecycle/, why: 'needs a container that takes time to stop' },
   { tests: /^\[sig-node\] PreStop /, why: network },
   { tests: /^\[sig-node\] Probing container /, why: probes },
   { tests: /^\[sig-node\] Security Context /, why: output },

@@ -14,7 +14,7 @@ import { QuorumRing } from '../parts/quorum-ring.tsx';
 import { useTopic } from '../use-topic.ts';
 
 const mebibytes = (bytes: number | null): string =>
-  bytes === null || bytes === 0 ? '–' : `${Math.round(bytes / 2 ** 20)} MB`;
+  bytes === null || bytes === 0 ? '–' : `${Math.round(bytes / 2 ** 20)} MiB`;
 const actionWords: Readonly<Record<ReplicaAction, string>> = {
   kill: 'Kill',
   pause: 'Pause',

@@ -1,0 +1,24 @@
+import { appendFileSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import { systemClock } from '../../../base/clock.ts';
+import { DiskStats } from './disk-stats.ts';
+
+void t.test('sizes are kept for a minute, and then forgotten even if nobody asks for their pod again', async (t) => {
+  const folder = t.testdir({ app: { '0.log': 'x' } });
+  let nowMs = 0;
+  const clock = { ...systemClock, monotonicMs: () => nowMs };
+  const disks = new DiskStats({ files: { logDir: () => folder }, clock, volumesOf: () => new Map() });
+  const bytesOf = async (uid: string, maxAgeMs?: number): Promise<number> => {
+    const pod = { metadata: { uid }, spec: { containers: [{ name: 'app' }] } };
+    const stats = await disks.complete({ containers: [{ name: 'app' }] }, pod, undefined, maxAgeMs);
+    return stats['ephemeral-storage'].usedBytes;
+  };
+  const first = await bytesOf('deleted');
+  appendFileSync(join(folder, 'app', '0.log'), 'x'.repeat(100_000));
+  nowMs = 59_000;
+  t.equal(await bytesOf('deleted'), first, 'kept');
+  nowMs = 60_000;
+  await bytesOf('another');
+  t.ok((await bytesOf('deleted', Infinity)) > first, 'read again, although any age would do');
+});
