@@ -24,7 +24,8 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const skippedFolders = new Set(['node_modules', 'dist', '.git', '.tap', '.kuorum']);
 const isSlow = (file) => suiteOf(file) === 'slow';
 // generous timeouts that only catch a hang, because durations on a busy machine vary widely
-const timeoutMsOf = (files) => (files.some(isSlow) ? 1_800_000 : files.length > 1 ? 1_200_000 : 720_000);
+const suiteTimeoutsMs = { peers: 3_600_000, slow: 1_800_000 };
+const timeoutMsOf = (files) => suiteTimeoutsMs[suiteOf(files[0])] ?? (files.length > 1 ? 1_200_000 : 720_000);
 const startsClusters = (file) => isEndToEnd(file) || isSlow(file);
 // the number of jobs for which testing/ports.ts has separate port ranges
 const jobsMax = 8;

@@ -95,16 +95,19 @@ async function decisions(t: Test, gangs: RandomGangs): Promise<[real: Seen, ours
   const theirs = await startApi(t, gangs);
   const own = await startApi(t, gangs);
   startReal(t, theirs);
+  // A second attempt for a group gives other messages. Ours starts last, so that we see the messages of its first.
+  const hasDecided = async (): Promise<boolean> =>
+    Object.entries(await seen(theirs)).some(
+      ([name, text]) => name.startsWith('group g') && !text.startsWith('undefined'),
+    );
+  await eventually('kube-scheduler has decided', hasDecided, 30_000).catch(() => {});
   const scheduler = startScheduler({ client: own.client, identity: 'own', leaderElect: false });
   t.teardown(() => scheduler.stop());
   let real: Seen = {};
   let ours: Seen = {};
   const areAlike = async (): Promise<boolean> => {
     [real, ours] = [await seen(theirs), await seen(own)];
-    const hasDecided = Object.entries(real).some(
-      ([name, text]) => name.startsWith('group g') && !text.startsWith('undefined'),
-    );
-    return hasDecided && JSON.stringify(real) === JSON.stringify(ours);
+    return JSON.stringify(real) === JSON.stringify(ours);
   };
   await eventually('both clusters are alike', areAlike, 30_000).catch(() => {});
   return [real, ours];
