@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import t from 'tap';
+import { seededRandom } from '../../../base/random.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { ociMissing } from '../testing/busybox.ts';
 import { checkSysctls, hasNamespaces, makeNamespaces, removeNamespaces } from './pod-namespaces.ts';
@@ -112,6 +113,33 @@ void t.test('pods reach each other by IPv6, but cannot bypass the node', { skip:
   t.equal(await ask('10.99.7.3'), 'hello', 'a request over IPv4 gets an answer');
   const link = /inet6 (fe80:[^/]*)/.exec((await inPod('bbbb', 'ip', '-6', 'address', 'show', 'dev', 'eth0')).stdout);
   t.equal(await ask(`${link?.[1]}%eth0`), '', 'link-local addresses would bypass the node’s rules');
+});
+
+void t.test('a new pod answers at once, even if its address was that of another pod', { skip }, async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'kuorum-net-'));
+  const network = await PodNetwork.own(join(folder, 'node'));
+  const pods: { name: string; addresses: readonly string[] }[] = [];
+  t.teardown(async () => {
+    for (const { name } of pods) await removeNamespaces(join(folder, name));
+    await network.remove();
+    await rm(folder, { recursive: true });
+  });
+  // five addresses of each family
+  await network.setPodCidr(hasIpv6 ? '10.99.7.0/29,fd00:99:7::/125' : '10.99.7.0/29', []);
+  const random = seededRandom(1);
+  for (let i = 0; i < 12; i++) {
+    for (const gone of pods.length < 3 ? [] : pods.splice(random.below(pods.length), 1)) {
+      await network.disconnect(gone.name, gone.addresses);
+      await removeNamespaces(join(folder, gone.name));
+    }
+    const name = `pod${i}`;
+    await makeNamespaces(join(folder, name), { own: ['network'], sysctls: network.podSysctls });
+    const addresses = await network.connect(name, join(folder, name, 'network'));
+    pods.push({ name, addresses });
+    // the kernel would find a new hardware address by itself, but only after more than five seconds
+    const ping = [`--net=${network.namespace}`, 'busybox', 'ping', '-c', '1', '-W', '5'];
+    for (const address of addresses) await t.resolves(run('nsenter', [...ping, address]), `${name} at ${address}`);
+  }
 });
 
 void t.test(

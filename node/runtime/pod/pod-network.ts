@@ -183,6 +183,8 @@ export class PodNetwork {
         this.namespace,
         `link add ${name} mtu ${this.#mtu} type veth peer name eth0 mtu ${this.#mtu} netns ${podNamespace}`,
         `link set ${name} master ${bridge} up`,
+        // the node may remember the hardware address of an earlier pod with this address, and would use it for seconds
+        ...addresses.map((address) => `neighbour flush to ${address} dev ${bridge}`),
         ...addresses.map(routeTo),
         // isolate the port, or pods could reach each other by link-local addresses and bypass NetworkPolicies
         ...(this.#gateways.some(({ isV6 }) => isV6) ? [`link set ${name} type bridge_slave isolated on`] : []),
