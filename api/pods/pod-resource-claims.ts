@@ -24,6 +24,10 @@ export function claimOfEntry(pod: Pod, entry: PodResourceClaim): ClaimOfPod | 'm
   return created.resourceClaimName === undefined ? 'needless' : { name: created.resourceClaimName, isOwn: true };
 }
 
+/** Returns the first entry whose claim is not yet created from its template. */
+export const entryWithoutClaim = (pod: Pod): PodResourceClaim | undefined =>
+  pod.spec?.resourceClaims?.find((entry) => claimOfEntry(pod, entry) === 'missing');
+
 /**
  * Returns all claims that exist for the pod, including the one that the scheduler created for its extended resources.
  */

@@ -46,6 +46,16 @@ void t.test('a gated pod waits until its gates are gone', (t) => {
   t.end();
 });
 
+void t.test('a pod waits until its claims are made from their templates', (t) => {
+  const queue = new SchedulingQueue();
+  const waiting = pod('a', { resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 'one-gpu' }] });
+  queue.set(waiting, 0);
+  t.equal(popped(queue, 1), undefined);
+  queue.set({ ...waiting, status: { resourceClaimStatuses: [{ name: 'gpu' }] } }, 2);
+  t.equal(popped(queue, 2), 'a');
+  t.end();
+});
+
 void t.test('an unschedulable pod is woken by a change that may help, after its backoff', (t) => {
   const queue = new SchedulingQueue();
   queue.set(pod('a'), 0);

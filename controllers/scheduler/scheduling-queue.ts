@@ -1,5 +1,6 @@
-import type { Pod, PodSpec } from '../../api/types/core-v1.ts';
+import type { Pod } from '../../api/types/core-v1.ts';
 import type { PodGroup } from '../../api/types/scheduling-v1beta1.ts';
+import { isGated, isPodGroup } from './cache/pod-groups.ts';
 import type { ClusterEvent } from './framework.ts';
 import { Heap } from './heap.ts';
 
@@ -50,7 +51,6 @@ interface Ticket {
   readonly ticket: number;
 }
 
-const isGated = ({ spec }: Waiting): boolean => ((spec as PodSpec | undefined)?.schedulingGates?.length ?? 0) > 0;
 const priorityOf = ({ entry }: Ticket): number => entry.object.spec?.priority ?? 0;
 
 /**
@@ -85,7 +85,7 @@ export class SchedulingQueue {
   set(object: Waiting, nowMs: number, { hasNews = false, hasFailed = false }: RequeueOptions = {}): void {
     const uid = object.metadata?.uid ?? '';
     const known = this.#entries.get(uid);
-    if (isGated(object)) {
+    if (!isPodGroup(object) && isGated(object)) {
       if (known && known.place !== 'in-flight') this.remove(uid);
       return;
     }

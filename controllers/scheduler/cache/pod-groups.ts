@@ -1,5 +1,6 @@
 /** Rules of PodGroups: https://kubernetes.io/docs/concepts/workloads/podgroup-api/ */
 import { goQuote } from '../../../api/meta/go-text.ts';
+import { entryWithoutClaim } from '../../../api/pods/pod-resource-claims.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
 import { priorityOf } from './node-pods.ts';
@@ -17,13 +18,18 @@ export const isPodGroup = (object: Pod | PodGroup): object is PodGroup =>
 export const minCountOf = ({ spec }: PodGroup): number => spec.schedulingPolicy.gang?.minCount ?? 1;
 
 /**
- * True if the scheduler should try the group: it has waiting pods, none with a scheduling gate, and at least `minCount`
+ * True if the scheduler must leave the pod alone, and not even report on it: it has a scheduling gate, or a claim that
+ * the controller has yet to make from its template.
+ */
+export const isGated = (pod: Pod): boolean =>
+  (pod.spec?.schedulingGates?.length ?? 0) > 0 || entryWithoutClaim(pod) !== undefined;
+
+/**
+ * True if the scheduler should try the group: it has waiting pods, none of them gated, and at least `minCount`
  * pods in total.
  */
 export const isGroupReady = (group: PodGroup, waiting: readonly Pod[], scheduled: number): boolean =>
-  waiting.length > 0 &&
-  waiting.length + scheduled >= minCountOf(group) &&
-  waiting.every(({ spec }) => !spec?.schedulingGates?.length);
+  waiting.length > 0 && waiting.length + scheduled >= minCountOf(group) && !waiting.some(isGated);
 
 const policyOf = ({ spec }: Pod): string => spec?.preemptionPolicy ?? 'PreemptLowerPriority';
 

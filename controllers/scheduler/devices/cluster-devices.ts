@@ -68,11 +68,9 @@ export class ClusterDevices {
 
   /** Returns the claims that the pod names. Throws an error with Kubernetes' text while one of them is missing. */
   claimsOf(pod: Pod): ResourceClaim[] {
-    const { namespace = '', name: podName } = pod.metadata ?? {};
-    return (pod.spec?.resourceClaims ?? []).flatMap(({ name, resourceClaimName, resourceClaimTemplateName }) => {
+    const { namespace = '' } = pod.metadata ?? {};
+    return (pod.spec?.resourceClaims ?? []).flatMap(({ name, resourceClaimName }) => {
       const made = pod.status?.resourceClaimStatuses?.find((status) => status.name === name);
-      if (resourceClaimTemplateName !== undefined && made === undefined)
-        throw new Error(`pod "${namespace}/${podName}": ResourceClaim not created yet`);
       const claimName = resourceClaimName ?? made?.resourceClaimName;
       // the controller has decided that the pod needs no claim
       if (claimName === undefined) return [];

@@ -130,6 +130,16 @@ const cases: readonly Case[] = [
     field: 'spec.containers.1.command',
   },
   {
+    name: 'a device claim that is not created, although its template exists',
+    pod: {
+      spec: { containers: [], resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 'one-gpu' }] },
+      status: { phase: 'Pending', containerStatuses: [] },
+    },
+    events: [objectOf('resource.k8s.io/v1/ResourceClaimTemplate', 'one-gpu')],
+    what: 'waits for a claim from the ResourceClaimTemplate one-gpu',
+    field: 'spec.resourceClaims',
+  },
+  {
     name: 'no node with room',
     pod: pending('0/2 nodes are available: 2 Insufficient cpu. preemption: 0/2 nodes are available'),
     what: 'cannot start: no node has enough free cpu',

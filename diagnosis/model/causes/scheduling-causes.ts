@@ -1,4 +1,5 @@
 import { nodeSelectionOf } from '../../../api/pods/node-selection.ts';
+import { entryWithoutClaim } from '../../../api/pods/pod-resource-claims.ts';
 import { amountOf, podRequests } from '../../../api/pods/pod-resources.ts';
 import { untoleratedTaint } from '../../../api/pods/tolerations.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
@@ -226,6 +227,16 @@ export function schedulingCause(pod: Pod, cluster: ClusterView): Cause | undefin
       { field: 'spec.schedulingGates' },
     );
   }
+  const isLate = msSince(pod.metadata?.creationTimestamp, cluster) > answerMsMax;
+  const template = entryWithoutClaim(pod)?.resourceClaimTemplateName;
+  if (template !== undefined) {
+    return bad(
+      `waits for a claim from the ResourceClaimTemplate ${template}`,
+      'The pod gets no node until the claim is created.',
+      guess("Check the pod's events: a ResourceQuota or an admission policy may refuse the claim."),
+      { level: isLate ? 'bad' : 'wait', field: 'spec.resourceClaims' },
+    );
+  }
   const scheduled = conditionOf(pod as AnyObject, 'PodScheduled');
   if (scheduled?.status === 'False')
     return refusalCause(
@@ -233,7 +244,6 @@ export function schedulingCause(pod: Pod, cluster: ClusterView): Cause | undefin
       (scheduled.message ?? '').replace(/\s*(no new claims to deallocate, )?preemption:.*$/s, ''),
       cluster,
     );
-  const isLate = msSince(pod.metadata?.creationTimestamp, cluster) > answerMsMax;
   const why = 'No scheduler has answered for this pod.';
   if (schedulerName === 'default-scheduler')
     return isLate ? bad('waits for the scheduler', why, guess('Check that the scheduler runs.')) : undefined;
