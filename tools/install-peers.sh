@@ -109,6 +109,22 @@ install_storage_suite() {
   go_build_test apiserver-tests kubernetes-storage.test ./pkg/storage/etcd3
 }
 
+# The envtest suites of public operators, for e2e/envtest/operators.peers.test.ts.
+install_operators() {
+  copy_module github.com/fluxcd/pkg/ssa@v0.76.2 flux-tests
+  go_build_test flux-tests flux.test .
+  copy_module github.com/cloudnative-pg/cloudnative-pg@v1.30.2 cloudnative-pg-tests
+  go_build_test cloudnative-pg-tests cloudnative-pg.test ./internal/cmd/plugin
+  copy_module sigs.k8s.io/cluster-api@v1.14.2 cluster-api-tests
+  go -C "$bin/../cluster-api-tests" mod edit -replace=sigs.k8s.io/cluster-api/api=sigs.k8s.io/cluster-api/api@v1.14.2
+  go_build_test cluster-api-tests cluster-api.test ./core/reconcilers/machineset
+  # the suite finds its files by the paths of its sources, which -trimpath makes relative
+  mkdir -p "$bin/../cluster-api-tests/core/reconcilers/machineset/sigs.k8s.io"
+  ln -sfn ../../../.. "$bin/../cluster-api-tests/core/reconcilers/machineset/sigs.k8s.io/cluster-api"
+  copy_module github.com/external-secrets/external-secrets@v0.16.2 external-secrets-tests
+  go_build_test external-secrets-tests external-secrets.test ./pkg/controllers/externalsecret
+}
+
 install_benchmark() {
   [ -x "$bin/benchmark" ] && return
   module_in "$work/benchmark"
@@ -296,7 +312,7 @@ install_hydrophone() {
   go_build "$folder" conformance-runner "$runner"
 }
 
-all=(debian java systems etcd etcd-suites storage-suite h2spec benchmark kubernetes helm critest runc metrics-server kubelet kubectl traefik prometheus otelcol conformance hydrophone)
+all=(debian java systems etcd etcd-suites storage-suite h2spec benchmark kubernetes helm critest runc metrics-server kubelet kubectl traefik prometheus otelcol conformance hydrophone operators)
 wanted=("$@")
 [ "${wanted[*]}" != all ] || wanted=("${all[@]}")
 [ ${#wanted[@]} -gt 0 ] || wanted=(debian etcd etcd-suites storage-suite h2spec benchmark kubernetes helm critest runc)
@@ -314,6 +330,7 @@ for group in "${wanted[@]}"; do
     etcd) install_etcd ;;
     etcd-suites) install_etcd; install_etcd_suites ;;
     storage-suite) install_storage_suite ;;
+    operators) install_operators ;;
     benchmark) install_benchmark ;;
     h2spec) install_h2spec ;;
     helm) install_helm ;;
