@@ -2,17 +2,25 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { systemClock } from '../../../base/clock.ts';
+import type { PodFiles } from '../pod-files.ts';
 import { DiskStats } from './disk-stats.ts';
+import type { PodStats } from './summary-types.ts';
 
 void t.test('sizes are kept for a minute, and then forgotten even if nobody asks for their pod again', async (t) => {
   const folder = t.testdir({ app: { '0.log': 'x' } });
   let nowMs = 0;
   const clock = { ...systemClock, monotonicMs: () => nowMs };
-  const disks = new DiskStats({ files: { logDir: () => folder }, clock, volumesOf: () => new Map() });
+  const files = { logDir: () => folder } as unknown as PodFiles;
+  const disks = new DiskStats({ files, clock, volumesOf: () => new Map() });
   const bytesOf = async (uid: string, maxAgeMs?: number): Promise<number> => {
     const pod = { metadata: { uid }, spec: { containers: [{ name: 'app' }] } };
-    const stats = await disks.complete({ containers: [{ name: 'app' }] }, pod, undefined, maxAgeMs);
-    return stats['ephemeral-storage'].usedBytes;
+    const stats = await disks.complete(
+      { containers: [{ name: 'app' }] } as unknown as PodStats,
+      pod,
+      undefined,
+      maxAgeMs,
+    );
+    return stats['ephemeral-storage']?.usedBytes ?? 0;
   };
   const first = await bytesOf('deleted');
   appendFileSync(join(folder, 'app', '0.log'), 'x'.repeat(100_000));

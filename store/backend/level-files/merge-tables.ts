@@ -41,8 +41,8 @@ const compareRuns = ({ head: a }: Run, { head: b }: Run): number =>
   compareKeys(a!.key, b!.key) || b!.sequence - a!.sequence;
 
 /**
- * Merges the tables of a database into its entries. The keys of each list of files ascend. This is several times as fast
- * as LevelDB's iterator, which allocates two buffers for each entry.
+ * Merges the tables of a database into its entries. The keys of each list of files ascend. This is several times as
+ * fast as LevelDB's iterator, which allocates two buffers for each entry.
  */
 export function* mergeTables(lists: readonly (readonly string[])[]): Generator<BackendEntry[], void> {
   const runs = lists
