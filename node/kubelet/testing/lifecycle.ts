@@ -83,7 +83,7 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
 
   await t.test(
     'a pod whose sandbox dies ends before it starts again',
-    { skip: killSandbox === undefined },
+    { skip: killSandbox === undefined && 'needs ctr of containerd' },
     async (t) => {
       const { volumes, lines } = await shared();
       create('lost', { volumes, restartPolicy: 'OnFailure', containers: [loggingContainer('c')] });

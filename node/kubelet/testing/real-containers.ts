@@ -90,7 +90,8 @@ export async function testRealContainers(t: Test, runtime: RealRuntime): Promise
     },
   );
 
-  await t.test('a volume can be an image', { skip: !runtime.mountsImages }, async (t) => {
+  const withoutImageVolumes = !runtime.mountsImages && 'needs containerd 2.1';
+  await t.test('a volume can be an image', { skip: withoutImageVolumes }, async (t) => {
     create('image', {
       restartPolicy: 'Never',
       containers: [
