@@ -2,6 +2,7 @@
  * `npm run bench -- [NAME] [FLAGS]` runs a benchmark, by default that of the store.
  * The top of each file lists its flags. Those that `npm run figures` uses also take `--out FILE`, to save all rounds.
  */
+import { measurements } from './figures/measurements.ts';
 
 const benchmarks: Readonly<Record<string, string>> = {
   store: 'store/bench.ts',
@@ -19,11 +20,13 @@ const benchmarks: Readonly<Record<string, string>> = {
   machines: 'cluster/between-machines.ts',
 };
 
-const outAt = process.argv.indexOf('--out');
-if (outAt > 0) process.env['KUORUM_BENCH_OUT'] = process.argv.splice(outAt, 2)[1];
 const isNamed = process.argv[2]?.startsWith('-') === false;
 const [name = 'store'] = isNamed ? process.argv.splice(2, 1) : [];
 const file = benchmarks[name];
 if (file === undefined)
   throw new Error(`there is no benchmark "${name}". Choose one of ${Object.keys(benchmarks).join(', ')}`);
+// the other benchmarks keep the flag, and refuse it as unknown
+const isOfFigures = Object.values(measurements).some(({ args }) => args.startsWith(`${name} `));
+const outAt = process.argv.indexOf('--out');
+if (outAt > 0 && isOfFigures) process.env['KUORUM_BENCH_OUT'] = process.argv.splice(outAt, 2)[1];
 await import(`./${file}`);

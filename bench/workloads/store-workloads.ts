@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
+import { growHeapFast } from '../../base/system/heap-growth.ts';
 import { repeat } from '../load/generate.ts';
 import type { Workload } from '../load/measure.ts';
 import { StoreClient } from '../targets/store-client.ts';
@@ -68,6 +69,8 @@ export const furtherWorkloads: readonly StoreWorkload[] = [
  * start would be attributed to the first store.
  */
 export async function warmGenerator(): Promise<void> {
+  // with large responses, the generator would otherwise need more CPU time for its garbage than a store for the calls
+  growHeapFast();
   const server = createServer().on('stream', (stream) => {
     stream.on('error', () => {}).resume();
     stream.respond({ 'content-type': 'application/grpc' }, { waitForTrailers: true });
