@@ -38,7 +38,7 @@ export async function changeObject(
   const decide = async (stored: CachedObject | undefined): Promise<Change> => {
     if (stored === undefined) throw newNotFound(groupResourceOf(entry), name);
     const current = inRequestedVersion(entry, stored).object;
-    // a complete object needs no other thread, because its large parts are unchanged and are not processed again
+    // with `isComplete`, the object has its defaults and its large parts are unchanged, so it needs no worker thread
     const large = options.isComplete !== true && isLarge(write, stored.storedBytes);
     const madeElsewhere = large ? await options.makeLarge?.(current) : undefined;
     const object = madeElsewhere ?? (await make(current));
@@ -89,7 +89,7 @@ async function nextVersion(
   const allocator = entry.allocator && services.allocators[entry.allocator];
   if (isGone(entry, complete)) return { object: 'delete', last: complete, ...allocator?.release(current) };
   const reserved = subresource === '' ? await allocator?.reserve(complete, current) : undefined;
-  // compare again if there is an allocator: it may have filled in the current addresses and ports, leaving no change
+  // an allocator may have restored the object's addresses and ports, so the comparison in `checkLarge` does not count
   const isSame = allocator === undefined ? checked?.isUnchanged : undefined;
   if (isSame ?? isUnchanged(complete, current)) return undefined;
   return { object: toStored(entry, complete, stored), ...reserved, keepsManagers: write.keepsManagers };

@@ -16,7 +16,7 @@ const kubeconfig = '`kuorum kubeconfig` prints the kubeconfig, and with --merge 
 const answers: readonly (readonly [RegExp, string])[] = [
   [/^(get|export) kubeconfig|^update-context/, kubeconfig],
   [/^export logs/, '`kuorum record FILE` saves objects, events and logs; `kuorum logs` prints logs'],
-  [/^load/, '`kuorum image load NAME` loads an image of Docker or Podman, or an archive'],
+  [/^load/, '`kuorum image load NAME` loads an image from Docker, Podman or an archive'],
   [/^get nodes|^node/, '`kuorum status` shows the nodes, and `kuorum up --nodes N` changes their number'],
   [/^(get clusters?|cluster (list|ls|get)|ls|clusters|profile)\b|^get$/, list],
   [/^(delete( clusters?| -.*|$)|cluster (delete|rm|stop)|destroy)/, remove],

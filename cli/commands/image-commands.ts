@@ -12,7 +12,7 @@ export function registerImageCommands(program: Command): void {
   examples(image, 'kuorum image load app:dev\nkuorum image list');
   const load = image
     .command('load <image...>')
-    .description('load an image of Docker or Podman by its name, an archive, an OCI layout, or standard input (-)')
+    .description('load an image from Docker or Podman (by name), an archive, an OCI layout or standard input (-)')
     .action(async (sources: string[]) => (await actions()).load(sources));
   examples(load, 'kuorum image load app:dev\nkuorum image load app.tar\ndocker save app:dev | kuorum image load -');
   const pull = image

@@ -144,7 +144,8 @@ export class Link {
   }
 
   /**
-   * Tells a machine on the side of a `kuorum recover` that the majority, which the recovery assumed lost, still serves.
+   * `kuorum recover` assumes that the majority is lost. This tells a machine of the recovered cluster that the
+   * majority still serves.
    */
   async overrule({ key }: Machine): Promise<void> {
     const socket = await this.#dial(key);
@@ -157,11 +158,9 @@ export class Link {
     return key === this.#table.own || this.#remotes.get(key)?.isUp === true;
   }
 
-  /**
-   * Returns the addresses at this end and the other end of the newest connection to a machine; none before the first.
-   */
+  /** Returns the local and the remote address of the newest connection to a machine, if there has been one. */
   pathTo({ key }: Machine): string[] {
-    return this.#remotes.get(key)?.path.split(' ') ?? [];
+    return this.#remotes.get(key)?.path.split(' ').filter(Boolean) ?? [];
   }
 
   /** Opens a stream to a service of another machine. */
@@ -277,7 +276,7 @@ export class Link {
     if (decides) {
       const heard = checked(isTable, table);
       if (isRecoveredFrom(this.#table, heard) && isOutvoted(this.#table, sender, works)) {
-        throw new Error('it has recovered alone, and the majority still answers');
+        throw new Error('it continues after a `kuorum recover`, but a majority still works without it');
       }
       this.adopt(heard);
     }
@@ -311,7 +310,7 @@ export class Link {
       if (service === 'channel') sendMessage(socket, { isRemoved: true });
     } else if (service === 'overrule') this.#options.onOverruled?.(checked(isMachineName, opening['name']));
     else if (service === 'channel') {
-      // do not send `isRemoved`, because older versions would then stop even if they are still serving
+      // do not send `isRemoved`: a machine with an older Kuorum would stop, even if it still serves
       sendMessage(socket, { recoveredAgoMs: Math.max(0, Math.round(systemClock.nowMs() - recovery.atMs)) });
     }
     socket.destroySoon();

@@ -8,14 +8,14 @@ import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
 import { sleep } from '../../base/clock.ts';
 
-/** The number of broadcasts. They last long enough for a link to notice that it is alone, and open its search port. */
+/** The number of broadcasts. The other link needs that time to notice a silent machine and to open its search port. */
 const rounds = 8;
 const roundMs = 500;
 const echoesMax = 8;
 /** Queries and echoes differ, so that two links never echo each other. */
 const queryOf = (key: string): string => `kuorum? ${key}`;
 const echoOf = (key: string): string => `kuorum! ${key}`;
-/** Searches use the link's port number + 1, because VXLAN takes the UDP port with the same number. */
+/** VXLAN uses the link's port number for UDP, so searches use the next number. */
 const searchPortOf = (linkPort: number): number => (linkPort % 65_535) + 1;
 
 /**

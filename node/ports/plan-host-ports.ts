@@ -16,7 +16,7 @@ export interface HostPort {
   readonly protocol?: 'UDP';
   /**
    * the target that the node connects to.
-   * The default host is the node itself, with IPv4 if possible, unless `family` says otherwise
+   * Without `host`, it is the node's own address: IPv6 if `family` is set, otherwise preferably IPv4
    */
   readonly to: { readonly host?: string; readonly port: number; readonly family?: 'IPv6' };
 }
@@ -52,9 +52,7 @@ export function nodePortAddressesOf({ status }: Node): NodePortAddresses | undef
 
 /** The error codes of ports that could not be opened, by their ids. */
 export type RefusedPorts = Readonly<Record<string, string>>;
-/**
- * The error code for ports that the listening process refuses because it already has its maximum number of ports open.
- */
+/** The error code if the listening process has reached its limit of open ports. */
 export const tooManyPorts = 'too many';
 
 export interface PortWarning {

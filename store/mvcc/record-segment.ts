@@ -25,10 +25,12 @@ const slackMax = 1 / 4;
  *     put x=a (rev 2), put y=bb (3), put x=c (4):
  *
  *     slot      0               │ 1               │ 2
- *     numbers   2 2 1           │ 3 3 1           │ 4 2 2           mod, create, version
- *     words     0 # 0 1 1 1 -1  │ 0 # 1 1 3 2 -1  │ 0 # 0 1 5 1 0   sub, hash, first slot with this key, the key's length,
- *     bytes     x a             │ y b b           │ c               where the value is, its length, the record before
+ *     numbers   2 2 1           │ 3 3 1           │ 4 2 2
+ *     words     0 # 0 1 1 1 -1  │ 0 # 1 1 3 2 -1  │ 0 # 0 1 5 1 0
+ *     bytes     x a             │ y b b           │ c
  *
+ * The numbers are modRevision, createRevision and version. The words are sub, hash (#), the first slot with this key,
+ * the key's length, the value's offset and length, and the key's previous record (-1 for none).
  * A key is stored once, before the value of its first record.
  */
 export class RecordSegment {
@@ -36,7 +38,7 @@ export class RecordSegment {
   readonly id: number;
   /** the number of records that still belong to a key */
   live = 0;
-  /** full, and no longer part of the history */
+  /** full, and older than the last compaction; it may still hold the current values of keys */
   settled = false;
   /** all slots before this one have moved to another segment */
   moved = 0;
@@ -195,7 +197,8 @@ export class RecordSegment {
   }
 
   /**
-   * the first slot of `revision` or a later one; `count` if all are older. Requires records in the order of revisions.
+   * Returns the first slot whose modRevision is at least `revision`, or `count` if there is none. The records must be
+   * in the order of their revisions.
    */
   firstFrom(revision: number): number {
     let low = 0;

@@ -103,7 +103,7 @@ export class NamedServices {
     const path = url.replace(/[?#].*$/s, '');
     let objects: NamedObjects = await this.#objects.get(signal);
     if (!isLocalOrigin(origin, objects.ingresses, port)) {
-      const text = 'Only pages of this machine and of Ingresses at this port may send requests to Services here';
+      const text = 'Only web pages from localhost, a .localhost name or an Ingress on this port may call Services here';
       throw new PageError({ status: 403, title: 'The request comes from a page of another site', text });
     }
     let route = nameRoute(host, path, objects);

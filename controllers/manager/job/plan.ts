@@ -134,7 +134,7 @@ function surplusPods({ job, active, nowMs }: JobView, count: number): Pod[] {
 
 function planCreation(view: JobView, count: number): PodsPlan {
   const { job, nowMs, active, terminating, succeededIndexes, failedIndexes, replaced } = view;
-  // With a limit per index, each index has its own backoff.
+  // `failedIndexes` is set only with `backoffLimitPerIndex`. Then each index has its own backoff.
   const delayMs = failedIndexes ? 0 : backoffRemainingMs(view.backoff, nowMs, view.correct);
   if (delayMs > 0) return { action: 'wait', delayMs };
   if (!isIndexed(job)) return { action: 'create', pods: Array.from({ length: count }, () => ({})) };

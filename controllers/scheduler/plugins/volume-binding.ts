@@ -30,8 +30,8 @@ interface Use {
 const bytesOf = (quantity: string | undefined): number => amountOf('storage', quantity ?? '0');
 
 /**
- * Returns the requested size and the capacity for the pod's waiting claims, per storage class.
- * The capacity is that of free volumes, or else what the driver can provision.
+ * Per storage class, returns the bytes that the pod's unbound claims request, and the capacity for them. If a claim
+ * matches an existing volume, only such claims and their volumes count. Otherwise the capacity is the driver's.
  */
 function usesOf(state: PodVolumes, node: Node): Use[] {
   const found = decideClaims(state, node);
