@@ -77,8 +77,10 @@ export class KeyChunk {
     else if (!name.startsWith(this.#prefix)) this.#setPrefix(name.slice(0, commonLength(this.#prefix, name)));
     if (this.#count === this.#ids.length) this.#resize(Math.min(chunkSizeMax, this.#count * 2));
     const index = this.lowerBound(name);
-    this.#ids.copyWithin(index + 1, index, this.#count);
-    this.#heads.copyWithin(index + 1, index, this.#count);
+    if (index < this.#count) {
+      this.#ids.copyWithin(index + 1, index, this.#count);
+      this.#heads.copyWithin(index + 1, index, this.#count);
+    }
     this.#count++;
     this.#ids[index] = id;
     this.#heads[index] = headOf(name, this.#prefix.length);

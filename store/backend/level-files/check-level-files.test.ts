@@ -111,3 +111,17 @@ void t.test('unsnappy: literals, and copies that overlap themselves', (t) => {
   }
   t.end();
 });
+
+void t.test('unsnappy: a copy of each length from each short distance repeats the earlier bytes', async (t) => {
+  const literal = 'abcdefghijklmnop';
+  const wrong: string[] = [];
+  for (let back = 1; back <= literal.length; back++) {
+    for (let length = 1; length <= 64; length++) {
+      const copy = [((length - 1) << 2) | 2, back, 0];
+      const bytes = Buffer.from([literal.length + length, (literal.length - 1) << 2, ...Buffer.from(literal), ...copy]);
+      const expected = literal.padEnd(literal.length + length, literal.slice(-back));
+      if (unsnappy(bytes)?.toString() !== expected) wrong.push(`${length} bytes from ${back} back`);
+    }
+  }
+  t.strictSame(wrong, []);
+});

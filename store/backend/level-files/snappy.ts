@@ -4,6 +4,17 @@ const loopBytesMax = 32;
 const literal = 0;
 const shortCopy = 1;
 
+/** Appends `length` bytes from `back` bytes earlier. If `length` is the larger number, the bytes repeat. */
+function copyEarlier(out: DataView, start: number, length: number, back: number): void {
+  const end = start + length;
+  // four bytes at a time need a distance of at least four; a short pattern also repeats at a multiple of its length
+  const distance = back < 4 ? 4 * back : back;
+  let at = start;
+  for (; at < end && at - distance < start - back; at++) out.setUint8(at, out.getUint8(at - back));
+  for (; at + 4 <= end; at += 4) out.setInt32(at, out.getInt32(at - distance, true), true);
+  for (; at < end; at++) out.setUint8(at, out.getUint8(at - back));
+}
+
 /**
  * Snappy's raw format: the length of the content as a varint, then pieces. Each piece is either literal or a copy of
  * earlier output. The two low bits of its first byte tell which.
@@ -21,6 +32,7 @@ export function unsnappy(bytes: Buffer): Buffer | undefined {
   while (bytes[at++]! >= 0x80 && at < 5);
   if (at > end || total > bytesMax) return undefined;
   const out = Buffer.allocUnsafe(total);
+  const view = new DataView(out.buffer, out.byteOffset, total);
   let have = 0;
   while (at < end) {
     const tag = bytes[at++]!;
@@ -29,7 +41,8 @@ export function unsnappy(bytes: Buffer): Buffer | undefined {
     // after the first byte comes the distance of a copy, or the length of a long literal
     const numberBytes = kind === literal ? Math.max(0, high - 59) : 1 << (kind - 1);
     if (at + numberBytes > end) return undefined;
-    const number = numberBytes === 0 ? high : bytes.readUIntLE(at, numberBytes);
+    let number = numberBytes === 0 ? high : 0;
+    for (let i = numberBytes - 1; i >= 0; i--) number = number * 256 + bytes[at + i]!;
     at += numberBytes;
     const length = kind === literal ? number + 1 : kind === shortCopy ? (high & 7) + 4 : high + 1;
     if (have + length > total) return undefined;
@@ -41,9 +54,7 @@ export function unsnappy(bytes: Buffer): Buffer | undefined {
     } else {
       const back = kind === shortCopy ? ((tag >> 5) << 8) | number : number;
       if (back === 0 || back > have) return undefined;
-      // a piece may copy its own output, and that works only byte by byte
-      if (length > loopBytesMax && back >= length) out.copyWithin(have, have - back, have - back + length);
-      else for (let i = have; i < have + length; i++) out[i] = out[i - back]!;
+      copyEarlier(view, have, length, back);
     }
     have += length;
   }
