@@ -8,7 +8,7 @@ export interface BackendHealth {
 
 /**
  * Returns the order in which to try the backends for connection number `turn`. Those without failures come first, and
- * among them this machine's. Each group rotates with `turn`, so that connections spread round-robin.
+ * among them this machine's. The healthy ones rotate with `turn`, so that connections spread round-robin.
  *
  *     failures 0 3 0, turn 1  →  third, first, second
  */

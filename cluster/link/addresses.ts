@@ -40,8 +40,8 @@ export const hostsOf = ({ named }: Listening, found = interfaceHosts()): string[
   [...new Set([...named, ...found])].slice(0, hostsMax);
 
 /**
- * Returns the newest record of each machine in `keys`.
- * If this machine's record is outdated, `own` replaces it with a higher stamp.
+ * Returns the newest record of each machine in `keys`. If this machine's record differs from `own`, it is replaced by
+ * `own` with a higher stamp.
  */
 export function mergeAddresses(
   all: readonly Address[],

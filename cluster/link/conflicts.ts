@@ -23,8 +23,8 @@ export function answerToRecovery(news: RecoveryFacts): 'overrule' | 'wait' | 'st
 }
 
 /**
- * True if a majority still works without `sender`, the machine that tells this one to stop. In that case the sender is
- * wrong, because after a real removal the other machines would disconnect too.
+ * `sender` tells this machine to stop. Returns true if a majority still works without the sender. Then the sender is
+ * wrong: after a real removal, the other machines would have disconnected from this one too.
  */
 export const isOutvoted = (table: MachineTable, sender: Machine, works: (machine: Machine) => boolean): boolean =>
   isMajority(table, (machine) => machine.key !== sender.key && works(machine));

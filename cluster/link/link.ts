@@ -58,7 +58,7 @@ export interface LinkOptions {
   hasVote?(): boolean;
   /** called repeatedly while another machine claims that a recovery has removed this machine */
   onRecovered?(sender: Machine, agoMs: number): void;
-  /** called when a machine reports that it still serves, although a recovery has removed it */
+  /** called when a machine that a recovery assumed lost reports that it still serves */
   onOverruled?(name: string): void;
   /** called when the table has changed, or a machine has started or stopped answering */
   onChange(): void;
@@ -73,7 +73,7 @@ export const addressFileOf = (dataDir: string): string => linkFileOf(dataDir, 'a
 export class Link {
   readonly #options: LinkOptions;
   readonly #remotes = new Map<string, RemoteMachine>();
-  /** distinguishes this process from a twin (a copy of this machine with the same key) */
+  /** a random id that distinguishes this process from a twin (a copy of this machine with the same key) */
   readonly #run = newSecret();
   readonly #startedMs = systemClock.monotonicMs();
   #table: Machines;

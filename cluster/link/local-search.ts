@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
 import { sleep } from '../../base/clock.ts';
 
-/** The number of broadcasts. The other link needs that time to notice a silent machine and to open its search port. */
+/** Broadcasts repeat, because the other link opens its search port only once it notices a silent machine. */
 const rounds = 8;
 const roundMs = 500;
 const echoesMax = 8;

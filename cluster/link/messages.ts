@@ -64,7 +64,7 @@ export async function answerCall(socket: Duplex, work: () => unknown): Promise<v
   socket.end(() => socket.destroy());
 }
 
-/** The other side has answered with an error. After other errors of a call, its outcome is unknown. */
+/** The other side has answered with an error. With any other error class, the call's outcome is unknown. */
 export class RefusalError extends UserError {}
 
 /** Another change holds the cluster's lease, so the same call may succeed later. */

@@ -47,8 +47,8 @@ const originOf = ({ remoteAddress, remotePort, localAddress }: Socket): string =
 
 export async function openPort(options: PortOptions): Promise<Port> {
   /**
-   * the connections that have not opened a stream with a known key, the oldest first.
-   * Each ends after `handshakeTimeoutMs` unless `cancel` is called
+   * connections that have not presented a known key, oldest first. `cancel` stops the timer that closes a connection
+   * after `handshakeTimeoutMs`
    */
   const unverified = new Map<string, { readonly raw: Socket; readonly cancel: () => void }>();
   const all = new Set<Socket>();

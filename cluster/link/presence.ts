@@ -4,8 +4,8 @@
  */
 export const silentTicks = 5;
 /**
- * `Presence.silentTicks` doubles after each short silence, up to this maximum, because each silence causes new TLS
- * handshakes, whose load would otherwise keep a busy machine silent.
+ * Each silence causes new TLS handshakes, and their load can keep a busy machine silent. So `Presence.silentTicks`
+ * doubles after each short silence, up to this maximum.
  */
 const silentTicksMax = 4 * silentTicks;
 const pauseTicksMax = 10;

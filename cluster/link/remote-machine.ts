@@ -7,7 +7,10 @@ import { messageBytesMax, readMessage, sendMessage } from './messages.ts';
 import { handshakeTimeoutMs } from './port.ts';
 import { Presence, silentTicks } from './presence.ts';
 
-/** Streams end after this long a silence. client-go gives up on a silent connection after the same time. */
+/**
+ * Streams end when the machine has been silent for this long. client-go gives up on a silent connection after the same
+ * time.
+ */
 const giveUpMs = 30_000;
 const callBacksMax = 1000;
 
@@ -166,7 +169,7 @@ export class RemoteMachine {
     for (const [socket, path] of this.#streams) if (!isKept(path)) socket.destroy();
   }
 
-  /** `ending` is the reason why the last channel has ended. */
+  /** Reports if the machine has started or stopped answering. `ending` says why its last channel has closed. */
   #updatePresence(ending = 'the connection has ended'): void {
     const stateWithoutAnswer = this.#channels.size > 0 ? 'silent' : 'closed';
     const state = this.#live().length > 0 ? 'up' : stateWithoutAnswer;
@@ -198,8 +201,8 @@ export class RemoteMachine {
   }
 
   /**
-   * Adds a channel, which replaces silent ones and the one that was dialed in the same direction. Closes the streams
-   * whose address pair no channel uses any more, and all streams if the other side has abandoned them (a new epoch).
+   * Adds a channel, and closes old ones that are silent or were dialed by the same side. Closes the streams whose
+   * address pair no channel uses any more. A new epoch means that the other side has abandoned all streams.
    */
   #add(channel: Channel, epoch: unknown): void {
     for (const old of this.#channels) {
@@ -235,7 +238,7 @@ export class RemoteMachine {
     const host = remoteHostOf(socket);
     const ageMs = Math.round(systemClock.monotonicMs() - twin.startedMs);
     sendMessage(socket, { twin: { host: remoteHostOf(twin.socket), ageMs } });
-    // report a copy only if it confirms the refusal. Otherwise this was a stale connection of an earlier process
+    // a real copy confirms the refusal. A stale connection of an earlier process does not, so this read throws
     await readMessage(socket, handshakeTimeoutMs);
     this.#options.onCopy(host);
   }

@@ -1,6 +1,6 @@
 /**
- * Reuses connections for successive streams. Clients try a dead or busy server many times a second, and a
- * handshake for each try would keep both machines busy. A stream has its connection to itself, so that none waits for
+ * Reuses connections for successive streams. Clients try a dead or busy server many times a second, and a handshake for
+ * each try would keep both machines busy. A connection carries one stream at a time, so that no stream waits for
  * another. Each side sends:
  *
  *     {name} (client only)  ──▶  length and bytes, …  ──▶  0 at its socket's EOF  ──▶  -1 when its socket has closed

@@ -80,7 +80,7 @@ export async function probe({ identity }: Host, opening: OpeningMessage): Promis
   (await dialMachine(identity, probed.key, probed, probeMs)).destroy();
 }
 
-/** Asks each machine with a replica to dial the newcomer. Returns the first that fails. */
+/** Asks each machine with a replica to dial the newcomer. Returns the first failure, if any. */
 async function probeFromAll(host: Host, probed: Probed): Promise<ObservedByInviter['unreachedBy']> {
   const { link } = host;
   const ask = (machine: Machine) =>

@@ -14,8 +14,8 @@ import type { Host } from './admission.ts';
 const servedFileOf = ({ dataDir }: Layout): string => linkFileOf(dataDir, 'served');
 
 /**
- * Saves the current time if the cluster serves although a machine with a replica is unreachable. That machine may run
- * `kuorum recover` meanwhile, and the record shows that the majority was not lost.
+ * While a machine with a replica is unreachable, records when the cluster last served. If that machine runs
+ * `kuorum recover` meanwhile, the record shows that the majority was not lost.
  */
 export async function noteServing({ layout, link }: Host): Promise<void> {
   const isAway = (machine: Machine): boolean => machine.replicas.length > 0 && !link.isUp(machine);
@@ -30,13 +30,14 @@ const toKeep = ({ dataDir }: Layout, others: string): string =>
   `Its data is unchanged: to continue with it instead, stop ${others}, delete ${haltFileOf(dataDir)}, and run \`kuorum up\`. Without a majority of its own, it also needs \`kuorum recover\``;
 
 /**
- * Responds to a machine that claims that a recovery has removed this machine. Rejects if it is not yet clear which side
- * must stop.
+ * Responds to `sender`'s claim that a recovery has removed this machine. Rejects if it is not yet clear which side must
+ * stop.
  */
 export async function answerRecovery({ layout, link }: Host, sender: Machine, recoveredAgoMs: number): Promise<void> {
   if (layout().replicas.length === 0) return;
   const news = { recoveredAgoMs, servedAgoMs: servedAgoMs(layout()), isFromReplica: sender.replicas.length > 0 };
-  // a machine that has not served since the recovery must stop before it can form a majority with another such machine
+  // two machines that restart after the recovery could form a new majority, so serving counts only if this machine has
+  // served since the recovery, or its link has run since before it
   const mayServe = news.servedAgoMs < recoveredAgoMs || link.ageMs > recoveredAgoMs;
   const answer = answerToRecovery({ ...news, isServing: mayServe && (await isServing(layout())) });
   if (answer === 'overrule') return link.overrule(sender);
@@ -48,7 +49,7 @@ export async function answerRecovery({ layout, link }: Host, sender: Machine, re
   );
 }
 
-/** Stops this machine after `name` has reported that the majority, which a recovery assumed lost, is still serving. */
+/** A recovery assumed that the majority was lost, but machine `name` reports that it serves. Stops this machine. */
 export function yieldToMajority({ layout, link }: Host, name: string): void {
   // keep running if the recovered cluster has gained new voters, because it has its own majority then
   if (otherMachines(link.table).filter(isVoting).length > (layout().replicas.length > 0 ? 0 : 1)) return;

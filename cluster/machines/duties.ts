@@ -65,7 +65,7 @@ const removeLeftovers: Duty = async (host, _, log) => {
   await withRun(host.layout(), optionsOfLink(host, what), (run) => performSteps([{ do: 'remove-nodes' }], run));
 };
 
-/** Removes a machine whose join was interrupted and not resumed before its token expired. */
+/** Deletes expired invitations. If a machine began to join with one and never finished, removes that machine too. */
 const tidyInvitations: Duty = async (host) => {
   const { dataDir } = host.layout();
   for (const invitation of invitationsIn(dataDir)) {

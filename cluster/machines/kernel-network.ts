@@ -1,7 +1,7 @@
 /**
  * With `network.vxlan`, the kernel carries the packets of pods between two machines that both ask for it and have no
  * NAT between them. Each pair has a VXLAN device at either end. The device is created from the machine's own network
- * namespace, where its UDP socket stays, but lives in the router's:
+ * namespace, so its UDP socket stays there. The device itself lives in the router's namespace:
  *
  *     node-1 ── router's network: kuorum-vx3 ┄┄ eth0 ══ UDP ══ eth0 ┄┄ kuorum-vx1 ── node-3
  *

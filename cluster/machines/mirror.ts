@@ -55,7 +55,7 @@ export const connectTo = (at: Mirrored['at']): Socket =>
 export class Mirror {
   readonly #link: Link;
   readonly #log: Log;
-  /** closes each listener, by the machine's key and the name */
+  /** the function that closes each listener, keyed by the machine's key and the endpoint's name */
   readonly #listeners = new Map<string, () => void>();
   readonly #storeStreams = new Map<Socket, Machine>();
   readonly #pools = new Map<string, StreamPool>();

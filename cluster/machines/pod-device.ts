@@ -64,8 +64,8 @@ const unlessEnds = <T>(child: ChildProcess, wait: (resolve: (value: T) => void) 
   });
 
 /**
- * The VXLAN device in the outer network namespace, which this machine's nodes route through. It and its routes vanish
- * when this process ends.
+ * The VXLAN device in the router's ("outer") network namespace. This machine's nodes reach other machines through it.
+ * The device and its routes vanish when this process ends.
  */
 export class PodDevice {
   readonly #outer: number;

@@ -43,8 +43,8 @@ export class PodLink {
   }
 
   /**
-   * Reconciles the device and its routes with the table and with the network of this machine's nodes, which ends when
-   * the last node stops.
+   * Reconciles the device and its routes with the table of machines. The device lives in the router's namespace, which
+   * ends when this machine's last node stops.
    */
   async follow(): Promise<void> {
     const layout = this.#host.layout();

@@ -138,7 +138,7 @@ export class ImageFetcher {
     this.#host = host;
   }
 
-  /** Asks each machine once every time it connects. */
+  /** Fetches each machine's archives once every time that machine connects. */
   async follow(): Promise<void> {
     const { link } = this.#host;
     for (const machine of otherMachines(link.table)) {

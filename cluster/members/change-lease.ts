@@ -36,8 +36,8 @@ interface Holder {
 }
 
 /**
- * Repeats `attempt` while the lease is taken, and reports which holder it waits for.
- * The refusal may come from another machine.
+ * Repeats `attempt` while it throws a BusyError, and tells the user who holds the lease. The error may come from
+ * another machine.
  */
 export async function retryWhileLeaseHeld<T>(
   attempt: () => Promise<T>,

@@ -12,7 +12,7 @@ import type { ReachedMember, StoreConnector } from './store-reach.ts';
 
 const callTimeoutMs = 8000;
 const pauseMs = 200;
-/** The time limit for retries. The store accepts a learner only after 5 s of connection. */
+/** The time limit for retries. The store accepts a new learner only after its members have been connected for 5 s. */
 const defaultTimeoutMs = 30_000;
 /**
  * How long a learner may make no progress. It is long, because a learner shows no progress while it receives a
@@ -76,7 +76,7 @@ export class StoreAdmin {
     }
   }
 
-  /** Removes a member. `replica` is that member's own replica, which is tried last. */
+  /** Removes a member. `replica` is where that member runs; the request goes there only if the others fail. */
   async remove(ID: bigint, replica?: Placed): Promise<void> {
     try {
       await this.#call('MemberRemove', { ID }, replica);

@@ -52,8 +52,8 @@ export function checkCanLink({ config, fleet }: Layout): void {
 
 /**
  * Refuses settings that do not fit the machine or the existing cluster. It runs before the first write, so that a
- * failed attempt does not permanently record the cluster's ports. For an existing cluster, the runtime and network
- * checks run only if those settings change.
+ * failed attempt does not permanently record the cluster's ports. An existing cluster repeats the runtime and network
+ * checks only if those settings change or it gains nodes.
  */
 export async function checkConfig(layout: Layout, existing: Layout | undefined, say: ReportProgress): Promise<void> {
   const { config } = layout;

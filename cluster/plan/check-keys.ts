@@ -43,15 +43,15 @@ export async function adoptKeys(layout: Layout): Promise<void> {
 /** How long the lease is kept after a reload: long enough for the machine's other replicas to poll the file twice. */
 const siblingsMs = 10_000;
 /**
- * How long to wait for the lease. It is short, because only a new attempt notices that another replica of this machine
- * has admitted the keys meanwhile.
+ * How long to wait for the lease. Another replica of this machine may admit the keys meanwhile. Only a new attempt
+ * notices that, so the wait is short.
  */
 const turnMs = 2000;
 
 /**
  * Runs in a replica before its API server reloads the keys, and rejects while they are incompatible with those of the
- * other machines. Concurrent edits on two machines can each be compatible with the other's old keys but not with its
- * new ones, so the final check runs under the lease.
+ * other machines. Two machines may change their keys at once, and each change may fit only the other's old keys. So the
+ * final check runs under the cluster's change lease.
  */
 export async function admitReloadedKeys(layout: Layout, text: string): Promise<void> {
   const wanted = await keysInText(text);

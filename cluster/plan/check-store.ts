@@ -14,7 +14,7 @@ import { runningComponents } from '../processes/processes.ts';
 
 const askTimeoutMs = 10_000;
 const guide = 'docs/guides/standard-parts.md';
-/** Each cluster that has started has this key. */
+/** The store of every cluster that has ever started contains this key. */
 const firstKey = '/registry/namespaces/kube-system';
 const keysOfOwnStore = [
   'healReplicas',

@@ -32,7 +32,8 @@ async function askReplica(layout: Layout, replica: ReplicaPlace): Promise<Remote
 }
 
 /**
- * Asks the store and each replica. Needs a majority. A link passes `readTable`, which returns the table in the store.
+ * Asks the store for its members, and each replica for its status. Needs a majority. The link process passes
+ * `readTable`, which reads the table of machines from the store.
  */
 export async function observeMembers(given: Layout, readTable?: () => Promise<Machines>): Promise<ObservedMembers> {
   const listed = await new StoreAdmin(given).list();

@@ -31,7 +31,7 @@ export interface Observed {
   readonly unfinished: Work | undefined;
   /** the state of each component, including former nodes. Components without an entry are stopped */
   readonly processes: Readonly<Record<string, RunState>>;
-  /** the running components that an older version has started, and that cannot follow a change of the replicas */
+  /** the running components of a version too old to record its build. They cannot follow a change of the replicas */
   readonly older: readonly string[];
   /** the running components that were started from a different installation of Kuorum */
   readonly outdated: readonly string[];

@@ -76,7 +76,7 @@ function orderOfRemoval(observed: ObservedMembers, leaving: readonly string[]): 
       throw refusal(`without ${name}, the healthy replicas would be no majority. ${startAdvice(observed, down)}`);
     }
   }
-  // refuse if all voters are leaving: they run no API server, and get one again only after their member is removed
+  // refuse if all remaining voters are leaving: a leaving replica runs no API server until its member is replaced
   if (order.length > 0 && voters.every((name) => observed.roles[name] === 'leaves')) {
     throw refusal(
       `the replacement of ${voters.join(', ')} was interrupted. First finish it with \`kuorum up\` on its machine`,

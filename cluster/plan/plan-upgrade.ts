@@ -23,9 +23,9 @@ export interface UpgradePlanInput {
 }
 
 /**
- * Returns the steps that restart each component that runs a different build than this program. Pure. The replicas come
- * first, because kubelets must not be newer than API servers, and their leader is the last of them, so that the
- * leadership moves once. Stopped components stay down.
+ * Returns the steps that restart each component that runs a different build than this program. Pure. Replicas restart
+ * first, because kubelets must not be newer than API servers. The leader is the last replica to restart, so that the
+ * leadership moves only once. Stopped components stay down.
  */
 export function planUpgrade(layout: Layout, observed: Observed, wish: UpgradePlanInput): Plan {
   const { leader, reached = [], voting = [], allowsOutage } = wish;

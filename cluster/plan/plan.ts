@@ -19,11 +19,11 @@ export interface Plan {
   readonly steps: readonly Step[];
   /** warnings for the user: settings that need a restart, and nodes that stop without a drain */
   readonly notes: readonly string[];
-  /** the components that are stopped before the plan runs. If it fails, those that it has started are stopped again */
+  /** the components that were not running before the plan. If the plan fails, they are stopped again */
   readonly stopped: readonly string[];
   /** true if the cluster runs already, except for the components that the plan adds */
   readonly ranBefore: boolean;
-  /** the replicas of which a majority must start */
+  /** the voting replicas; a majority of them must start */
   readonly voters: readonly string[];
   /** true for the first start, where every failure is fatal, because there is no data to lose yet */
   readonly isNew: boolean;
@@ -74,8 +74,8 @@ function processSteps(layout: Layout, observed: Observed): Step[] {
 export const layoutDuring = (config: ClusterConfig, places = 0): Layout => layoutOf(config, placesOf(config, places));
 
 /**
- * Returns the running components that must stop. A fleet must restart for a new node count, which it reads only at its
- * start.
+ * Returns the running components that must stop. A fleet (many simulated nodes in one process) reads the node count
+ * only at its start, so it must stop if the count changes.
  */
 function surplusOf(layout: Layout, observed: Observed): string[] {
   const stays = (name: string): boolean =>

@@ -22,7 +22,7 @@ import { type Run, type RunOptions, skipTheRest } from './steps/step-kind.ts';
 import { type Step, kindOf, stepText } from './steps/steps.ts';
 
 const quiet = (): void => {};
-/** The key under which a start's outcome records a failed membership change. */
+/** The key in `outcome.faults` for a failed membership change. The other keys are names of components. */
 const membersFault = 'members';
 
 /** Gives `work` the state of a new run, and releases the lease and the connection afterwards. */
@@ -151,8 +151,8 @@ async function performStart({ steps, stopped, voters }: Plan, run: Run): Promise
 }
 
 /**
- * Performs the plan of a start. If the cluster does not work, stops the components that it has started, and rejects.
- * Otherwise resolves with a message for each faulty component, which names the next step.
+ * Performs the plan of a start. If the cluster does not work, stops the components that the plan has started, and
+ * rejects. Otherwise resolves with a message for each faulty component that tells the user what to do.
  */
 export async function runPlan(given: Layout, planned: Plan, options: RunOptions): Promise<readonly string[]> {
   const { wanted } = planned;

@@ -113,8 +113,8 @@ export interface ReplicaStatus extends ProcessStatus {
    */
   readonly healing: HealingStatus | null;
   /**
-   * why it cannot start with its data, and the command that repairs it (null if it heals automatically). Null without
-   * damage
+   * why it cannot start with its data, or null without damage. `repair` is the command that fixes it, or null if it
+   * heals automatically
    */
   readonly damage: { readonly cause: string; readonly repair: string | null } | null;
   /** a change of its member that is under way, or was interrupted; absent otherwise */

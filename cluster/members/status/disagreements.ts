@@ -32,9 +32,9 @@ export function keyConflict(own: KeyHashes, name: string, theirs: KeyHashes): st
 }
 
 /**
- * Returns why this machine must not change its keys from `before` to `wanted` now; undefined if it may. With `canWait`,
- * which a reload sets, no key may be dropped while another machine is unreachable. A start cannot wait, because all
- * other machines may be down.
+ * Returns why this machine must not change its keys from `before` to `wanted` now; undefined if it may. A reload sets
+ * `canWait`: then no key may be dropped while another machine is unreachable. A start cannot wait for the other
+ * machines, because all of them may be down.
  */
 export function keyChangeObstacle(
   before: KeyHashes,

@@ -18,8 +18,8 @@ export type NodeStep =
   | { readonly do: 'patch'; readonly name: string; readonly patch: object };
 
 /**
- * True for nodes that `kuorum up` runs. False for a kubelet that the user has started, whatever its name. Nodes of a
- * fleet have an empty volumes folder annotation.
+ * True for nodes that `kuorum up` runs. False for a kubelet that the user has started, whatever its name. The pattern
+ * allows an empty volumes folder for the nodes of a fleet (simulated nodes that share one process).
  */
 export const isManagedByUp = ({ metadata }: Node): boolean =>
   /^node-[1-9]\d*$/.test(metadata?.name ?? '') &&

@@ -77,7 +77,10 @@ const withoutReports = (node: StoredObject): StoredObject => ({
   status: undefined,
 });
 
-/** Returns the snapshot's node with the status that its kubelet reports now. Undefined if nothing else has changed. */
+/**
+ * Returns the snapshot's node with the status that its kubelet reports now. Undefined if only heartbeats have changed
+ * the node.
+ */
 function nodeWithStatus(now: StoredValue, before: StoredValue): StoredValue | undefined {
   const current = objectOf(now);
   const wanted = objectOf(before);

@@ -17,6 +17,6 @@ const accepts = (port: number): Promise<boolean> =>
 export async function balancerReadiness(port: number, pid: number | undefined): Promise<string | undefined> {
   if (!(await accepts(port))) return `port ${port} takes no connections`;
   const owner = portOwner(port);
-  // another program may be listening on the port, before the balancer has failed to open it
+  // another program may own the port, while the balancer has not yet tried to open it
   return owner === undefined || owner.pid === pid ? undefined : `${owner.command} listens on port ${port}`;
 }

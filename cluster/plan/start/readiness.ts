@@ -30,7 +30,7 @@ export async function nodeReadiness(client: KubeClient, name: string): Promise<s
   }
 }
 
-/** Checks the nodes of a fleet, except for halted ones. */
+/** Checks the simulated nodes that share one process (a fleet), except those that the user has stopped or paused. */
 async function fleetReadiness(layout: Layout, client: KubeClient): Promise<string | undefined> {
   try {
     const { items } = await client.resource<Node>(nodes).list({ resourceVersion: '0' });
@@ -43,8 +43,8 @@ async function fleetReadiness(layout: Layout, client: KubeClient): Promise<strin
 }
 
 /**
- * Returns a check for the components of a cluster that start together.
- * It tells why one is not ready, or returns undefined.
+ * Returns a readiness check for components that start together. The check resolves with the reason why a component is
+ * not ready, or with undefined.
  */
 export function readinessChecks(layout: Layout, client: KubeClient): (name: string) => Promise<string | undefined> {
   let isServed = layout.config.machines !== undefined; // other machines have API servers

@@ -27,9 +27,9 @@ async function pollUntil(isDone: () => boolean): Promise<boolean> {
 }
 
 /**
- * Waits briefly for a majority of the machines, and skips the remaining steps without one. A start must not wait long,
- * because someone may have to start the other machines by hand. The components become ready later, when a majority
- * answers.
+ * Waits briefly for a majority of the machines, and skips the remaining steps if none forms. A start must not wait
+ * long, because someone may have to start the other machines by hand. The components become ready later, when a
+ * majority answers.
  */
 export const waitForMajority: StepKind = {
   text: () => 'connect to a majority of the machines',

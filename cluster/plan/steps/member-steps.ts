@@ -172,8 +172,8 @@ export const remove: StepKind<Removal> = {
     const place = placeOf(layout, replica);
     const admin = new StoreAdmin(layout);
     const member = memberOf(await admin.list(), place);
-    // `kuorum up` starts replicas with the role `leaves`, because the others may need their vote. So a replica without
-    // intact data does not get that role: it must never vote again
+    // a replica with lost or damaged data must never vote again. So it does not get the role `leaves`: `kuorum up`
+    // starts replicas with that role, in case the others need their vote
     if (data !== 'elsewhere' && damage === undefined && !(replica in damagesOf(layout))) {
       setReplicaRole(layout, replica, 'leaves');
       await endClients(layout, replica);

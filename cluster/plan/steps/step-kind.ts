@@ -18,7 +18,7 @@ export interface RunOptions {
   readonly signal?: AbortSignal;
   /** how long disruption budgets may hold up a drain */
   readonly drainTimeoutMs?: number | undefined;
-  /** names the change for commands of other machines, which wait for it */
+  /** the name of this change, shown by commands on other machines while they wait for it */
   readonly what?: string;
   /** how long to wait for a change on another machine */
   readonly turnTimeoutMs?: number | undefined;
