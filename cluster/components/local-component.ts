@@ -110,7 +110,7 @@ async function namesPort(layout: Layout, log: Log): Promise<Part[]> {
   }
 }
 
-/** Loads the modules of a node. The build calls this once and stores the compiled code. */
+/** Loads the modules of a node. The build calls this once, to cache their compiled code. */
 export const loadNode = (): Promise<unknown> =>
   Promise.all([import('./node.ts'), import('../../node/kubelet/kubelet.ts')]);
 

@@ -106,8 +106,7 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
     nodeName: node.name,
     podCidr: node.podCidr,
     sharedVolumesFolder: join(layout.dataDir, 'node-volumes'),
-    // include the machine's key, so that a later machine with the same name is not assumed to have this machine's
-    // volumes
+    // include the machine's key: a later machine may reuse the name, but does not have these volumes
     sharedVolumesGroup:
       own?.isFirst === false ? `${own.name}-${Buffer.from(own.key, 'base64url').toString('hex', 0, 4)}` : undefined,
     labels: own && { [machineLabel]: own.name },

@@ -13,7 +13,7 @@ const periodMs = 3000;
 
 /**
  * True if a replica has exited because of damaged data, or if the replacement of its member (healing) is unfinished. A
- * new member that a user has stopped does not count, so that it stays down.
+ * replacement member that the user has stopped does not count, so that it stays down.
  */
 const hasWork = (layout: Layout): boolean =>
   layout.replicas.some(({ name, dir }) =>

@@ -116,8 +116,8 @@ function controllersAfter(started: Promise<void>, start: () => Promise<Part[]>):
 }
 
 /**
- * Returns the front proxy's settings. Empty if an older version created the cluster; the next `kuorum up` then adds
- * the certificate.
+ * Returns the front proxy's settings. Empty if an older version created the cluster; the next `kuorum up` then adds the
+ * certificate.
  */
 async function frontProxyOf(
   layout: Layout,

@@ -3,8 +3,8 @@ export const componentEnvironment = {
   // more threads, so that fsyncs do not queue behind the store's background writes
   UV_THREADPOOL_SIZE: '8',
   GRPC_VERBOSITY: 'NONE',
-  // this is glibc's default value. Unless it is set explicitly, each freed large buffer raises the threshold, and a
-  // replica keeps 15 MB more memory
+  // glibc's default, but setting it explicitly freezes it. Otherwise each freed large buffer raises the threshold, and
+  // a replica keeps 15 MB more memory
   MALLOC_TRIM_THRESHOLD_: '131072',
 };
 

@@ -12,7 +12,10 @@ import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { componentEnvironment, postponedCaCerts } from './component-environment.ts';
 import { ownBuild, ownProgram } from '../state/layout/own-program.ts';
 
-/** The record of a component's process in <data-dir>/run. No other process has to supervise it. */
+/**
+ * The record of a component's process in <data-dir>/run. Commands find the process by this file, so no supervisor is
+ * needed.
+ */
 interface RunFile {
   readonly pid: number;
   /** the start time, which distinguishes our process from a later one with the same pid */
@@ -135,7 +138,8 @@ export function programOf(layout: Layout, component: string): ComponentProgram {
       ...process.env,
       ...(other === undefined && (component === routerName || component.startsWith('node-')) && postponedCaCerts()),
       NOTIFY_SOCKET: undefined, // only `kuorum up` itself notifies systemd
-      // turn restarts off if components have individual environments, because the restarting process does not know them
+      // enables automatic restarts and healing. Off if components have individual environments, because the process
+      // that would restart them does not know those
       KUORUM_FRONT_HEALS: layout.environment === undefined ? '1' : undefined,
       ...layout.environment?.[component],
     },

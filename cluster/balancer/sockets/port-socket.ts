@@ -130,8 +130,8 @@ class OpenPorts {
   }
 
   /**
-   * Makes a port that is open on 127.0.0.1 listen on exactly these addresses.
-   * It ignores failures: the machine may have no IPv6, or another program may use the port there.
+   * Makes a port listen on exactly these addresses, unless it was requested for another address than 127.0.0.1. It
+   * ignores failures: the machine may have no IPv6, or another program may use the port there.
    */
   async #syncListeners({ wanted, servers }: OpenPort, addresses: readonly string[]): Promise<void> {
     if ((wanted.address ?? host) !== host) return;

@@ -20,9 +20,9 @@ kill $reader 2>/dev/null
 exit $code`;
 
 /**
- * Connects the outer network namespace, which all nodes route through, to this machine's network for UDP and ping,
- * which `outward-socket.ts` does not carry. It runs a userspace network program (pasta or slirp4netns), and restarts
- * that program whenever the namespace is recreated.
+ * Gives pods UDP and ping to outside networks; `outward-socket.ts` carries only TCP. All nodes route through the outer
+ * network namespace, which this class connects to this machine's network. It runs pasta or slirp4netns for that, and
+ * restarts the program whenever the namespace is recreated.
  */
 export class Uplink {
   readonly #layout: Layout;

@@ -23,7 +23,7 @@ import type { ControlLoopTask } from './task.ts';
 
 /**
  * The duration written into the Lease. It is long, because each renewal is a write on all replicas. Replicas detect a
- * dead holder sooner (see `ReplicaWitness`), so only other programs wait this long.
+ * dead holder sooner (see `ReplicaWitness`); only external candidates wait this long.
  */
 const writtenLeaseMs = 60_000;
 /**
@@ -95,7 +95,7 @@ const candidates: readonly Candidate[] = [
 
 /**
  * Campaigns for the Lease in the main thread, which is always responsive, and runs the control loop in a worker thread
- * while it holds the Lease. `servers` begins with the nearest.
+ * while it holds the Lease. `servers` lists the API servers, the nearest first.
  */
 async function campaign(
   { loop, user, lease }: Candidate,

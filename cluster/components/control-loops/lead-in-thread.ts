@@ -30,8 +30,8 @@ export interface ThreadOptions {
 }
 
 /**
- * Runs a control loop in a separate thread until `signal` ends its term, so that its computations never delay this
- * process' Raft heartbeats and API responses. Resolves when the thread has ended, and rejects if it ends by itself.
+ * Runs a control loop until `signal` aborts. The loop has its own thread, so that it never delays this process' Raft
+ * heartbeats and API responses. Resolves when the thread has ended, and rejects if it ends by itself.
  */
 export async function leadInThread(task: ControlLoopTask, signal: AbortSignal, options: ThreadOptions): Promise<void> {
   const { graceMs, log, file = builtThread() } = options;

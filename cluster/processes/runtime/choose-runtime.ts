@@ -60,9 +60,9 @@ export async function chooseRuntime(
 const noteFileOf = (node: NodePlace): string => join(node.dir, 'runtime-choice.json');
 
 /**
- * Chooses the runtime for a node's start, and saves it for `up` and `status`. A runtime behind a socket belongs to the
- * first node, because two kubelets would mistake each other's pods for their own.
- * If the node had real containers before, throws instead of simulating them.
+ * Chooses the runtime for a node's start, and saves it for `up` and `status`. Only the first node gets an external
+ * runtime (a CRI socket), because two kubelets would mistake each other's pods for their own. If the node had real
+ * containers before, throws instead of simulating them.
  */
 export async function runtimeForNode(
   layout: Layout,

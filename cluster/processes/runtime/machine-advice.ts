@@ -57,8 +57,8 @@ export function missingPrograms(machine: MachineFacts): MissingFeature | undefin
     ...missing.map(([program]) => `${program} is not installed`),
   ];
   const packages = [
-    // crun refuses hybrid cgroups (v1 mounted alongside v2). Installing the package runc would replace Docker's own
-    // runc, but a machine without any runc has no Docker
+    // crun refuses hybrid cgroups (v1 mounted alongside v2), so advise runc there. That package would replace Docker's
+    // runc, but this machine has no runc and so no Docker's own runc, but a machine without any runc has no Docker
     ...(hasRuntime ? [] : [hasCgroupV2(machine) ? 'crun' : 'runc']),
     ...missing.map(([, name]) => name),
     ...(isRoot || has('newuidmap') ? [] : ['uidmap']),

@@ -37,8 +37,8 @@ export interface TrialReport {
 const errorOf = (step: Promise<unknown>): Promise<string | undefined> => step.then(() => undefined, messageOf);
 
 /**
- * Tries an overlay mount. The layers' names are as long as those in the image store, because mount limits the length of
- * their list.
+ * Tries an overlay mount. mount limits the length of the list of layers, so the names here are as long as those in the
+ * image store.
  */
 async function mountLayers(inUserNamespace: boolean): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'layers-'));

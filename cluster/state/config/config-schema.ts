@@ -125,7 +125,7 @@ const runtimeWords: ReadonlyMap<string, string> = new Map([
   ['embedded', 'embedded'],
 ]);
 
-/** One of the words in any letter case, or a socket with or without its scheme. */
+/** One of `runtimeWords` in any letter case, or a socket with or without its scheme. */
 const runtime: Rule<string> = {
   fallback: 'auto',
   read(value) {

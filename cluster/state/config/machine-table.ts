@@ -1,5 +1,6 @@
 /**
- * A machine of a cluster that has several, or that has invited a second one. docs/internals/machines.md has the design.
+ * An entry in the table of machines. A cluster has this table from its first `kuorum invite`.
+ * docs/internals/machines.md has the design.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -20,8 +20,8 @@ const choiceOf: Readonly<Record<string, keyof Choices>> = {
 };
 
 /**
- * Returns the cluster's configuration with the keys that were added, changed or removed in its file since `before`.
- * Older versions did not record the file's keys; in that case, values that a flag may have set are kept.
+ * Applies the edits in cluster.yaml to the cluster's configuration. `before` has the file's values at the last start.
+ * Older versions did not record them; then values that a flag may have set are kept.
  */
 export function withEdits(existing: ClusterConfig, before: KeyValues | undefined, now: Description): ClusterConfig {
   const known = before ?? Object.fromEntries(Object.entries(now.given).filter(([key]) => key in choiceOf));
@@ -29,8 +29,8 @@ export function withEdits(existing: ClusterConfig, before: KeyValues | undefined
 }
 
 /**
- * Returns strings such as `--nodes 3 (the file has 2)` for the file's keys that are neither in effect nor overridden by
- * `choices`.
+ * Lists the keys for which an earlier command's flag still overrides the file, as in `--nodes 3 (the file has 2)`.
+ * Skips flags that `choices` passes again.
  */
 export function keptFromFlags(config: ClusterConfig, given: KeyValues, choices: Choices): string[] {
   const text = (value: unknown): string => String(value).replace(/^embedded$/, 'simulated');

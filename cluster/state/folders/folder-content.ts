@@ -42,7 +42,7 @@ export function isOurLog(folder: string): boolean {
   } finally {
     closeSync(file);
   }
-  // the magic bytes are enough if the header is damaged, because etcd's files begin with the length of a small record
+  // with a damaged header, the magic bytes suffice: etcd's files begin with a small record length, never with `KUOR`
   return decodeSegmentHeader(head) !== undefined || head.toString('latin1', 0, 4) === 'KUOR';
 }
 
