@@ -9,7 +9,7 @@ type ImportFile = (file: string) => Promise<{ default?: unknown }>;
 
 /**
  * Returns the function that imports a provider's file. The bundle cannot import files by itself, so a module in `bin`
- * does that. The path also works for threads, which run from `dist`, next to `bin`.
+ * does that. The path goes through `..`, so it also works for threads, whose program is in `dist`, next to `bin`.
  */
 function importer(program = process.argv[1] ?? ''): ImportFile {
   const path = join(dirname(program), '..', 'bin', 'import-provider.cjs');

@@ -15,7 +15,9 @@ export interface Protection<T extends KubeObject> {
    */
   readonly isOptional?: boolean;
   readonly isUsed: (object: T) => boolean | Promise<boolean>;
-  /** Returns further sources of changes. `due` returns the keys of the objects that need a check. */
+  /**
+   * Returns further sources of changes. `due` lists the keys of objects that may need to gain or lose the finalizer.
+   */
   readonly watches?: (due: (namespace?: string) => string[]) => Source[];
 }
 

@@ -98,7 +98,7 @@ export function reconciler<T extends KubeObject>(
       try {
         return await reconcile(object, key, signal, times.of(key));
       } finally {
-        // The object was deleted during the run, and the run may have stored new state for it since.
+        // If the object was deleted during the run, forget it again: the run may have stored new state for it.
         if (find(key)?.metadata?.uid !== object.metadata?.uid) forget(key);
       }
     },

@@ -122,7 +122,7 @@ export class RevisionHistory<O extends RevisionedOwner> {
     } catch (error) {
       if (!isAlreadyExists(error)) throw error;
       const existing = await this.#client.get(name, namespace);
-      // We created it and the cache does not show it yet, or another template has the same hash.
+      // Equal data: we created it, and the cache does not show it yet. Otherwise another template has the same hash.
       if (semanticEqual(existing.data, data)) return { revision: existing, collisionCount };
       return this.#create(owner, data, number, collisionCount + 1);
     }

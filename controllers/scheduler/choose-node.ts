@@ -19,7 +19,7 @@ export interface ChooseOptions {
   readonly random: Random;
   /** the first node to check; it changes, so that no node is always preferred */
   readonly startAt?: number;
-  /** pods of equal or higher priority without a node yet, which count on their nominated nodes */
+  /** nominated pods of equal or higher priority; the filters treat them as running on their nominated nodes */
   readonly expected?: readonly Nomination[];
   readonly filters?: readonly FilterPlugin[];
   readonly scores?: readonly ScorePlugin[];

@@ -41,7 +41,7 @@ export class Nominations {
       .map(({ info }) => info.pod);
   }
 
-  /** Returns nominations of pods with equal or higher priority, which count on their nominated nodes. */
+  /** Returns the nominations of other pods with equal or higher priority. This pod must leave room for them. */
   before(pod: Pod): Nomination[] {
     return [...this.#byUid.values()].filter(
       ({ info }) => info.pod.metadata?.uid !== pod.metadata?.uid && priorityOf(info.pod) >= priorityOf(pod),

@@ -23,7 +23,7 @@ export class PodFilter {
   /** copies of the nodes whose pods were hypothetically changed, by name */
   readonly #changed = new Map<string, NodePods>();
 
-  /** `expected` pods count on their nominated nodes */
+  /** The filters treat the `expected` pods as running on their nominated nodes. */
   constructor(
     pod: PodInfo,
     view: ClusterView,

@@ -28,7 +28,7 @@ export interface PodTraits {
 
 export type NamespaceLabels = (namespace: string) => Labels;
 
-/** The selectors `nothing` and `everything` both have no requirements, so they need different ids. */
+/** The selectors `nothing` and `everything` both have no requirements, so `empty` tells their ids apart. */
 const selectorId = (selector: LabelMatcher | undefined): readonly Requirement[] | boolean =>
   selector === undefined ? false : selector.requirements.length > 0 ? selector.requirements : selector.empty;
 
@@ -59,8 +59,8 @@ const valued = new Set<Requirement['operator']>(['=', '==', 'in']);
 const keyed = new Set<Requirement['operator']>(['exists', 'gt', 'lt']);
 
 /**
- * Returns the labels to index a selector by, from its most selective requirement.
- * Each matching pod has one of them. Returns [''] if no requirement demands a label.
+ * Returns the labels to index a selector by: the `key=value` pairs of one requirement, or else a required key. Each
+ * matching pod has one of them. Returns [''] if no requirement demands a label.
  */
 function labelsAskedFor({ requirements }: LabelMatcher): readonly string[] {
   const byValue = requirements.find(({ operator }) => valued.has(operator));

@@ -145,7 +145,8 @@ function roomsFor(
 }
 
 /**
- * Returns the storage capacity that the node can use for the claim; `unknown` if the driver does not report capacity.
+ * Returns the storage capacity that the node can use for the claim; undefined if it has none, and `unknown` if the
+ * driver does not report capacity.
  */
 export const freeCapacityOn = (node: Node, { rooms }: WaitingClaim): FreeCapacity | 'unknown' | undefined =>
   rooms === undefined ? 'unknown' : rooms.find(({ reaches }) => reaches.matches(node.metadata?.labels));

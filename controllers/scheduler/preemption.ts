@@ -105,7 +105,7 @@ export function ineligible({ pod }: PodInfo, view: ClusterView, nominated: strin
 
 export interface PreemptionOptions {
   readonly startAt?: number;
-  /** pods of equal or higher priority without a node yet, which count on their nominated nodes */
+  /** nominated pods of equal or higher priority; the filters treat them as running on their nominated nodes */
   readonly expected?: readonly Nomination[];
   readonly filters?: readonly FilterPlugin[];
   readonly bounds?: PreemptionBounds;

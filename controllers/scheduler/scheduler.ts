@@ -174,7 +174,7 @@ function podHandlers({ cache, waiting, nominations, loop, isOurs }: PodFollower)
       waiting.remove(pod);
       for (const { change, pod: other } of changes) loop.changed(change, other);
     } else if (isOurs(pod) && !pod.metadata?.deletionTimestamp && !isFinished(pod)) {
-      // An older version may arrive after the binding; ignore it, because the pod has a node.
+      // An assumed pod that no longer waits was just bound by us. Ignore this older version, which lacks the node.
       if (cache.isAssumed(uid) && !waiting.has(pod)) return;
       // keep the nominations of an earlier scheduler
       if (!waiting.has(pod) && pod.status?.nominatedNodeName) nominations.set(pod, pod.status.nominatedNodeName);
@@ -225,7 +225,7 @@ function followDevices(factory: InformerFactory, cache: ClusterCache, claims: Cl
     factory.informer<KubeObject>(ref).addHandlers({ added: changed, updated: changed, deleted: changed });
 }
 
-/** Groups wait in the queue as long as they exist and are ready. */
+/** Queues a pod group when enough of its pods exist, and removes a deleted group from the queue. */
 function followGroups(factory: InformerFactory, queue: SchedulingQueue, waiting: WaitingPods, loop: SchedulingLoop) {
   const changed = (group: PodGroup): void => {
     waiting.follow(keyOf(group));

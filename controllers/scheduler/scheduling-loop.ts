@@ -204,7 +204,7 @@ export class SchedulingLoop {
     const { cache, random, nominations, preemptor } = this.#options;
     const info = podInfoOf(pod);
     const profile = this.#profileOf(pod);
-    // a nominated pod cannot reuse the cached result of equivalent pods
+    // only a pod without a nomination may share a cached refusal with equivalent pods
     const isKnown = nominations.nodeOf(pod) === undefined;
     const state = `${cache.version} ${nominations.version} ${this.#changes}`;
     const known = isKnown ? this.#refusals.find(info, state) : undefined;
@@ -228,7 +228,7 @@ export class SchedulingLoop {
     const startAt = this.#startAt++;
     const options = { ...profile, random, startAt, expected: nominations.before(pod) };
     const outcome = await chooseWithExtenders(info, cache, extenders, options, log);
-    // it may have been deleted in the meantime
+    // the pod may have been deleted while we waited for the extenders
     if (!queue.has(pod.metadata?.uid ?? '')) return false;
     if (outcome.node !== undefined) return this.#place(info, outcome);
     const preemption =

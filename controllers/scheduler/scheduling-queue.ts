@@ -37,7 +37,7 @@ interface Entry {
   readonly addedMs: number;
   attempts: number;
   place: 'active' | 'backoff' | 'unschedulable' | 'in-flight' | 'gone';
-  /** the start of its unschedulable time, or the end of its backoff */
+  /** in `unschedulable`: when it was refused; in `backoff`: when its backoff ends */
   atMs: number;
   /** true if the object has changed while it was in flight */
   hasNews: boolean;

@@ -33,7 +33,7 @@ export function nodeAddress({ metadata, status }: Node, apiPort: number): string
 const assignedAddress = ({ status }: Service, net: string): string | undefined =>
   status?.loadBalancer?.ingress?.find(({ ip }) => ip?.startsWith(net))?.ip;
 
-/** True if another implementation serves the Service, although it names no class. */
+/** True if the status has a hostname or an address outside 127.0.0.0/8: another implementation serves the Service. */
 export const isForeign = ({ status }: Service): boolean =>
   status?.loadBalancer?.ingress?.some(({ ip, hostname }) => hostname !== undefined || !ip?.startsWith('127.')) === true;
 

@@ -9,7 +9,7 @@ export interface OpenPort {
   readonly listen: HostPort;
 }
 
-/** Ports to try in place of one that cannot be opened: 80 → 8080, 9080, 10080. */
+/** Ports to try in place of one that cannot be opened: 80 → 8080, 9080, 10080, 20080. */
 const highPorts = (port: number): number[] => [8000, 9000, 10_000, 20_000].map((more) => port + more);
 
 /**

@@ -93,7 +93,7 @@ export function attachDetachController(context: ControllerContext): Controller {
       const resource = client.resource(volumeAttachments);
       for (const { metadata } of attachments.list()) {
         const name = metadata?.name ?? '';
-        // leave the attachments of other programs alone
+        // a name without `csi-` belongs to another program's attachment
         if (wanted.has(name) || !name.startsWith('csi-') || metadata?.deletionTimestamp) continue;
         await ifFound(resource.delete(name));
       }

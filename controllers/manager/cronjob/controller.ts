@@ -70,7 +70,7 @@ class Schedules {
     return plan.waitMs === undefined ? undefined : { requeueAfterMs: plan.waitMs };
   }
 
-  /** Asks the server for active Jobs that are not in the cache, because they may be newer than the cache. */
+  /** Returns the uids of deleted Jobs in `status.active`. Asks the server, because the cache may lack a new Job. */
   async #goneOf(cronJob: CronJob, owned: readonly Job[]): Promise<Set<string>> {
     const known = new Set(owned.map(({ metadata }) => metadata?.uid));
     const gone = new Set<string>();

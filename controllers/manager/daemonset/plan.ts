@@ -122,8 +122,8 @@ function planReplacement(view: DaemonView, perNode: readonly Place[], mayMiss: n
 }
 
 /**
- * Creates a new pod beside each old one. On nodes that no longer accept new pods, the old pod is deleted when enough
- * others are available: this deletion never takes the number of available pods below the number of nodes that need one.
+ * Creates a new pod beside each old one. A node that no longer accepts new pods just loses its old pod. If that pod is
+ * available, it goes only while more than `desired` nodes have an available pod.
  */
 function planSurge(view: DaemonView, perNode: readonly Place[], maxSurge: number, desired: number): DaemonPlan {
   const isUp = isUpIn(view);

@@ -95,8 +95,8 @@ function shrink(
  */
 export function isScalingEvent(deployment: Deployment, all: readonly ReplicaSet[]): boolean {
   const active = all.filter(isActive);
-  // Several active sets mean that the strategy has changed from a rolling update to Recreate, which removes the old
-  // pods anyway.
+  // With Recreate, several sets are active only if the strategy was a rolling update before. Do not scale them:
+  // Recreate removes the old pods anyway.
   if (!isRollingUpdate(deployment) && active.length > 1) return false;
   return active.some((set) => {
     const desired = Number(set.metadata?.annotations?.[desiredReplicasAnnotation] ?? NaN);
@@ -119,7 +119,7 @@ export function planScale(
   if (isSaturated(deployment, newSet)) return old.filter(isActive).map((set) => ({ set, replicas: 0 }));
   if (!isRollingUpdate(deployment)) return [];
   const active = [...old, ...(newSet ? [newSet] : [])].filter(isActive);
-  // Wait for the set's next status, which triggers another sync.
+  // If a set's status is outdated, wait for its next status, which triggers another sync.
   return active.some(isBehind) ? [] : keepAvailable(deployment, planProportional(deployment, active));
 }
 

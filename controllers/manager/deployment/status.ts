@@ -156,7 +156,7 @@ export function rolloutStatus(
   });
   if (!hasProgressDeadline(deployment)) conditions = without(conditions, 'Progressing');
   else if (!(status.replicas === status.updatedReplicas && current?.reason === reasons.available)) {
-    // Scaling a complete Deployment is not a rollout, so its condition stays.
+    // The test above skips a Deployment whose rollout has completed: scaling it must not change the condition.
     if (isComplete(deployment, status)) {
       conditions = setCondition(conditions, progress('True', reasons.available, 'has successfully progressed.'), now);
     } else if (isProgressing(deployment.status ?? {}, status)) {

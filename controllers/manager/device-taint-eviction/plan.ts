@@ -30,7 +30,7 @@ export interface Eviction {
 type NamedDevice = Pick<DeviceRequestAllocationResult, 'driver' | 'pool' | 'device'>;
 
 /**
- * True if each of driver, pool and device that the rule's selector names matches.
+ * True if the device matches the rule's selector. A field that the selector omits matches any value.
  * A rule without a selector selects no device.
  */
 export function selects({ spec }: DeviceTaintRule, { driver, pool, device }: NamedDevice): boolean {
@@ -75,7 +75,7 @@ function dueMsOf(
   return isForever ? undefined : addedMs + Math.max(0, seconds) * 1000;
 }
 
-/** Merges the taints of all devices allocated to a claim. */
+/** Returns the earliest eviction that the taints of a claim's devices cause; undefined if they cause none. */
 function evictionOfClaim({ status }: ResourceClaim, view: DeviceView): Eviction | undefined {
   const rules = new Set<string>();
   let dueMs = Infinity;

@@ -44,7 +44,7 @@ class ServiceEndpoints {
   readonly #nodes: Lister<Node>;
   readonly #triggerTimes = new TriggerTimes();
   readonly #recorder: EventRecorder;
-  /** Services with `topology-mode: Auto` → why they have no hints, or '' */
+  /** for each Service with `topology-mode: Auto`: the reason why it has no hints, or '' if it has them */
   readonly #spread = new Map<string, string>();
 
   constructor(context: ControllerContext) {

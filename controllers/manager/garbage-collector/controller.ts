@@ -20,8 +20,8 @@ const workers = 10;
 /** the size of the cache of missing owners' uids; a uid is never reused, so entries stay valid */
 const absentOwnersMax = 1_000;
 /**
- * how long deletions wait for the first lists, as in kube-controller-manager, because the list of a kind may never
- * succeed
+ * The longest time that deletions wait for the first lists of all kinds, as in kube-controller-manager. The wait needs
+ * a limit, because the list of a kind may never succeed.
  */
 const syncMsMax = 30_000;
 const retryUnsynced = { requeueAfterMs: 200 };
@@ -138,7 +138,8 @@ class GarbageCollector {
     const ref = node.ref ?? this.#resolve(node.identity.apiVersion, node.identity.kind);
     const live = await this.#read(ref, node.identity.namespace, node.identity.name);
     if (live?.uid !== uid) {
-      // We looked for the virtual owner in only one dependent's namespace, so each dependent must check its own.
+      // A virtual node is an owner known only from references. We looked for it in only one dependent's namespace, so
+      // each dependent must check its own namespace.
       if (isVirtual) for (const dependent of node.dependents) this.#examine.enqueue(dependent);
       // The object is gone, and we missed the event.
       else this.#removed(uid);
@@ -146,8 +147,8 @@ class GarbageCollector {
     }
     if (!node.ref) return retryUnseen;
     if (node.isDeletingDependents) {
-      // If the monitors were not synced, the deletion started during the read above, and its event has queued the
-      // object again.
+      // `isSynced` is false here only if the foreground deletion began during the read above. In that case its event
+      // has queued the object again.
       if (isSynced) await this.#deleteDependentsFirst(node, ref, live);
       return;
     }
@@ -207,7 +208,7 @@ class GarbageCollector {
     } catch (error) {
       // If we know the kind but this API server has no path for it yet, a 404 does not prove that the owner is gone.
       const isKnown = this.#monitors.refOf(apiVersionOf(ref), ref.kind) !== undefined;
-      // For a cluster-scoped dependent, the namespace of a namespaced owner is unknown.
+      // A namespaced owner of a cluster-scoped dependent has no known namespace, so no server has a path for it.
       const hasPath = !ref.namespaced || namespace !== '';
       if (isNotFound(error) && !(isKnown && hasPath && isPathNotFound(error))) return undefined;
       throw error;
@@ -262,7 +263,8 @@ class GarbageCollector {
       'deleting an object whose owners are gone',
     );
     try {
-      // Include the resource version, so that an object that just got a new owner is not deleted.
+      // Include the resource version, so that an object that just got a new owner is not deleted. Foreground deletion
+      // omits it, because `#breakCycle` may have just changed the object.
       const preconditions = propagationPolicy === 'Foreground' ? { uid } : { uid, resourceVersion };
       await this.#clientOf(ref).delete(name, namespace, { propagationPolicy, preconditions });
     } catch (error) {

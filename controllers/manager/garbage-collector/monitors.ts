@@ -56,7 +56,8 @@ export class Monitors {
     const { resources, failures } = await discoverResources(this.#client, signal);
     signal.throwIfAborted();
     const found = new Map<string, DiscoveredResource>();
-    // drop versions that are no longer served, because their 404 would look like a missing owner
+    // Start empty, because a 404 from a version that is no longer served would look like a missing owner. After a
+    // partial discovery, keep the old entries.
     this.#refs = new Map(failures.length > 0 ? this.#refs : []);
     for (const resource of resources) {
       this.#refs.set(`${apiVersionOf(resource)}|${resource.kind}`, resource);

@@ -81,7 +81,10 @@ const hasScaledToZero = ({ status }: HorizontalPodAutoscaler): boolean =>
 const canMeasureWithoutPods = ({ spec }: HorizontalPodAutoscaler): boolean =>
   spec?.metrics?.some(({ type }) => type === 'Object' || type === 'External') === true;
 
-/** Zero replicas mean that a user has paused the target, unless the autoscaler did it. */
+/**
+ * Zero replicas mean that a user has paused the target, unless the autoscaler scaled it to zero and can scale it up
+ * again: by `minReplicas`, or by a metric that needs no pods.
+ */
 const isPaused = (autoscaler: HorizontalPodAutoscaler, scale: Scale): boolean =>
   currentOf(scale) === 0 &&
   !(hasScaledToZero(autoscaler) && (minReplicasOf(autoscaler) !== 0 || canMeasureWithoutPods(autoscaler)));

@@ -21,7 +21,7 @@ export interface Accounting {
   readonly status: JobStatus;
   /** pods that lose their finalizer once the status is written */
   readonly release: readonly Pod[];
-  /** more pods have ended than the status can list at once, so the Job is not finished yet */
+  /** true if more pods have ended than the status can list at once; then the Job must not finish yet */
   readonly isPartial: boolean;
 }
 

@@ -35,7 +35,7 @@ export const interimCondition = { Complete: 'SuccessCriteriaMet', Failed: 'Failu
 
 const failure = (reason: string, message: string): Verdict => ({ outcome: 'Failed', reason, message });
 
-/** Decides if the Job ends, even if pods still run. The decision of an earlier sync stays. */
+/** Returns a verdict if the Job must end, even while pods still run. A verdict from an earlier sync is final. */
 export function verdictOf(view: JobView): Verdict | undefined {
   const { job, pods, succeededIndexes } = view;
   for (const outcome of ['Complete', 'Failed'] as const) {

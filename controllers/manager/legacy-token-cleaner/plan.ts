@@ -23,8 +23,7 @@ export interface TokenUse {
 
 /**
  * Decides what happens to a token Secret that Kubernetes before 1.24 generated. It is invalidated after `periodMs`
- * without use, and deleted after another such period. Service accounts list generated Secrets, but not those that users
- * created.
+ * without use, and deleted after another such period. A Secret counts as generated if its service account lists it.
  */
 export function planTokenCleanup(secret: Secret, use: TokenUse): 'keep' | 'invalidate' | 'delete' {
   const { creationTimestamp, deletionTimestamp, labels, name } = secret.metadata ?? {};

@@ -17,7 +17,7 @@ import { isOurs, planProvision, planRemoval, removerOf } from './plan.ts';
 /** The delay before a refused claim is retried. It may succeed later, for example when a node has joined. */
 const refusedRetryMs = 60_000;
 
-/** Asks the node to delete a folder, or removes that request. */
+/** With 'remove', asks the node to delete the volume's folder. With null, removes that request. */
 const markAt = (client: KubeClient, node: string, volume: string, value: 'remove' | null): Promise<unknown> =>
   ifFound(
     client.resource(nodes).patch(node, 'merge', { metadata: { annotations: { [removalAnnotation(volume)]: value } } }),

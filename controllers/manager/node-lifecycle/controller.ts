@@ -81,7 +81,7 @@ class NodeMonitor {
       silent.push({ node: marked, silentMs });
       return marked;
     });
-    // Decide before the nodes change, so that each gets all of its taints at once.
+    // Plan the evictions before writing the new conditions, so that each node gets all of its taints in one update.
     const plan = planEvictions({
       nodes: all,
       budgets: this.#budgets,

@@ -83,8 +83,8 @@ export function persistentVolumeController(context: ControllerContext): Controll
       const claimBefore = claim && claims.get(name, namespace);
       if (claim && claimBefore) await write(client, persistentVolumeClaims, claimBefore, claim);
     } catch (error) {
-      // If the object is gone, the watch reports that.
-      // After a conflict, the watch event may have arrived already, so the queue must retry.
+      // A deleted object needs no retry, because the watch reports it. A conflict needs one, because its watch event
+      // may have arrived already.
       if (isNotFound(error)) return;
       throw error;
     }

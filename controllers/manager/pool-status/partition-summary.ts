@@ -71,7 +71,7 @@ function partitionsOf(
 /**
  * Counts the partitions of each type, and how many of them can still be allocated, given the devices in use. A slice
  * names the device attribute that holds the partition type; `fallback` is the attribute for pools whose slices name
- * none. Returns the problem if there is one, and undefined for a pool without types.
+ * none. Returns an error message if they cannot be counted, and undefined for a pool without types.
  */
 export function partitionSummary(
   pool: DevicePool,

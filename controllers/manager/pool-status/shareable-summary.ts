@@ -10,7 +10,7 @@ const capacityOf = ({ capacity = {} }: Device): QuantityList =>
 
 /**
  * Adds up the capacity of the devices that several claims can share.
- * Returns the problem if there is one, and undefined without such devices.
+ * Returns an error message if they have too many capacity keys, and undefined if the pool has no such devices.
  */
 export function shareableSummary({
   driver,

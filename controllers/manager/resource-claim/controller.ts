@@ -72,7 +72,7 @@ class PodClaims {
   readonly #podClient: ResourceClient<Pod>;
   readonly #claimClient: ResourceClient<ResourceClaim>;
   readonly #recorder: EventRecorder;
-  /** claims that we created and the cache does not show yet, by the uid of their pod and the entry */
+  /** the names of claims that we created, which the cache may not show yet, by `podUid/entryName` */
   readonly #created = new Map<string, string>();
   /** the uids of pods whose deletion we have seen, so that we need not ask the server about them */
   readonly #gone = new Set<string>();
@@ -122,8 +122,8 @@ class PodClaims {
   }
 
   /**
-   * Finds or creates the claim for a pod's entry. Returns its name if the pod's status needs it, and otherwise
-   * undefined.
+   * Finds or creates the claim for an entry of the pod's `spec.resourceClaims`. Returns the claim's name if it must be
+   * written to the pod's status, and otherwise undefined.
    */
   async #ensureClaim(pod: Pod, entry: PodResourceClaim): Promise<string | undefined> {
     const known = claimOfEntry(pod, entry);

@@ -27,7 +27,7 @@ import {
 import { isWanted, ordinalOf, planPods, revisionOf, statefulSetStatus } from './plan.ts';
 import type { SetView, Step } from './plan.ts';
 
-/** the delay before we check again a claim that still belongs to an earlier pod */
+/** the delay before the next sync while a claim still belongs to an earlier pod */
 const claimWaitMs = 1000;
 
 /** Maintains the numbered pods of StatefulSets, each with its own claims. */

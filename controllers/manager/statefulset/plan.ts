@@ -70,7 +70,7 @@ const revisionFor = ({ set, current, update }: SetView, ordinal: number): string
 
 /**
  * Plans the deletion of surplus pods, the highest ordinal first.
- * An ordered set deletes that pod only if it is healthy, or is the unhealthy surplus pod with the lowest ordinal.
+ * An ordered set deletes only the highest one, and waits if both that pod and a lower surplus pod are unhealthy.
  */
 function planSurplus(set: StatefulSet, surplus: readonly Pod[], isUp: (pod: Pod) => boolean): Step[] {
   const stay = surplus.filter((pod) => !isLeaving(pod));

@@ -18,8 +18,9 @@ export const noExecuteTaints = (node: Node | undefined): Taint[] =>
 
 /**
  * The time (ms since 1970) at which the pod must be evicted; undefined if it may stay. `seenMs` replaces a missing
- * `timeAdded`. A pod without a toleration is evicted now. Otherwise the shortest `tolerationSeconds` counts, from when
- * the taint was added, or from the pod's arrival if that is later, so that replacements are not evicted at once.
+ * `timeAdded`. A pod without a toleration is evicted now. Otherwise it stays for its shortest `tolerationSeconds`. That
+ * time starts when the taint was added or when the pod was scheduled, whichever is later, so that replacements are not
+ * evicted at once.
  */
 export function evictionTimeMs(
   pod: Pod,

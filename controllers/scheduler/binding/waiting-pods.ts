@@ -17,7 +17,7 @@ export interface WaitingPodsOptions {
 /** Pods without a node. A single pod is queued on its own. A pod group is queued as a whole once it is ready. */
 export class WaitingPods {
   readonly #options: WaitingPodsOptions;
-  /** by group and uid, in the order of their arrival; also those that are being bound */
+  /** the waiting pods of each group, by uid, in the order of their arrival; includes pods that are being bound */
   readonly #members = new Map<string, Map<string, Pod>>();
 
   constructor(options: WaitingPodsOptions) {

@@ -54,8 +54,8 @@ function chosenAt(everywhere: readonly Choice[], { enabled, disabled }: PluginSe
 }
 
 /**
- * Extension points that are turned on and off through another point: a filter plugin also runs its preFilter, and an
- * enabled plugin also reserves and binds.
+ * Extension points that a file cannot change, each with the point to use instead. For example, a plugin that is enabled
+ * at `filter` also runs its preFilter.
  */
 const coveredBy: Readonly<Record<string, string>> = {
   preFilter: 'filter',
@@ -112,7 +112,7 @@ const percentMax = 100;
 
 /**
  * Settings from the top level of the file, which apply to all profiles.
- * `name` is empty if each profile must set its own.
+ * `name` is the default `schedulerName`; it is empty if each profile must set its own.
  */
 export interface ProfileDefaults {
   readonly name: string;

@@ -197,9 +197,9 @@ export class ClaimBinder implements ReservePlugin {
   }
 
   /**
-   * Returns a function that frees the devices of a claim that no other pod uses and that is unavailable on at least one
-   * of `nodes`, so that the next attempt finds other devices. A leftover claim for extended resources is deleted
-   * instead. Returns undefined if there is nothing to free.
+   * Returns a function that deallocates one of the pod's claims, so that the next attempt finds other devices. It picks
+   * a claim that no other pod uses and that is unavailable on at least one of `nodes`. If an earlier attempt left a
+   * claim for extended resources, the function deletes that claim instead. Undefined if there is nothing to free.
    */
   freeFor({ pod, requests }: PodInfo, nodes: readonly NodeInfo[]): (() => Promise<void>) | undefined {
     const wanted = podDevices(pod, requests, this.#devices);

@@ -25,7 +25,7 @@ export class PoolCounters {
     const left = this.#leftOf(pool);
     const uses = usesOf(device);
     for (const [name, amount] of uses) left.set(name, subtractQuantities(left.get(name) ?? zeroQuantity, amount));
-    // nothing more is allocated from a pool that is already overcommitted
+    // check all counters, not only this device's, so that an overcommitted pool allocates nothing more
     if ([...left.values()].every((amount) => compareQuantities(amount, zeroQuantity) >= 0)) return true;
     this.#add(left, uses);
     return false;

@@ -101,7 +101,7 @@ const inOrder = (a: DevicePool, b: DevicePool): number =>
 
 /** All devices of the cluster, as drivers have published them. */
 export class OfferedDevices {
-  /** slices of one node by its name, and the others under '' */
+  /** slices by their `nodeName`; those without one are under '' */
   readonly #byNode: ReadonlyMap<string, readonly ResourceSlice[]>;
   readonly #byPool: ReadonlyMap<string, readonly ResourceSlice[]>;
   readonly #newest: ReadonlyMap<string, readonly ResourceSlice[]>;

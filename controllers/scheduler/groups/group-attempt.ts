@@ -47,8 +47,8 @@ export function* attemptGroup(
 }
 
 /**
- * Returns the message for a pod's status after a failed attempt. It includes the result of the search for victims,
- * `preemption`.
+ * Returns the message for a pod's status after a failed attempt. For a pod that had found a node, it includes
+ * `preemption`, the result of the search for victims.
  */
 export function refusalOf(
   pod: PodInfo,

@@ -6,7 +6,7 @@ import type { CountedResource, ScoringStrategy, WeightedResource } from './resou
 interface Need {
   readonly name: string;
   readonly amount: number;
-  /** true if devices provide the resource on nodes that do not have it themselves */
+  /** true if a DeviceClass provides the resource; then a node need not list it as allocatable */
   readonly isOfDevices: boolean;
 }
 type Needs = readonly Need[];
