@@ -3,9 +3,9 @@ import { createProgram } from './program.ts';
 const endQuietly = (): never => process.exit(0);
 
 /**
- * Prints help texts and versions from a small bundle (dist/help.cjs), which starts faster than the full program. Every
- * `import()` fails there. So a command that has to run, or that throws, ends before any side effect, and this returns
- * false. The full program then parses the same arguments again.
+ * Prints help texts and versions from a small bundle (dist/help.cjs), which starts faster than the full program. Any
+ * other command fails there at its first `import()`, before it has a side effect. After any error this returns false,
+ * and the full program parses the same arguments again.
  */
 export async function printHelp(argv: readonly string[]): Promise<boolean> {
   process.stdout.on('error', endQuietly); // `kuorum up --help | head -1` closes the pipe

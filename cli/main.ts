@@ -16,7 +16,7 @@ export async function main(argv: readonly string[]): Promise<void> {
 
 // hide deprecation warnings, because users cannot fix the libraries that cause them
 process.noDeprecation = true;
-// `kuorum logs front | head` closes the pipe. Commands that must continue without a reader handle this event themselves
+// `kuorum logs front | head` closes the pipe. Commands that must keep running then add their own listener
 process.stdout.on('error', () => {
   if (process.stdout.listenerCount('error') === 1) process.exit(0);
 });

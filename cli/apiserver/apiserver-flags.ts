@@ -274,7 +274,7 @@ export const apiserverFlagGroups: readonly FlagGroup[] = [
 
 export const apiserverFlags: readonly TableFlag[] = apiserverFlagGroups.flatMap(({ flags }) => flags);
 
-/** Lists whose items may contain commas. Each occurrence of the flag is one item. */
+/** List flags whose items may contain commas. Each occurrence of the flag is one item. */
 export const repeatedFlags: ReadonlySet<string> = new Set([
   'service-account-key-file',
   'service-account-issuer',

@@ -151,7 +151,7 @@ function registerSelfParsing(program: Command, { name, hidden, text, help, versi
   });
 }
 
-/** Loads the modules of all components. The build calls this once and stores the compiled code. */
+/** Loads the modules of all components. The build calls this once, to cache their compiled code. */
 async function loadComponents(): Promise<void> {
   await import('../../cluster/components/local-component.ts');
   await import('../../cluster/components/replica.ts');

@@ -37,7 +37,8 @@ export async function deleteCluster(folder: string, printsResult = true): Promis
   const projects = [folder, originOf(dataDir).links ?? folder].filter(
     (each) => linkTarget(each) !== undefined && isSameFile(resolveDataDir(each), dataDir),
   );
-  // a halted machine may be a copy of another one, so do not advise removing its name from the cluster
+  // a machine that the cluster has told to stay down may be a copy of another one. Do not advise removing its name,
+  // which would remove the original
   const isHalted = haltOf(dataDir) !== undefined;
   const { config } = await withClusterLock(dataDir, async () => {
     const layout = loadStateOrDefaults(dataDir);

@@ -23,7 +23,7 @@ export interface RunOptions {
   readonly record?: string;
 }
 
-/** Returns the default recording path. Each user has one, which the next failure overwrites. */
+/** Returns the default recording path. Each user has one such file, and the next failed run overwrites it. */
 function defaultFile(): string {
   const uid = process.getuid?.() ?? 0;
   const file = join(tmpdir(), `kuorum-failed-run-${uid}.tgz`);

@@ -59,8 +59,8 @@ async function listenForDashboard({ layout }: Cluster): Promise<void> {
 }
 
 /**
- * Shows the cluster's state until this process is interrupted, or another command has stopped the cluster.
- * On a terminal it redraws one line; elsewhere it prints a line when more than the revision has changed.
+ * Shows the cluster's state until this process is interrupted, or another command has stopped the cluster. On a
+ * terminal it redraws one line; elsewhere it prints a line whenever something other than the revision changes.
  */
 async function watchStatus(cluster: Cluster, signal: AbortSignal, isService: boolean): Promise<void> {
   const progress = new ProgressLine();

@@ -108,8 +108,8 @@ function failureText(error: unknown, replicas: Scope['more'] = []): string {
 }
 
 /**
- * Lists the kinds that could not be read, but only those that often have problems or that failed for a reason other
- * than permissions. (`-o json` includes all unread kinds.)
+ * Lists the kinds that could not be read. It leaves out kinds that the user may not read, unless they often have
+ * problems (`mainKinds`). `-o json` lists all unread kinds.
  */
 function gapsText({ unread }: Reading, { namespace, uid }: Scope): string {
   const matters = ({ kind, reason }: Reading['unread'][number]): boolean => {

@@ -81,8 +81,8 @@ function apiserverOptions(
   for (const { level, fields, text } of settings.notices) log[level](fields, text);
   const before: Readonly<Record<string, unknown>> = { ...serverSettings(readApiserverFlags(own), log) };
   const changed = Object.entries(serverSettings(settings, log, admitKeys)).filter(([name, value]) =>
-    // two Egress objects never compare equal. So unless the flag is set, keep the cluster's Egress, which can reach the
-    // nodes
+    // two Egress objects never compare equal, so check the flag. Without it, keep the cluster's own Egress, which can
+    // reach the nodes
     name === 'egress' ? settings.given.has('egress-selector-config-file') : !isDeepStrictEqual(value, before[name]),
   );
   return Object.fromEntries(changed);

@@ -102,8 +102,8 @@ export async function kubeletClient(
 }
 
 /**
- * Returns the kubelet's serving certificate, which the cluster signs.
- * The server uses `own` until the request is approved.
+ * Returns the kubelet's serving certificate, which the cluster signs. The server uses the self-signed pair `own` until
+ * the signing request is approved.
  */
 export async function servingCertificate(
   values: FlagValues,

@@ -54,8 +54,8 @@ function textOf(key: string, value: unknown, type: string | undefined): string |
 }
 
 /**
- * Reads a configuration file as flags: etcd's names at the top level, and its sections for TLS.
- * Throws a UserError that names file and key, also for unknown keys, which etcd ignores.
+ * Reads a configuration file as flags: etcd's names at the top level, and its sections for TLS. Throws a UserError that
+ * names the file and the key. Unlike etcd, it also refuses unknown keys.
  */
 export function readConfigFile(path: string, typeOf: (name: string) => string | undefined): GivenFlag[] {
   let content: unknown;

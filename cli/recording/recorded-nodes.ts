@@ -14,7 +14,7 @@ export interface LogQuery {
 }
 
 /**
- * Selects lines of a log whose lines begin with their time, as a kubelet does. `queryOf` converts `sinceSeconds` to
+ * Filters a log as a kubelet does. Each line of `text` begins with its timestamp. `queryOf` converts `sinceSeconds` to
  * `sinceTime`, counting back from the time of the recording.
  */
 export function selectLines(text: string, { timestamps, tailLines, sinceTime, limitBytes }: LogQuery): string {

@@ -17,8 +17,8 @@ export const unitMark =
   '# Written by `kuorum service install`, which overwrites changes. Use `systemctl edit` for yours.';
 
 /**
- * Escapes the value of a setting that takes the rest of its line. systemd expands specifiers such as %h in all
- * settings.
+ * Escapes a value that needs no quotes, because its setting takes the rest of the line. systemd expands specifiers such
+ * as %h in all settings.
  */
 function plain(text: string): string {
   if (/\p{Cc}/u.test(text)) throw new UserError(`a unit cannot contain control characters: ${JSON.stringify(text)}`);

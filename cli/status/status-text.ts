@@ -125,7 +125,7 @@ export function statusText(status: ClusterStatus): string {
     return line.replace(` ${health} `, () => ` ${(healthColors[health] ?? String)(health)} `);
   });
   const { fleet } = status;
-  // a fleet has thousands of nodes, so show only those with problems
+  // a fleet can simulate thousands of nodes, so show only those with problems
   const shown = fleet === undefined ? status.nodes : status.nodes.filter(isTroubled).slice(0, troubledMax);
   const nodeRows = [
     ['NODE', 'READY', 'RUNTIME', 'PROCESS', 'PID', 'MEMORY'],

@@ -21,7 +21,9 @@ export interface CurrentUsage {
 export const lastOf = (values: UsageValues): number | undefined =>
   values.findLast((value) => value !== null) ?? undefined;
 
-/** True if the newest value is at most a minute old, which means that the node or pod still runs. */
+/**
+ * True if there is a value from the last minute or the last two periods, which means that the node or pod still runs.
+ */
 const isPresent = ({ cpuCores }: UsageRow, periodSeconds: number): boolean =>
   cpuCores.slice(-Math.max(2, Math.ceil(60 / periodSeconds))).some((value) => value !== null);
 

@@ -175,8 +175,8 @@ export const componentsOf = (layout: Layout): string[] => [
 ];
 
 /**
- * True if the cluster created this file or folder in its data directory, also for former nodes and for
- * replicas' old data that was moved aside. All other files belong to the user.
+ * True if the cluster created this entry of its data directory. That includes the folders of former nodes, and old
+ * replica data that was moved aside. All other files belong to the user.
  */
 export const isOfCluster = (name: string): boolean =>
   /^((cluster|membership|healed|unfinished|merged|origin)\.json|kubeconfig|scheduler-config\.yaml)(\.\d+\.tmp)?$/.test(

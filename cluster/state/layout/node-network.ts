@@ -7,9 +7,8 @@ export const prefersOci = ({ config, dataDir }: Pick<Layout, 'config' | 'dataDir
   config.nodes.runtime === 'oci' || (config.nodes.runtime === 'auto' && autoRuntimeOf(dataDir) === 'oci');
 
 /**
- * True if nodes may have their own network, which this machine reaches only through the balancer. (The balancer also
- * routes to nodes with simulated pods.) Only Linux has such nodes. In a cluster of several machines, another machine
- * may always have them.
+ * True if nodes may have their own network namespaces, which this machine reaches only through the balancer. Only Linux
+ * has such nodes. A cluster of several machines always counts, because another machine may have them.
  */
 export const hasNodeNetwork = (layout: Pick<Layout, 'config' | 'dataDir'>): boolean =>
   hasProc && (layout.config.machines !== undefined || (layout.config.nodes.count > 0 && prefersOci(layout)));

@@ -41,7 +41,7 @@ interface StateFile {
   readonly config: StoredConfig;
   /** replicas that have ever had a log; absent if an older version created the cluster */
   readonly started?: readonly string[];
-  /** true if the replicas' stores come from a backup, so that each had one before its first start */
+  /** true if the replicas' stores come from a backup, so each replica had a store before its first start */
   readonly restored?: boolean;
   /** the runtime that `nodes.runtime: auto` prefers; absent means containerd, as in older versions */
   readonly auto?: AutoRuntime;

@@ -51,7 +51,7 @@ export interface Validity {
 
 /**
  * Returns a new certificate's validity period. This machine's clock may be wrong, so the period starts no later than
- * that of `replaced`, and also ends no earlier if `replaced` is not valid yet.
+ * that of the `replaced` certificate. If that one is not valid yet, the period also ends no earlier.
  */
 function validity(days: number, replaced?: Validity): { notBefore: Date; notAfter: Date } {
   const now = machineTimeMs(systemClock);

@@ -11,8 +11,8 @@ import type { KeyPair, Subject, Validity } from './certificate.ts';
 const caDays = 3650;
 
 /**
- * There are three CAs, because clients of the API server must not have access to the store, and only the API servers
- * may pass a request's user on to an extension API server.
+ * The store and the front proxy each have their own CA. So clients of the API server can neither access the store, nor
+ * pass a user's identity on to an extension API server.
  */
 const caNames = ['ca', 'etcd-ca', 'front-proxy-ca'] as const;
 export type CaName = (typeof caNames)[number];

@@ -16,7 +16,7 @@ import { hasLostProject, originOf } from './origin.ts';
 
 const ignoreAll = '# The files of a Kuorum cluster\n*\n';
 
-/** Hides the folder from git, unless it also has the user's files. With `isOwn`, hides it in any case. */
+/** Hides the folder from git. A folder that also has the user's files is hidden only with `isOwn`. */
 export function ignoreInGit(folder: string, isOwn: boolean): void {
   const file = join(folder, '.gitignore');
   if (existsSync(file)) return;
