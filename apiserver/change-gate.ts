@@ -21,7 +21,7 @@ const watchersCatchUpMs = 20;
 const cachesCatchUpMs = 5_000;
 
 const changingVerbs: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
-/** The gate ignores Leases, which are heartbeats, and reviews and tokens, which are not stored. */
+/** The groups of reviews, which are not stored. The gate also ignores tokens, and Leases, which are heartbeats. */
 const unstoredGroups: ReadonlySet<string> = new Set(['authentication.k8s.io', 'authorization.k8s.io']);
 
 const changesObjects = (info: RequestInfo): boolean =>

@@ -107,9 +107,9 @@ async function answerRoute(routes: RouteTable, ctx: RequestContext): Promise<voi
 
 /**
  * True for a request for a Namespace object.
- * `/api/v1/namespaces/x` counts as inside the namespace x, so that administrators of x may use it.
- * Paths such as `…/x/namespaces/y` and lists below x do not qualify, because they would expose other namespaces. A list
- * with the field selector `metadata.name=x` also has the name x, so requests with a selector are excluded.
+ * `/api/v1/namespaces/x` has both the name and the namespace x, so that administrators of x may use it. The path
+ * `…/x/namespaces/y` and the list `…/x/namespaces` must not pass, because they would expose other namespaces. That list
+ * gets the name x from a field selector `metadata.name=x`, so requests with a selector do not pass either.
  */
 const isNamespaceItself = ({ group, resource, namespace, name, fieldSelector }: RequestInfo): boolean =>
   group === '' && resource === 'namespaces' && name === namespace && fieldSelector === undefined;

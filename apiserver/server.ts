@@ -71,7 +71,8 @@ const readyPollMs = 100;
 
 async function connectToMembers(options: ApiServerOptions, log: Log): Promise<EtcdClient> {
   const { etcdServers: servers, currentEtcdServers: current, etcdTls: tls, ownMember, egress } = options;
-  // a member in this process cannot be restored to older data while this server runs, so it needs no check
+  // The history check detects a store that was restored to older data. A member in this process cannot be restored
+  // while this server runs, so it needs no check.
   const checksHistory = ownMember === undefined;
   const proxy = egress?.proxyTo('etcd');
   const client = new GrpcEtcdClient({ servers, current, tls, ownMember, proxy, log, checksHistory });

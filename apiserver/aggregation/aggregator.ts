@@ -30,8 +30,7 @@ const requestTimeoutMs = 5_000;
 /** the size limit of a discovery response, enough for thousands of resources */
 const answerBytesMax = 4 * 1024 * 1024;
 /**
- * the identity under which this server reads other servers' discovery: an administrator, so that other servers show all
- * their resources
+ * the user as whom we read other servers' discovery: an administrator, so that they show all their resources
  */
 const ownUser = { name: 'system:kube-aggregator', groups: ['system:masters'] };
 

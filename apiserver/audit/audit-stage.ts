@@ -51,7 +51,7 @@ export const auditStage =
     if (!record.stage('RequestReceived')) throw newInternalError('failed to store audit event');
     ctx.reply.observe?.((code, contentType, body) => {
       record.answered(code, contentType, body);
-      // a streamed response may last indefinitely, so record its start too
+      // a response without `body` is a stream, which may last indefinitely, so record its start too
       if (body === undefined) record.stage('ResponseStarted');
     });
     try {

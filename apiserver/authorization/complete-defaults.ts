@@ -1,5 +1,5 @@
 /**
- * Adds missing rules to default roles of an earlier version:
+ * Adds missing rules to the default roles that an earlier version has stored:
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#auto-reconciliation. Pure.
  */
 import type { PolicyRule, Subject } from '../../api/types/rbac-v1.ts';

@@ -79,8 +79,8 @@ const rememberedUsersMax = 10_000;
  */
 export function impersonationStage(authorizer: Authorizer, hasConstrained = true): Stage {
   /**
-   * Like Kubernetes, we try constrained impersonation first, except for users whose last request needed full
-   * impersonation.
+   * The users whose last request needed full impersonation. Like Kubernetes, we try that mode first for them, and
+   * constrained impersonation first for all others.
    */
   const fullFirst = new Set<string>();
   return async (ctx, next) => {

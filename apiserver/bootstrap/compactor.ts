@@ -45,7 +45,8 @@ export function startCompactor(client: EtcdClient, prefix: string, log: Log, clo
     const target = seen.findLast(({ atMs }) => nowMs - atMs >= historyMs)?.revision ?? 0;
     seen = [...seen.filter(({ atMs }) => nowMs - atMs < historyMs), { revision, atMs: nowMs }];
     const marked = Number(new TextDecoder().decode(mark?.value));
-    // after a restore, the store's revision may be lower than the marker's value and the revisions that we saw
+    // Skip the round if no revision is old enough, or another server has compacted that far. After a restore, `target`
+    // and `marked` may be above the store's revision: then `target` is unusable, and `marked` does not count.
     if (target === 0 || target > revision || (target <= marked && marked <= revision)) return;
     if ((await writeMark(mark?.modRevision ?? 0, target)).succeeded) await client.compact(target);
   };

@@ -22,7 +22,7 @@ export interface DefinitionSourceOptions {
 }
 
 /**
- * how long to wait for the cache to catch up with the store, which may have no quorum; then we use the cache as it is
+ * The longest wait for the cache to catch up, because the store may have no quorum. After it, we use the stale cache.
  */
 const catchUpTimeoutMs = 500;
 /** how long requests wait for the first definitions; then clients must retry */

@@ -33,8 +33,8 @@ export interface StoredFormOptions {
 export type LargeConverter = (json: string, into: 'shown' | 'stored') => Promise<KubeObject>;
 
 /**
- * Prunes and defaults objects by the schema of their stored version, converts them to the requested one,
- * and prunes them by its schema.
+ * Prunes and defaults objects by the schema of their stored version, converts them to the requested version, and prunes
+ * them by that version's schema.
  */
 export class StoredForm implements ObjectCodec {
   readonly #options: StoredFormOptions;

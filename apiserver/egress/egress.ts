@@ -34,7 +34,7 @@ export interface KnownAddresses {
   /** the reason why we must not connect to the address */
   refusalAt(address: string, isOwn: (address: string) => boolean): string | undefined;
   /**
-   * the same for an endpoint of a Service in this namespace. It also checks the endpoint's pod, not only its address
+   * like `refusalAt`, for an endpoint of a Service in `namespace`. It also checks the endpoint's pod
    */
   refusalOfEndpoint(
     endpoint: Endpoint,
@@ -160,7 +160,9 @@ export class Egress {
     });
   };
 
-  /** Like `dialUpgrade`, for destinations in the cluster. */
+  /**
+   * Opens an upgraded connection into the cluster, after checking the address, and through the proxy if there is one.
+   */
   async dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgraded> {
     const { hostname, protocol } = options.url;
     await this.allow(hostname);

@@ -62,7 +62,8 @@ export function startElector({ storages, objects, clock, log }: ElectorOptions):
 
   /**
    * Runs a pass after each change that `concerns` selects.
-   * The filter skips Leases without a strategy, such as those of nodes, which change often and have no candidates.
+   * `pass` uses that to skip Leases without a strategy, such as those of nodes: they change often and have no
+   * candidates.
    */
   function follow(cache: WatchCache, concerns: (object: KubeObject) => boolean): void {
     if (subscriptions.has(cache)) return;

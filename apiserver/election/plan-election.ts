@@ -9,7 +9,7 @@ import { deepEqual } from '../../api/meta/deep-equal.ts';
 /** A stored candidate; the API refuses those without a spec. */
 export type Candidate = LeaseCandidate & { readonly spec: LeaseCandidateSpec };
 
-/** the time that candidates have to answer a ping, and the duration of a new Lease, whose holder must renew it */
+/** How long a candidate may take to answer a ping. A new Lease also has this duration. */
 export const answerMs = 5_000;
 /** Candidates that did not renew for this time are gone. */
 const candidateMs = 30 * 60_000;

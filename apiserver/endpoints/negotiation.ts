@@ -47,7 +47,7 @@ export function negotiate(ctx: RequestContext, entry?: Typed, hasTables = true):
     if (as === undefined) return { ...form, as: 'object' };
     const transform = transforms[as];
     const known = g === 'meta.k8s.io' && (v === 'v1' || v === 'v1beta1');
-    // A Table has no protobuf form.
+    // Skip unknown transforms, and Tables that we cannot send: a Table has no protobuf form.
     if (transform === undefined || !known) continue;
     if (transform === 'table' && (!hasTables || mediaType.endsWith('protobuf'))) continue;
     return { ...form, as: transform };

@@ -45,7 +45,9 @@ const borrowPeriodMs = 10_000;
 const bootstrapOf = <T>(kind: string): T[] =>
   bootstrapObjects.filter((object) => object.kind === kind) as unknown as T[];
 
-/** These levels always exist, regardless of the store, so that no configuration can lock all clients out. */
+/**
+ * These levels and schemas always exist, regardless of the store, so that no configuration can lock all clients out.
+ */
 const mandatory = ['exempt', 'catch-all'];
 
 function withMandatory<T extends { metadata?: { name?: string } }>(stored: readonly T[], defaults: readonly T[]): T[] {

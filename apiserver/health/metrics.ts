@@ -13,7 +13,7 @@ export interface MetricsOptions {
   /** how many objects of each resource the store holds, according to the watch caches */
   readonly objectCounts?: () => Iterable<readonly [resource: string, count: number]>;
   /**
-   * true if the server serves the resource now. Labels for unserved names would let clients create unlimited series.
+   * true if the server serves the resource now. Other names get no labels, or clients could create unlimited series.
    */
   readonly serves: (name: ResourceName) => boolean;
 }

@@ -17,7 +17,7 @@ export type Applier = (live: KubeObject | undefined) => KubeObject;
 
 export interface ApplyOperation {
   readonly apply: Applier;
-  /** does the same for a large object on another thread, and also adds the defaults */
+  /** like `apply`, but for a large object: it runs on another thread, and also adds the defaults */
   readonly applyLarge: (live?: KubeObject) => Promise<KubeObject>;
   /** true if the body is large */
   readonly isLarge: boolean;

@@ -145,7 +145,7 @@ export function bumpGeneration(
 ): void {
   const { generationOf } = entry;
   if (generationOf === undefined || !hasGeneration(entry, features) || object.metadata === undefined) return;
-  // annotations in a status update do not change the desired state
+  // a status update never increases the generation, even if it changes annotations that `generationOf` lists
   if (subresourceFields[subresource] === 'status') return;
   const changed =
     generationOf === 'all'

@@ -107,6 +107,6 @@ export const withLease = <T>(
   write: (lease: string | undefined) => Promise<T>,
 ): Promise<T> => {
   if (entry.ttlSeconds === undefined) return write(undefined);
-  // only events expire
+  // only Events have `ttlSeconds`, so `eventTtlSeconds` overrides it
   return services.leases.write(services.eventTtlSeconds ?? entry.ttlSeconds, write);
 };

@@ -78,7 +78,8 @@ export function customSchemas(
   ref: Ref,
 ): { kind: Schema; list: Schema } {
   const { group, version, kind } = info;
-  // once a schema declares one field, kubectl rejects all undeclared ones. So declare none, not even the common ones
+  // kubectl rejects undeclared fields once a schema declares any. So a kind that allows unknown fields (`isOpen`)
+  // declares none, not even apiVersion, kind and metadata.
   const schema: SchemaProps | undefined = document.schema;
   const isOpen = schema === undefined || (dialect === 'v2' && schema[preserve] === true);
   const own: Schema = isOpen ? { type: 'object' } : convert(schema, dialect, ref);

@@ -152,7 +152,7 @@ export class CachedObject {
     return made;
   }
 
-  /** Returns the same version with different content, for the result of a dry run. */
+  /** Returns the same version with different content, for the response to a dry run or a deletion. */
   withObject(object: KubeObject): CachedObject {
     return new CachedObject(this.key, object, this.modRevision, this.lease);
   }

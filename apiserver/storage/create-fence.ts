@@ -7,7 +7,7 @@ import type { EtcdClient, Guard, KeyValue } from './etcd-client.ts';
  */
 export class CreateFence {
   readonly #client: EtcdClient;
-  /** may be outdated, because all API servers share the key */
+  /** the guard that each create adds; it may be outdated, because all API servers write the fence's key */
   guard: Guard;
 
   constructor(client: EtcdClient, key: string) {

@@ -109,7 +109,7 @@ export class EtcdEndpoints {
 
   /**
    * Pings the current member, our own member (so that we can return to it), and all others that are still connected.
-   * Watches may still run on those, and would not notice a dead member by themselves.
+   * Watches may still run on connected members, and would not notice by themselves that such a member is dead.
    * Some time after our own member is back, we disconnect from the others.
    */
   async #pingMembers(): Promise<void> {

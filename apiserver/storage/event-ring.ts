@@ -9,7 +9,7 @@ export interface CacheEvent {
   readonly previous: CachedObject | undefined;
 }
 
-/** The limit for the stored forms of all objects in a ring, because a few large objects could fill gigabytes. */
+/** The limit of the total stored size of a ring's objects, because large objects could otherwise fill gigabytes. */
 const ringBytesMax = 32 * 1024 * 1024;
 
 /** The interval at which `EventRing.age` must be called. */

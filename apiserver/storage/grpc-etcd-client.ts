@@ -264,7 +264,7 @@ export class GrpcEtcdClient implements EtcdClient {
       if (this.#unusable !== undefined) throw this.#unusable;
       const channel = this.#endpoints.pick();
       const leftMs = deadlineMs - systemClock.monotonicMs();
-      // with only one member, a retry would just restart the transfer of a large page
+      // with only one member, a read gets all the time left: a retry would just restart the transfer of a large page
       const limitMs = path === methods.range && this.#endpoints.hasNoChoice ? leftMs : attemptTimeoutMs;
       try {
         return await channel.unary(path, request, Math.max(1, Math.min(limitMs, leftMs)));

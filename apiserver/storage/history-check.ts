@@ -50,7 +50,8 @@ export class HistoryCheck {
         if (now.revision >= revision && (put === undefined || (await this.#has(put)))) return;
         failures++;
       } catch (error) {
-        // a compaction makes the check impossible, but it also forces watches to relist
+        // Retry only while the store is unavailable. A compaction makes the check impossible, but it also forces
+        // watches to relist.
         if (!(error instanceof EtcdError) || error.kind !== 'unavailable') return;
       }
       await sleep(retryDelayMs);

@@ -200,7 +200,7 @@ export class ListReader {
 
   async #atVersion(query: ListQuery, revision: number): Promise<ListResult> {
     try {
-      // the store takes an int64
+      // cap the revision, because a larger one may not fit the store's int64
       return await this.#fromStore(query, query.prefix, Math.min(revision, Number.MAX_SAFE_INTEGER));
     } catch (error) {
       if (!(error instanceof EtcdError)) throw error;

@@ -17,7 +17,7 @@ const timeoutCheckMs = 5_000;
 function refuseUnreadable(error: NodeJS.ErrnoException, socket: Socket): void {
   const status = error.code === 'HPE_HEADER_OVERFLOW' ? '431 Request Header Fields Too Large' : '400 Bad Request';
   const head = `HTTP/1.1 ${status}\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n`;
-  // No TLS session yet, so we cannot reply; `end()` would never finish.
+  // We cannot reply on a broken connection, or during the TLS handshake, where `end()` would never finish.
   const cannotReply =
     error.code === 'ECONNRESET' ||
     !socket.writable ||

@@ -27,7 +27,7 @@ export class RequestStream extends SendingStream implements ServedStream, Outlet
   partsBytes = 0;
   /** the deadline for the body by the monotonic clock */
   dueMs = Infinity;
-  /** false from the start of a check of the credentials until the check allows reading the body */
+  /** false while the body must wait for a check of the credentials */
   isAdmitted = true;
   headSent = false;
   /** the response ends after the queued data */

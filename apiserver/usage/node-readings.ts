@@ -92,7 +92,7 @@ export class NodeReadings {
     }
   }
 
-  /** Drops readings that no comparison needs, including those of deleted nodes. */
+  /** Drops readings that are too old to compare with. This also removes those of deleted nodes. */
   #forgetOld(): void {
     const nowMs = this.#options.clock.monotonicMs();
     for (const [name, { askedMs }] of this.#known) if (nowMs - askedMs > windowMsMax) this.#known.delete(name);

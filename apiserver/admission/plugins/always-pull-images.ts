@@ -5,7 +5,7 @@ import { type AdmissionPlugin, type AdmissionRequest } from '../../objects/admis
 
 type AnyContainer = Container | EphemeralContainer;
 
-/** Returns the containers with their paths, in the order of the errors. */
+/** Returns the containers with their field paths, in the order in which errors list them. */
 const containersOf = ({ spec }: Pod): (readonly [path: string, container: AnyContainer])[] =>
   (['initContainers', 'containers', 'ephemeralContainers'] as const).flatMap((list) =>
     (spec?.[list] ?? []).map((container, i) => [`spec.${list}[${i}]`, container] as const),

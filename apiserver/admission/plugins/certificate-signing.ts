@@ -28,7 +28,7 @@ export const certificateSigning = (authorizer: Authorizer): AdmissionPlugin => (
   },
 });
 
-/** A real server checks this right after validation, and reports the refusal as a field error. */
+/** Checks the `sign` permission for a PodCertificateRequest. Like kube-apiserver, it refuses with a field error. */
 async function checkPodCertificate(authorizer: Authorizer, request: AdmissionRequest): Promise<void> {
   const { status: now } = request.object as unknown as PodCertificateRequest;
   const { spec, status: before } = request.old as unknown as PodCertificateRequest;

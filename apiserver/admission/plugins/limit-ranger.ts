@@ -51,7 +51,7 @@ function maxProblem(type: string, name: string, bound: Quantity, { requests, lim
   return '';
 }
 
-/** A claim has requests only. */
+/** Like `maxProblem`, but for a PersistentVolumeClaim: it checks only the request. */
 function maxRequestProblem(type: string, name: string, bound: Quantity, { requests }: Amounts): string {
   const request = requests.get(name);
   const [requested = 0n, max = 0n] = comparable(request, bound);

@@ -43,7 +43,7 @@ const applyPatch = async (
     throw newInternalError(`admission webhook ${JSON.stringify(webhook)} ${why}`);
   }
   const current = await inVersion(object, entry, shown);
-  // Other subresources have bodies of other kinds, so their patched form is not decoded or defaulted as this kind.
+  // Decode and default only the resource itself and `status`. Other subresources can have another kind, such as Scale.
   const own = subresource === '' || subresource === 'status';
   const next = own ? patchedObject(current, patch, shown) : (applyJsonPatch(current, patch) as KubeObject);
   if (own) fillDefaults(shown, next);

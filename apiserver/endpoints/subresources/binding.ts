@@ -19,7 +19,7 @@ function checkTarget(binding: Binding): void {
   if (errors.length > 0) throw new StatusError(500, '', aggregateText(errors));
 }
 
-/** POST of pods/binding, or of bindings with the pod's name in the body, which schedulers send. */
+/** Answers a scheduler's POST to pods/binding, or to `bindings`, where only the body names the pod. */
 export async function bind(request: ResourceRequest): Promise<void> {
   const { ctx } = request;
   const form = { ...negotiateOrThrow(ctx), as: 'object' as const };

@@ -22,7 +22,7 @@ export async function apply(request: ResourceRequest): Promise<void> {
   const applier = (): Applier => applierOf(ctx, options, fieldScopeOf(entry, ctx.info.subresource), services.clock);
   const large = isLarge(write);
   const { object, created } = await applyObject(write, {
-    // another thread reads a large body
+    // `applier()` parses the body. Put that off for a large body, which `applyLarge` parses on another thread.
     apply: large ? (live) => applier()(live) : applier(),
     applyLarge: (live) => buildLargeObject(request, live),
     isLarge: large,

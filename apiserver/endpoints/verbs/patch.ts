@@ -71,7 +71,7 @@ export async function patch(request: ResourceRequest): Promise<void> {
   patchKindOf(ctx, entry.custom);
   const patcher = (): Patcher => patcherOf(ctx, gvkOf(entry), options.fieldValidation, entry.custom?.kind);
   const write = writeOf(request, options.dryRun);
-  // another thread reads a large body
+  // `patcher()` parses the body. Put that off for a large body, which `makeLarge` parses on another thread.
   const patched: Patcher = isLarge(write) ? (current) => patcher()(current) : patcher();
   const result = await changeObject(write, patched, {
     makeLarge: (current) => buildLargeObject(request, current),

@@ -72,7 +72,7 @@ export class ValueTransformer {
         try {
           return { value: key.cipher.open(inner.subarray(key.prefix.length), at), form: key.form };
         } catch (error) {
-          // the provider for plain values has no key to report
+          // an empty `form` is the provider for plain values, which has no key that could have failed
           if (key.form !== '') problems.push(messageOf(error));
         }
       }
