@@ -21,8 +21,8 @@ export interface NameSource {
 export type NameRecord = StringAnswer | SoaAnswer | SrvAnswer | TxtAnswer;
 
 /**
- * All records of a name. The list is empty if only names below it have records. `missing` means no such name, and
- * `outside` a name outside the cluster.
+ * All records of a name. The list is empty if only its subdomains have records. `missing` means that the name does not
+ * exist, and `outside` that it is outside the cluster.
  */
 export type FoundName = readonly NameRecord[] | 'missing' | 'outside';
 
@@ -52,7 +52,7 @@ const isHeadless = ({ spec }: Service): boolean => spec?.clusterIP === 'None';
 export const clusterIps = ({ spec }: Service): string[] =>
   spec?.clusterIPs ?? (spec?.clusterIP ? [spec.clusterIP] : []);
 
-/** Returns the pod's hostname, or a name such as `10-244-1-5` if it has none. */
+/** Returns the endpoint's hostname, or else its address as a DNS label, such as `10-244-1-5`. */
 const hostOf = ({ hostname }: Endpoint, address: string): string =>
   hostname || address.replace(/[.:]/g, '-').replace(/-$/, '-0');
 

@@ -49,8 +49,8 @@ class NamePointers {
   readonly #offsets = new Map<string, number>();
 
   /**
-   * Records that the name at offset `from` in `message` has the offset `at` in the new message. `bytes` is the name's
-   * length up to its pointer.
+   * Records that the name at offset `from` in `message` has the offset `at` in the new message. Only labels that start
+   * in the name's first `bytes` bytes are recorded, because a pointer replaces the rest.
    */
   note(message: Buffer, from: number, at: number, bytes = Infinity): void {
     const end = nameEnd(message, from);
@@ -96,7 +96,7 @@ export function withShortNames(message: Buffer): Buffer {
   return Buffer.concat(parts);
 }
 
-/** Returns the answer with as many records as fit, because a client that cannot retry over TCP gets no others. */
+/** Keeps as many records as fit in `bytesMax`. A client that cannot retry over TCP can at least use those. */
 function cut(answer: Buffer, bytesMax: number): Buffer {
   const start = questionEnd(answer);
   if (start === undefined) throw new RangeError('the answer has no question');

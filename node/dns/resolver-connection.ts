@@ -26,7 +26,8 @@ export class ResolverConnection {
   }
 
   /**
-   * Resolves with SERVFAIL if the connection closes, too many queries are pending, or a later call finds it timed out.
+   * Resolves with SERVFAIL if the connection closes, too many queries are pending, or the query times out. There is no
+   * timer: each call fails the earlier queries that have timed out.
    */
   ask(query: Buffer): Promise<Buffer> {
     const atMs = systemClock.monotonicMs();

@@ -22,7 +22,7 @@ export interface FleetPodsOptions {
   readonly factory: InformerFactory;
   readonly clock: Clock;
   readonly log: Log;
-  /** returns the pod range of a working node of this fleet. Undefined if the fleet must ignore the node's pods now */
+  /** returns a node's pod CIDR, or undefined if the node is halted or is not part of this fleet */
   readonly podCidrOf: (node: string) => string | undefined;
   readonly hostIps: readonly string[];
 }

@@ -118,7 +118,7 @@ export function podAt(pod: Pod, startedMs: number, nowMs: number, ips: readonly 
   const waiting = new Map<string, Waiting>();
   const next: number[] = [];
   let index = 0;
-  /** returns the exit time if the container's last run succeeded */
+  /** Records the container's runs from `fromMs` on. Returns the exit time if its last run succeeded. */
   const simulate = (container: Container, fromMs: number): number | undefined => {
     const obstacle = obstacleOf(pod, container);
     index++;
@@ -155,7 +155,7 @@ export function podAt(pod: Pod, startedMs: number, nowMs: number, ips: readonly 
   return { observed: { sandboxes: [sandbox], containers }, restarts, waiting, nextMs };
 }
 
-/** Returns when a deleted pod gets SIGTERM, and when SIGKILL. */
+/** Returns when a deleted pod gets SIGTERM (`toldMs`) and SIGKILL (`killedMs`). */
 export function stopTimes(
   { metadata }: Pod,
   nowMs: number,

@@ -106,7 +106,7 @@ class UnpackedFiles extends Files {
       entry: ({ path, type, size, linkPath }) => {
         if (++entries > entriesMax) throw new ImageError('too-large', `the archive has more than ${entriesMax} files`);
         const name = clean(path);
-        // older versions of Docker link shared layers, relative to the link's folder
+        // older versions of Docker store a repeated layer as a symlink, whose target is relative to its folder
         if (type === '2') this.#links.set(name, clean(join('/', name, '..', linkPath)));
         if (type === '1') this.#links.set(name, clean(linkPath));
         left = type === '0' ? size : 0;

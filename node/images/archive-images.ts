@@ -57,7 +57,7 @@ function nameIn({ annotations }: Descriptor, baseName: string): string | undefin
   try {
     return nameOf(parseReference(full !== undefined || /[/:]/.test(name) ? name : `${baseName.toLowerCase()}:${name}`));
   } catch {
-    // an image with an invalid name stays without a name
+    // an invalid name is ignored, so the image loads without one
     return undefined;
   }
 }

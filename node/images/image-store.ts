@@ -44,7 +44,7 @@ export interface StoredImage {
    * true if a container of any node or cluster uses the image. Only `list` sets this, because it reads all containers
    */
   readonly isInUse?: boolean;
-  /** True for an image that is part of Kuorum, which `prune` keeps. Its containers need `machineFiles`. */
+  /** True for `kuorum.dev/hello`. Its containers need this machine's Node.js and tools (see `machineFiles`). */
   readonly isBuiltIn: boolean;
 }
 
@@ -58,7 +58,7 @@ export interface ImageStoreOptions {
    * Once that folder is deleted, the node's containers no longer count as users of their images.
    */
   readonly holder?: string;
-  /** the name that the built-in image shows; the default is this machine's name */
+  /** the node name that the built-in hello image shows on its page; the default is this machine's name */
   readonly nodeName?: string;
   /** For nodes outside this machine's network namespace: the unix socket of a process that pulls images for them. */
   readonly pullsThrough?: string;
@@ -122,7 +122,8 @@ export class ImageStore {
     for (const name of await abandonedIn(incoming)) await rm(join(incoming, name), { recursive: true, force: true });
     const store = new ImageStore(folder, await findRights(), options);
     await store.#layers.removeAbandoned();
-    // skip this inside a node: it does not see all folders of the machine, so other nodes would look deleted
+    // skip this inside a node's namespaces, where `pullsThrough` is set. Some of the machine's folders are hidden
+    // there, so other nodes would look deleted
     if (options.pullsThrough === undefined) await store.#releaseAbandoned();
     return store;
   }
@@ -344,7 +345,7 @@ export class ImageStore {
           await writeWhole(this.#blob(id), config, { mode: 0o644 });
         }
         if ((await this.#image(id)) === undefined) return [];
-        // an image without a name can be used by its id
+        // an image without a name is recorded under its id, so that it can still be found
         const wanted = names.length === 0 ? [id] : names;
         const isKnown = (record: ImageRecord): boolean => record.image === id && record.isLoaded === origin.isLoaded;
         const known = new Set(before.filter(isKnown).map(({ name }) => name));

@@ -26,9 +26,8 @@ export function imagesFolder(
 const parts = ['blobs', 'layers', 'leases', 'names', 'uses', 'incoming'];
 
 /**
- * Creates a store's folders, or makes existing ones private, because other users could otherwise read private images
- * and run their set-uid programs. If the user has chosen the store's top folder, that folder keeps its mode, because it
- * may hold other things.
+ * Creates a store's folders and makes them private, so that other users cannot read private images or run their set-uid
+ * programs. A top folder that the user chose keeps its mode, because it may hold other things.
  */
 export async function makeStoreFolders(store: string): Promise<void> {
   const own = [...(store.endsWith('/kuorum/images') ? [store] : []), ...parts.map((name) => join(store, name))];

@@ -69,7 +69,7 @@ export class LayerEntries {
   });
   #out: Buffer[] = [];
   #keepsContent = false;
-  /** the entries so far by path. The value is a folder's metadata, or undefined for any other entry */
+  /** the entries seen so far, by path. The value is a folder's metadata, or undefined for any other entry */
   readonly #seen = new Map<string, Folder | undefined>();
   /** the targets of symbolic links */
   readonly #links = new Map<string, string>();

@@ -101,7 +101,7 @@ export class LayerStore {
     return stack;
   }
 
-  /** Adds the layers of copies that replace an image's hard links to lower layers; see lower-links.ts. */
+  /** For each layer with hard links to lower layers, adds a layer with copies of those files; see lower-links.ts. */
   async ensureCopies(diffIds: readonly string[]): Promise<void> {
     for (const [i, id] of copiesIdsOf(diffIds).entries()) {
       const links = (await this.#factsOf(diffIds[i] ?? ''))?.lowerLinks;
@@ -171,7 +171,7 @@ export class LayerStore {
       const { sizeBytes, lowerLinks, undeclared } = await fill(files);
       await writeFile(join(temporary, 'layer.json'), JSON.stringify({ sizeBytes, lowerLinks }));
       await saveUndeclared(files, undeclared);
-      // a layer gets its name only when its files are durable
+      // flush the files before the rename, so that a power failure leaves no incomplete layer under the final name
       await run('sync', ['-f', files]);
       await rename(temporary, join(this.#folder, name)).catch(async (error: NodeJS.ErrnoException) => {
         // another process has finished the layer first
@@ -201,8 +201,8 @@ export class LayerStore {
   }
 
   /**
-   * Returns the diff ids of layers older than `ageMs`, by default a day, so that no pull still waits to add their
-   * image.
+   * Returns the diff ids of layers older than `ageMs`, by default a day. A younger layer may belong to a pull that has
+   * not yet recorded its image.
    */
   async old(ageMs?: number): Promise<string[]> {
     const names = await abandonedIn(this.#folder, ageMs);

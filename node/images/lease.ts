@@ -8,8 +8,8 @@ const staleMs = 15_000;
 const retryMs = 50;
 
 /**
- * Returns the time since the owner last touched its lease file. An mtime in the future means that the clock was set
- * back since then, so the absolute difference is used.
+ * Returns the time since the owner last touched its lease file. It uses the absolute difference, so that a lease still
+ * expires if the clock was set back and the mtime lies in the future.
  */
 export const untouchedMs = (mtimeMs: number): number => Math.abs(machineTimeMs(systemClock) - mtimeMs);
 

@@ -19,7 +19,7 @@ import type { LayerRules, LowerLink } from './layer-entries.ts';
 
 const run = promisify(execFile);
 
-/** Returns, for each layer, the id that the layer of copies above it has. Layers that need no copies get an id too. */
+/** Returns one id per layer: the id of the extra layer of copies above it, whether or not it needs one. */
 export function copiesIdsOf(diffIds: readonly string[]): string[] {
   let below = '';
   return diffIds.map((diffId) => (below = digestOf(Buffer.from(`copies ${below} ${diffId}`))));
@@ -31,8 +31,8 @@ interface Found {
 }
 
 /**
- * Returns the uppermost entry at a path, or the folders there that overlayfs merges. `layers` is ordered from the top
- * down.
+ * Returns the uppermost entry at a path. If that is a folder, also returns the lower folders that overlayfs merges with
+ * it. `layers` is ordered from the top down.
  */
 async function entriesAt(path: string, layers: readonly string[]): Promise<(Found & { layer: string })[]> {
   const found = [];
@@ -46,7 +46,8 @@ async function entriesAt(path: string, layers: readonly string[]): Promise<(Foun
 }
 
 /**
- * Follows symbolic links in the path's folders with the image as the root, so the result never lies outside the layers.
+ * Finds the file at `original`. Symlinks among its parent folders resolve with the image as the root, so the result
+ * never lies outside the layers.
  */
 async function findInLayers(original: string, layers: readonly string[]): Promise<Found | undefined> {
   let parts = original.split('/');

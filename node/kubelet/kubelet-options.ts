@@ -25,7 +25,8 @@ export interface KubeletOptions {
    */
   readonly podNetwork?: 'own' | 'current';
   /**
-   * For `oci`: pods with missing images are simulated as long as no registry has answered a pull after this time.
+   * For `oci`: a time, in ms since 1970. Until a registry answers a pull made after it, pods with missing images are
+   * simulated.
    * If absent, pods wait for their images, as in Kubernetes.
    */
   readonly simulatesOfflineSinceMs?: number;

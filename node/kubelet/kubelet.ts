@@ -193,7 +193,7 @@ class NodeKubelet implements Kubelet {
   }
 
   async #stop(): Promise<void> {
-    // if containers end with the kubelet, end them like at a shutdown of the machine
+    // if containers cannot outlive the kubelet, stop them gracefully, as in a node shutdown
     if (this.#options.podsEndWithinMs !== undefined) await this.#services.housekeeping?.shutDown();
     this.#cancelHealth();
     this.#cancelRefresh();

@@ -19,7 +19,7 @@ const program = '/hello.cjs';
 const tagLabel = 'dev.kuorum.hello';
 
 function layerFor(tag: string): Buffer {
-  // compilers may wrap functions in a call of __name
+  // a compiler may insert calls of `__name` into the source of `serveHello`, so the program defines it
   const text = `const __name = (of) => of;\n(${serveHello.toString()})(require, ${JSON.stringify(helloPage(tag))});\n`;
   return tarOf(
     ...['bin/', 'dev/', 'etc/', 'proc/', 'sys/'].map((path) => ({ path })),

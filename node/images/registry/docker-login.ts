@@ -28,7 +28,7 @@ export interface UserLogin {
   readonly auth: PullAuth;
 }
 
-/** Docker Hub's key, which covers all its names. */
+/** The key under which Docker stores the login for Docker Hub, whichever host name an image uses. */
 const dockerHubKey = 'https://index.docker.io/v1/';
 /** Long enough for helpers that ask the user for a password. */
 const helperTimeoutMs = 60_000;
@@ -42,7 +42,7 @@ function parsed(text: string): DockerConfig {
   }
 }
 
-/** Returns the registry's name, such as `ghcr.io` for `https://ghcr.io/v2/`. */
+/** Turns a key of `auths` into a prefix of image names: `https://ghcr.io/v2/` → `ghcr.io`. */
 const repositoryOf = (key: string): string =>
   key
     .replace(/^https?:\/\//, '')

@@ -130,7 +130,7 @@ export async function download(
       await sleep(pauseMs * failures);
     }
   } catch (error) {
-    // keep the part only after a broken connection. On a full disk, it would take space
+    // keep the partial file only after a temporary failure, to resume later. Otherwise it just wastes disk space
     if (!(error instanceof ImageError) || error.code !== 'unavailable') await partial.discard();
     throw error;
   } finally {

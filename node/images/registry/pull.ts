@@ -139,8 +139,7 @@ export async function tryEndpoints<T>(
         refusal = new ImageError(code, `${message} (with the login in ${endpoint.loginSource})`, { cause: error });
         continue;
       }
-      // of the registry's remaining errors, only `unavailable` moves on to the next endpoint, which may be the same
-      // registry with TLS instead of plain HTTP
+      // only `unavailable` moves on to the next endpoint, which may be this registry with TLS instead of plain HTTP
       if (code !== 'unavailable') throw (code === 'unauthorized' ? refusal : undefined) ?? error;
       reasons.add(message);
     }

@@ -76,7 +76,7 @@ export class RegistryClient {
     await renewal;
   }
 
-  /** Sends a request, and repeats it after the first challenge of each origin. */
+  /** Sends a request. After a 401 it authorizes and sends the request again, at most once per origin. */
   async #send(path: string, headers: Readonly<Record<string, string>>, method?: 'HEAD'): Promise<Answer> {
     const { base, namespace } = this.#endpoint;
     const url = new URL(`${this.#repository}/${path}`, base);
