@@ -49,8 +49,8 @@ export interface KubeletOptions {
    */
   readonly sharedVolumesFolder?: string;
   /**
-   * a name for the group of nodes that share `sharedVolumesFolder`; set if other nodes of the cluster share a different
-   * folder
+   * the name of the group of nodes that share `sharedVolumesFolder`. Set only if the cluster has several such groups,
+   * each with its own folder
    */
   readonly sharedVolumesGroup?: string | undefined;
   /** the IP range of this node's pods; by default the node's spec.podCIDR */

@@ -24,7 +24,7 @@ export interface ContainerConfigInput {
   readonly hostPaths: readonly string[];
   /** the path on the host for each of its volumeDevices, in order */
   readonly devicePaths?: readonly string[];
-  /** the runtime's names of images that are volumes, by volume */
+  /** for each image volume, by volume name: the runtime's name of its image */
   readonly imageVolumes?: ReadonlyMap<string, string>;
   readonly volumeGroups?: Iterable<number>;
   /** mounts that every container of this node's runtime gets, e.g. /etc/hosts */

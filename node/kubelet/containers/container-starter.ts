@@ -114,7 +114,7 @@ async function hostPathsOf(
   return paths;
 }
 
-/** Pulls the images that a container mounts. Returns the runtime's names by volume. */
+/** Pulls the images that a container mounts. Returns the runtime's name of each image, by volume name. */
 async function imageVolumesOf(context: PullContext): Promise<Map<string, string>> {
   const { pod, container } = context;
   const images = new Map<string, string>();
@@ -141,7 +141,7 @@ export async function startContainer(options: StarterOptions, input: StartInput)
   const { cri, clock, files, sources, node, machineMemory, isSimulated } = options;
   const { pod, container, attempt, sandboxId, sandboxConfig, podIps, volumes, round, targetId, event, signal } = input;
   const nowMs = (): number => clock.monotonicMs();
-  // a pull can take minutes, and a deletion must not wait for it
+  // a pull can take minutes, so `unlessAborted` below stops waiting when the pod is deleted
   const isOffline = options.missingImages?.isOffline ?? false;
   const pull = { cri, pod, container, sandboxConfig, sources, nowMs, event, isOffline };
   const image = await unlessAborted(isOffline ? ensureImage(pull).catch(adviseToLoad) : ensureImage(pull), signal);

@@ -36,7 +36,7 @@ export interface StopInput {
 export class ContainerStopper {
   readonly #options: StopperOptions;
   readonly #closing: AbortSignal;
-  /** the calls of hooks by container id. A repeated stop does not call the hook again */
+  /** the preStop hooks that have started, by container id, so that a repeated stop does not run one again */
   readonly #hooks = new Map<string, Promise<void>>();
   readonly #ends = new Map<string, End>();
 

@@ -41,7 +41,7 @@ function runsOf(container: Container, status: ContainerStatus): EarlierContainer
 
 /**
  * Returns the simulated containers of a pod's status.
- * If the runtime does not know them, the pod comes from a snapshot, and they continue with their old ids.
+ * The kubelet uses them to resume a pod that was restored from a snapshot, with its old container ids.
  */
 export function earlierContainers({ spec, status = {} }: Pod): EarlierContainer[] {
   const statusLists = [status.initContainerStatuses, status.containerStatuses, status.ephemeralContainerStatuses];

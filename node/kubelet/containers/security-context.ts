@@ -50,7 +50,7 @@ export function profileOf(
   };
 }
 
-/** Lets a container with a target see the target's processes, if each container has its own PID namespace. */
+/** Puts an ephemeral container into its target's PID namespace, unless it already shares the pod's or the node's. */
 function withTarget(options: NamespaceOption, targetId: string | undefined): NamespaceOption {
   if (targetId === undefined || options.pid !== namespaceMode.container) return options;
   return { ...options, pid: namespaceMode.target, targetId };
@@ -115,7 +115,7 @@ function oomScoreAdjustOf(pod: Pod, memoryRequest: number, machineMemory: number
   return Math.min(999, Math.max(3, share));
 }
 
-/** Returns each container's share of the pod-level memory request that exceeds the containers' own requests. */
+/** Returns the pod-level memory request minus the containers' own requests, divided evenly among the containers. */
 function spareRequestOf(pod: Pod): number {
   const { spec } = pod;
   if (spec?.resources?.requests?.['memory'] === undefined) return 0;
@@ -131,8 +131,8 @@ export function resourcesOf(pod: Pod, container: Container, machineMemory: numbe
   const limitOf = (name: string): number => amount(name, limits) || amount(name, pod.spec?.resources?.limits);
   const cpuLimit = limitOf('cpu');
   const cpuRequest = requests?.['cpu'] === undefined ? cpuLimit : amount('cpu', requests);
-  // a sidecar's OOM score must not be higher than those of the main containers, or the kernel would kill the sidecar
-  // first
+  // a sidecar counts as requesting at least as much memory as the smallest main container, so that the kernel does not
+  // OOM-kill the sidecar first
   const served =
     pod.spec?.initContainers?.includes(container) && isSidecar(container) ? pod.spec.containers : [container];
   const leastRequest = Math.min(...served.map(({ resources }) => amount('memory', resources?.requests)));

@@ -33,7 +33,7 @@ export function readDeletedPod(folder: string): DeletedPod | undefined {
 export class DeletedLogs {
   readonly #root: string;
   readonly #clock: Clock;
-  /** by folder, so that the deletion of one pod does not read the folders of all others again */
+  /** each folder's size and deletion time, cached so that pruning need not measure all folders again */
   #kept = new Map<string, KeptLogs>();
   readonly #times: StoredTimes;
   #cancel: (() => void) | undefined;

@@ -75,7 +75,10 @@ export function storageExcess({ pod, stats }: Candidate): string | undefined {
   return undefined;
 }
 
-/** True for a pod with ephemeral storage limits. Only if a pod has them is disk usage measured often, which is slow. */
+/**
+ * True for a pod with ephemeral storage limits. Measuring disk usage is slow, so it is done often only while such a pod
+ * runs.
+ */
 export const limitsStorage = ({ spec }: Pod): boolean =>
   (spec?.volumes ?? []).some(({ emptyDir }) => emptyDir?.sizeLimit !== undefined) ||
   (spec?.containers ?? []).some(({ resources }) => resources?.limits?.[storage] !== undefined);

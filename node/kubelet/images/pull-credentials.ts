@@ -103,8 +103,8 @@ function authOf({ username, password, auth }: Login): AuthConfig {
 }
 
 /**
- * Returns all credentials for an image, the most specific first, because some may be outdated. They name no server,
- * because a runtime would compare it with the registry's host, which has another name for Docker Hub.
+ * Returns all credentials for an image, the most specific first, because some may be outdated. They omit
+ * `serverAddress`: a runtime would compare it with the registry's host name, and for Docker Hub the two differ.
  */
 export function credentialsFor(image: string, secrets: readonly Secret[]): AuthConfig[] {
   const logins = secrets.flatMap((secret) =>

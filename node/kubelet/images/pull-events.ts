@@ -17,6 +17,6 @@ export function reportPullProgress(image: string, report: (message: string) => v
     if (pull === undefined) return;
     report(`Pulling image "${image}": ${sizeText(pull.receivedBytes)} of ${sizeText(pull.totalBytes)}`);
   };
-  // the pull itself refuses a malformed name
+  // ignore errors such as a malformed image name, which the pull itself reports
   return systemClock.every(everyMs, () => void checkProgress().catch(() => {}));
 }

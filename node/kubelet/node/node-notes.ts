@@ -25,8 +25,8 @@ const notes: readonly Note[] = [
 ];
 
 /**
- * Returns the notes for users as conditions. A note that does not apply is left out, or is set to False if the node
- * already has its condition.
+ * Returns the node conditions that tell users about simulated or limited containers. One that does not apply is left
+ * out, or is set to False if the node already has it.
  */
 export const noteConditions = (input: NodeInput, before: readonly NodeCondition[]): NodeCondition[] =>
   notes.flatMap(({ type, textOf, reason, otherwise }): NodeCondition[] => {

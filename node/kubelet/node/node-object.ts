@@ -119,8 +119,8 @@ const addressTexts = ({ addresses = [] }: NodeStatus): string[] =>
 
 /**
  * Returns a strategic merge patch. Addresses merge by type, so a list with two of one type must be replaced as a whole.
- * If `before` already has that list, the patch omits it, so as not to remove an address that a cloud provider has added
- * since.
+ * If the addresses equal those in `before`, the patch omits them, so that it cannot remove one that a cloud provider
+ * has just added.
  */
 export function nodeStatusPatch(status: NodeStatus, before: NodeStatus = {}): object {
   const { addresses = [], ...others } = status;

@@ -8,7 +8,7 @@ type Resources = Readonly<Record<string, string>>;
 
 export interface NodeResources {
   readonly capacity: Resources;
-  /** the resources that pods may request, without reserved ones and those that must stay free */
+  /** what pods may request: the capacity minus reserved resources and hard eviction thresholds */
   readonly allocatable: Resources;
 }
 

@@ -47,7 +47,7 @@ export function planEnd({ pod, observed, record }: EndInput, graceMs: number, re
   for (const { id, state } of observed.containers) {
     if (state === containerState.created) actions.push({ type: 'remove-container', id });
   }
-  // a sandbox that ended by itself still has its network
+  // `notReady` is not enough: a sandbox that ended by itself keeps its network until the kubelet stops it
   const isStopped = (id: string, state: number): boolean =>
     state === sandboxState.notReady && record.stoppedSandboxes.has(id);
   for (const { id, state } of observed.sandboxes) {

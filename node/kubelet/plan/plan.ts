@@ -76,7 +76,10 @@ class Planner {
     return newestOfRound(this.#input.observed, this.#round, container.name, this.#sandboxId);
   }
 
-  /** Starts a container, unless it must wait after a failure or a crash, or for the hook of another one. */
+  /**
+   * Starts a container, unless it must wait for a back-off or for another container's postStart hook. `after` is its
+   * previous run, if that has exited.
+   */
   start(container: Container, after?: ObservedContainer): void {
     const { observed, record, nowMs } = this.#input;
     if (this.#waitsForHook) return;

@@ -6,8 +6,8 @@ import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
 
 /**
  * A container that exits may restart all containers of its pod in place: https://kep.k8s.io/5532
- * Each container is annotated with the number of such restarts before it, so that a restarted kubelet continues where
- * the last one stopped.
+ * Each such restart begins a new round. An annotation on each container records its round, so that a restarted kubelet
+ * continues where the last one stopped.
  *
  *     setup/0 round 0, exited with 0 · c/0 round 0, exited with 42, for which a rule restarts all · d/0 round 0, running
  *     → this is round 1: d/0 is killed, then setup/1, c/1 and d/1 start
@@ -30,7 +30,7 @@ export function currentRound({ spec }: Pod, observed: ObservedPod): number {
   return Math.max(0, ...rounds);
 }
 
-/** Returns the newest container of that name, unless all containers have restarted since. */
+/** Returns the newest container of that name, or undefined if it belongs to another round. */
 export function newestOfRound(
   observed: ObservedPod,
   round: number,

@@ -139,7 +139,7 @@ export class PodActions {
     return earlier;
   }
 
-  /** Refreshes volumes. One that cannot be read now keeps its files until the next try. */
+  /** Refreshes the pod's volumes. If a volume's source cannot be read, its old files stay until the next try. */
   async refreshVolumes(pod: Pod): Promise<void> {
     const { files, sources, node, log, csi } = this.#options;
     const podDir = files.podDir(pod.metadata?.uid ?? '');
@@ -315,7 +315,7 @@ export class PodActions {
     const { cri, machineMemory, cgroups } = this.#options;
     const { pod } = record;
     if (pod === undefined) return;
-    await cgroups?.prepare(pod); // if the kernel refuses a lower pod limit here, the call below sets it
+    await cgroups?.prepare(pod); // the kernel may still refuse a lower pod limit; the second `prepare` then sets it
     const linux = resourcesOf(pod, container, machineMemory);
     // runtimes treat 0 as "unchanged", so "no limit" is sent as -1
     const limits = { cpuQuota: linux.cpuQuota || -1, memoryLimitInBytes: linux.memoryLimitInBytes || -1 };

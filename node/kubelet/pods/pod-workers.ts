@@ -190,8 +190,8 @@ export class PodWorkers {
     const isEnding =
       pod.metadata?.deletionTimestamp !== undefined || record.failure !== undefined || isFinal(pod.status);
     const status = podStatus(await this.#statusInput(record, pod, observed, isEnding));
-    // Keep managing containers even if the status cannot be reported. The error is thrown later, which repeats the
-    // step.
+    // Keep managing containers even if the status cannot be reported. The error is thrown at the end, so that the queue
+    // retries this sync.
     const unreported = await this.#report(record, pod, status).then(
       () => undefined,
       (error: unknown) => error,

@@ -36,8 +36,8 @@ const probeOf: Record<ProbeKind, (container: Container) => Probe | undefined> = 
 };
 
 /**
- * Kubernetes first probes a container about a second after its start.
- * An earlier probe counts if it succeeds, and is retried silently if it fails.
+ * Kubernetes first probes a container about a second after its start; this kubelet may probe at once.
+ * A probe in that first second counts if it succeeds, and is retried silently if it fails.
  */
 const earlyMs = 1000;
 /** Timers may fire this much too early. */
@@ -47,8 +47,7 @@ const periodMsOf = ({ periodSeconds = 10 }: Probe): number => periodSeconds * 10
 
 /**
  * Returns the time from which a failed probe counts: after the initial delay, or else after one period.
- * Kubernetes' probe timers start with the pod, so Kubernetes also gives a container about one period before a failure
- * counts.
+ * Kubernetes gives a container about as long, because its probe timers start with the pod, not with the container.
  */
 const failuresCountFromMs = (probe: Probe, startedMs: number): number =>
   startedMs + ((probe.initialDelaySeconds ?? 0) * 1000 || periodMsOf(probe));
@@ -130,7 +129,7 @@ export class ProbeManager {
     const { kind, probe } = worker;
     // only readiness matters for a terminating pod
     if (kind !== 'readiness' && target.pod.metadata?.deletionTimestamp !== undefined) return;
-    // The startup probe runs first, and starts the others after its success.
+    // Skip the startup probe once it has succeeded, and the other probes until then. Its success schedules them again.
     if ((kind === 'startup') === (workers.startup?.state.ok ?? true)) return;
     const beganMs = clock.monotonicMs();
     await this.#probe(watched, worker, beganMs);

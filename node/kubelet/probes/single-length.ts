@@ -24,7 +24,7 @@ class HeadFilter {
     const kept = parts.map((part) => {
       if (this.#isDone) return part;
       const line = this.#rest + part;
-      // the parser rejects input that is too long or is not HTTP
+      // stop filtering if the line is too long or the input is not HTTP; Node.js's parser then rejects it
       this.#isDone = line.length > this.#lineBytesMax || (this.#status === undefined && !/^[H\r\n]/.test(line));
       const isWhole = this.#isDone || part.endsWith('\n');
       this.#rest = isWhole ? '' : line;

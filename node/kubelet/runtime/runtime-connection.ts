@@ -110,7 +110,10 @@ async function connect(
   }
 }
 
-/** Removes pods from the time when this node simulated all of them, so that they restart with real containers. */
+/**
+ * Removes the simulator's pods that do not ask for simulation, so that they restart with real containers. They are left
+ * over from a time when this node simulated all pods.
+ */
 async function removeFormerPods(cri: CriClient): Promise<void> {
   const { items } = await cri.call('ListPodSandbox', {});
   const former = items.filter(({ annotations }) => !asksForSimulation(annotations));

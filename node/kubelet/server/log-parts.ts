@@ -36,7 +36,7 @@ export async function openNewest(path: string): Promise<OpenLog> {
   }
 }
 
-/** Returns the parts between a rotated file and the newest one. Usually there are none. */
+/** Call this after the open file was rotated. Returns the parts that were rotated after it; usually none. */
 export async function partsAfter(path: string, { older }: OpenLog): Promise<string[]> {
   const known = new Set(older.map(identityOf));
   const [, ...later] = (await listParts(path)).filter((part) => !known.has(identityOf(part)));

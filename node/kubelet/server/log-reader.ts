@@ -77,8 +77,8 @@ async function* olderLines(
 }
 
 /**
- * Returns the lines of one file until its end.
- * With `follow`, that is when the container has ended or the file was replaced.
+ * Yields the lines of one file, and returns true if a rotation has replaced the file.
+ * With `follow`, it waits for more lines until the container has ended or the file was replaced.
  */
 async function* linesOfFile(
   source: LogSource,

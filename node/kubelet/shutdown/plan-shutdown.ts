@@ -35,7 +35,7 @@ export function shutdownGraces(settings: ShutdownSettings): readonly PriorityGra
 export const shutdownMs = (settings: ShutdownSettings): number =>
   shutdownGraces(settings).reduce((sum, { shutdownGracePeriodSeconds }) => sum + shutdownGracePeriodSeconds * 1000, 0);
 
-/** Plans the steps. A pod belongs to the highest listed priority that it reaches, or else to the lowest. */
+/** Plans the steps. A pod joins the step with the highest priority not above its own, or else the first step. */
 export function planShutdown(pods: readonly Pod[], settings: ShutdownSettings): ShutdownStep[] {
   const graces = shutdownGraces(settings);
   const stepOf = ({ spec }: Pod): number =>

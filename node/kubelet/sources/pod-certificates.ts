@@ -85,7 +85,10 @@ export class PodCertificates {
     this.#clock = clock;
   }
 
-  /** `place` names the volume's source within the pod. Throws MissingSourceError while there is no certificate. */
+  /**
+   * `place` is a cache key that tells the pod's certificate sources apart. Throws MissingSourceError while there is no
+   * certificate.
+   */
   async get(pod: Pod, place: string, source: PodCertificateProjection): Promise<PodCredentials> {
     const id = `${pod.metadata?.uid}/${place}`;
     const { current, asked }: Kept = this.#kept.get(id) ?? {};
