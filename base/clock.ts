@@ -23,8 +23,8 @@ export interface Clock {
   /** the total of all calls of `advanceWallClock`; see elapsedMs */
   advancedMs?(): number;
   /**
-   * Calls `action` whenever the wall clock has been advanced, and with 0 soon after the machine's clock was set.
-   * Returns a function that unsubscribes.
+   * Calls `action` after each `advanceWallClock`. If the machine's clock is set, it soon calls `action(0)`. Returns a
+   * function that unsubscribes.
    */
   onAdvance?(action: (byMs: number) => void): () => void;
 }
@@ -73,8 +73,8 @@ export function wallOrigin({ monotonicMs, nowMs }: Pick<Clock, 'monotonicMs' | '
 
 const clocks = { nowMs: () => Date.now(), monotonicMs: () => performance.now() };
 /**
- * The origin of `beatTimeMs`, which counts from 1970, so that all processes of a machine do their periodic work at the
- * same instants and wake each other less often.
+ * Makes `beatTimeMs` a monotonic time that counts from 1970. All processes of a machine then do their periodic work at
+ * the same instants, and wake each other less often.
  */
 const originMs = wallOrigin(clocks);
 export const beatTimeMs = (): number => originMs + performance.now();
@@ -108,7 +108,7 @@ function checkForJumps(): () => void {
   });
 }
 
-/** 24 days. Node.js would run a longer timer at once. */
+/** The longest timer delay, 24 days. Node.js fires a timer with a longer delay immediately. */
 const delayMsMax = 2 ** 31 - 1;
 
 /**

@@ -76,7 +76,7 @@ export class LineWriter {
         this.#chunk = this.#chunk.subarray(written);
         this.#writeNext();
       } else if (isBusy(error)) systemClock.after(busyMs, () => this.#writeNext());
-      else this.#isWriting = false; // the next line triggers another attempt
+      else this.#isWriting = false; // the next log line triggers another attempt
     });
   }
 }

@@ -24,7 +24,7 @@ export type EventType = 'Normal' | 'Warning';
 
 export interface EventRecorder {
   /**
-   * Records an event. It never throws and never waits. `ref` is the kind of the object, and `fieldPath` names a part of
+   * Records an event. It never throws and never waits. `ref` is the object's resource, and `fieldPath` names a part of
    * the object, such as a container.
    */
   event(

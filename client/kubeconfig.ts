@@ -192,7 +192,7 @@ function providerOf(
   return { credentials: oidcCredential(config, file, user) };
 }
 
-/** Like kubectl, an unreadable token file is an error only if there is no other token. */
+/** As in kubectl, an unreadable `tokenFile` is an error only if `token` is not set. */
 function tokenOf({ token, tokenFile }: User, path: string): Pick<ClientConfig, 'token' | 'tokenFile'> {
   if (!tokenFile) return token ? { token } : {};
   return { token: token || readReferenced(tokenFile, path).trim(), tokenFile: resolveFromKubeconfig(tokenFile, path) };

@@ -46,13 +46,11 @@ export interface LeaderElector {
 
 const jitterFactor = 1.2;
 /**
- * A short timeout for releasing the Lease. Candidates with a witness do not depend on the release, and it cannot
- * succeed without a quorum, such as when the whole cluster stops.
+ * The timeout for releasing the Lease if `witness` is set. It is short, because the other candidates then take over
+ * without a release, and because a release hangs without a quorum, such as when the whole cluster stops.
  */
 const witnessedReleaseMs = 1000;
-/**
- * client-go's default duration. `#durationFactor` never stretches a lease beyond it, but a configured one may be longer
- */
+/** `#durationFactor` stretches a lease up to this duration, client-go's default. A configured one may be longer. */
 const durationMsMax = 15_000;
 /** each quick renewal multiplies `#durationFactor` by this */
 const durationFactorDecay = 0.95;
@@ -227,7 +225,7 @@ class Campaign {
     if (isLostWithoutRival) this.#durationFactor = Math.min(factorMax, this.#durationFactor * 2);
   }
 
-  /** Waits until the next renewal. Returns true if this leader is cut off. */
+  /** Waits until the next renewal. Returns true if the witness reports that this leader is cut off from the others. */
   async #waitForRenewal(renewed: boolean, signal: AbortSignal): Promise<boolean> {
     const { witness } = this.#options;
     if (witness !== undefined && renewed) return waitForWitnessedRenewal(witness, this.#clock, this.#renewMs, signal);
@@ -240,7 +238,7 @@ class Campaign {
     try {
       // While we lead, our copy should be current. If it is not, the update fails with a conflict.
       const held = this.isLeader() && this.#observedLease !== undefined;
-      // Candidates may use a cached response, because taking a lease with an outdated record fails with a conflict.
+      // A waiting candidate may read from the server's cache: if the record is outdated, the update gets a conflict.
       const isWaiting = this.#observedLease !== undefined && !this.#leading;
       if (!held) this.#observe(await this.#request('GET', undefined, isWaiting ? '?resourceVersion=0' : ''));
       const lease = this.#observedLease;

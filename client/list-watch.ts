@@ -77,8 +77,8 @@ export class ListWatch<T extends KubeObject> {
   }
 
   /**
-   * The resource version up to which the follower has seen changes. Infinity while no watch is open, so that
-   * `ResourceClient.tellSeen` ignores this ListWatch.
+   * The resource version up to which the follower has seen changes. Infinity while no watch is open, because the client
+   * sends the lowest `seen` of its informers with each write (see `ResourceClient.tellSeen`).
    */
   get seen(): number {
     return this.#isWatching ? Number(this.#resourceVersion) : Infinity;

@@ -20,7 +20,7 @@ const requestTimeoutMsDefault = 60_000;
 const serverDownMs = 2_000;
 /** the total time for connecting with all retries, as in client-go */
 const connectTimeoutMs = 30_000;
-/** The limits for retries after a 429 or 503 with Retry-After: their number, and the wait before each. */
+/** After a 429 or 503 with Retry-After: the maximum number of attempts, and the longest wait between two. */
 const retryAfterAttemptsMax = 5;
 const retryAfterMsMax = 10_000;
 

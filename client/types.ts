@@ -48,7 +48,7 @@ export interface ListOptions {
   continue?: string;
   resourceVersion?: string;
   resourceVersionMatch?: 'Exact' | 'NotOlderThan';
-  /** Our API server then leaves out managedFields, which are 40 % of a pod. Others ignore it. */
+  /** Asks Kuorum's API server to leave out managedFields, which are 40 % of a pod. Other servers ignore it. */
   omitManagedFields?: boolean;
   signal?: AbortSignal;
 }

@@ -18,7 +18,7 @@ const firstKinds = ['Namespace', 'CustomResourceDefinition'];
 const rankOf = ({ object }: FoundObject): number => (firstKinds.includes(object.kind) ? 0 : 1);
 
 export const statusAdvice = 'the API ignores `status` in this request; use setStatus()';
-/** True if the given object has a status that the stored one lacks, which means that the API ignored it. */
+/** True if the second argument has a status that `stored` lacks, which means that the API ignored that status. */
 export const lacksStatus = (
   stored: object,
   { status }: { readonly kind?: string; readonly status?: unknown },
@@ -110,7 +110,7 @@ export async function applyObjects(
       const ref = known.get(id) ?? (await resourceOf(client, found, hasDefinitions));
       known.set(id, ref);
       const stored = await applyOne(client, found, ref);
-      // generated files and copies contain a status that the user does not intend to set
+      // warn only about objects written in code: files and copies (with a uid) often contain an unintended status
       if (found.source === '' && metadata.uid === undefined && lacksStatus(stored, found.object))
         warn(`${title}: ${statusAdvice}`);
     }

@@ -57,7 +57,7 @@ export class ClusterHost {
     const answered = new Promise((resolve, reject) => {
       if (!this.#process.connected) return reject(new Error('the cluster has ended'));
       this.#waiting.set(id, { resolve, reject });
-      // ref both: if the process dies, its channel closes before the exit event arrives
+      // ref both process and channel: if the process dies, its channel closes before the exit event arrives
       this.#process.ref();
       this.#process.channel?.ref();
       this.#process.send({ id, call, args } satisfies Request);

@@ -37,7 +37,7 @@ export interface ShakeFinding {
   readonly step: string;
   /** All differences from the runs without a fault. */
   readonly differences: readonly string[];
-  /** The ids of all plans with this symptom. The other fields are about the first. */
+  /** The ids of all plans with this symptom. The other fields describe the first of these plans. */
   readonly plans: readonly string[];
   /** A file for `kuorum replay`. */
   readonly recording: string;
@@ -55,9 +55,7 @@ export interface ShakePlan {
    * Several plans can share one run, if their faults are in different steps.
    */
   readonly durationMs: number;
-  /**
-   * Only with `not run`: a difference that the plan showed once, if the run ended before the plan could be repeated.
-   */
+  /** Only with `not run`: a difference that appeared once, when no time was left to confirm it by a second run. */
   readonly unconfirmed?: string;
 }
 

@@ -8,7 +8,7 @@ export interface ClientPem {
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
-  /** returns the current strings for each new connection: the same object until something changes */
+  /** called for each new connection; must return the same object until one of the strings changes */
   readonly current?: () => ClientPem;
 }
 

@@ -46,8 +46,8 @@ export function crc32c(bytes: Uint8Array, seed = 0, start = 0, end = bytes.lengt
 }
 
 /**
- * Finds the byte with a single flipped bit that changes the checksum of `length` bytes by `difference` (the XOR of both
- * checksums). Returns -1 if no single bit explains it. The change depends only on the bit's distance from the end.
+ * Locates a single flipped bit in `length` bytes. `difference` is the XOR of the expected and the actual checksum, and
+ * depends only on the bit's distance from the end. Returns the byte's index, or -1 if no single bit explains it.
  */
 export function flippedByte(length: number, difference: number): number {
   const changes = Array.from({ length: 8 }, (_, bit) => table[1 << bit]!);

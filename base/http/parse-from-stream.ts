@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
  * Makes Node's HTTP/1.1 server read a connection through its stream.
  * Call it after the server has accepted the connection.
  *
- * By default the parser reads directly from TLS. If a request arrives before a large response counts as sent, the
+ * By default the parser reads directly from TLS. If a request arrives while a large response is being sent, the
  * server pauses the parser. TLS still passes on the records that it has, so the valid request fails with HPE_PAUSED.
  * A stream buffers these records.
  */

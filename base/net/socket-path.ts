@@ -8,8 +8,8 @@ export const socketPathBytesMax = process.platform === 'darwin' ? 103 : 107;
 const isShort = (path: string): boolean => Buffer.byteLength(path) <= socketPathBytesMax;
 
 /**
- * Returns the path or, if it is too long for a socket, a short, stable path in the temporary folder.
- * A longer path would be truncated, and could then collide with the path of another socket.
+ * Returns `path` if it fits the limit, and otherwise a short, stable path in the temporary folder. A path above the
+ * limit would be truncated, and could then collide with the path of another socket.
  */
 export function socketPathFor(path: string): string {
   if (isShort(path)) return path;

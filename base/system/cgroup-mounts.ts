@@ -31,9 +31,8 @@ export const agentsCgroup = 'kuorum-agents';
 
 /**
  * A shell script that enters `agentsCgroup` below its current cgroup, enables the controllers for its siblings, and
- * execs the command in its arguments. For
- * `systemd-run --user --scope --property=Delegate=yes sh -c SCRIPT sh COMMAND…`. Since version 258, systemd replaces
- * `$$` and `${NAME}` in the script, so the script must not use them.
+ * execs its arguments. Run it as `systemd-run --user --scope --property=Delegate=yes sh -c SCRIPT sh COMMAND…`. The
+ * script must not use `$$` or `${NAME}`, which systemd replaces since version 258.
  */
 export const enterAgentsCgroup = `
 own=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)

@@ -13,7 +13,7 @@ import { systemClock } from '../clock.ts';
  * The store's clients may use more, so that an operator can reach it.
  */
 const reserves = { api: 256, store: 128 } as const;
-/** Below this limit, the reserves shrink in proportion. */
+/** If the process may open fewer files than this, the reserves shrink in proportion. */
 const limitOfFullReserve = 512;
 const reportPeriodMs = 10_000;
 

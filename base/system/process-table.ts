@@ -23,7 +23,7 @@ function ps(pid: number, column: string): string | undefined {
   }
 }
 
-/** without /proc, each function spawns `ps` */
+/** without /proc, the functions below spawn `ps`, and `childrenOf` finds nothing */
 export const hasProc = existsSync('/proc/self/stat');
 
 /** Returns the pids of a process' running children. */

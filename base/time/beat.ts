@@ -1,6 +1,6 @@
 /** The unit of all periods. */
 const beatMs = 100;
-/** Alignments in beats. A task starts at a multiple of one of these, so that tasks with long periods run together. */
+/** In beats. A task is aligned to the largest of these that divides its period, so that tasks run together. */
 const steps = [100, 50, 10, 5, 1];
 /** Node.js counts a timer from the start of the current turn, so it may fire this much too early. */
 const earlyMs = 15;
@@ -18,7 +18,7 @@ const earlyMs = 15;
  */
 export class Beat {
   readonly #nowMs: () => number;
-  /** the work of each beat */
+  /** the tasks that are due, by the number of the beat */
   readonly #due = new Map<number, Set<Periodic>>();
   #timer: NodeJS.Timeout | undefined;
   #timerAt = Infinity;

@@ -33,8 +33,8 @@ export class StoredTimes {
   }
 
   /**
-   * Returns the function that corrects times during one reconcile of `owner`.
-   * If that function is called, the owner's times from earlier reconciles are forgotten unless they are used again.
+   * Returns the function that corrects times during one reconcile of `owner`. Only the times from the owner's latest
+   * reconcile that used this function are remembered.
    */
   of(owner: string): CorrectTime {
     const before = this.#owners.get(owner);

@@ -9,8 +9,8 @@ import type { ClientConfig } from '../types.ts';
 
 export const connectTimeoutMs = 3_000;
 /**
- * Each handshake timeout adds `connectTimeoutMs` to the timeout of the next attempt, up to this limit, so that a slow
- * server is still reachable.
+ * After an attempt to connect times out, the next one gets `connectTimeoutMs` more, up to this limit. A slow server
+ * therefore stays reachable.
  */
 const connectTimeoutMsMax = 9_000;
 /** the maximum number of times that a closing or overloaded server may refuse one request */

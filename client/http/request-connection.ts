@@ -119,10 +119,7 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
     return !this.#isClosing && this.#connection.hasRoom;
   }
 
-  /**
-   * Resolves once the server has answered a ping, which is much cheaper for it than a request, or has sent anything
-   * else.
-   */
+  /** Sends a ping, which costs the server much less than a request. Resolves when any data arrives. */
   ping(): Promise<void> {
     this.#connection.ping();
     return this.#waitForData();

@@ -22,8 +22,8 @@ export interface NewSource {
 }
 
 /**
- * Returns the logs of a pod that are not read yet. If a container restarts twice between two updates, the result
- * includes the run in between. A container that we see for the first time contributes only its current run.
+ * Returns the logs of a pod that are not in `known`. A container's previous run counts only if an earlier run is known,
+ * as when the container restarts twice between two updates of the pod.
  */
 export function newSources({ current, previous }: PodSources, known: ReadonlyMap<string, boolean>): NewSource[] {
   const hasSeen = ({ podUid, container }: LogSource): boolean =>
@@ -79,8 +79,8 @@ class Follower {
     const { client, signal, range = {}, onProblem, clock } = this.#options;
     const position = from ?? new Position();
     const request = { client, source, range: from ? range : {}, position, follow: !previous, previous, signal };
-    // A server that ends a stream does not say why: the container has ended, the connection broke, or the file was
-    // replaced.
+    // A stream also ends if the connection breaks or the log file is replaced, and the server does not say why. So
+    // reconnect until a read has begun after the container ended.
     for (let wasRunning = true; wasRunning && !signal.aborted;) {
       wasRunning = !previous && this.#known.get(keyOf(source)) === true;
       try {

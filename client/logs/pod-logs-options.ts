@@ -23,7 +23,7 @@ export interface PodLogsOptions {
   readonly onSource?: (source: LogSource, change: 'found' | 'deleted' | 'joins' | 'ends') => void;
   readonly onProblem?: (message: string, source?: LogSource) => void;
   /**
-   * also reads the logs of pods that were deleted within the last hour; default: only without `follow`, and if no
+   * also reads the logs of pods that were deleted within the last hour. Default: true if `follow` is off and no
    * existing pod has a log
    */
   readonly deleted?: boolean;

@@ -17,7 +17,7 @@ import type {
 } from './types.ts';
 
 const timeoutMsDefault = 30_000;
-/** How often a condition is checked while the object is unchanged, because a function may depend on other things. */
+/** How often a condition is checked while the object is unchanged, because a user's function may read other state. */
 const recheckMs = 500;
 const pollMs = 50;
 
