@@ -6,7 +6,7 @@ const run = promisify(execFile);
 
 /**
  * Runs a command on files that containers' users own. An ordinary user needs to be root in a user namespace for that.
- * If that is impossible, it runs the command directly, because no container can have run as another user either.
+ * If no such namespace works, this runs the command directly: containers cannot have run as other users then.
  */
 async function runAsRoot(command: readonly string[]): Promise<void> {
   const ways = process.getuid?.() === 0 || process.platform !== 'linux' ? [] : Object.values(asRootMethods());

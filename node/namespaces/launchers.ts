@@ -116,7 +116,7 @@ const byOciRuntime = (program: string, prefix: readonly string[]): Launcher => (
     for (const { name, link } of links) symlinkSync(link, join(bundle, 'rootfs', name));
     writeFileSync(join(bundle, 'config.json'), JSON.stringify(config));
     const pidFile = join(folder, 'pid');
-    // nodes make their own cgroups
+    // tell crun not to create a cgroup, because nodes create their own
     const cgroups = basename(program) === 'crun' ? ['--cgroup-manager=disabled'] : [];
     const command = ['run', '--pid-file', pidFile, '--bundle', bundle, `${nodesContainer}-${randomUUID()}`];
     const argv = [...prefix, program, '--root', join(folder, 'oci'), ...cgroups, ...command];

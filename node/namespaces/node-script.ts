@@ -23,8 +23,8 @@ export interface NodeNamespaces {
   /** the part of `podCidr` for simulated pods */
   readonly simulatedPodCidr: string;
   /**
-   * addresses of this machine at which the node finds Services: `127.25.43.0/24`; if absent, they are local to the
-   * node, like all of 127.0.0.0/8
+   * a loopback range of this machine, such as `127.25.43.0/24`, that routes to Services inside the node too. If absent,
+   * all of 127.0.0.0/8 stays local to the node
    */
   readonly machineRange?: string;
   readonly nameserver: string;
@@ -112,7 +112,7 @@ export function nodeInitScript({ name, cgroup, folder, files, kept, nameserver }
     'set +e',
     // log collectors expect the pods' logs in /var/log/pods
     'mkdir -p /var/lib/kubelet/logs/pods /var/log/pods && mount --bind /var/lib/kubelet/logs/pods /var/log/pods',
-    ownCgroups(cgroup, name), // this moves a mount, so it must come before mounts are shared
+    ownCgroups(cgroup, name), // this moves a mount, so it must come before `--make-rshared`
     // each mount gets its own peer group, so a container's mounts (mountPropagation: Bidirectional) propagate only to
     // its node
     'mount --make-rshared /',

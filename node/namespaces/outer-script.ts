@@ -23,7 +23,7 @@ export interface OuterNamespaces {
   /** the namespaces end after this time */
   readonly secondsMax?: number | undefined;
   readonly toProtect: readonly MachineMount[];
-  /** the addresses of the API servers, to which a process here passes connections */
+  /** the addresses at which nodes reach the API servers. The router listens on them in these namespaces */
   readonly apiAddresses: readonly string[];
 }
 
@@ -35,7 +35,7 @@ const checkSeconds = 5;
  */
 export function outerScript(options: OuterNamespaces): string {
   const { folder, stateFile, cgroup, writable, addMissing, toProtect, apiAddresses, secondsMax } = options;
-  // mount the folder that contains `folder` last, because that mount hides the temporary mounts of the others
+  // sort the writable folder that contains `folder` last: mounting it back hides the temporary mounts in `kept/`
   const kept = outermost(writable).sort((a, b) => Number(isBelow(folder, a)) - Number(isBelow(folder, b)));
   return [
     begin(),
@@ -56,8 +56,8 @@ export function outerScript(options: OuterNamespaces): string {
     `cd ${shellQuote(folder)}`,
     'export XTABLES_LOCKFILE="$PWD/iptables.lock"', // /run is read-only here
     'set +e',
-    // end the namespaces when the state file or `commands` disappears. After an interrupted start, their init process
-    // may be unrecorded, and the next start ends them by replacing the folder
+    // end the namespaces when the state file or `commands` disappears. An interrupted start may leave an init process
+    // whose PID was never saved. The next start ends it by recreating `folder`, which deletes `commands`
     `(while [ -e ${shellQuote(stateFile)} ] && [ -e commands ]; do sleep ${checkSeconds}; done`,
     // this loop also removes the cgroups, because no other process is left to do it
     `kill -KILL -1; ${removeCgroups(cgroup)}; kill -TERM 1) &`,

@@ -68,7 +68,7 @@ export function ownIds(): OwnIds {
   const uid = process.geteuid!();
   const gid = process.getegid!();
   const names = ownNames();
-  // some systems give each user such ids, but not the programs that map them
+  // some systems give each user subordinate ids, but lack `newuidmap`, without which the ids are useless
   const files = isInstalled('newuidmap') ? ['/etc/subuid', '/etc/subgid'] : [];
   const [uids, gids] = files.map((path) => subordinateIds(textOf(path), names));
   return { uid, gid, uids, gids };

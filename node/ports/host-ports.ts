@@ -21,11 +21,11 @@ export interface HostPortsOptions {
   readonly client: KubeClient;
   /** watches all Services. The caller starts and stops it */
   readonly services: Informer<Service>;
-  /** the unix socket of the process that listens on this machine */
+  /** the unix socket of the balancer, which opens the ports on this machine */
   readonly socket: string;
   /**
-   * returns true if this class must also open the ports of load balancers, because the controllers, which usually do
-   * that, may run on another machine
+   * returns true if this class must also open the ports of LoadBalancer Services. The controllers usually do that, but
+   * they may run on another machine
    */
   readonly opensBalancers?: () => boolean;
   readonly log: Log;

@@ -52,7 +52,7 @@ export function nodePortAddressesOf({ status }: Node): NodePortAddresses | undef
 
 /** The error codes of ports that could not be opened, by their ids. */
 export type RefusedPorts = Readonly<Record<string, string>>;
-/** The error code if the listening process has reached its limit of open ports. */
+/** The error code if the balancer has reached its limit of open ports. */
 export const tooManyPorts = 'too many';
 
 export interface PortWarning {
@@ -100,7 +100,7 @@ const hasOnlyV6 = ({ spec }: Service): boolean =>
 
 const opensNodePorts = ({ spec }: Service): boolean => spec?.type === 'NodePort' || spec?.type === 'LoadBalancer';
 
-/** Returns a warning for `object` if the port does not open. `what` names the port in it. */
+/** Returns a warning for `object` if the port does not open. `what` is the port's name in the message. */
 export function portWarning(
   object: Service | Pod,
   what: string,

@@ -3,10 +3,10 @@ import { connectUnix } from '../../base/net/unix-socket.ts';
 import { parseJsonLines } from '../../client/json-lines.ts';
 import type { HostPort, RefusedPorts } from './plan-host-ports.ts';
 
-/** The `owner` in requests for ports at the nodes' addresses. */
+/** The `owner` in requests for NodePorts at the nodes' addresses. */
 export const ownerOfNodes = 'nodes';
 
-/** A line of JSON for the process that listens on this machine, with all ports that `owner` wants now. */
+/** A line of JSON for the balancer, which opens ports on this machine. It lists all ports that `owner` wants now. */
 export interface PortRequest {
   /** identifies this set of ports; absent for the NodePorts at 127.0.0.1 */
   readonly owner?: string;

@@ -13,8 +13,9 @@ export const isProxied = ({ metadata, spec }: Service): boolean =>
   metadata?.labels?.[proxyNameLabel] === undefined;
 
 /**
- * Maps each local load balancer IP to its ports: the Service's port, and a fallback if that could not be bound, as in
- * `127.25.43.51` → `[80, 8080]`. Pods can use either. Empty if the load balancer has no address of this machine.
+ * Maps each loopback IP of a load balancer to its ports, as in `127.25.43.51` → `[80, 8080]`. The first is the
+ * Service's port; a second is the substitute that this machine opened if it could not bind the first. Pods can use
+ * either. Empty if the load balancer has no address of this machine.
  */
 export function machinePorts(
   { spec, status }: Service,

@@ -25,10 +25,11 @@ export interface ServiceProxyOptions {
   readonly families?: readonly Family[];
   readonly nodePortAddresses?: readonly string[];
   /**
-   * a range of the host machine's addresses at which pods, too, reach Services. The userspace forwarder ignores it
+   * the machine's loopback range for Services, such as `127.25.43.0/24`. Pods can use these addresses too. The
+   * userspace forwarder ignores it
    */
   readonly machineRange?: string;
-  /** see `ProxyView` */
+  /** cluster IPs that another server, such as the built-in nameserver, answers while they have no endpoints */
   readonly answeredElsewhere?: readonly string[];
   readonly log: Log;
   /** by default, the best one that is installed */

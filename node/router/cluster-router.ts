@@ -53,7 +53,7 @@ export async function startClusterRouter(options: ClusterRouterOptions): Promise
   const resolver = new ResolverConnection(socketIn(runDir, 'resolver'));
   const families = apiAddresses.map(familyOf);
   const listeners = firewallListeners(families);
-  // the API port and the ports of the firewall's listeners already route to this machine
+  // skip the API port and the ports of the firewall's listeners: other listeners already serve them
   const ownPorts = sharedPorts.filter((port) => port !== apiPort && !listeners.some((each) => each.port === port));
   const startOutward = async (): Promise<Router> => {
     for (const family of families) {

@@ -2,8 +2,8 @@
  * Lets one process serve all connections of pods to addresses outside, and read their targets from the sockets.
  *
  * Every address outside the cluster is routed as local to the node, so the original destination is the socket's local
- * address. Node.js cannot read the original port (SO_ORIGINAL_DST), so the firewall writes its two bytes into fields
- * that Node.js can read:
+ * address. Node.js cannot read the original port (SO_ORIGINAL_DST), so the firewall puts the port's high byte into a
+ * fake client address, and its low byte into the listener's port:
  *
  *     10.244.1.5:40312 → 203.0.113.7:443    443 = 1 · 256 + 187
  *     192.0.2.1:40312  → 203.0.113.7:61627  61627 = 61440 + 187
@@ -137,7 +137,7 @@ export const routesToListener = (inside: readonly string[]): string[] => [
   'rule add pref 2 lookup main suppress_prefixlength 0',
   'rule add pref 3 ipproto 6 lookup local', // TCP. Its name needs /etc/protocols, which minimal systems lack
   'rule delete pref 0',
-  // the kernel has routes of its own for loopback
+  // skip the loopback ranges, for which the kernel has its own routes
   ...inside
     .filter((range) => range !== '127.0.0.0/8' && range !== '::1/128')
     .map((range) => `route replace throw ${range} table local`),

@@ -107,7 +107,7 @@ function sandboxHandlers(runtime: OciContainerRuntime): CriHandlers {
         timestamp: nanoseconds(runtime.nowMs),
       };
     },
-    // the kubelet limits a pod's cgroup itself
+    // only checks that the sandbox exists, because the kubelet sets the limits of a pod's cgroup itself
     UpdatePodSandboxResources: ({ podSandboxId }) => {
       sandboxes.get(podSandboxId);
       return {};
@@ -205,8 +205,8 @@ function imageMessage({ id, names, digests, sizeBytes, config, isBuiltIn, isInUs
     repoTags: [...names],
     repoDigests: [...digests],
     size: sizeBytes,
-    // pin images in use, or a kubelet would remove those of other nodes: they share the store, and it knows only its
-    // own containers
+    // pin images in use: all nodes share the store, and a kubelet would otherwise remove an image that only other nodes
+    // use
     pinned: isBuiltIn || isInUse,
     ...(isNumber && { uid: { value: Number(user) } }),
     ...(!isNumber && user !== '' && { username: user }),

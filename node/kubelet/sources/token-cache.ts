@@ -53,7 +53,7 @@ export class TokenCache {
 
   /**
    * The API server checks tokens by its wall clock, which may or may not jump together with ours.
-   * So the age is the larger one of the wall and monotonic clocks.
+   * So this measures the age with both the wall clock and the monotonic clock, and takes the larger result.
    */
   #ageMs({ issuedMs, receivedMs }: Kept): number {
     return Math.max(machineTimeMs(this.#clock) - issuedMs, this.#clock.monotonicMs() - receivedMs);

@@ -148,8 +148,8 @@ export class StaticPods {
   }
 
   /**
-   * True if the mirror's pod ended before the start of this kubelet, as when the machine shuts down.
-   * The pod runs again, with another mirror.
+   * True if the mirror was already Succeeded or Failed when this kubelet first saw it, as after a machine shutdown.
+   * The pod then runs again and gets a new mirror.
    */
   #endedBefore({ metadata, status }: Pod): boolean {
     const uid = metadata?.uid ?? '';

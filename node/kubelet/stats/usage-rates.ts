@@ -19,7 +19,7 @@ export class UsageRates {
     const passedNs = before === undefined ? 0 : atNs - before.atNs;
     if (before !== undefined && passedNs >= 0 && passedNs < windowNsMin) return before.nanoCores;
     const used = nanoseconds - (before?.nanoseconds ?? 0);
-    // a smaller value means another container, or a new counter; an earlier time means that the clock was set back
+    // there is no rate if the CPU time fell (the counter was reset) or if the clock was set back
     const nanoCores =
       before === undefined || used < 0 || passedNs < 0 ? undefined : Math.round((used * nsPerSecond) / passedNs);
     this.#last.set(id, { atNs, nanoseconds, nanoCores });

@@ -219,7 +219,7 @@ export function containerStatuses(input: StatusInput): ContainerStatuses {
   return {
     initialized,
     init: all(input.pod.spec?.initContainers),
-    // Kubernetes sorts them by name, and scripts that take the first one rely on that
+    // Kubernetes sorts container statuses by name, and scripts that read `containerStatuses[0]` rely on that
     containers: all(input.pod.spec?.containers).sort((a, b) => (a.name < b.name ? -1 : 1)),
     ephemeral: (input.pod.spec?.ephemeralContainers ?? []).map((container) => ephemeralStatusOf(input, container)),
   };

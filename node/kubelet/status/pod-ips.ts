@@ -4,9 +4,9 @@ import type { PodSandboxStatus } from '../../cri/types.ts';
 const isLoopback = (ip: string): boolean => ip.startsWith('127.') || ip === '::1';
 
 /**
- * Returns a pod's addresses, one for each family. A pod on the host's network has the addresses of its node. The
- * exception is a node with loopback addresses, which are not allowed as endpoints of a Service: there the pod has the
- * addresses that the simulated runtime reports.
+ * Returns a pod's addresses, one for each family. A pod on the host's network has the addresses of its node. But
+ * loopback addresses cannot be endpoints of a Service, so on a node that has only those, the pod keeps its sandbox's
+ * addresses.
  */
 export function podIpsOf(
   { spec }: Pod,

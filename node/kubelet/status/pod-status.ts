@@ -44,7 +44,7 @@ export function phaseOf(pod: Pod, statuses: ContainerStatuses, ending: boolean):
   const waiting = ends.filter(({ status, end }) => end === undefined && !status.state?.running);
   const succeeded = ends.every(({ end }) => end?.exitCode === 0);
   if (hasEnded) {
-    // every pod that ends must end in a final phase
+    // nothing runs or will restart, so the phase must be Succeeded or Failed, even if a container never started
     const all = [...statuses.containers, ...statuses.init];
     return succeeded && all.some(({ state }) => state?.terminated) ? 'Succeeded' : 'Failed';
   }

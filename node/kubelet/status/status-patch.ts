@@ -41,7 +41,9 @@ function withDeleteDirectives(
 const inOrder = (status: { conditions?: { type: string }[] } | undefined): object | undefined =>
   status && { ...status, conditions: status.conditions?.toSorted((a, b) => (a.type < b.type ? -1 : 1)) };
 
-/** True if the API server already has all wanted values. They are plain JSON, and absent ones do not count. */
+/**
+ * True if the API server already has all wanted values. Both are plain JSON; fields that `wanted` lacks are ignored.
+ */
 function isSame(before: unknown, wanted: unknown): boolean {
   if (before === wanted) return true;
   if (Array.isArray(wanted)) {

@@ -18,8 +18,8 @@ import { MissingSourceError } from '../sources/missing-source.ts';
  *     .made/id       a link to a random id, which the provisioner copies into new volumes
  *     .made/pvc-…    an empty file for each volume that was ever made here
  *
- * A volume without a folder is new only if it has this id and no file in `.made`. Otherwise its data is lost or
- * elsewhere.
+ * If a volume has no folder, it is new only if its annotation has this id and `.made` has no file for it. Otherwise its
+ * data is lost or on another machine.
  */
 export class LocalVolumes {
   readonly folder: string;

@@ -2,7 +2,7 @@ import { lstat, mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import type { Mount } from '../../cri/types.ts';
 
-/** The runtime mounts these into every container. */
+/** Files that the runtime mounts into every container. `/dev/null` is a placeholder that marks each as a file. */
 const ofRuntime = ['/etc/hostname', '/etc/resolv.conf'].map((containerPath) => ({
   containerPath,
   hostPath: '/dev/null',

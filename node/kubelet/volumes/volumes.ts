@@ -68,7 +68,7 @@ function picked(
   return files;
 }
 
-/** `place` names the source within the pod. */
+/** Returns the files of one source. `place` is `<volume>/<index>`, the key under which a pod certificate is cached. */
 async function projected(context: VolumeContext, source: VolumeProjection, place = ''): Promise<Files> {
   const { pod, sources, node, podIps } = context;
   const namespace = pod.metadata?.namespace ?? '';

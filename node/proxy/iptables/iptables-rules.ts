@@ -196,7 +196,7 @@ class PortRules {
     return `-d ${ip}/${bitsOf[this.#options.family]} ${this.#dport(port)}`;
   }
 
-  /** Sends packets to a chain. Without endpoints, refuses them, or drops them if other nodes may have some. */
+  /** Sends packets to a chain. Without endpoints it refuses them, or drops them if only other nodes have endpoints. */
   #route(destination: Destination, match: string, chain: string | undefined, isLocal: boolean): void {
     const lead = (table: TableName, rule: string): void => this.#writer.lead(table, destination, this.#bucket, rule);
     if (chain !== undefined) lead('nat', `${match} -j ${chain}`);

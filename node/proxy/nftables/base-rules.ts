@@ -13,7 +13,7 @@ export interface BaseOptions {
   readonly nodePortAddresses?: readonly string[];
   /** true to masquerade traffic from pods as well, so that all responses return through this node */
   readonly masqueradesAll?: boolean | undefined;
-  /** see `ProxyView` */
+  /** the machine's loopback range that routes to Services, such as `127.25.43.0/24` */
   readonly machineRange?: string | undefined;
 }
 

@@ -11,13 +11,14 @@ interface Elements {
   readonly elem?: readonly unknown[];
 }
 
-/** Our tables have the suffixes -a and -b in turn. */
+/** Drops the table's suffix, which alternates between -a and -b with each full rewrite. */
 const nameOf = ({ family, table }: { readonly family: string; readonly table: string }, name: string): string =>
   `${family} ${table.replace(/-[ab]$/, '')} ${name}`;
 
 /**
  * Returns the rules and elements in the output of `nft -j list ruleset` by chain, map and set. Elements are sorted,
- * because their order does not matter. So the rules after many changes can be compared with those of a new proxy.
+ * because their order does not matter. This lets tests compare incrementally updated rules with those that a new proxy
+ * writes.
  */
 export function listedRules(listing: string): Record<string, readonly string[]> {
   const all: Record<string, string[]> = {};

@@ -3,9 +3,9 @@ import { hashOf, slotOwners } from '../flow-slots.ts';
 import { familyKeywords, type RulePart } from './rule-part.ts';
 
 export interface Pool {
-  /** a part of the chains' names: the traffic policy, followed by `default/web/tcp/http` */
+  /** the name of the pool's chain: the traffic policy and the port's id, as in `cluster/default/web/tcp/http` */
   readonly id: string;
-  /** the port's id, for the chains of single endpoints, which the port's pools share */
+  /** such as `default/web/tcp/http`. It names the per-endpoint chains, which the port's pools share */
   readonly portId: string;
   readonly protocol: 'tcp' | 'udp' | 'sctp';
   readonly places: readonly EndpointPlace[];

@@ -119,7 +119,7 @@ class PortRules {
 
   /**
    * Returns the verdict for packets without an endpoint.
-   * With the policy Local, other nodes may have one, so packets are dropped, not refused.
+   * If only other nodes have endpoints (policy Local), packets are dropped, not refused.
    */
   #refusalOf(chain: string | undefined): Destination['refusal'] {
     if (chain !== undefined) return undefined;
@@ -132,8 +132,9 @@ class PortRules {
   }
 
   /**
-   * Returns the destination for clients outside the cluster. They reach any endpoint through this node, or with the
-   * policy Local only one on this node, which then sees their address. Pods and this node always reach all endpoints.
+   * Returns the destination for clients outside the cluster. With the policy Cluster, they reach any endpoint,
+   * masqueraded as this node. With Local, they reach only this node's endpoints, which see the client's address. Pods
+   * and this node always reach all endpoints.
    */
   #external(): Destination {
     const cluster = this.#pool('cluster');

@@ -31,7 +31,7 @@ function matchesOf({ peers, ports }: Allowance, direction: Direction): Match[] {
   });
   return from.flatMap((peer) =>
     to.flatMap(({ ip, match }): Match[] => {
-      // a named port determines the destination, which for egress is the peer
+      // a named port belongs to one pod, `ip`. For egress, the peer is the destination too, so it must be that pod
       const isBoth = direction === 'egress' && ip !== undefined;
       if (isBoth && peer !== undefined && peer.cidr !== ip) return [];
       const sides = [isBoth || peer === undefined ? '' : `${side} ${peer.cidr}`, ip === undefined ? '' : `-d ${ip}`];

@@ -153,7 +153,7 @@ export class CsiDrivers {
 
   async #publish(): Promise<void> {
     const { client, nodeName, node } = this.#options;
-    // during an update, a driver may have two sockets
+    // keep only the newest entry of each driver, which may have two sockets during an update
     const all = [...new Map([...this.#drivers.values()].map((driver) => [driver.name, driver])).values()];
     const ids = Object.fromEntries(all.map(({ name, info }) => [name, info.nodeId]));
     const labels = Object.assign({}, ...all.map(({ info }) => info.accessibleTopology?.segments ?? {})) as object;

@@ -109,8 +109,8 @@ function checkLifecycleMode({ wanted, driver }: Mounting): void {
 export class CsiVolumes {
   readonly #options: CsiVolumesOptions;
   /**
-   * CSI allows one call at a time for a volume.
-   * A pod's calls also stay together, so that no other pod unstages the volume between them
+   * Serializes the work on each volume, because CSI allows only one call at a time.
+   * A pod stages and publishes in a single turn, so that no other pod unstages the volume in between
    */
   readonly #turns = new OnePerKey();
   #inUse = new Set<string>();
