@@ -178,7 +178,7 @@ function capped(managed: Managed): Managed {
 }
 
 /**
- * Returns the object with its managedFields after any write except an apply. `live` is undefined for a new object.
+ * Computes the object's managedFields for a write that is not an apply. `live` is undefined for a new object.
  * If the entries cannot be computed (for example because list items have no unique keys), it keeps the live object's
  * managedFields.
  */

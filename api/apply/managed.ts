@@ -25,7 +25,7 @@ export type ManagerId = string;
 
 export interface VersionedSet {
   readonly set: FieldSet;
-  /** the same object as `set` if that is known to be in Kubernetes' order, in which case sorting is skipped */
+  /** identical to `set` if the set is already in Kubernetes' order; `writeManaged` then skips sorting */
   readonly sorted?: FieldSet;
   readonly apiVersion: string;
   readonly applied: boolean;
@@ -83,8 +83,8 @@ function checkEntry(entry: ManagedFieldsEntry, index: number): void {
 }
 
 /**
- * Reads entries. `trusted` holds the stored object's entries.
- * This server wrote them, so equal sets are reused from them without validation. Throws ManagedFieldsError.
+ * Parses `entries`. `trusted` are the stored object's entries, which this server wrote: a set of fields that equals one
+ * of theirs is not validated again. Throws ManagedFieldsError.
  */
 export function readManaged(
   entries: readonly ManagedFieldsEntry[] | undefined,

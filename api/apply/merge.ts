@@ -96,7 +96,7 @@ class ListMerge {
           r++;
           continue;
         }
-        // skip an item that both lists have if the right list puts another common item before it
+        // both lists have this item, but the right list wants another common item first, so take this one later
         const next = this.#shared[0];
         if (this.#right.items.has(own) && next !== undefined && next !== own) {
           l++;

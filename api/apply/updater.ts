@@ -71,7 +71,7 @@ interface Step {
   readonly own: ManagerId;
 }
 
-/** Takes changed fields away from other managers. Without `force`, throws ApplyConflict if they own any. */
+/** Takes changed fields away from other managers. Without `force`, throws ApplyConflict instead. */
 function takeOver({ versions, before, after, apiVersion, own }: Step, managers: Managers, force: boolean): Comparison {
   const comparisons = new Map([[apiVersion, compareIn(versions, before, after, apiVersion)]]);
   const conflicts: Managers = new Map();

@@ -2,7 +2,7 @@
 import type * as V1 from '../types/autoscaling-v1.ts';
 import type * as V2 from '../types/autoscaling-v2.ts';
 
-/** Drops undefined fields. Fields must be given in Go's order. */
+/** Drops undefined fields. List the fields in the order of Go's struct, because the annotation's JSON keeps it. */
 function withoutUndefined<T extends object>(fields: { [K in keyof T]: T[K] | undefined }): T {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as T;
 }

@@ -135,7 +135,7 @@ const stringShape = (node: SchemaNode): Shape => {
 const text: SchemaNode = { type: 'string' };
 const nameLengthMax = 253;
 
-/** Adds the fields that every resource has. Returns the same schema if it has them all. */
+/** Adds kind, apiVersion, metadata.name and metadata.generateName. Returns `node` itself if it has them all. */
 const withResourceProperties = (node: SchemaNode): SchemaNode => {
   const { kind, apiVersion, metadata } = node.properties ?? {};
   const { name, generateName } = metadata?.properties ?? {};

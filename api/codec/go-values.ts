@@ -30,7 +30,7 @@ const zeroValues: Partial<Record<TypeNode['kind'], unknown>> = {
   duration: '0s',
 };
 
-/** Larger numbers serialize to values outside the int64 range, so Go clients could not decode the object. */
+/** The largest double in the int64 range. Go clients could not decode an object with a larger number. */
 const writableMax = 2 ** 63 - 1024;
 
 export const writableInteger = (value: number): number => Math.max(-writableMax, Math.min(writableMax, value));
@@ -48,7 +48,7 @@ const isEmpty = (value: unknown): boolean =>
   value === false ||
   (typeof value === 'object' && (Array.isArray(value) ? value.length : Object.keys(value).length) === 0);
 
-/** Returns the field's value in Go's form, or `omitted`. `value` is undefined if the input had none, or null. */
+/** Returns the field's value in Go's form, or `omitted`. For a missing or null field, `value` is undefined. */
 export function fieldValue(field: SchemaField, value: unknown): unknown {
   const { pointer, omitempty, omitzero } = field.fact;
   if (pointer || field.node.kind === 'any') {

@@ -72,7 +72,7 @@ function countKeys(text: string): number | undefined {
     if (code === quote) i = stringEnd(text, i);
     else if (code === colon) keys++;
     else if (code === point || (code === minus && text.charCodeAt(i + 1) === zero)) return undefined;
-    // an exponent, because the letter follows a digit
+    // an `e` or `E` after a digit is an exponent
     else if ((code | 0x20) === 0x65 && isDigit(text.charCodeAt(i - 1))) return undefined;
   }
   return keys;
@@ -113,7 +113,7 @@ export function parseJson(text: string): unknown {
   return plain(scanJson(text).value);
 }
 
-/** Converts numbers to JavaScript's. Integers above 2^53 get a mark (large-integer.ts). */
+/** Replaces each JsonNumber by a number, or above 2^53 by a marked string that stays exact (large-integer.ts). */
 export function plain(value: unknown): unknown {
   if (value instanceof JsonNumber) {
     return /^-?\d{1,19}$/.test(value.text) && value.text !== '-0'

@@ -66,8 +66,8 @@ function documentsIn(text: string): ParsedYaml[] {
 }
 
 /**
- * Concatenated files keep their byte order marks: at the start of a line, or after a JSON object with no trailing
- * newline.
+ * Matches the byte order marks that remain where files were concatenated: at the start of a line, or directly between
+ * two JSON objects.
  */
 const byteOrderMarks = /^\ufeff|(?<=\})\ufeff(?=\{\s*")/gm;
 

@@ -187,7 +187,7 @@ function readSpecial(node: SpecialNode, bytes: Uint8Array, embedded: DecodeEmbed
   }
 }
 
-/** Reads a union: the schema is field 1 (2 if the alternative is a bool), and the alternative is the other field. */
+/** Reads a value that is a JSON schema or `node.other`. Fields 1 and 2 are (schema, list), or (bool, schema). */
 function readSchemaOr(
   node: TypeNode & { kind: 'schemaOr' },
   bytes: Uint8Array,

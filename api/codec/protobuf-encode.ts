@@ -134,7 +134,7 @@ function writeMessage(writer: Writer, node: MessageNode, value: unknown): void {
 
 const jsonSchema: TypeNode = { kind: 'struct', name: jsonSchemaType, go: 'v1.JSONSchemaProps' };
 
-/** Writes a union: the schema is field 1 (2 if the alternative is a bool), and the alternative is the other field. */
+/** Writes a value that is a JSON schema or `other`. Fields 1 and 2 are (schema, list), or (bool, schema). */
 function writeSchemaOr(writer: Writer, { other }: TypeNode & { kind: 'schemaOr' }, value: unknown): void {
   const isSchema = value !== null && typeof value === 'object' && !Array.isArray(value);
   if (other === 'bool') tag(writer, 1, varint).bool(value === true || isSchema);

@@ -27,7 +27,7 @@ function knownSchema(gvk: GroupVersionKind): StructSchema {
 export const encodeMessage = (object: object, gvk: GroupVersionKind): Uint8Array =>
   encodeStruct(knownSchema(gvk), object as Record<string, unknown>);
 
-/** Encodes an item of a list of kind `gvk`, as it appears at the end of the list's message. */
+/** Encodes one item as an `items` field, which can be appended to a list's message. `gvk` is the list's kind. */
 export const encodeListItem = (item: object, gvk: GroupVersionKind): Uint8Array =>
   encodeElement(knownSchema(gvk), 'items', item);
 

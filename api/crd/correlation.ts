@@ -2,9 +2,7 @@ import { deepEqual } from '../meta/deep-equal.ts';
 import { isObject } from '../meta/clone.ts';
 import { fieldSchemaOf, itemsOf, listMapKeys, listType, type SchemaProps } from './schema-props.ts';
 
-/**
- * The old object's value at the same path. Callers pass undefined instead if no old value corresponds to the new one.
- */
+/** The value that the old object had at the same path. If it had none, callers pass undefined, not an OldValue. */
 export interface OldValue {
   readonly value: unknown;
 }

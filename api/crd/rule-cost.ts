@@ -23,8 +23,8 @@ const budgetError = (path: string, what: string, factor: number): FieldError => 
 };
 
 /**
- * Maps each nested schema to the maximum number of its values in one object (for list items, `maxItems`). The number is
- * undefined if only the request's size limits it.
+ * Maps each nested schema to how often its value can occur in one object: the product of the `maxItems` and
+ * `maxProperties` above it. Undefined if one of these limits is missing.
  */
 function cardinalities(root: SchemaProps): Map<SchemaProps, number | undefined> {
   const found = new Map<SchemaProps, number | undefined>();

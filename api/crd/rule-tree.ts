@@ -70,7 +70,7 @@ export function ruleRunnerOf(schema: SchemaProps | undefined): RuleRunner | unde
 interface Place {
   readonly path: string;
   readonly old: OldValue | undefined;
-  /** true if this value is unchanged; if it has no matching old value, the nearest parent that has one is compared */
+  /** true if this value is unchanged. A value without `old` takes the result of its parent */
   isUnchanged(): boolean;
 }
 

@@ -9,7 +9,7 @@ const urlForm = '; desired format: https://host[/path]';
 export interface ConversionRules {
   /** the definition must name a review version that this server supports */
   readonly needsKnownReview: boolean;
-  /** true if the CA bundle must be valid: on updates of an established definition, unless its old bundle was invalid */
+  /** true if the CA bundle must be valid: the definition is established, and its old bundle was valid or empty */
   readonly checksCaBundle: boolean;
 }
 

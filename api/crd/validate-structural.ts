@@ -150,7 +150,7 @@ function metadataErrors(schema: SchemaProps, isResource: boolean, level: Level, 
 
 const intOrStringTypes: readonly SchemaProps[] = [{ type: 'integer' }, { type: 'string' }];
 
-/** The only place where types are allowed below anyOf: the form that defines an int-or-string. */
+/** True for `anyOf: [{type: integer}, {type: string}]`, the only `anyOf` that may declare types. */
 const isIntOrStringAnyOf = (schema: SchemaProps): boolean => deepEqual(schema.anyOf, intOrStringTypes);
 const isAllOfAnyOf = (schema: SchemaProps): boolean => deepEqual(schema.allOf?.[0]?.anyOf, intOrStringTypes);
 

@@ -139,7 +139,7 @@ export function parseCronSchedule(text: string, knowsZone: (name: string) => boo
   let zone: string | undefined;
   if (/^(?:CRON_)?TZ=/.test(rest)) {
     const space = rest.indexOf(' ');
-    // robfig/cron has no check here, so users see Go's own error
+    // robfig/cron panics if no space follows the zone, and Kubernetes shows the panic's message
     if (space < 0) return `invalid schedule format: runtime error: slice bounds out of range [:-1]`;
     zone = rest.slice(rest.indexOf('=') + 1, space);
     if (zone !== '' && !knowsZone(zone)) return `provided bad location ${zone}: unknown time zone ${zone}`;

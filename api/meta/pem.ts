@@ -25,9 +25,9 @@ export function* pemBlocks(text: string): Generator<PemBlock> {
 }
 
 /**
- * Returns the base64 of the first block; undefined if that is not a certificate request, or has headers. All our code
- * that reads certificate requests uses this function, and third-party signers also take the first block. So the request
- * that is signed is always the one that was validated.
+ * Returns the base64 of the first block; undefined if the block is not a certificate request or has PEM headers. All
+ * our code that reads certificate requests uses this function, and third-party signers also take the first block. So
+ * the request that is signed is always the one that was validated.
  */
 export function certificateRequestIn(pem: string): string | undefined {
   const [first] = pemBlocks(pem);

@@ -77,7 +77,7 @@ export function parseQuantity(text: string): Quantity {
   return { nano, format: small ? 'DecimalSI' : format };
 }
 
-/** True if Kubernetes prints the original string instead of reformatting it: a short string that looks canonical. */
+/** True if Kubernetes keeps the text as written, which it does for short quantities that look canonical. */
 function keepsText(format: QuantityFormat, exponent: number, whole: string, fraction: string): boolean {
   const digits = whole === '' ? '0' : whole;
   if (format === 'BinarySI') {
@@ -132,7 +132,7 @@ export const canonicalQuantity = (text: string): string => formatQuantity(parseQ
 export const compareQuantities = (a: Quantity, b: Quantity): -1 | 0 | 1 =>
   a.nano < b.nano ? -1 : a.nano > b.nano ? 1 : 0;
 
-/** Adds two quantities. The result has the format of the first one that is not zero. */
+/** Adds two quantities. The result has the format of `a`, or of `b` if `a` is zero. */
 export const addQuantities = (a: Quantity, b: Quantity): Quantity => ({
   nano: a.nano + b.nano,
   format: a.nano === 0n ? b.format : a.format,

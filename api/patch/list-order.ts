@@ -46,8 +46,8 @@ export function orderMerged(
 }
 
 /**
- * True if all `items` appear in `order` in the same sequence. Items for which `skips` is true need not be in `order`.
- * As in a real server, such an item is still refused if it comes after the end of `order`.
+ * True if `items` is a subsequence of `order`, ignoring items for which `skips` is true. As in kube-apiserver, the
+ * result is false if any item, even a skipped one, is left when `order` is used up.
  */
 export function orderLike(
   items: readonly unknown[],

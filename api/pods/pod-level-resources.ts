@@ -50,8 +50,8 @@ const has = (list: Record<string, string> | undefined, name: string): boolean =>
   list !== undefined && Object.hasOwn(list, name);
 
 /**
- * If all containers limit a resource, defaults its pod-level limit to the larger of their total and the pod-level
- * request.
+ * Sets each missing pod-level limit to the sum of the containers' limits, or to the pod-level request if that is
+ * larger. Skips resources that have no pod-level request, or that some container does not limit.
  */
 function defaultLimits(spec: PodSpec, requests: Record<string, string>, limits: Record<string, string>): void {
   const containers = [...(spec.containers ?? []), ...(spec.initContainers ?? [])];
@@ -65,10 +65,10 @@ function defaultLimits(spec: PodSpec, requests: Record<string, string>, limits: 
 }
 
 /**
- * Defaults the pod-level resources if the pod sets any. Huge page limits come from the containers. Requests come from
- * the containers' requests, or else from the pod's limits. Other limits are defaulted last. Without `fixed` (the
- * feature PodLevelResourcesFixDefaulting), as in Kubernetes 1.36, requests are defaulted only if the pod has limits,
- * and other limits are never defaulted.
+ * Fills in missing pod-level resources if the pod sets any: first huge page limits from the containers, then requests
+ * from the containers' requests or the pod's limits, then the other limits. `fixed` is the feature
+ * PodLevelResourcesFixDefaulting. Without it (Kubernetes 1.36), the second step needs a pod-level limit, and the third
+ * is skipped.
  */
 export function defaultPodLevelResources(spec: PodSpec, fixed: boolean): void {
   const { resources } = spec;

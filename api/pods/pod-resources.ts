@@ -63,7 +63,7 @@ const mayDiffer = (a: Requests, b: Requests): boolean =>
 
 /**
  * Returns the resources that a pod occupies on its node. During a resize, this is the maximum of the requested,
- * allocated and actual resources. An infeasible resize is ignored.
+ * allocated and actual resources. If the resize is infeasible, the requested ones do not count.
  */
 export function heldRequests(pod: Pod, of: ContainerAmounts = requestsOf): Record<string, number> {
   const { spec, status } = pod;

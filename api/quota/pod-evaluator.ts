@@ -33,10 +33,10 @@ const implicitPrefix = 'deviceclass.resource.kubernetes.io/';
 const byRequestAndLimit = ['cpu', 'memory', 'ephemeral-storage'];
 
 const isNative = (name: string): boolean => !name.includes('/') || name.includes('kubernetes.io/');
-/** true for extended resources of containers, whose names contain a domain */
+/** true for an extended resource as a container names it: `example.com/gpu` */
 const isExtended = (name: string): boolean =>
   (!isNative(name) && !name.startsWith(requestsPrefix)) || name.startsWith(implicitPrefix);
-/** true for extended resources in a quota */
+/** true for an extended resource as a quota names it: `requests.example.com/gpu` */
 const isExtendedName = (name: string): boolean =>
   name.startsWith(requestsPrefix) && (!isNative(name) || name.startsWith(requestsPrefix + implicitPrefix));
 

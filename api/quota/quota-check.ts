@@ -73,7 +73,7 @@ export function checkQuota(quota: ResourceQuota, write: QuotaWrite): QuotaVerdic
   return { refusal: `exceeded quota: ${name}, requested: ${more}, used: ${was}, limited: ${most}` };
 }
 
-/** The usage of objects of one kind, for the resource names that a quota limits; 0 if there are none. */
+/** Sums the usage of the objects in the quota's scopes, for each resource name that the quota limits. */
 export function usageOf(
   quota: ResourceQuota,
   evaluator: Evaluator,

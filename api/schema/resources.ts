@@ -64,7 +64,7 @@ const infoOf = (facts: ResourceFacts, typeName: string): ResourceInfo => ({
   typeName,
 });
 
-/** All resources with a type in the table, which are the GA ones, in the order of discovery. */
+/** Each resource that the type table has, in its main version, in the order of discovery. */
 export const resources: readonly ResourceInfo[] = resourceFacts.flatMap((facts) => {
   const typeName = typeOf(facts.group, facts.version, facts.kind);
   return typeName === undefined ? [] : [infoOf(facts, typeName)];

@@ -193,8 +193,8 @@ export interface GroupVersionKind {
 }
 
 /**
- * Maps a group's first DNS label to the full group, for example `rbac` → `rbac.authorization.k8s.io`.
- * Other groups with the same label have no types here.
+ * Maps a built-in group's first DNS label to the group: `rbac` → `rbac.authorization.k8s.io`. `typeOf` uses it so that
+ * a custom group such as `rbac.example.com` does not get the built-in types.
  */
 const groupOfLabel = new Map(resourceFacts.map(({ group }) => [group.split('.')[0], group]));
 

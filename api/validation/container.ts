@@ -78,7 +78,7 @@ function validateMounts(container: Container, context: PodContext, path: string)
     if (devices.some((d) => d.devicePath === mount.mountPath)) {
       errors.push(invalid(`${at}.mountPath`, mount.mountPath, 'must not already exist as a path in volumeDevices'));
     }
-    // the index is missing from these paths in a real server too
+    // the errors' field paths lack the mount's index, as in kube-apiserver
     if (mount.subPath) errors.push(...localPath(`${list}.subPath`, mount.subPath));
     if (mount.subPathExpr) {
       if (mount.subPath) {

@@ -28,7 +28,7 @@ function validateSeccompValue(value: string, path: string): FieldError[] {
   return [invalid(path, value, 'must be a valid seccomp profile')];
 }
 
-/** `path` is the path of the annotations. */
+/** `path` is the field path of `annotations`, for errors. */
 export function validatePodAnnotations(
   annotations: Annotations | undefined,
   spec: PodSpec,

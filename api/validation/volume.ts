@@ -146,7 +146,7 @@ const sourceChecks: SourceChecks = {
   quobyte: sources.validateQuobyte,
   downwardAPI: (source, path) => [
     ...fileMode(`${path}.defaultMode`, source.defaultMode),
-    // the index is missing from these paths in a real server too
+    // the errors' field paths lack the item's index, as in kube-apiserver
     ...(source.items ?? []).flatMap((file) => validateDownwardFile(file, path)),
   ],
   fc: sources.validateFc,

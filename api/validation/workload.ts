@@ -7,7 +7,7 @@ import type { PodTemplateSpec } from '../types/core-v1.ts';
 import type { LabelSelector } from '../types/meta-v1.ts';
 import { validatePodTemplate } from './pod-spec.ts';
 
-/** Used for Deployments and ReplicaSets. */
+/** Validates the selector and the pod template of a Deployment or ReplicaSet. */
 export function validateSelectorAndTemplate(
   selector: LabelSelector | undefined,
   template: PodTemplateSpec | undefined,

@@ -35,7 +35,7 @@ export const isVolumeReachable = ({ spec }: PersistentVolume, node: Node): boole
 const quantityOf = (text: string | undefined): Quantity => (text === undefined ? zeroQuantity : parseQuantity(text));
 const sizeOf = ({ spec }: PersistentVolume): Quantity => quantityOf(spec?.capacity?.['storage']);
 
-/** Returns the reason why the volume does not fit the claim. These checks apply even to a reserved volume. */
+/** Returns why the volume's size, mode or attributes class does not fit the claim. Even a reserved volume must fit. */
 function unfit(volume: PersistentVolume, claim: PersistentVolumeClaim): string | undefined {
   const wanted = quantityOf(claim.spec?.resources?.requests?.['storage']);
   if (compareQuantities(sizeOf(volume), wanted) < 0) return 'requested PV is too small';

@@ -150,8 +150,8 @@ function portPairWarning(port: ContainerPort, other: ContainerPort): string | un
 type PlacedPort = readonly [port: ContainerPort, at: string];
 
 /**
- * Returns the keys under which a port is indexed, and the keys of ports that may conflict with it, so that we need not
- * compare every pair.
+ * Returns keys for an index of ports, which saves comparing every pair. The port is stored under `noted`, and ports
+ * that conflict with it are found under `clashing`.
  */
 function portSlots({ containerPort, protocol = '', hostPort = 0, hostIP = '' }: ContainerPort) {
   const all = `${containerPort}/${protocol}`;

@@ -140,7 +140,7 @@ const makesList = (factor: number, size: Range): CallEstimate => ({
 const comparesAll = (list: Operand, element: CelType | undefined): CallEstimate =>
   makesList(element !== undefined && isText(element) ? 2 + traversalFactor : 2, productOf(list.size, list.size));
 
-/** If a slice starts after its end, the difference overflows in cel-go, so it counts as unbounded. */
+/** If `start` is after `end`, cel-go's unsigned subtraction wraps around, so the size counts as unbounded. */
 const slice: Estimator = ({ target, args: [start, end] }) => {
   const size = (literalInt(end!) ?? target!.size.max) - (literalInt(start!) ?? 0);
   return makesList(1, exactly(size < 0 ? uint64Limit : size));

@@ -288,7 +288,9 @@ class Checker {
     return declared.type;
   }
 
-  /** Returns the types of a loop's variables: element, or index and element; key, or key and value. */
+  /**
+   * Returns the types of a loop's variables. A list gives the element or (index, element); a map gives (key, value).
+   */
   #loopTypes(expr: ComprehensionNode, range: CelType): readonly [CelType, CelType] {
     const two = expr.iterVar2 !== undefined;
     switch (range.kind) {

@@ -118,9 +118,9 @@ class Estimator {
   }
 
   /**
-   * Returns the schema location one step below `place`. `place` is undefined for a value that the expression creates.
-   * The result is then the schema's root, to match a quirk of cel-go: it skips the first step of every path as the
-   * variable's name, even if the path does not start at a variable.
+   * Returns the schema location one step below `place`. For a value that the expression creates, `place` is undefined
+   * and the result is the schema's root. This copies a quirk of cel-go, which takes the first step of every path for
+   * the variable's name, and skips it.
    */
   #childLocation(place: SchemaLocation, stepDown: (shape: Shape | undefined) => Shape | undefined): SchemaLocation {
     return { shape: place === undefined ? this.#root : stepDown(place.shape) };

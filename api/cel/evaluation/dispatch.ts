@@ -44,8 +44,8 @@ const argumentsOf = (operands: readonly Step[], frame: Frame): CelValue[] => {
 
 /**
  * Returns the step for a call. The step runs the first of `overloads` that matches the arguments' runtime types. It
- * charges the cost before the call, unless the cost depends on the result. Charging first stops an operation that
- * exceeds the cost limit, such as comparing two long lists, before it starts.
+ * charges the cost before the call, unless the cost depends on the result. An operation above the cost limit, such as
+ * comparing two long lists, then never starts.
  */
 export const planCall = (name: string, overloads: readonly Overload[], operands: readonly Step[]): Step => {
   const isAmbiguous = overloads.length > 1;

@@ -86,7 +86,7 @@ export const celEqual = (a: CelValue, b: CelValue): boolean => {
   if (a instanceof Uint8Array) return b instanceof Uint8Array && compareBytes(a, b) === 0;
   if (a instanceof CelTimestamp) return b instanceof CelTimestamp && a.nanos === b.nanos;
   if (a instanceof CelDuration) return b instanceof CelDuration && a.nanos === b.nanos;
-  // runtime types of lists and maps have no parameters
+  // ignore the types' parameters: at run time, all lists have the same type, and so do all maps
   if (a instanceof CelType) return b instanceof CelType && a.kind === b.kind && a.name === b.name;
   return false;
 };

@@ -48,7 +48,7 @@ export const clauseTypeError = (verb: string, type: CelType): string | undefined
 const wrong = (verb: string, value: CelValue): EvaluationError =>
   new EvaluationError(clauseError(verb, typeName(value)));
 
-/** Rounds half to even, like Go and unlike `toFixed`. From 10^21 on there is no fraction. */
+/** Rounds half to even, like Go and unlike `toFixed`. From 10^21 on, `toFixed` would print an exponent. */
 const fixedDigits = (value: number, precision: number): string => {
   const size = Math.abs(value);
   if (size >= 1e21) return precision === 0 ? `${BigInt(size)}` : `${BigInt(size)}.${'0'.repeat(precision)}`;

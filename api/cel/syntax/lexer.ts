@@ -73,7 +73,8 @@ const points = (value: string): number => Array.from(value).length;
 const badEscape = String.raw`\\(?:[xX][0-9a-fA-F]?|u[0-9a-fA-F]{0,3}|U[0-9a-fA-F]{0,7}|[0-3][0-7]?)?[^]?`;
 
 /**
- * Returns an invalid string or backquoted name up to its first wrong character. CEL's lexer reports that as one error.
+ * Returns the text of an invalid string or backquoted name, up to its first wrong character. CEL's lexer reports this
+ * whole text in one error.
  */
 const badString = (input: string, index: number): string | undefined => {
   const name = /`[a-zA-Z0-9_.\-/ ]*[^]?/y;

@@ -28,7 +28,7 @@ const reviewVersions = ['v1', 'v1beta1'];
 const noSideEffectClasses = ['None', 'NoneOnDryRun'];
 const sideEffectClasses = ['None', 'NoneOnDryRun', 'Some', 'Unknown'];
 
-/** Invalid settings that an update may keep, because the old configuration has them. */
+/** The checks to relax in an update: the old configuration fails them too, or its match conditions are unchanged. */
 interface Leniency {
   readonly sideEffects: boolean;
   readonly versions: boolean;

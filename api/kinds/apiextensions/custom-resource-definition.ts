@@ -72,7 +72,7 @@ export const customResourceDefinition = kind<CustomResourceDefinition>({
     if (!finalizers.includes(cleanupFinalizer)) {
       object.metadata = { ...object.metadata, finalizers: [...finalizers, cleanupFinalizer] };
     }
-    // Undo the generation increment and drop the grace period: deleting a CRD has neither.
+    // The caller has raised the generation and set a grace period, as for other kinds. Undo both for a CRD.
     const { deletionGracePeriodSeconds: _, ...metadata } = object.metadata ?? {};
     object.metadata = { ...metadata, generation: (metadata.generation ?? 1) - 1 };
     const { status } = definitionOf(object);

@@ -43,7 +43,7 @@ function jobDuration(job: Job, nowMs: number): string {
   return humanDuration((completionTime ? Date.parse(completionTime) : nowMs) - Date.parse(startTime));
 }
 
-/** Returns the first true condition, by priority. A deleted Job is `Terminating` unless it has finished. */
+/** Returns the Status column: the first true condition, by priority. A deleted, unfinished Job is `Terminating`. */
 function jobStatus(job: Job): string {
   const holds = (type: string): boolean =>
     job.status?.conditions?.some((c) => c.type === type && c.status === 'True') ?? false;

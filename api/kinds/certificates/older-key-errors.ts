@@ -11,10 +11,7 @@ const bytesMax = 10 * 1024;
 const rsaBits = [3072, 4096];
 
 const curves = ['prime256v1', 'secp384r1', 'secp521r1'];
-/**
- * Go can parse this curve and these key types, although they are unsupported. So they get their own errors instead of a
- * parse error.
- */
+/** Unsupported keys that Go can parse: `weakCurve` and `otherTypes` get their own errors, not a parse error. */
 const weakCurve = 'secp224r1';
 const otherTypes = ['dsa', 'x25519'];
 

@@ -67,7 +67,10 @@ export function validateRequest({ metadata, spec }: PodCertificateRequest): Fiel
   ];
 }
 
-/** A request with the older key form shows no key in v1, so an update through v1 would lose the key and is refused. */
+/**
+ * The spec is immutable. If the key is a `pkixPublicKey`, v1 does not show it, so `old` has no key. Such an update
+ * would lose the key, and is always refused.
+ */
 export const validateRequestUpdate = (request: PodCertificateRequest, old: PodCertificateRequest): FieldError[] => [
   ...validateObjectMetaUpdate(request.metadata, old.metadata),
   ...(hasStub(old.spec) || hasOlderKey(old.spec)

@@ -9,7 +9,7 @@ export const oldestEmulationVersion = 'OldestEmulationVersion';
  * It is either built into Kubernetes, or domain-prefixed for a third-party program that picks the leader.
  */
 export function validateStrategy(strategy: string): FieldError[] {
-  // a real server repeats the name of the field
+  // kube-apiserver's errors have `strategy` twice in the path
   const path = 'spec.strategy.strategy';
   if (strategy.includes('/')) return isQualifiedName(strategy).map((why) => invalid(path, strategy, why));
   return strategy === oldestEmulationVersion ? [] : [notSupported(path, strategy, [oldestEmulationVersion])];
