@@ -35,7 +35,7 @@ export interface Named {
 /** A problem with its evidence. `kuorum why -o json` prints these fields. */
 export interface Finding extends Named {
   readonly severity: (typeof severities)[keyof typeof severities];
-  /** follows the name: `cannot start: its image does not exist` */
+  /** the text printed after the object's name, such as `cannot start: its image does not exist` */
   readonly what: string;
   readonly why: string;
   readonly advice: string;
@@ -54,7 +54,7 @@ export interface Finding extends Named {
 
 export interface Diagnosis {
   readonly problems: readonly Finding[];
-  /** states that are probably intended, and settings that look wrong while nothing is seen to fail */
+  /** states that are probably intended, and settings that look wrong but cause no visible failure */
   readonly notes: readonly Finding[];
   /** the number of objects in the namespace, or in the cluster */
   readonly objects: number;

@@ -62,7 +62,7 @@ export class ProblemFinder {
       if (verdict.broken !== undefined) broken.push(verdict.broken);
       if (slices.isOver) await slices.next();
     }
-    // the cause may be outside of the namespace, such as a node that does not answer
+    // filter by namespace only after grouping, because a cause may lie outside it, such as a node that does not answer
     const problems = problemsOf(broken).filter((problem) =>
       problem.broken.some((link) => isInNamespace(link, namespace)),
     );

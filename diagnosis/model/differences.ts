@@ -97,7 +97,7 @@ function owns(fields: object | undefined, steps: readonly Step[]): boolean {
   let here = fields as Record<string, object> | undefined;
   for (const { field, item } of steps) {
     if (here === undefined) return false;
-    // an empty map owns all below it
+    // an empty map means that the manager owns the whole value, with all fields below it
     if (Object.keys(here).length === 0) return true;
     const keys = Object.keys(here);
     const key =

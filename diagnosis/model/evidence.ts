@@ -58,7 +58,8 @@ export function fieldInTemplate(owner: AnyObject | undefined, field: string | un
 export function withMistake(cause: Cause, mistake: Mistake | undefined): Cause {
   if (mistake === undefined) return cause;
   if (cause.isAdviceFinal === true) return { ...cause, why: `${mistake.why} ${cause.why}`, isVague: false };
-  // keep the advice of a specific cause, such as a failed probe or a memory limit, because the mistake may be unrelated
+  // the mistake replaces the advice of a vague cause, or of a cause without a log if the mistake names a field. Other
+  // causes, such as a failed probe, keep their advice, because the mistake may be unrelated
   const isReplaced = cause.isVague === true || (cause.log === undefined && mistake.field !== undefined);
   const both = isGuess(mistake.advice) ? [cause.advice, mistake.advice] : [mistake.advice, cause.advice];
   return {

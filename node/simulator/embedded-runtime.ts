@@ -259,7 +259,8 @@ export class EmbeddedRuntime {
   }
 
   /**
-   * Ends the input of a simulated program soon, because users cannot type into it, and it would wait forever.
+   * Makes a simulated program with stdin exit soon, as if it had read EOF. Users cannot type into it, so it would
+   * otherwise wait forever.
    */
   endInput(id: string): void {
     const container = this.container(id);
@@ -306,8 +307,8 @@ export class EmbeddedRuntime {
   }
 
   /**
-   * Releases a stopped sandbox's addresses, except those that a ready sandbox uses, as after a pod was resumed with its
-   * old address.
+   * Releases a stopped sandbox's addresses, except those that a ready sandbox has too. That can happen after a pod was
+   * resumed with its old address.
    */
   #release(sandbox: SandboxRecord): void {
     const used = [...this.sandboxes.values()].filter(({ state }) => state === sandboxState.ready).flatMap(addressesOf);

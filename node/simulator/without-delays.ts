@@ -12,8 +12,8 @@ const readyAtOnce = (container: Container): Container => ({
 });
 
 /**
- * Returns a copy of a simulated pod that has no lifecycle hooks, whose startup and readiness probes have no initial
- * delay, and whose init containers and Job containers exit at once.
+ * Returns a copy of a simulated pod without delays: lifecycle hooks are removed, startup and readiness probes start at
+ * once, and init containers and Job containers exit at once.
  * A pod with the annotation `kuorum.dev/simulate` keeps the exit times that the annotation sets.
  */
 export function withoutDelays(pod: Pod): Pod {

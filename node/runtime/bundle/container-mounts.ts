@@ -111,7 +111,7 @@ export function containerMounts(config: ContainerConfig, files: PodFiles, rights
   const asked = (config.mounts ?? []).map(requested);
   const taken = new Set(asked.map(({ destination }) => destination));
   const isFree = ({ destination }: OciMount): boolean => !taken.has(destination);
-  // a pod that mounts /dev brings its own terminals and queues
+  // if the pod mounts /dev itself, skip our /dev/pts and /dev/mqueue
   const isCovered = ({ destination }: OciMount): boolean => taken.has('/dev') && destination.startsWith('/dev/');
   return [
     ...system(security?.privileged === true, rights).filter((mount) => isFree(mount) && !isCovered(mount)),

@@ -36,7 +36,10 @@ export interface ContainerSpecInput {
   readonly devices: ContainerDevices;
   readonly hostname: string;
   readonly files: PodFiles;
-  /** Paths of the pod's namespaces. A namespace without one is the machine's. */
+  /**
+   * Paths of the pod's namespaces for the container to join. Without a path, it stays in the machine's namespace,
+   * unless it asks for its own PID namespace.
+   */
   readonly namespaces: Readonly<Partial<Record<'network' | 'ipc' | 'pid' | 'user', string>>>;
   /** set if the pod has its own user namespace */
   readonly ids?: PodIds;

@@ -111,7 +111,7 @@ export function defaultSeccompProfile(capabilities: readonly string[], architect
         ? []
         : [
             allow('clone', { args: [{ index: 0, value: namespaceFlags, valueTwo: 0, op: 'SCMP_CMP_MASKED_EQ' }] }),
-            // ENOSYS makes libraries fall back to clone. A filter can check its flags, but not those of clone3
+            // a filter can check the flags of clone, but not those of clone3. ENOSYS makes libraries fall back to clone
             { names: ['clone3'], action: 'SCMP_ACT_ERRNO', errnoRet: enosys },
           ]),
     ],

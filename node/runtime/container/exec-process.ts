@@ -84,7 +84,7 @@ export class ExecProcess {
    */
   async kill(): Promise<void> {
     const pid = Number(await readFile(join(this.#folder, `${this.#name}.pid`), 'utf8').catch(() => 0));
-    // its parent has not reaped it yet, so its pid cannot belong to another process
+    // use the pid only while the launching command runs. After that, another process may have reused it
     const isKilled = pid > 0 && this.#child.exitCode === null && killIfThere(pid);
     if (!isKilled) this.#child.kill('SIGKILL');
     await this.exitCode.catch(() => {});

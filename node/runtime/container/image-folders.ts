@@ -12,8 +12,8 @@ async function entryAt(root: string, path: string): Promise<Stats | undefined> {
 }
 
 /**
- * Gives folders that a layer does not declare the mode and owner from the nearest layer that does. `layers`: lowest
- * first.
+ * A layer may have files in a folder without an entry for the folder itself. This gives such a folder in `root` the
+ * mode and owner from the uppermost layer that has an entry for it. `layers`: lowest first.
  */
 export async function inheritFolders(root: string, layers: readonly string[]): Promise<void> {
   const lists = await Promise.all(layers.map(undeclaredIn));
@@ -34,7 +34,8 @@ const ofKernel = ['/dev', '/proc', '/sys'];
 
 /**
  * Creates the folders that an image declares as VOLUME, and returns mounts that keep them writable under a read-only
- * root. Each folder is mounted onto itself. They never cover a volume of the pod, because its data would seem lost.
+ * root. Each folder is mounted onto itself. Folders inside a volume of the pod are skipped, because the mount would
+ * hide the volume's data.
  */
 export async function declaredVolumes(
   root: string,

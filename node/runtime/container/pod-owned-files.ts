@@ -14,7 +14,8 @@ export interface PodOwner {
 }
 
 /**
- * Matches the folders of volumes that kubelets create for a single pod. Our kubelet puts no plugin name in their paths.
+ * Matches a path below a pod's `volumes/` if the volume is deleted with the pod. Kubernetes' kubelet starts such paths
+ * with a plugin name; ours uses no `kubernetes.io~` prefix for them.
  */
 const volumeOfOnePod = /^(?!kubernetes\.io~)|^kubernetes\.io~(empty-dir|configmap|secret|projected|downward-api)\//;
 

@@ -127,7 +127,7 @@ export class SupervisedProcess {
     const known = linkedAbort([signal]).controller;
     const exited = waitForFile(folder, ['exit'], known.signal);
     if (onExit !== undefined) {
-      // runc reports the exit only when all processes have closed the output
+      // also poll the init process, because runc reports its exit only when all processes have closed the output
       await Promise.race([exited, allRead, this.#firstEnded()]);
       if (!signal.aborted) await onExit();
     }

@@ -16,7 +16,8 @@ import { entriesOf } from './path-rules.ts';
 import type { PathRules } from './path-rules.ts';
 
 /**
- * True if the path is on a read-only mount. crun and newer runc would make a container's copy of that mount writable.
+ * True if the path is on a read-only mount. The container's mount must then be marked read-only too, or crun and newer
+ * runc would make it writable.
  */
 async function isReadOnly(path: string): Promise<boolean> {
   const code = await access(path, constants.W_OK).catch((error: unknown) => (error as NodeJS.ErrnoException).code);
@@ -34,8 +35,8 @@ async function makeMountPoint(path: string, like: Stats): Promise<void> {
 }
 
 /**
- * Returns the home folders in the mount that get a cover as a whole, which also hides dot entries that are created
- * later. A writable home gets no cover, because pods could then not add files to it.
+ * Returns the read-only home folders in the mount. Each is covered as a whole, so that dot files created later stay
+ * hidden too. A writable home gets no cover, because pods could then not add files to it.
  */
 async function homesToCover({ hostPath, readonly }: Mount, rules: PathRules): Promise<string[]> {
   const homes = rules.paths.homes.filter((home) => isAtOrBelow(home, hostPath) && !rules.hides(home));

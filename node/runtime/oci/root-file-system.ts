@@ -100,8 +100,7 @@ export async function makeRoot(
   layers: readonly string[],
   { inUserNamespace, changesOwners = false, onCopy }: RootOptions,
 ): Promise<RootKind> {
-  // in a user namespace, overlayfs must keep its metadata in `user.` attributes, and cannot store owners without
-  // copying
+  // in a user namespace, overlayfs must keep its metadata in `user.` attributes, which rules out `metacopy`
   const more = inUserNamespace ? ['userxattr'] : changesOwners ? ['metacopy=on'] : [];
   if (layers.length === 0) throw new Error('the image has no layers');
   const [root, upper, work] = ['rootfs', 'upper', 'work'].map((name) => join(folder, name)) as [string, string, string];

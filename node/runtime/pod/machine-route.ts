@@ -1,6 +1,6 @@
 /**
- * Routes a range of 127.0.0.0/8 out of pods. The host machine exposes Services in that range, and the node's Service
- * proxy makes the same addresses work for pods. `localhost` still means the pod itself.
+ * Routes a part of 127.0.0.0/8 from pods to their node. The host machine exposes Services in that range, and the node's
+ * Service proxy makes the same addresses work for pods. `localhost` still means the pod itself.
  */
 
 import { isIPv4 } from 'node:net';

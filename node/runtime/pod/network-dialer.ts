@@ -10,7 +10,8 @@ import { newId } from '../new-id.ts';
 
 /**
  * Runs in another network namespace. Clients reach it by a unix socket, because those work across namespaces. A client
- * sends the hosts and the port, and receives "ok" or an error. After "ok", it forwards the connection to the port.
+ * sends the hosts and the port, and receives "ok" or an error. After "ok", the relay forwards the connection to the
+ * port.
  */
 const relay = `
 const net = require('node:net');
@@ -35,7 +36,7 @@ net.createServer({ allowHalfOpen: true }, (client) => {
     client.pipe(target).pipe(client);
   });
 }).listen(process.argv[1], () => process.stdout.write('ready'));
-// the process that started it may have been killed
+// the relay removes its own socket, because its parent may have been killed
 process.on('exit', () => require('node:fs').rmSync(process.argv[1], { force: true }));
 process.stdin.resume().on('end', () => process.exit());
 `;

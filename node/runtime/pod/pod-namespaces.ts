@@ -27,7 +27,7 @@ export function checkSysctls(names: readonly string[], own: readonly PodNamespac
   }
 }
 
-/** Sets the sysctls of its arguments. The kernel's own message would name neither the sysctl nor the value. */
+/** A script that sets the sysctls in its arguments. If one fails, it names the sysctl, which the kernel does not. */
 const prepare = readFileSync(new URL('./set-sysctls.sh', import.meta.url), 'utf8');
 
 const pingGroups = 'net/ipv4/ping_group_range';

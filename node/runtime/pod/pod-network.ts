@@ -22,7 +22,7 @@ const links = (namespace: string, ...lines: string[]): Promise<string> =>
   inNetwork(namespace, ['ip', '-batch', '-'], `${lines.join('\n')}\n`);
 
 /**
- * If the machine has loaded br_netfilter, as Docker does, a bridge applies the rules for Services itself, and drops
+ * Turns off br_netfilter, which Docker loads. With it, the bridge itself applies the rules for Services, and drops
  * packets that a pod sends to itself through a Service.
  */
 const withoutBridgeFilters =

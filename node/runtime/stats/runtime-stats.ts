@@ -53,8 +53,8 @@ export class RuntimeStats {
   }
 
   /**
-   * Measures all containers at once where measuring each one would be slow.
-   * Returns the processes if there are no cgroups.
+   * Starts one disk measurement for all containers, which is faster than one for each.
+   * Without cgroups, it also returns the processes from /proc, to read the usage from.
    */
   async #begin(records: readonly ContainerRecord[]): Promise<ProcessUsages | undefined> {
     const { containers, cgroups } = this.#runtime;

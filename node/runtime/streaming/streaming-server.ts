@@ -45,7 +45,7 @@ const protocols = { exec: 'v4.channel.k8s.io', attach: 'v4.channel.k8s.io', port
 const newCommandProtocols = ['v5.channel.k8s.io', 'v4.channel.k8s.io', 'v4.base64.channel.k8s.io'];
 /** '' is for clients that name no protocol */
 const commandProtocols = [...newCommandProtocols, 'channel.k8s.io', 'base64.channel.k8s.io', ''];
-/** SPDY frames pass through the WebSocket */
+/** With this subprotocol, the WebSocket carries SPDY frames. */
 const tunnelProtocol = 'SPDY/3.1+portforward.k8s.io';
 /** A channel number is one byte, and each port uses two channels. */
 const portsMax = 127;

@@ -49,7 +49,7 @@ export function channelsOf(client: WebSocket, protocol: string, numbers: readonl
   const streams = new Map<number, ChannelStream>();
   const receive = (number: number, data: Buffer): void => {
     if (number === channel.close) streams.get(data[0] ?? channel.close)?.endInput();
-    // ignore data on other channels
+    // data for a channel without a stream is ignored
     else if (streams.get(number)?.receive(data, () => client.resume()) === false) client.pause();
   };
   const socket = new ChannelSocket(client, receive, protocol.includes('base64'));
