@@ -17,7 +17,7 @@ export interface KindRules<T> {
   readonly stored?: boolean;
   /** the key path below the store's prefix, as in kube-apiserver (`services/specs`); default: the plural */
   readonly storage?: string;
-  /** `metadata.generation` counts changes of these fields, or of all but the metadata; absent: no generation */
+  /** the fields whose changes raise `metadata.generation`; `all`: all except metadata; absent: no generation */
   readonly generationOf?: readonly string[] | 'all';
   /** without this feature, objects have no generation */
   readonly generationFeature?: Feature;
@@ -87,15 +87,15 @@ export interface KindRules<T> {
   readonly markDeleted?: (object: T) => void;
 
   /**
-   * the action that handles each subresource; by default, requests read or update the object, or its replicas for
-   * `scale`
+   * the action that handles each subresource. Without an action, a request reads or updates the object (for `scale`:
+   * its replicas)
    */
   readonly subresourceActions?: Readonly<Record<string, SubresourceAction>>;
   /** the part of the server that reserves addresses and ports for the objects */
   readonly allocator?: AllocatorName;
   /**
-   * Two paths that may hold the same JavaScript object.
-   * The kind's rules depend on that identity, so it must be restored after a copy through JSON.
+   * Two paths that may refer to one JavaScript object, such as a Job's labels and its template's labels. The kind's
+   * rules compare them with `===`, so the server must link them again after a copy through JSON.
    */
   readonly sharedParts?: readonly [taker: readonly string[], owner: readonly string[]];
   /** converts to and from the stored version, if that may differ from this version */

@@ -127,8 +127,8 @@ function validateClaimStatusUpdate(claim: PersistentVolumeClaim, old: Persistent
 const specOf = (object: PersistentVolumeClaim): PersistentVolumeClaimSpec | undefined => object.spec;
 
 /**
- * Keeps `dataSource` and `dataSourceRef` in sync. `dataSource` accepts only claims and snapshots; other kinds are
- * dropped. Sources in other namespaces (an alpha feature) are dropped, too.
+ * Copies `dataSource` to `dataSourceRef` or back, if only one is set. Before that, it drops a new `dataSourceRef` with
+ * a namespace (an alpha feature), and a new, lone `dataSource` that is neither a claim nor a snapshot.
  */
 function normalizeDataSources(spec: PersistentVolumeClaimSpec | undefined, old?: PersistentVolumeClaimSpec): void {
   if (spec === undefined) return;

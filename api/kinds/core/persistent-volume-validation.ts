@@ -152,7 +152,9 @@ export const validatePersistentVolume = (volume: PersistentVolume): FieldError[]
   ...validateMountOptions(volume),
 ];
 
-/** Returns the volume source for comparison. An update may add `controllerExpandSecretRef` to a CSI volume. */
+/**
+ * Returns the volume source to compare, without a CSI `controllerExpandSecretRef` if `old` lacks it: it may be added.
+ */
 function sourceOf(spec: PersistentVolumeSpec, old: PersistentVolumeSpec): Record<string, unknown> {
   const source: Record<string, unknown> = {};
   for (const key of sourceNames) if (spec[key] !== undefined) source[key] = spec[key];

@@ -9,7 +9,7 @@ interface Tally {
   reason: string;
   ready: number;
   restarts: number;
-  /** when the most recently restarted container last exited; '' if none has restarted */
+  /** the time of the latest exit that led to a restart; '' if no container has restarted */
   lastRestart: string;
 }
 

@@ -61,9 +61,7 @@ export function validatePodCreate(pod: Pod): FieldError[] {
   ];
 }
 
-/**
- * Drops metadata errors except for annotations. An update validates the rest of the metadata against the old object.
- */
+/** Drops metadata errors, which `validateObjectMetaUpdate` reports in an update. Errors of single annotations stay. */
 const withoutMetadata = (errors: readonly FieldError[]): FieldError[] =>
   errors.filter(({ field }) => !/^metadata\.(?!annotations\[)/.test(field));
 

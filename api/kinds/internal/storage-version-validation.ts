@@ -79,7 +79,7 @@ function validateCommonVersion({ storageVersions, commonEncodingVersion: stated 
   return [invalid(path, stated, `the actual common encoding version is ${actual}`)];
 }
 
-/** A real server writes these paths without the name of the list. */
+/** As in kube-apiserver, errors have the path `status[0]`, not `status.conditions[0]`. */
 function validateConditions(conditions: readonly StorageVersionCondition[] = []): FieldError[] {
   return each(conditions, 'status', ({ type, status, reason, message }, at, index) => {
     const earlier = conditions.slice(0, index).findLastIndex((other) => other.type === type);

@@ -50,7 +50,7 @@ export const deviceTaintRule = kind<DeviceTaintRule>({
     object.status = {};
     if (object.spec?.taint) object.spec.taint.timeAdded ??= rfc3339(nowMs);
   },
-  // `tolerationSeconds` counts from the last change of the effect
+  // a new effect resets `timeAdded`, from which pods' `tolerationSeconds` count
   prepareForUpdate(object, old, { nowMs }) {
     const taint = object.spec?.taint;
     const before = old.spec?.taint;

@@ -38,7 +38,7 @@ export const resourceV1beta1: Readonly<Record<string, UnstableForm>> = {
     toStable: (claim) => ({ ...claim, spec: claimToV1(claim.spec) }),
     toUnstable: (claim) => ({ ...claim, spec: claimToBeta(claim.spec) }),
     partDefaults: {
-      // subrequests have their own defaults
+      // a request without a class uses `firstAvailable`, whose subrequests have their own defaults
       DeviceRequest: (request: Beta.DeviceRequest) => {
         if (request.deviceClassName) deviceRequestDefaults(request);
       },
