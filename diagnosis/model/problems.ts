@@ -51,7 +51,7 @@ function originFinder(all: readonly Broken[]): (broken: Broken) => Broken {
     const { link, cause } = broken;
     const isNew = (each: Broken | undefined): boolean => each !== undefined && !seen.has(each);
     const places = cause.follows === undefined || !isFault(broken) ? [] : [link.uid, ...cause.follows];
-    // a pod that is just starting counts as part of the problem of its failed predecessors
+    // an object that is merely not ready yet joins a known problem of its workload, such as an earlier pod's crash
     const isStarting = cause.id === unknownId && cause.level === 'wait';
     const siblings = isStarting
       ? (within.get(rootOf(broken).uid) ?? []).slice(0, 1).filter((each) => !isSymptom(each))
@@ -78,9 +78,8 @@ function originFinder(all: readonly Broken[]): (broken: Broken) => Broken {
 }
 
 /**
- * Returns the problems, the worst first. Each broken object belongs to exactly one. Fifty pods of a Deployment that
- * lack the same image are one problem, and so are the Deployment, and the Service that has no ready pod because of
- * them.
+ * Returns the problems, the worst first. Each broken object belongs to exactly one. For example, one problem covers
+ * fifty pods that lack the same image, their Deployment, and the Service that has no ready pod as a result.
  */
 export function problemsOf(all: readonly Broken[]): Problem[] {
   const originOf = originFinder(all);

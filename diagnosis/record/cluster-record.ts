@@ -23,13 +23,12 @@ export interface Change {
   readonly id: number;
   atMs: number;
   /**
-   * the object's resource version, which orders changes within one second, because past timestamps are no more precise
-   * than that
+   * the object's resource version. It orders changes within one second, since past timestamps are whole seconds
    */
   readonly version: number;
   readonly type: 'created' | 'changed' | 'deleted';
   object: Recorded;
-  /** true if the change was intended, and not just a reaction of the cluster */
+  /** true if a user or an external program made the change, not one of the cluster's own components */
   readonly isIntended: boolean;
   /** the version before it, compressed with the version after it as the dictionary; undefined for a new object */
   before: Packed | undefined;
@@ -206,7 +205,7 @@ export class ClusterRecord {
   /** Imports listed objects, which may have existed for a long time. */
   putListed(kind: string, listed: readonly AnyObject[]): void {
     const isKnown = ({ metadata }: AnyObject): boolean => this.#objects.has(metadata?.uid ?? '');
-    // an interrupted list has already delivered these, and they may have changed since
+    // objects may be known from an earlier, interrupted list. They may have changed since, so record them as updates
     for (const object of listed.filter(isKnown)) this.put(kind, object);
     const objects = listed.filter((object) => !isKnown(object)).map(hideSecrets);
     const packed = packTogether(objects.map((object) => JSON.stringify(object)));
@@ -269,7 +268,7 @@ export class ClusterRecord {
   #summaryOf(kind: string, object: AnyObject): Pick<Recorded, 'brief' | 'needsCheck' | 'labels'> {
     this.#versions.set(kind, this.versionOf(kind) + 1);
     const labels = kind === 'pods' ? object.metadata?.labels : undefined;
-    // pods of one workload are listed together, and share their labels
+    // reuse the previous labels object if it is equal. That saves memory, because a workload's pods are listed together
     if (!deepEqual(labels, this.#lastLabels)) this.#lastLabels = labels;
     return { brief: briefOf(object), needsCheck: needsCheck(object), labels: this.#lastLabels };
   }

@@ -23,7 +23,7 @@ export function passDatagrams(stream: Socket, { host, port }: Target): void {
   socket.on('message', (datagram) => writeDatagram(stream, datagram));
   socket.once('connect', () => {
     onDatagram(stream, (datagram) => {
-      if (!stream.destroyed) socket.send(datagram, () => {}); // lost, as in any network
+      if (!stream.destroyed) socket.send(datagram, () => {}); // a failed send just loses the datagram
     });
   });
   stream.once('end', () => stream.destroy());

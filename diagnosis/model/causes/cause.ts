@@ -5,10 +5,10 @@ export interface Cause {
   /** causes with the same id, on objects with the same top owner, are reported as one problem */
   readonly id: string;
   /**
-   * `good` is a note: a state that is probably intended, or a setting that looks wrong while nothing is seen to fail
+   * `good` is a note: a state that is probably intended, or a setting that looks wrong but causes no visible failure
    */
   readonly level: Level;
-  /** follows the object's name: `cannot start: its image does not exist` */
+  /** the text printed after the object's name, such as `cannot start: its image does not exist` */
   readonly what: string;
   readonly why: string;
   /** advice for the reader */
@@ -30,8 +30,8 @@ export interface Cause {
   /** true for an unscheduled pod, where each node's rejection reason gives more detail */
   readonly wantsNode?: boolean;
   /**
-   * Marks the cause as a symptom. If an object that this one owns, or an object with one of these uids, has a problem,
-   * this object is reported as part of that problem.
+   * Marks the cause as a symptom. The object is then reported under the problem of an object that it owns, or of an
+   * object with one of these uids. With `[]`, only the objects that it owns count.
    */
   readonly follows?: readonly string[];
   /** the uid of another object that fails for the same reason, and joins this problem */

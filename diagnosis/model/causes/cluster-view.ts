@@ -22,8 +22,8 @@ export interface ClusterView {
   // oxlint-disable-next-line no-unnecessary-type-parameters -- the kind decides the type
   get<T = AnyObject>(kind: string, namespace: string, name: string): T | undefined;
   /**
-   * Returns the selected pods that have not ended and are not being deleted. Of pods with the same owner and state, it
-   * returns only one.
+   * Returns the selected pods that have not ended and are not being deleted. Pods with the same owner and state count
+   * as duplicates, and only one of them is returned.
    */
   pods(namespace: string, selector: LabelMatcher): readonly Pod[];
   /** Returns the top owner of an object, or the object itself. */

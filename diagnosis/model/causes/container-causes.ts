@@ -23,8 +23,8 @@ export interface PodContainer {
 /** A container that is not ready for this long counts as broken, not just slow. */
 const startMsMax = 60_000;
 /**
- * A restarted container counts as crashing until it has run about twice as long as its previous run, but at most for
- * this time.
+ * A restarted container stops counting as crashing once it has run for this time, or about twice as long as its
+ * previous run, whichever comes first.
  */
 const stableMs = 120_000;
 const crashMsMax = 600_000;
@@ -211,7 +211,8 @@ function runningCause(own: PodContainer): Cause | undefined {
   const events = cluster.events(pod);
   if (last !== undefined && last.reason !== 'Unknown') {
     const livedMs = msBetween(last.startedAt, last.finishedAt);
-    // a container that exits after a long run, or with the exit code of a SIGTERM, was probably stopped with its node
+    // it was probably stopped with its node if it ran for 10 s or more, exited with 0 or 143 (SIGTERM), and no probe
+    // killed it. A run of `crashMsMax` or longer is no crash loop either
     const wasStopped = [0, 143].includes(last.exitCode ?? 0) && livedMs >= 10_000 && !events.some(isProbeKill);
     const hasCrashed = (livedMs < crashMsMax && !wasStopped) || last.reason === 'OOMKilled';
     if (hasCrashed && runsMs < Math.min(stableMs, 2 * livedMs + 15_000)) return exitCause(own);

@@ -12,8 +12,7 @@ import { usersOf } from './volume-causes.ts';
 /** A deletion may take this long. For a pod, this time starts after its grace period. */
 export const deletionMsMax = 10_000;
 /**
- * A deletion is reported if more than this much of its grace period is left, and counts as broken once it is overdue by
- * this much.
+ * Two limits: a deletion with more grace time left than this gets a note, and one overdue by this much is broken.
  */
 const graceMsMax = 120_000;
 const effect = 'cannot be deleted';

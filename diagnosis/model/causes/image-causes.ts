@@ -64,7 +64,7 @@ export const imageReasons: ReadonlySet<string> = new Set([
 export function imageCause(pod: Pod, image: string, field: string, status: string, cluster: ClusterView): Cause {
   const pull = cluster.events(pod).findLast(({ message }) => message.startsWith(`Failed to pull image "${image}"`));
   const why = pull?.message ?? status;
-  // words in the image's name say nothing about the failure
+  // remove the image's name, so that a word in it, such as `timeout`, cannot match a rule
   const said = `${status} ${why}`.replaceAll(image, '');
   const cause =
     causeByRules(pullRules, 'cannot start: ', said) ??

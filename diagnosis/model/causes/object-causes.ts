@@ -137,8 +137,9 @@ function knownCause(object: AnyObject, cluster: ClusterView): Cause | undefined 
 }
 
 /**
- * Returns why an object does not work. If the object's brief is not `good`, neither is the returned cause, with three
- * exceptions: `isAtRest` holds, a note explains the object's state, or the object is being deleted and is not overdue.
+ * Returns why an object does not work. An object whose state (`briefOf`) is not `good` always gets a cause of level
+ * `wait` or `bad`, except in three cases: `isAtRest` holds, a note explains its state, or it is being deleted and is
+ * not overdue.
  */
 export function causeOf(object: AnyObject, cluster: ClusterView): Cause | undefined {
   if (object.metadata?.deletionTimestamp !== undefined) return deletionCause(object, cluster);

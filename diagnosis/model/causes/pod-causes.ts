@@ -197,7 +197,7 @@ function currentCause(pod: Pod, cluster: ClusterView): Cause | undefined {
 
 /**
  * Blames a size that lacks its unit if the pod fails for lack of memory or disk.
- * If the pod has no problem, because the runtime ignores the size, the result is only a note.
+ * If the pod has no problem, the suspicious size is reported only as a note.
  */
 function withSizeCause(cause: Cause | undefined, { spec, status }: Pod): Cause | undefined {
   const size = status?.phase === 'Succeeded' ? undefined : podSizeCause(spec);

@@ -84,7 +84,8 @@ export function ingressCause(ingress: Ingress, cluster: ClusterView): Cause | un
     { kind: 'IngressClass', namespace: '', name: ingressClassName, field: 'spec.ingressClassName' },
     cluster,
   );
-  // the Ingress may work despite a missing class, because Kuorum serves Ingresses without any controller
+  // a missing class is only a note if the Ingress has an address, or if the cluster has no IngressClass at all, because
+  // Kuorum serves Ingresses without any controller
   const mayWork =
     cluster.links(kindIds.IngressClass, '').length === 0 || Boolean(ingress.status?.loadBalancer?.ingress?.length);
   return worstOf([

@@ -53,7 +53,7 @@ const roleLabel = /role|active|standby|leader|primary|master/i;
 /** True for the types of Service that often have no pods on purpose. */
 function mayBeEmpty(service: Service, cluster: ClusterView): boolean {
   const { selector = {}, clusterIP } = service.spec ?? {};
-  // monitoring tools create such Services for control plane components, which need not run as pods
+  // monitoring tools create headless Services in kube-system for control plane components, which need not be pods
   if (clusterIP === 'None' && namespaceOf(service) === 'kube-system') return true;
   if (service.metadata?.ownerReferences?.length) return true;
   const others = Object.entries(selector).filter(([key]) => !roleLabel.test(key));
@@ -146,7 +146,8 @@ function portCause(ports: readonly ServicePort[], pods: readonly Pod[], cluster:
       "Correct targetPort and protocol, or declare the port in the pods' container.",
       { field: `spec.ports.${wrong}` },
     );
-    // a program may listen on a port that it does not declare, and charts often list a port for a feature that is off
+    // this is a fault only if the port is named and some pod serves none of the Service's ports. Otherwise it is a
+    // note: a program may listen on an undeclared port, and charts often list ports of disabled features
     return isNamed && podWithoutPort !== undefined ? cause : downgradeToNote(cause);
   }
   // if all target ports are names that this pod lacks, it gets no traffic, so selecting it does no harm

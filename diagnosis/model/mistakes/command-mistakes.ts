@@ -55,7 +55,7 @@ export function splitMistakes(suspect: Suspect): Mistake[] {
   return [{ why, advice: guess(`Use ${withShell}.`), field }];
 }
 
-/** Returns the references to variables that reach the program unexpanded. */
+/** Returns a mistake for each reference, such as `$(NAME)` or `$NAME`, that reaches the program unexpanded. */
 export function referenceMistakes(suspect: Suspect): Mistake[] {
   const { container, path } = suspect;
   const variables = variablesOf(suspect);

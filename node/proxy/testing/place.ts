@@ -70,7 +70,7 @@ function tcp({ id, host, port }: PlaceCommand): void {
   });
 }
 
-/** Opens a connection that stays open on this side. Later calls write to it until that fails. */
+/** The first call for a flow opens a connection and keeps it open. The second writes to it until that fails. */
 function hold({ id, host, port, flow = '' }: PlaceCommand): void {
   const known = held.get(flow);
   if (known === undefined) {

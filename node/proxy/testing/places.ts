@@ -49,7 +49,7 @@ export class Places {
   readonly #places = new Map(placeNames.map((name) => [name, new Place(name)]));
 
   async listen(): Promise<void> {
-    // both families
+    // `::` accepts both IPv4 and IPv6
     const listening = [...this.#places.values()].map((each) => each.tell({ does: 'listen', host: '::', port: 8080 }));
     await Promise.all(listening);
   }

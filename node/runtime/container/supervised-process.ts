@@ -132,7 +132,7 @@ export class SupervisedProcess {
       if (!signal.aborted) await onExit();
     }
     await Promise.race([exited, allRead]);
-    known.abort(); // a lost container has no exit file
+    known.abort(); // stop waiting for the exit file, which a killed supervisor never writes
     if (signal.aborted) return new Promise(() => {});
     if (existsSync(join(folder, 'exit'))) markSeen(folder);
     await allRead;

@@ -27,7 +27,7 @@ export function userNamespaceMissing(): string | undefined {
 
 /** Runs this test file again as root of a user namespace that an ordinary user has made, with `users` mapped ids. */
 export async function inUserNamespace(t: Test, users: number): Promise<void> {
-  // the init process reaps orphans
+  // `exit $?` keeps the shell alive as the init process, which reaps orphans
   const first = 'read -r _; exec sh -c \'ip link set lo up && mount -t proc proc /proc && "$@"; exit $?\' sh "$@"';
   const namespaces = ['--user', '--net', '--mount', '--pid', '--fork', '--kill-child', 'sh', '-c', first, 'sh'];
   const again = [process.execPath, ...process.execArgv, process.argv[1] ?? ''];
