@@ -23,7 +23,15 @@ export {
   everyPlace,
   layoutOf,
 } from './state/layout/layout.ts';
-export { findState, loadState, loadStateOrDefaults, saveState } from './state/layout/state.ts';
+export {
+  defaultRevisionBump,
+  findState,
+  loadState,
+  loadStateOrDefaults,
+  restoredRevisionOf,
+  saveState,
+  updateState,
+} from './state/layout/state.ts';
 export { type ClusterPlace, type FoundFolder, dataDirOf, findFolder } from './state/project/find-folder.ts';
 export { hasLostProject, noteOrigin, originOf, originalOf } from './state/project/origin.ts';
 export {

@@ -66,6 +66,9 @@ void t.test(
       message: new RegExp(`^Nothing was changed: ${damaged} is damaged at byte \\d+: `),
     });
     t.strictSame(readdirSync(dataDir).sort(), listing);
+    const empty = join(folder, 'empty');
+    await t.rejects(restoreCluster(damaged, { dataDir: empty, file, bumpRevision: 0 }), /Nothing was changed/);
+    t.notOk(existsSync(join(empty, 'cluster.json')), 'a failed restore creates no cluster');
 
     await restoreCluster(backup, { dataDir, file, bumpRevision: 0 });
     const second = await Promise.all(replicas.map(storeOf));
@@ -78,5 +81,12 @@ void t.test(
     const aside = readdirSync(dataDir).filter((name) => name.includes('.before-restore-'));
     t.equal(aside.length, 3);
     t.ok(aside.every((name) => existsSync(join(dataDir, name, 'store'))));
+
+    for (const revision of [2010, 3010]) {
+      for (const replica of replicas) rmSync(replica, { recursive: true });
+      await restoreCluster(backup, { dataDir, file, bumpRevision: 1000 });
+      const { meta } = await storeOf(replicas[0]!);
+      t.strictSame(meta, { revision, compactRevision: revision }, 'each restore continues above all earlier ones');
+    }
   },
 );

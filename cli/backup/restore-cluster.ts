@@ -17,9 +17,12 @@ import {
   checkBackupFile,
   findFolder,
   findState,
+  layoutOf,
   noteOrigin,
   requireOwnStore,
+  restoredRevisionOf,
   saveState,
+  updateState,
   refuseOnMachines,
 } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
@@ -48,12 +51,14 @@ function refuseRunning(layout: Layout): void {
 /** Makes a new store for each replica beside the old one. The caller swaps them in once all are ready. */
 async function makeStores(layout: Layout, backup: string, options: RestoreClusterOptions): Promise<Restored[]> {
   const salt = randomBytes(16).toString('hex');
+  // clients have seen the revisions after an earlier restore, which are higher than those of an old backup
+  const bumpFrom = restoredRevisionOf(layout.dataDir);
   const made: Restored[] = [];
   for (const replica of layout.replicas) {
     const bootstrap = bootstrapOf(storeFlagsOf(layout, replica, layout.replicas.length));
     const { bumpRevision, skipHashCheck = false } = options;
     const dataDir = restoredDirOf(layout, replica.name);
-    made.push(await restoreBackup({ file: backup, dataDir, bootstrap, skipHashCheck, bumpRevision, salt }));
+    made.push(await restoreBackup({ file: backup, dataDir, bootstrap, skipHashCheck, bumpRevision, bumpFrom, salt }));
   }
   return made;
 }
@@ -67,13 +72,9 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
   const place = findFolder(options, 'project');
   const restore = async (dataDir: string): Promise<void> => {
     // the existing cluster, or the one in cluster.yaml if its folder is lost
-    let layout = findState(dataDir);
-    if (layout === undefined) {
-      const { config, origin } = wantedFor({ file: options.file, dataDir: options.dataDir }, place, dataDir);
-      requireOwnStore(config, 'a restore', instead);
-      layout = saveState(config);
-      noteOrigin(dataDir, origin);
-    }
+    const existing = findState(dataDir);
+    const wanted = existing ? undefined : wantedFor({ file: options.file, dataDir: options.dataDir }, place, dataDir);
+    const layout = existing ?? layoutOf(wanted!.config);
     requireOwnStore(layout.config, 'a restore', instead);
     refuseOnMachines(
       layout.config,
@@ -83,6 +84,11 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
     refuseRunning(layout);
     await finishWork(layout, notice);
     const [{ revision, records, leases, fromLog }] = (await makeAll(layout, backup, options)) as [Restored];
+    if (wanted !== undefined) {
+      saveState(wanted.config);
+      noteOrigin(dataDir, wanted.origin);
+    }
+    updateState(dataDir, { restoredRevision: Math.max(revision, restoredRevisionOf(dataDir)) });
     await doWork(layout, { kind: 'restore' }, print);
     const count = layout.replicas.length;
     print(

@@ -3,12 +3,9 @@ import type { Command } from 'commander';
 import type { RestoreFlags } from '../backup/snapshot-actions.ts';
 import type { StoreAddress, StoreOptions } from '../backup/store-connection.ts';
 import { UserError } from '../../base/user-error.ts';
-import { dataDirOf, homePath } from '../../cluster/files.ts';
+import { dataDirOf, defaultRevisionBump, homePath } from '../../cluster/files.ts';
 import { dataDirText } from '../choice/data-dir.ts';
 import { readDuration } from '../flags/flags.ts';
-
-/** The default revision bump. It far exceeds the number of revisions that clients could have seen since the backup. */
-const bumpDefault = 1_000_000_000;
 
 const wholeNumber =
   (flag: string) =>
@@ -148,7 +145,7 @@ function registerRestore(program: Command): void {
       '--bump-revision <n>',
       'number to add to the revision, so that it is higher than any that clients have seen',
       wholeNumber('--bump-revision'),
-      bumpDefault,
+      defaultRevisionBump,
     )
     .option(
       '--skip-hash-check',

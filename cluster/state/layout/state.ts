@@ -43,6 +43,8 @@ interface StateFile {
   readonly started?: readonly string[];
   /** true if the replicas' stores come from a backup, so each replica had a store before its first start */
   readonly restored?: boolean;
+  /** the highest revision that `kuorum restore` has given the store */
+  readonly restoredRevision?: number | undefined;
   /** the runtime that `nodes.runtime: auto` prefers; absent means containerd, as in older versions */
   readonly auto?: AutoRuntime;
   /** the number of replicas that formed the store, which determines its id; absent means `config.replicas` */
@@ -63,6 +65,15 @@ export function startedReplicas(dataDir: string): readonly string[] | undefined 
 
 /** True if the replicas' stores come from a backup. */
 export const isRestored = (dataDir: string): boolean => readState(dataDir)?.restored === true;
+
+/** What `kuorum restore` adds by default. It far exceeds the revisions that clients could have seen since a backup. */
+export const defaultRevisionBump = 1_000_000_000;
+
+/** Returns the highest revision that `kuorum restore` has given the store, or 0. Older versions did not record it. */
+export function restoredRevisionOf(dataDir: string): number {
+  const state = readState(dataDir);
+  return state?.restoredRevision ?? (state?.restored === true ? defaultRevisionBump : 0);
+}
 
 /** Returns the meaning of `nodes.runtime: auto`, which never changes for a cluster. */
 export function autoRuntimeOf(dataDir: string): AutoRuntime {
@@ -97,6 +108,7 @@ export function saveState(
     config: { ...config, machines: undefined },
     started,
     restored: before?.restored,
+    restoredRevision: before?.restoredRevision,
     auto: autoRuntimeOf(dataDir),
     founders: founders === replicas ? undefined : founders,
     places: places === replicas ? undefined : places,

@@ -43,6 +43,8 @@ export interface RestoreOptions {
    * Clients that saw revisions newer than the backup's then get a compaction error, and read everything again
    */
   readonly bumpRevision?: number;
+  /** `bumpRevision` is added to this revision instead, if it is higher than the backup's */
+  readonly bumpFrom?: number;
   /** distinguishes this cluster from others that are restored from the same file */
   readonly salt?: string;
 }
@@ -124,9 +126,10 @@ export const restoredIdentity = (
   salt = '',
 ): Identity => ({ memberId, clusterId: idOfRestored(clusterId, sha256, salt), restoredFor: clusterId });
 
-function metaOf(backup: BackupFile, bumpRevision: number): MetaRecord {
-  const revision = backup.revision() + bumpRevision;
-  return { revision, compactRevision: bumpRevision > 0 ? revision : backup.compactRevision() };
+function metaOf(backup: BackupFile, { bumpRevision = 0, bumpFrom = 0 }: RestoreOptions): MetaRecord {
+  if (bumpRevision === 0) return { revision: backup.revision(), compactRevision: backup.compactRevision() };
+  const revision = Math.max(backup.revision(), bumpFrom) + bumpRevision;
+  return { revision, compactRevision: revision };
 }
 
 async function requireEmptyDir(dataDir: string): Promise<void> {
@@ -142,9 +145,9 @@ function hashWith(sha256: string, changes: readonly LooseCommand[]): string {
 }
 
 async function fill(directory: string, options: RestoreOptions, backup: BackupFile): Promise<Restored> {
-  const { bootstrap, bumpRevision = 0 } = options;
+  const { bootstrap } = options;
   const logChanges = unappliedChanges(resolve(options.file), backup.consistentIndex());
-  let meta = metaOf(backup, bumpRevision);
+  let meta = metaOf(backup, options);
   let { sha256 } = backup;
   let fromLog = 0;
   const counts = new Counts();
