@@ -9,7 +9,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
-import { systemRandom } from '../../../base/random.ts';
+import { seededRandom, systemRandom } from '../../../base/random.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { loadProto } from '../../../wire/proto/load.ts';
 import { otlpLogsProto } from '../../../wire/proto/otlp-logs.ts';
@@ -130,6 +130,26 @@ void t.test('each line is exported once, across rotations, restarts and an absen
   expected.push('seven');
   await arrived();
   await stop();
+
+  // a backlog of several chunks, in which lines and their parts cross the chunks' ends
+  const random = seededRandom(1);
+  for (let i = 0; i < 400; i++) {
+    const text = `${i} `.padEnd(10 + random.below(8000), 'x');
+    const cut = random.below(text.length);
+    appendFileSync(log, i % 2 === 0 ? line(text) : line(text.slice(0, cut), 'P') + line(text.slice(cut)));
+    appendFileSync(own, `own ${text}\n`);
+    expected.push(text, `own ${text}`);
+  }
+  stop = start();
+  await arrived();
+  const part = 'y'.repeat(16_384);
+  appendFileSync(log, line(part, 'P').repeat(40) + line(part) + line('last'));
+  expected.push('last');
+  await eventually('the last line', () => Promise.resolve(receiver.texts.includes('last')));
+  await stop();
+  const pieces = receiver.texts.filter((text) => text.startsWith('y'));
+  t.equal(pieces.join('').length, 41 * part.length, 'a record that is larger than a chunk is split, but complete');
+  expected.push(...pieces);
   t.strictSame(receiver.texts.toSorted(), expected.toSorted());
   t.match(
     [...receiver.resources].find((each) => each.includes('k8s.pod.name=web-1')),

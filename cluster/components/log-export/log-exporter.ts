@@ -6,7 +6,7 @@ import type { Collector } from './collector.ts';
 import type { EventFeed } from './event-feed.ts';
 import type { FoundLog, LogFinder } from './find-logs.ts';
 import type { Attributes, LogGroup } from './log-record.ts';
-import { isFull, readNextChunk } from './log-tail.ts';
+import { isFull, recordsIn, readNextChunk } from './log-tail.ts';
 import type { Position } from './log-tail.ts';
 import type { PodFacts } from './pod-facts.ts';
 
@@ -160,10 +160,9 @@ export class LogExporter {
       if (newest?.size === 0) batch.positions.set(log.id, { file: newest.file, offset: 0, atMs: nowMs });
       return;
     }
-    const isCut = chunk.isEnd || isFull(chunk);
-    const { records, bytes } = log.read(chunk.bytes, isCut);
+    const { records, bytes } = recordsIn(chunk, log.read);
     if (bytes === 0) return; // the only new data is an unfinished line
-    batch.isCut ||= isCut;
+    batch.isCut ||= chunk.isEnd || isFull(chunk);
     if (chunk.hasGap) this.#lost.parts++;
     const { from } = chunk;
     batch.positions.set(log.id, { ...from, offset: from.offset + bytes });

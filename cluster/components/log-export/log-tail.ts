@@ -3,6 +3,7 @@ import type { Stats } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { compressed } from '../../../node/kubelet/housekeeping/log-rotation.ts';
 import { partsSince } from '../../../node/kubelet/server/log-parts.ts';
+import type { Read, RecordReader } from './read-records.ts';
 
 /** How far a log was read. */
 export interface Position {
@@ -87,3 +88,12 @@ export function readNextChunk(log: GrowingLog, position: Position | undefined, n
 
 /** True if a chunk has the maximum size. Callers export such a chunk whole, even if its last line is unfinished. */
 export const isFull = ({ bytes }: Chunk): boolean => bytes.length === chunkBytesMax;
+
+/** Reads the complete records of a chunk. It splits a record only if that record alone fills the chunk. */
+export function recordsIn(chunk: Chunk, read: RecordReader): Read {
+  const { bytes, isEnd } = chunk;
+  const complete = read(bytes, isEnd);
+  if (complete.bytes > 0 || !isFull(chunk)) return complete;
+  // a container's long record has many lines, and each of them must stay whole
+  return read(bytes.subarray(0, bytes.lastIndexOf('\n') + 1 || bytes.length), true);
+}
