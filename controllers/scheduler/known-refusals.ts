@@ -1,6 +1,7 @@
 import type { Volume } from '../../api/types/core-v1.ts';
 import type { ClusterView, FilterPlugin, PodInfo } from './framework.ts';
 import { filterPlugins } from './plugins/index.ts';
+import { neededFeaturesOf } from './plugins/node-declared-features.ts';
 import type { QueueingHint } from './scheduling-queue.ts';
 
 /** The reason why a pod fits on no node, and the events that may change it. */
@@ -36,7 +37,8 @@ const plainVolumes = ['emptyDir', 'configMap', 'secret', 'projected', 'downwardA
  * Returns the same string for pods that all filters treat equally; undefined for pods with claims or disks, whose
  * results are not cached.
  */
-function equivalenceKeyOf({ pod: { spec }, traits, requests, hostPorts }: PodInfo): string | undefined {
+function equivalenceKeyOf({ pod, traits, requests, hostPorts }: PodInfo): string | undefined {
+  const { spec } = pod;
   const isPlain = (volume: Volume): boolean => plainVolumes.some((source) => volume[source] !== undefined);
   if (spec?.resourceClaims?.length || spec?.volumes?.some((volume) => !isPlain(volume))) return undefined;
   return JSON.stringify([
@@ -44,6 +46,7 @@ function equivalenceKeyOf({ pod: { spec }, traits, requests, hostPorts }: PodInf
     traits.id,
     requests,
     hostPorts,
+    neededFeaturesOf(pod),
     spec?.nodeName,
     spec?.nodeSelector,
     spec?.affinity,

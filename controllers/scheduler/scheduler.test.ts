@@ -213,3 +213,14 @@ void t.test('an unschedulable pod is tried again after each change that may help
     }
   });
 });
+
+void t.test('a pod does not inherit the refusal of a similar pod that needs a feature of the node', async (t) => {
+  const { create, get, isBound, server } = await cluster(t, ['n1']);
+  const containers = [{ name: 'c', image: 'i', resources: { requests: { cpu: '1' } } }];
+  const spec = { hostNetwork: true, hostUsers: false, containers };
+  server.store.create(pods, 'default', { metadata: { name: 'special' }, spec } as Pod);
+  await eventually('the refusal', () => get('special').status?.conditions !== undefined);
+  create('plain', '1');
+  await eventually('a decision', () => isBound('plain') || get('plain').status?.conditions !== undefined);
+  t.strictSame([isBound('special'), isBound('plain')], [false, true]);
+});

@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import t from 'tap';
 import type { Test } from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
+import { ApiError } from '../../client/types.ts';
 import { pods } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { readSchedulerConfiguration } from './configuration/scheduler-configuration.ts';
@@ -128,4 +129,18 @@ void t.test('a waiting pod that is deleted releases its resources', async (t) =>
   server.store.delete(pods, 'default', 'a', undefined);
   await eventually('the first is unreserved', () => gang.unreserved.length > 0);
   t.strictSame(gang.unreserved, ['a']);
+});
+
+void t.test('a conflict before the binding releases the reservation, and the pod is tried again', async (t) => {
+  const steps: string[] = [];
+  const conflict = new ApiError(409, 'Conflict', 'the claim has changed');
+  const reserve = (): Reservation => ({
+    preBind: () => (steps.length === 0 ? Promise.reject(conflict) : Promise.resolve()),
+    bound: () => void steps.push('bound'),
+    unreserve: () => void steps.push('released'),
+  });
+  const { create } = await scheduledCluster(t, ['n1'], { reservePlugins: [{ name: 'Claims', reserve }] });
+  create('a', '1');
+  await eventually('two attempts', () => steps.length === 2);
+  t.strictSame(steps, ['released', 'bound']);
 });

@@ -53,7 +53,7 @@ export class PodBinder {
     this.#reserved.set(pod.metadata?.uid ?? '', reserved);
     const ready = reserved.prepare().then(
       () => requests.add(this.#bind(pod, node)),
-      (error: unknown) => this.#failed(pod, node, error),
+      (error: unknown) => this.#failed(pod, node, error, false),
     );
     this.#preparing.add(ready);
   }
@@ -109,7 +109,11 @@ export class PodBinder {
         this.#endReservations(uid, false);
         this.#releaseResources(uid);
         waiting.remove(pod); // the pod was deleted; the watch will confirm it
-      } else this.#failed(pod, node, error);
+      } else {
+        // After a conflict the pod is already bound, perhaps by this request if its answer was lost.
+        // The watch will report the binding.
+        this.#failed(pod, node, error, isConflict(error));
+      }
     }
   }
 
@@ -119,14 +123,12 @@ export class PodBinder {
     if (forgotten) this.#options.onRoom(forgotten);
   }
 
-  #failed(pod: Pod, node: string, error: unknown): void {
+  #failed(pod: Pod, node: string, error: unknown, isBound: boolean): void {
     const { waiting, recorderOf, log, onRetry } = this.#options;
     const uid = pod.metadata?.uid ?? '';
-    this.#endReservations(uid, isConflict(error));
+    this.#endReservations(uid, isBound);
     this.#releaseResources(uid);
-    // After a conflict the pod is already bound, perhaps by this request if its answer was lost.
-    // The watch will report the binding.
-    if (!isConflict(error) && waiting.has(pod)) {
+    if (!isBound && waiting.has(pod)) {
       log.warn({ pod: keyOf(pod), node, error: messageOf(error) }, 'could not bind the pod to its node; trying again');
       recorderOf(pod).event(pods, pod, 'Warning', 'FailedScheduling', `binding rejected: ${messageOf(error)}`);
     }

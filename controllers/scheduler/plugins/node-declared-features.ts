@@ -4,7 +4,7 @@ import type { FilterPlugin } from '../framework.ts';
 const containersOf = ({ spec }: Pod): Container[] => [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];
 
 /** Returns the features that the pod needs and that only newer kubelets have. */
-function featuresOf(pod: Pod): string[] {
+export function neededFeaturesOf(pod: Pod): string[] {
   const needs: Readonly<Record<string, boolean>> = {
     RestartAllContainersOnContainerExits: containersOf(pod).some(({ restartPolicyRules }) =>
       restartPolicyRules?.some(({ action }) => action === 'RestartAllContainers'),
@@ -19,7 +19,7 @@ export const nodeDeclaredFeatures: FilterPlugin<readonly string[]> = {
   name: 'NodeDeclaredFeatures',
   wakenBy: ['node-added', 'node-changed'],
   prepareFilter({ pod }) {
-    const needed = featuresOf(pod);
+    const needed = neededFeaturesOf(pod);
     return needed.length === 0 ? undefined : needed;
   },
   filter(needed, { node }) {
