@@ -99,7 +99,9 @@ export const pluginEntries: readonly PluginEntry[] = [
   on('DefaultStorageClass', ({ store }) => defaultStorageClass(store)),
   on('StorageObjectInUseProtection', () => storageObjectInUseProtection),
   on('PodGroupProtection', () => podGroupProtection),
-  off('OwnerReferencesPermissionEnforcement', ({ authorizer }) => ownerReferencesPermissionEnforcement(authorizer)),
+  off('OwnerReferencesPermissionEnforcement', ({ store, authorizer }) =>
+    ownerReferencesPermissionEnforcement(store, authorizer),
+  ),
   on('PersistentVolumeClaimResize', ({ store }) => persistentVolumeClaimResize(store)),
   on('RuntimeClass', ({ store }) => runtimeClass(store)),
   on('CertificateApproval', ({ authorizer }) => certificateApproval(authorizer)),

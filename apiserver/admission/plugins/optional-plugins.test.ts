@@ -106,7 +106,12 @@ void t.test('OwnerReferencesPermissionEnforcement refuses owner references witho
   });
   const ref = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd', uid: 'u1', blockOwnerDeletion: true };
   const owned = { metadata: { name: 'p', ownerReferences: [ref] } };
-  const plugin = ownerReferencesPermissionEnforcement;
+  const known = { Deployment: 'deployments', Widget: 'widgets' } as Record<string, string>;
+  const infoOfKind = (_group: string, _version: string, kind: string) => ({ resource: known[kind], namespaced: true });
+  const store = Object.assign(new FakeStore(), { infoOfKind }) as FakeStore;
+  const plugin = (authorizer: Authorizer) => ownerReferencesPermissionEnforcement(store, authorizer);
+  const ofWidget = { metadata: { name: 'p', ownerReferences: [{ ...ref, apiVersion: 'a.io/v1', kind: 'Widget' }] } };
+  await t.resolves(admit(plugin(may('update widgets/finalizers')), admissionRequest('pods', ofWidget, { user })));
   const created = admissionRequest('pods', owned, { user });
   await t.resolves(admit(plugin(may('update deployments/finalizers')), created));
   await t.rejects(admit(plugin(may()), created), {

@@ -1,7 +1,7 @@
 import { semanticEqual } from '../../../api/meta/deep-equal.ts';
-import { resourceForKind } from '../../../api/schema/resources.ts';
 import type { OwnerReference } from '../../../api/types/meta-v1.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
+import type { ObjectStore } from '../../objects/object-store.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { refusal } from '../admission.ts';
 import { type AdmissionPlugin, type AdmissionRequest } from '../../objects/admission-plugin.ts';
@@ -27,9 +27,10 @@ function newBlocking({ object, old }: AdmissionRequest): OwnerReference[] {
   );
 }
 
-function ownerAccessCheck({ apiVersion, kind, name }: OwnerReference, namespace: string): RequestInfo | undefined {
+function ownerAccessCheck(store: ObjectStore, ref: OwnerReference, namespace: string): RequestInfo | undefined {
+  const { apiVersion, kind, name } = ref;
   const [group = '', version = ''] = apiVersion.includes('/') ? apiVersion.split('/') : ['', apiVersion];
-  const info = resourceForKind(group, version, kind);
+  const info = store.infoOfKind?.(group, version, kind);
   if (info === undefined) return undefined;
   const scope = info.namespaced ? namespace : '';
   return accessCheck({ group, version, resource: info.resource, namespace: scope, name });
@@ -39,7 +40,7 @@ function ownerAccessCheck({ apiVersion, kind, name }: OwnerReference, namespace:
  * To change an existing object's owners, a user needs the permission to delete the object. To set `blockOwnerDeletion`,
  * a user needs the permission to update the owner's `finalizers` subresource.
  */
-export const ownerReferencesPermissionEnforcement = (authorizer: Authorizer): AdmissionPlugin => ({
+export const ownerReferencesPermissionEnforcement = (store: ObjectStore, authorizer: Authorizer): AdmissionPlugin => ({
   name: 'OwnerReferencesPermissionEnforcement',
   async validate(request) {
     const { operation, object, old, user, entry, namespace, name, subresource } = request;
@@ -55,7 +56,7 @@ export const ownerReferencesPermissionEnforcement = (authorizer: Authorizer): Ad
     const blocking = newBlocking(request);
     if (blocking.length === 0 || (await authorizer.authorize(user, accessCheck({}))).allowed) return;
     for (const ref of blocking) {
-      const info = ownerAccessCheck(ref, namespace);
+      const info = ownerAccessCheck(store, ref, namespace);
       if (info === undefined) {
         const why = `cannot find RESTMapping for APIVersion ${ref.apiVersion} Kind ${ref.kind}`;
         throw refusal(request, `cannot set blockOwnerDeletion in this case because ${why}`);

@@ -8,11 +8,13 @@ import { callableEndpoint, readyEndpoints, slicesOf, type HostPort } from '../..
 import { requestPath, requestUrl } from '../../egress/request-path.ts';
 
 const portDefault = 443;
-const serviceTypes: ReadonlySet<string> = new Set(['ClusterIP', 'NodePort', 'LoadBalancer']);
 
 const identity = (): Readonly<Record<string, string>> => ({ 'user-agent': 'kube-apiserver-admission' });
 
-/** Returns a ready endpoint of the Service, or its cluster IP if it has no EndpointSlices at all. Throws otherwise. */
+/**
+ * Returns the Service's external name or a ready endpoint, or its cluster IP if it has no EndpointSlices at all.
+ * Throws otherwise.
+ */
 const resolveService = async (
   { namespace, name, port = portDefault }: ServiceReference,
   store: ObjectStore,
@@ -20,8 +22,8 @@ const resolveService = async (
 ): Promise<HostPort> => {
   const found = (await store.get('', 'services', namespace, name)) as Service | undefined;
   if (found === undefined) throw newNotFound({ group: '', resource: 'services' }, name);
-  const { type = 'ClusterIP', ports = [], clusterIP } = found.spec ?? {};
-  if (!serviceTypes.has(type)) throw new Error(`unsupported service type "${type}"`);
+  const { type, externalName = '', ports = [], clusterIP } = found.spec ?? {};
+  if (type === 'ExternalName') return { host: externalName, port };
   const servicePort = ports.find((candidate) => candidate.port === port);
   if (servicePort === undefined) throw new Error(`no service port ${port} found for service "${name}"`);
   const slices = slicesOf(await store.list('discovery.k8s.io', 'endpointslices', namespace), name);

@@ -140,6 +140,23 @@ void t.test('validating webhooks', async (t) => {
     await t.rejects(install(setup, 'validating', 'effects', { sideEffects: 'Some' }), /webhooks\[0\]\.sideEffects/);
   });
 
+  await t.test('behind a Service of type ExternalName are called at that name', async (t) => {
+    const body = { metadata: { name: 'hook' }, spec: { type: 'ExternalName', externalName: 'localhost' } };
+    const services = '/api/v1/namespaces/default/services';
+    await server.admin.request('POST', services, { body });
+    hooks.at('/named', () => ({ allowed: false, status: { message: 'reached' } }));
+    const service = { namespace: 'default', name: 'hook', path: '/named', port: hooks.port };
+    const caBundle = Buffer.from(setup.ca.cert).toString('base64');
+    await install(setup, 'validating', 'named', { clientConfig: { service, caBundle } });
+    const denied = await until(
+      () => post('a'),
+      ({ json }) => String(json['message']).includes('named'),
+    );
+    t.match(denied.json['message'], /denied the request: reached$/);
+    await removeAll(setup);
+    await server.admin.request('DELETE', `${services}/hook`);
+  });
+
   const address = Object.values(networkInterfaces())
     .flatMap((all) => all ?? [])
     .find(({ family, internal }) => family === 'IPv4' && !internal)?.address;

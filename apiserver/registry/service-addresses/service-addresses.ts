@@ -197,20 +197,23 @@ export class ServiceAddresses implements Allocator {
     const chosen = new Set<number>();
     for (const [index, port] of ports.entries()) {
       if (!port.nodePort) continue;
+      chosen.add(port.nodePort);
+      if (own.has(port.nodePort)) continue;
       const refuse = (error: ReturnType<typeof nodePortTaken>): Error =>
         newInvalid(serviceKind, service.metadata?.name ?? '', [error]);
       const { first, last } = this.#nodePorts;
       if (port.nodePort < first || port.nodePort > last) {
         throw refuse(nodePortOutOfRange(index, port.nodePort, `${first}-${last}`));
       }
-      if (!own.has(port.nodePort) && taken.has(port.nodePort)) throw refuse(nodePortTaken(index, port.nodePort));
-      chosen.add(port.nodePort);
+      if (taken.has(port.nodePort)) throw refuse(nodePortTaken(index, port.nodePort));
     }
     if (!usesNodePorts(service)) return chosen;
     const used = new Set([...taken, ...chosen]);
     for (const port of ports) {
       if (port.nodePort) continue;
-      port.nodePort = this.#freePort(used);
+      // in a new Service, the protocols of one port share a node port
+      const twin = before ? undefined : ports.find((each) => each.port === port.port && each.nodePort);
+      port.nodePort = twin?.nodePort ?? this.#freePort(used);
       used.add(port.nodePort);
       chosen.add(port.nodePort);
     }

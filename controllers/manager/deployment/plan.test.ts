@@ -312,3 +312,11 @@ void t.test('rolloutStatus reports the progress of a rollout', (test) => {
   );
   test.end();
 });
+
+void t.test('the name of a ReplicaSet has at most 253 characters, and keeps its hash', async (t) => {
+  const nameFor = (name: string) => newReplicaSet({ ...deployment(1), metadata: { name } }, 1n).metadata?.name;
+  const suffix = `-${templateHash({}, 0)}`;
+  for (let length = 235; length <= 253; length++) {
+    t.equal(nameFor('d'.repeat(length)), 'd'.repeat(Math.min(length, 253 - suffix.length)) + suffix);
+  }
+});

@@ -66,6 +66,8 @@ export function newSetAnnotations(
   return isNew ? { ...annotations, ...sizeAnnotations(deployment) } : annotations;
 }
 
+const nameLengthMax = 253;
+
 /** Builds the ReplicaSet of the current template, with 0 replicas. The caller sets the size. */
 export function newReplicaSet(deployment: Deployment, revision: bigint): ReplicaSet {
   const { metadata, spec, status } = deployment;
@@ -76,8 +78,7 @@ export function newReplicaSet(deployment: Deployment, revision: bigint): Replica
     apiVersion: 'apps/v1',
     kind: 'ReplicaSet',
     metadata: {
-      // ReplicaSet names may have 253 characters, so the name is not truncated and keeps its hash.
-      name: `${metadata?.name ?? ''}-${hash}`,
+      name: `${(metadata?.name ?? '').slice(0, nameLengthMax - hash.length - 1)}-${hash}`,
       namespace: metadata?.namespace,
       labels: { ...template.metadata?.labels, ...hashLabel },
       annotations: newSetAnnotations(deployment, {}, revision, true),

@@ -1,0 +1,35 @@
+import t from 'tap';
+import type { Service } from '../../../api/types/core-v1.ts';
+import { MemoryEtcd } from '../../storage/memory-etcd.ts';
+import { startTestServer } from '../../testing/test-server.ts';
+
+const services = '/api/v1/namespaces/default/services';
+
+void t.test('node ports are allocated as by kube-apiserver', async (t) => {
+  const etcd = new MemoryEtcd();
+  const wide = await startTestServer({ etcdClient: etcd.client() });
+  const narrow = await startTestServer({ etcdClient: etcd.client(), serviceNodePorts: { first: 31000, last: 31100 } });
+  t.teardown(() => Promise.all([wide.stop(), narrow.stop()]));
+  const create = async (name: string, nodePort?: number): Promise<Service> => {
+    const ports = [
+      { name: 'tcp', port: 53 },
+      { name: 'udp', port: 53, protocol: 'UDP', nodePort },
+      { name: 'other', port: 80 },
+    ];
+    const body = { metadata: { name }, spec: { type: 'NodePort', ports } };
+    return (await wide.admin.request('POST', services, { body })).json;
+  };
+  const nodePortsOf = ({ spec }: Service) => spec!.ports!.map(({ nodePort }) => nodePort);
+
+  const requested = await create('requested', 30001);
+  t.strictSame(nodePortsOf(requested).slice(0, 2), [30001, 30001], 'TCP takes the node port that UDP has requested');
+  const [tcp, udp, other] = nodePortsOf(await create('free'));
+  t.strictSame([tcp === udp, tcp === other], [true, false], 'only the protocols of one port share a node port');
+
+  const labelled = { ...requested, metadata: { ...requested.metadata, labels: { a: 'b' } } };
+  const kept = await narrow.admin.request('PUT', `${services}/requested`, { body: labelled });
+  t.equal(kept.status, 200, 'a Service keeps its node ports after the range was narrowed');
+  const changed = kept.json as Service;
+  changed.spec!.ports![2]!.nodePort = 29999;
+  t.equal((await narrow.admin.request('PUT', `${services}/requested`, { body: changed })).status, 422);
+});
