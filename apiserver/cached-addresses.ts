@@ -57,7 +57,7 @@ export class CachedAddresses implements KnownAddresses {
         (entry) => this.#options.storages.of(entry).store.cache,
       );
       const filled = await Promise.all(caches.map((cache) => cache.waitFor(0, readyTimeoutMs)));
-      if (filled.includes(false)) throw new DialRefused('the store does not tell which addresses the cluster has');
+      if (filled.includes(false)) throw new DialRefused('cannot check the address, because the store does not respond');
       this.#wasReady = true;
     }
     for (const follower of this.#followers) follower.follow();

@@ -33,7 +33,7 @@ const changesObjects = (info: RequestInfo): boolean =>
   !unstoredGroups.has(info.group);
 
 const newRestoreConflict = (): StatusError =>
-  new StatusError(409, 'Conflict', 'the cluster returns to a snapshot; read the objects again before you change them');
+  new StatusError(409, 'Conflict', 'a snapshot is being restored; read the object again and retry');
 
 /**
  * Refuses writes that are based on the state before the restore of a snapshot.

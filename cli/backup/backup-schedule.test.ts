@@ -102,6 +102,10 @@ void t.test('backUpEvery reports a failed backup and continues', async (t) => {
     backUpEvery({ address: addressOf(gone), directory: to, everyMs: 20, keep: 3, once: true, signal: never }),
     { name: 'UserError', exitCode: 1, message: /cannot be reached/ },
   );
+  await t.rejects(
+    backUpEvery({ address, directory: to, everyMs: 20, keep: 3, once: true, signal: AbortSignal.abort() }),
+    { name: 'UserError', exitCode: 1, message: /^interrupted; no backup was saved$/ },
+  );
   t.equal(readdirSync(to).length, 3, 'a failure removes nothing');
 });
 

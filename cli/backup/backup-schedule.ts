@@ -130,13 +130,13 @@ function report({ file, status, removed, ahead }: Backup, ms: number): void {
  */
 export async function backUpEvery(options: BackupOptions): Promise<void> {
   const { everyMs, once, signal } = options;
-  while (!signal.aborted) {
+  do {
     const beganMs = systemClock.monotonicMs();
     try {
       report(await backUp(options), systemClock.monotonicMs() - beganMs);
     } catch (error) {
+      if (once) throw signal.aborted ? new UserError('interrupted; no backup was saved', 1, { cause: error }) : error;
       if (signal.aborted) return;
-      if (once) throw error;
       process.stderr.write(
         `${rfc3339(systemClock.nowMs())} backup failed, the next one runs as planned: ${messageOf(error)}\n`,
       );
@@ -144,5 +144,5 @@ export async function backUpEvery(options: BackupOptions): Promise<void> {
     if (once) return;
     const nextMs = beganMs + everyMs;
     await sleep(Math.max(0, nextMs - systemClock.monotonicMs()), systemClock, signal).catch(() => {});
-  }
+  } while (!signal.aborted);
 }

@@ -29,7 +29,7 @@ function registerUpgrade(program: Command): void {
     .description(
       "restart a running cluster with this command's version, one component at a time; containers keep running",
     )
-    .option('--allow-outage', 'restart replicas even if the others are no majority, as in a cluster of one')
+    .option('--allow-outage', 'restart replicas even if the others do not form a majority, as in a cluster of one')
     .option('--dry-run', 'print the steps, and change nothing')
     .action(async (options: UpgradeOptions & ClusterPlace) => {
       await (await import('./upgrade.ts')).upgrade(dataDirOf(options), options);

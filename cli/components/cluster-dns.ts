@@ -52,7 +52,8 @@ async function serveStatus(address: Target, { isReady, metrics }: Status): Promi
     const answer = (code: number, text: string): void => void response.writeHead(code).end(text);
     const path = request.url?.split('?')[0];
     if (path === '/health') answer(200, 'OK');
-    else if (path === '/ready') answer(isReady() ? 200 : 503, isReady() ? 'OK' : 'the API has not told the names yet');
+    else if (path === '/ready')
+      answer(isReady() ? 200 : 503, isReady() ? 'OK' : 'the DNS records are not loaded from the API yet');
     else if (path === '/metrics') {
       response.setHeader('content-type', metricsContentType);
       answer(200, metrics.text());

@@ -67,3 +67,23 @@ void t.test('errors about component flags name the flag', (t) => {
   for (const [name, [flags, message]] of Object.entries(cases)) t.throws(() => read(flags), { message }, name);
   t.end();
 });
+
+void t.test('a user’s authorizers may include those of the cluster, or come from a file', async (t) => {
+  const head = 'apiVersion: apiserver.config.k8s.io/v1\nkind: AuthorizationConfiguration\n';
+  const dataDir = t.testdir({ 'authorizers.yaml': `${head}authorizers: [{ type: RBAC, name: rbac }]\n` });
+  const layout = layoutOf({ ...parseClusterConfig('replicas: 1', 'test'), dataDir });
+  await ensurePki(layout, false);
+  const cases = [
+    [{ 'authorization-mode': 'AlwaysAllow' }, 'Node RBAC AlwaysAllow'],
+    [{ 'authorization-mode': 'Node,RBAC' }, 'Node RBAC'],
+    [{ 'authorization-mode': 'RBAC,AlwaysDeny' }, 'Node RBAC AlwaysDeny'],
+    [{ 'authorization-mode': ['RBAC', 'Node'] }, 'RBAC Node'],
+    [{ 'authorization-config': join(dataDir, 'authorizers.yaml') }, 'RBAC'],
+  ] as const;
+  for (const [given, expected] of cases) {
+    const options = { flags: { 'kube-apiserver': given } };
+    t.strictSame(await checkClusterFlags(layout, options), []);
+    const authorizers = readClusterFlags(layout, options, silentLog).apiServer?.authorizers?.();
+    t.equal(authorizers?.map(String).join(' '), expected);
+  }
+});

@@ -42,16 +42,22 @@ const argsOf = (flags: Flags): string[] =>
     (Array.isArray(value) ? (value as readonly string[]) : [value]).map((each) => `--${name}=${String(each)}`),
   );
 
+/** The cluster needs Node and RBAC. They precede the user's authorizers, unless the user places them or has a file. */
+function ownAuthorizers(flags: Flags = {}): string[] {
+  const given = [flags['authorization-mode'] ?? []].flat().join(',').split(',');
+  return 'authorization-config' in flags ? [] : ['Node', 'RBAC'].filter((mode) => !given.includes(mode));
+}
+
 /**
  * Returns the cluster's API server settings as flags, so that a user's flag can override one part of a setting and keep
  * the rest.
  */
-function ownFlags({ replicas, pkiDir, config }: Layout, { controllers }: ComponentOptions): string[] {
+function ownFlags({ replicas, pkiDir, config }: Layout, { controllers, flags }: ComponentOptions): string[] {
   const file = (name: string): string => join(pkiDir, name);
   return argsOf({
     'etcd-servers': replicas.map(({ clientUrl }) => clientUrl),
     'etcd-cafile': file('etcd-ca.crt'),
-    'authorization-mode': 'Node,RBAC',
+    'authorization-mode': ownAuthorizers(flags?.['kube-apiserver']),
     'service-account-signing-key-file': file('sa.key'),
     'kubelet-client-certificate': file('apiserver-kubelet-client.crt'),
     'kubelet-client-key': file('apiserver-kubelet-client.key'),
@@ -126,11 +132,10 @@ export async function checkClusterFlags(layout: Layout, options: ComponentOption
     }
   }
   const { notices } = apiserverFlagsOf(layout, options);
-  const own = argsOf({ 'etcd-servers': 'http://127.0.0.1:2379', 'authorization-mode': 'Node,RBAC' });
+  const flags = options.flags?.['kube-apiserver'] ?? {};
+  const own = argsOf({ 'etcd-servers': 'http://127.0.0.1:2379', 'authorization-mode': ownAuthorizers(flags) });
   // skip token and kubelet flags: they depend on the cluster's own flags, whose files may not exist yet
-  const userArgs = argsOf(options.flags?.['kube-apiserver'] ?? {}).filter(
-    (arg) => !/^--(service-account|kubelet)-/.test(arg),
-  );
+  const userArgs = argsOf(flags).filter((arg) => !/^--(service-account|kubelet)-/.test(arg));
   serverSettings(readApiserverFlags([...own, ...userArgs]));
   return notices.map(({ fields, text }) => `flags.kube-apiserver: ${text}: ${Object.values(fields).flat().join(', ')}`);
 }

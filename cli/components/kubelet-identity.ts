@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { systemRandom } from '../../base/random.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
+import { familyItems } from '../../base/net/ip-block.ts';
 import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { KubeconfigError, loadKubeconfig } from '../../client/kubeconfig.ts';
@@ -113,7 +114,7 @@ export async function servingCertificate(
   log: Log,
 ) {
   const store = new CertificateStore(certificateFolder(values), 'kubelet-server');
-  const need = { nodeName, use: 'server', names: [nodeName, values.text('node-ip')] } as const;
+  const need = { nodeName, use: 'server', names: [nodeName, ...familyItems(values.text('node-ip'))] } as const;
   const chance = systemRandom.next();
   const certificate = await RotatingCertificate.open({ store, need, clock: systemClock, log, chance });
   certificate.rotate(client);

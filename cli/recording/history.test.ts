@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
-import { historyText } from './history.ts';
+import { historyText, revisionAt } from './history.ts';
 
 /** Returns the history lines for an object's states, without time and revision. An undefined state means deletion. */
 function markedLinesOf(marks: string, ...states: (object | undefined)[]): string[] {
@@ -62,4 +62,17 @@ void t.test('a history of all objects leaves out timestamp updates in annotation
     'Shop a changed: size',
     'Shop a changed: metadata.annotations.x.test/at',
   ]);
+});
+
+void t.test('a time of day selects the last change up to it, also in a recording across midnight', async (t) => {
+  const times = ['01T23:58:00', '01T23:58:50', '01T23:59:30', '02T00:00:10', '02T00:02:00'];
+  const changes = times.map((time, revision) => ({ revision, time: `2026-01-${time}Z` }));
+  const at = (moment: string, count = changes.length) =>
+    revisionAt(changes.slice(0, count) as unknown as Parameters<typeof revisionAt>[0], moment);
+  const moments = ['23:58:00', '23:59:00', '23:59:59', '00:00:09', '00:01:00', '00:02:09', '2026-01-01T23:59:00Z'];
+  t.strictSame(
+    moments.map((moment) => at(moment)),
+    [0, 1, 2, 2, 3, 4, 1],
+  );
+  t.strictSame([at('23:57:59', 3), at('23:59:59', 3), at('23:59:59', 0)], [undefined, 2, undefined]);
 });

@@ -1,3 +1,4 @@
+import { dayMs } from '../../base/clock.ts';
 import type { ManagedFieldsEntry } from '../../api/types/meta-v1.ts';
 import type { KubeObject } from '../../client/types.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
@@ -167,11 +168,18 @@ export function revisionAt(changes: Iterable<ObjectChange>, moment: string): num
   if (/^\d+$/.test(moment)) return Number(moment);
   const isClock = /^\d\d:\d\d:\d\d$/.test(moment);
   if (!isClock && Number.isNaN(Date.parse(moment))) return undefined;
-  let found: number | undefined;
-  for (const { revision, time } of changes) {
-    if (time === '') continue;
-    const until = Date.parse(isClock ? `${time.slice(0, 11)}${moment}Z` : moment);
-    if (Math.floor(Date.parse(time) / 1000) <= Math.floor(until / 1000)) found = revision;
-  }
-  return found;
+  const dated = Array.from(changes, ({ revision, time }) => ({ revision, atMs: Date.parse(time) }));
+  const times = dated.map(({ atMs }) => atMs).filter((atMs) => !Number.isNaN(atMs));
+  if (times.length === 0) return undefined;
+  const untilMs = isClock ? onRecordedDay(moment, times) : Date.parse(moment);
+  return dated.findLast(({ atMs }) => Math.floor(atMs / 1000) <= Math.floor(untilMs / 1000))?.revision;
+}
+
+/** Takes a time of day on the day of the newest change, or on the day before if the recording ends hours earlier. */
+function onRecordedDay(clock: string, times: readonly number[]): number {
+  const newestMs = times.reduce((a, b) => Math.max(a, b));
+  const sameDayMs = Date.parse(`${new Date(newestMs).toISOString().slice(0, 11)}${clock}Z`);
+  const dayBeforeMs = sameDayMs - dayMs;
+  const isDayBefore = sameDayMs > newestMs + dayMs / 24 && times.some((atMs) => atMs < dayBeforeMs + 1000);
+  return isDayBefore ? dayBeforeMs : sameDayMs;
 }

@@ -40,7 +40,10 @@ function changeText({ at, leader, term, reason, withoutLeaderMs }: LeaderChange)
 
 function healingLines({ name, healing, change }: ReplicaStatus): string[] {
   if (change !== undefined && healing?.state !== 'joining') {
-    return [pc.yellow(`  ${name} still ${change}. If that was interrupted, \`kuorum up\` on its machine finishes it`)];
+    const doing = change === 'joins' ? 'joining' : 'leaving';
+    return [
+      pc.yellow(`  ${name} is still ${doing}. If that was interrupted, \`kuorum up\` on its machine finishes it`),
+    ];
   }
   if (healing === null) return [];
   if (healing.state !== 'waiting') return [pc.yellow(`  ${healing.at}: ${healingText(name, healing)}`)];
@@ -52,7 +55,7 @@ export function damageLines(replicas: readonly ReplicaStatus[]): string[] {
   const toRepair = replicas.filter(({ damage }) => damage?.repair);
   const commands = [...new Set(toRepair.map(({ damage }) => `\`${damage?.repair}\``))].join(' and ');
   const advice = commands.includes('kuorum recover')
-    ? 'The other replicas are no majority, so none can heal. Run `kuorum recover`, or `kuorum restore FILE`'
+    ? 'The other replicas do not form a majority, so none can heal. Run `kuorum recover`, or `kuorum restore FILE`'
     : `To give ${toRepair.length === 1 ? 'it' : 'them'} the data of the others, run ${commands}`;
   const lines = toRepair.map(({ name, damage }) => `${name} is damaged: ${damage?.cause}`);
   return [

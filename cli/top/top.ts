@@ -87,7 +87,7 @@ export async function top(what: string, flags: TopFlags): Promise<void> {
     else process.stderr.write('kuorum: nothing was measured yet; nodes measure every 15 s\n');
   } catch (error) {
     if (error instanceof UserError) throw error;
-    throw new UserError(`cannot ask for the use: ${messageOf(error)}`, 1, { cause: error });
+    throw new UserError(`cannot read the resource usage: ${messageOf(error)}`, 1, { cause: error });
   } finally {
     await client.close();
   }

@@ -72,7 +72,7 @@ async function checkCanInvite(layout: Layout): Promise<void> {
   }
   if (machines === undefined && Object.keys(replicaRoles(layout)).length > 0) {
     throw new UserError(
-      'a replica is removed, or still joins or leaves. See `kuorum member list`, and run `kuorum up`',
+      'a replica is removed, or is still joining or leaving. See `kuorum member list`, and run `kuorum up`',
     );
   }
   await new StoreAdmin(layout).list();

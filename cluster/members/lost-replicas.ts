@@ -94,7 +94,7 @@ export function checkDamage(layout: Layout): void {
   if (!needsRecovery(layout)) return;
   const lines = Object.entries(damagesOf(layout)).map(([name, cause]) => `${name} is damaged: ${cause}\n`);
   throw new UserError(
-    `${lines.join('')}The other replicas are no majority, so none can be replaced. ${recoveryAdvice}`,
+    `${lines.join('')}The other replicas do not form a majority, so none can be replaced. ${recoveryAdvice}`,
   );
 }
 

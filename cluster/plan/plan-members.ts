@@ -73,7 +73,7 @@ function orderOfRemoval(observed: ObservedMembers, leaving: readonly string[]): 
     if (voters.length === 0) throw refusal(`${name} is the only replica that votes, and the store needs one`);
     const down = voters.filter((each) => isDown(observed, each));
     if (down.length >= voters.length / 2) {
-      throw refusal(`without ${name}, the healthy replicas would be no majority. ${startAdvice(observed, down)}`);
+      throw refusal(`without ${name}, the healthy replicas would not form a majority. ${startAdvice(observed, down)}`);
     }
   }
   // refuse if all remaining voters are leaving: a leaving replica runs no API server until its member is replaced

@@ -134,7 +134,7 @@ void t.test('a cluster of several machines', { skip: machinesSkipReason(), timeo
     t.match((await c.run('kuorum recover --yes')).stderr, /the cluster still has a majority and is serving on a/);
     t.match(
       (await b.run('kuorum leave --yes')).stderr,
-      /would be no majority. First start replica-5 with `kuorum up` on c/,
+      /would not form a majority. First start replica-5 with `kuorum up` on c/,
     );
     t.match((await b.run('kuorum replace replica-4')).stderr, /Nothing was changed/);
     await c.ok('kuorum up --detach');

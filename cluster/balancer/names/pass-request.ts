@@ -31,7 +31,7 @@ function passedHeaders({ rawHeaders, headers }: IncomingMessage): [string, strin
 }
 
 function grouped(pairs: readonly (readonly [string, string])[]): OutgoingHttpHeaders {
-  const headers: Record<string, string[]> = {};
+  const headers = Object.create(null) as Record<string, string[]>; // a header may be named `constructor`
   for (const [name, value] of pairs) (headers[name.toLowerCase()] ??= []).push(value);
   return Object.fromEntries(
     Object.entries(headers).map(([name, values]) => [name, values.length === 1 ? values[0] : values]),

@@ -19,9 +19,13 @@ void t.test('ensurePki replaces empty certificates, and names a damaged CA', asy
   writeFileSync(file('admin.crt'), '');
   writeFileSync(file('scheduler.key'), '');
   t.strictSame(await ensurePki(layout), ['admin', 'scheduler']);
+  rmSync(file('admin.key'));
+  t.strictSame(await ensurePki(layout), ['admin']);
   t.match(readFileSync(file('admin.crt'), 'utf8'), /BEGIN CERTIFICATE/);
   writeFileSync(file('etcd-ca.crt'), '');
-  await t.rejects(ensurePki(layout), { message: /etcd-ca\.crt or its key is damaged\. Restore/ });
+  await t.rejects(ensurePki(layout), { message: /etcd-ca\.crt or its key is damaged or missing\. Restore/ });
+  rmSync(file('ca.key'));
+  await t.rejects(ensurePki(layout), { message: /\/ca\.crt or its key is damaged or missing/ });
 });
 
 // this file moves the clock of its process

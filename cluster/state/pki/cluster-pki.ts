@@ -114,8 +114,10 @@ const validityOf = ({ validFrom, validTo }: X509Certificate): Validity => ({
   toMs: Date.parse(validTo),
 });
 
-const leafIn = (dir: string, name: string): X509Certificate | undefined =>
-  existsSync(join(dir, `${name}.crt`)) ? certificateOf(readPair(dir, name)) : undefined;
+const certificateIn = (dir: string, name: string): X509Certificate | undefined =>
+  ['crt', 'key'].every((end) => existsSync(join(dir, `${name}.${end}`)))
+    ? certificateOf(readPair(dir, name))
+    : undefined;
 
 /** Returns a warning if this machine's clock is before the creation of the cluster. */
 export function clockWarning({ pkiDir }: Layout): string | undefined {
@@ -148,10 +150,9 @@ function needsRenewal(certificate: X509Certificate, ca: X509Certificate, subject
 /** Returns undefined if the CA does not exist yet. */
 function readCa(dir: string, name: CaName): KeyPair | undefined {
   if (!existsSync(join(dir, `${name}.crt`))) return undefined;
-  const pair = readPair(dir, name);
-  if (certificateOf(pair) !== undefined) return pair;
+  if (certificateIn(dir, name) !== undefined) return readPair(dir, name);
   throw new UserError(
-    `${join(dir, `${name}.crt`)} or its key is damaged. Restore both files from a backup, or delete the cluster with \`kuorum reset\``,
+    `${join(dir, `${name}.crt`)} or its key is damaged or missing. Restore both files from a backup, or delete the cluster with \`kuorum reset\``,
   );
 }
 
@@ -185,7 +186,7 @@ export function dueLeafCertificates(layout: Layout): string[] {
       : new Map(caNames.map((name) => [name, readCa(dir, name)?.cert]));
   const isGood = (name: string, { ca, subject }: Leaf): boolean => {
     const authority = cas.get(ca);
-    const current = leafIn(dir, name);
+    const current = certificateIn(dir, name);
     if (authority === undefined || current === undefined) return false;
     return !needsRenewal(current, new X509Certificate(authority), subject, layout.config.tls.certificateDays);
   };
@@ -222,7 +223,7 @@ export async function ensurePki(
   // Node.js' thread pool generates the keys and signs
   const issue = async ([name, { ca, subject }]: [string, Leaf]): Promise<void> => {
     const { issueCertificate } = await import('./certificate.ts');
-    const old = leafIn(dir, name);
+    const old = certificateIn(dir, name);
     const days = config.tls.certificateDays;
     const pair = await issueCertificate(cas[caNames.indexOf(ca)]!, subject, days, old && validityOf(old));
     await writePair(dir, name, pair, isDurable);

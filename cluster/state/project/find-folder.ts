@@ -90,7 +90,14 @@ export function findFolder({ dataDir, file }: ClusterPlace, search: Search): Fou
 
 /** Returns the data folder of the cluster that a command is about. */
 export function dataDirOf(place: ClusterPlace, search: Search = 'anywhere'): string {
-  const { folder } = findFolder(place, search);
+  let folder: string;
+  try {
+    ({ folder } = findFolder(place, search));
+  } catch (error) {
+    if (!(error instanceof UserError) || place.file !== undefined || !hasCluster('.kuorum')) throw error;
+    const advice = 'To use the cluster without reading this file, add --data-dir .kuorum';
+    throw new UserError(`${error.message}\n${advice}`, error.exitCode, { cause: error });
+  }
   const original = originalOf(folder);
   if (original === undefined) return resolveDataDir(folder);
   throw new UserError(

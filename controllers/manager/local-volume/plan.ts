@@ -57,7 +57,7 @@ export function planProvision(
   const chosen = annotations?.[selectedNode];
   if (chosen === undefined) {
     if (storageClass.volumeBindingMode === 'WaitForFirstConsumer') return { do: 'wait' };
-    return { do: 'refuse', message: 'no node is chosen where the volumeBindingMode is not WaitForFirstConsumer' };
+    return { do: 'refuse', message: 'the StorageClass must have volumeBindingMode: WaitForFirstConsumer' };
   }
   const node = nodeNamed(chosen);
   const folder = node?.metadata?.annotations?.[volumesFolderAnnotation];
