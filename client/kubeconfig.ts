@@ -45,9 +45,9 @@ interface User {
 
 export interface Kubeconfig {
   'current-context'?: string;
-  clusters?: { name: string; cluster: Cluster }[];
+  clusters?: { name: string; cluster?: Cluster }[];
   contexts?: { name: string; context: { cluster?: string; user?: string; namespace?: string } }[];
-  users?: { name: string; user: User }[];
+  users?: { name: string; user?: User }[];
 }
 
 const fileBytesMax = 16 * mebibyte;
@@ -80,17 +80,17 @@ export function readKubeconfig(path: string): Kubeconfig {
     ...config,
     clusters: config.clusters?.map(({ name, cluster }) => ({
       name,
-      cluster: { ...cluster, 'certificate-authority': full(cluster['certificate-authority']) },
+      cluster: { ...cluster, 'certificate-authority': full(cluster?.['certificate-authority']) },
     })),
     users: config.users?.map(({ name, user }) => ({
       name,
       user: {
         ...user,
-        'client-certificate': full(user['client-certificate']),
-        'client-key': full(user['client-key']),
-        tokenFile: full(user.tokenFile),
-        ...(user['auth-provider'] && { 'auth-provider': { ...user['auth-provider'], file: path } }),
-        ...(user.exec && { exec: { ...user.exec, command: resolveCommand(user.exec.command, path) } }),
+        'client-certificate': full(user?.['client-certificate']),
+        'client-key': full(user?.['client-key']),
+        tokenFile: full(user?.tokenFile),
+        ...(user?.['auth-provider'] && { 'auth-provider': { ...user['auth-provider'], file: path } }),
+        ...(user?.exec && { exec: { ...user.exec, command: resolveCommand(user.exec.command, path) } }),
       },
     })),
   };

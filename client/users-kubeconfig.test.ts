@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
 import { createKubeClient } from './kube-client.ts';
+import { loadKubeconfig } from './kubeconfig.ts';
 import { loadUsersCluster } from './users-kubeconfig.ts';
 
 function folder(t: Test): string {
@@ -75,4 +76,11 @@ echo "{\\"status\\":{\\"token\\":\\"$PREFIX$(wc -l < "$0.log" | tr -d ' ')\\"}}"
     kind: 'ExecCredential',
     spec: { interactive: false },
   });
+});
+
+void t.test('entries that have only a name do not make a kubeconfig unusable', async (t) => {
+  const file = join(folder(t), 'config');
+  const clusters = [{ name: 'bare' }, { name: 'c', cluster: { server: 'https://h:1' } }];
+  writeFileSync(file, kubeconfig('', {}, { clusters, users: [{ name: 'u' }] }));
+  t.strictSame(loadKubeconfig(file).servers, ['https://h:1']);
 });

@@ -75,6 +75,7 @@ void t.test('evaluate returns the same results as cel-go', async (t) => {
     ['[3, 1, 2].isSorted() || [3, 1, 2].sum() != 6 || [3, 1, 2].max() != 3', false],
     ['sets.contains([1, 2], [1])', true],
     ['quantity("1Gi").isGreaterThan(quantity("1G")) && isQuantity("1.5m")', true],
+    ['sign(quantity("-50k"))', -1],
     ['quantity("50k").add(20).compareTo(quantity("50020"))', 0],
     ['url("https://user@[::1]:80/a%20b?c=d").getHostname()', '::1'],
     ['optional.of(2).optMap(x, x + 1).value()', 3],

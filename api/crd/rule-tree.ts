@@ -8,7 +8,7 @@ import { isObject } from '../meta/clone.ts';
 import { duplicate, forbidden, invalid, omitValue, required, type FieldError } from '../meta/field-error.ts';
 import { compileRules, selfTypeName, type CompiledRule } from './compiled-rule.ts';
 import { isUnchanged, oldItem, type OldValue } from './correlation.ts';
-import { additionalOf, embedded, itemsOf, mapType, validations, type SchemaProps } from './schema-props.ts';
+import { additionalOf, embedded, itemsOf, validations, type SchemaProps } from './schema-props.ts';
 
 /** the total cost limit for all rules on one object, about a second */
 const objectCostMax = 10_000_000;
@@ -99,8 +99,7 @@ class RuleRun {
   }
 
   #visitFields(node: Node, object: Record<string, unknown>, place: Place): void {
-    const isCorrelatable = node.schema[mapType] !== 'atomic';
-    const before = isCorrelatable && isObject(place.old?.value) ? place.old.value : undefined;
+    const before = isObject(place.old?.value) ? place.old.value : undefined;
     for (const key of Object.keys(object)) {
       const property = node.properties.get(key);
       const isNamed = node.schema.properties !== undefined && Object.hasOwn(node.schema.properties, key);

@@ -114,7 +114,6 @@ function visitChildren(schema: SchemaProps, place: SchemaPlace, onChild: ChildVi
     const noDefaults = insideMeta ? 'inside additionalProperties applying to object metadata' : place.noDefaults;
     onChild(additional, { ...place, isRoot: false, path: `${path}.additionalProperties`, noDefaults });
   }
-  const uncorrelatable = place.uncorrelatable ?? (schema[mapType] === 'atomic' ? path : undefined);
   const { properties = {} } = schema;
   for (const name of Object.keys(properties)) {
     const isMeta = (place.isRoot || schema[embedded] === true) && metaFields.has(name);
@@ -122,7 +121,7 @@ function visitChildren(schema: SchemaProps, place: SchemaPlace, onChild: ChildVi
       path: `${path}.properties[${name}]`,
       noDefaults: isMeta && place.isRoot ? `in top-level ${name}` : place.noDefaults,
       insideMeta: insideMeta || isMeta,
-      uncorrelatable,
+      uncorrelatable: place.uncorrelatable,
       hasRules,
       isRoot: false,
     });

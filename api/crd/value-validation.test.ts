@@ -13,6 +13,12 @@ const object = (properties: Record<string, SchemaProps>, more: SchemaProps = {})
 
 const rows: [title: string, value: unknown, schema: SchemaProps, expected: string[]][] = [
   ['nothing wrong', { a: 1 }, object({ a: { type: 'integer' } }), []],
+  [
+    'a large integer that is nearly a multiple',
+    { a: 10_000_000_001 },
+    object({ a: { type: 'integer', multipleOf: 10 } }),
+    ['a: Invalid value: 10000000001: a in body should be a multiple of 10'],
+  ],
   ['an integer is a number', { a: 1 }, object({ a: { type: 'number' } }), []],
   [
     'null',

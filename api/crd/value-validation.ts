@@ -169,6 +169,7 @@ function checkNumber(value: number, schema: SchemaProps, place: Place, findings:
 const rootPathOf = ({ root }: Place): string => (root === '' ? nilPath : root);
 
 function isMultiple(value: number, factor: number): boolean {
+  if (Number.isSafeInteger(value) && Number.isInteger(factor)) return value % factor === 0;
   const times = factor < 1 ? (1 / factor) * value : value / factor;
   return Math.abs(times - Math.round(times)) < 1e-9 * Math.max(1, Math.abs(times));
 }

@@ -2,6 +2,7 @@ import t from 'tap';
 import { errorText } from '../meta/field-error.ts';
 import type { GroupVersionKind } from '../schema/schema.ts';
 import { completeObject, errorsOfNew, gvkOf, meta, type Json } from './testing/complete-object.ts';
+import { allKinds } from './all-kinds.ts';
 import { validateUpdate } from './validate.ts';
 
 void t.test('validation of ConfigMaps and Secrets checks keys, size and types', (t) => {
@@ -131,4 +132,18 @@ void t.test('validation reports invalid endpoints, leases, events, nodes and nam
   ];
   for (const [name, gvk, subject, errors] of cases) t.strictSame(errorsOfNew(gvk, subject), errors, name);
   t.end();
+});
+
+void t.test('no kind accepts a new finalizer while the object is being deleted', async (t) => {
+  const accepting = allKinds
+    .filter(({ info }) => info.verbs.includes('update'))
+    .filter(({ info }) => {
+      const old = completeObject(info, {}, { ...meta, deletionTimestamp: '2026-01-02T03:04:05Z' });
+      const object = { ...old, metadata: { ...(old['metadata'] as Json), finalizers: ['example.com/late'] } };
+      return !validateUpdate(info, object, old).some((error) => errorText(error).includes('no new finalizers'));
+    });
+  t.strictSame(
+    accepting.map(({ info }) => `${info.group}/${info.version} ${info.kind}`),
+    [],
+  );
 });

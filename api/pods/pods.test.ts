@@ -50,6 +50,7 @@ void t.test('qosClassOf follows requests and limits of cpu and memory', (t) => {
     ['Guaranteed', [container('a', undefined, both), container('b', { cpu: '1000m', memory: '1024Mi' }, both)]],
   ];
   for (const [expected, containers] of cases) t.equal(qosClassOf(pod({ containers })), expected);
+  for (const [expected, containers] of cases) t.equal(qosClassOf(pod({ containers, resources: {} })), expected);
   t.end();
 });
 

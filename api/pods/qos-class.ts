@@ -25,7 +25,8 @@ const asksForNothing = ({ resources }: WithResources): boolean =>
 /** https://kubernetes.io/docs/concepts/workloads/pods/pod-qos/ */
 export function qosClassOf(pod: Pod): QosClass {
   // pod-level resources replace those of the containers
-  const containers: WithResources[] = pod.spec?.resources
+  const { requests, limits } = pod.spec?.resources ?? {};
+  const containers: WithResources[] = pod.spec && Object.keys({ ...requests, ...limits }).length > 0
     ? [pod.spec]
     : [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
   if (containers.every(asksForNothing)) return 'BestEffort';

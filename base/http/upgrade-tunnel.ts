@@ -52,7 +52,7 @@ export function dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgr
     );
     const call = send(url, { method, headers: own, agent, ...(lookup && { lookup }), ...tls });
     const answered = limitTime(call, timeoutMs);
-    const giveUp = (): void => void call.destroy(new Error('nobody waits for the answer any more'));
+    const giveUp = (): void => void call.destroy(new Error('the upgrade request was cancelled'));
     signal?.addEventListener('abort', giveUp, { once: true });
     const forget = (): void => signal?.removeEventListener('abort', giveUp);
     // keep listening for the whole connection, because it can have several errors, and an unhandled one ends the
@@ -120,11 +120,11 @@ const notForwarded: ReadonlySet<string> = new Set([
 
 /** Returns a client's headers for the next server, including repeated ones. */
 export function upgradeHeaders(rawHeaders: readonly string[]): Record<string, string[]> {
-  const headers: Record<string, string[]> = {};
+  const headers = Object.create(null) as Record<string, string[]>; // a header may be named `constructor`
   for (let i = 0; i + 1 < rawHeaders.length; i += 2) {
     const name = (rawHeaders[i] ?? '').toLowerCase();
     const isOurs = notForwarded.has(name) || name.startsWith('impersonate-') || name.startsWith('x-remote-');
     if (!isOurs) (headers[name] ??= []).push(rawHeaders[i + 1] ?? '');
   }
-  return headers;
+  return { ...headers };
 }

@@ -43,7 +43,7 @@ export function webSocketOf(
   delete request.headers['sec-websocket-protocol'];
   chosenProtocols.set(request, protocol);
   return new Promise((resolve, reject) => {
-    const gone = (): void => reject(new Error('the client went away, or asked for no proper WebSocket'));
+    const gone = (): void => reject(new Error('the client disconnected or sent an invalid WebSocket handshake'));
     socket.once('close', gone);
     server.handleUpgrade(request, socket, head, (webSocket) => {
       socket.off('close', gone);

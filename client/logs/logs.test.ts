@@ -134,5 +134,6 @@ void t.test('structuredLine finds the parts of JSON lines of many loggers', (t) 
     ['null', undefined],
   ];
   for (const [text, parts] of cases) t.strictSame(structuredLine(text), parts, text);
+  for (const time of ['1e999', '1e307', '-1e999']) t.equal(structuredLine(`{"msg":"x","time":${time}}`)?.message, 'x');
   t.end();
 });

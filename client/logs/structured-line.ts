@@ -37,7 +37,7 @@ function objectIn(text: string): Record<string, unknown> | undefined {
 /** Numbers are Unix times in seconds, milliseconds, microseconds or nanoseconds. */
 function clockOf(value: unknown): string | undefined {
   if (typeof value === 'string') return /[T ](\d\d:\d\d:\d\d(?:\.\d{1,3})?)/.exec(value)?.[1] ?? value;
-  if (typeof value !== 'number' || !(value > 0)) return undefined;
+  if (typeof value !== 'number' || !(value > 0 && value < 1e30)) return undefined;
   let ms = value * 1000;
   while (ms > 1e14) ms /= 1000;
   return new Date(ms).toISOString().slice(11, 23);

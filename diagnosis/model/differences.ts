@@ -100,9 +100,11 @@ function owns(fields: object | undefined, steps: readonly Step[]): boolean {
     // an empty map means that the manager owns the whole value, with all fields below it
     if (Object.keys(here).length === 0) return true;
     const keys = Object.keys(here);
+    // an item is named by a string, or by a number such as a port
+    const spellings = [JSON.stringify(item), `:${item},`, `:${item}}`];
     const key =
       field === undefined
-        ? keys.find((each) => /^[kv]:/.test(each) && each.includes(JSON.stringify(item)))
+        ? keys.find((each) => /^[kv]:/.test(each) && spellings.some((spelling) => each.includes(spelling)))
         : `f:${field}`;
     here = key === undefined ? undefined : (here[key] as Record<string, object> | undefined);
   }

@@ -30,7 +30,7 @@ function tarError(complaint: string, code: unknown): ImageError {
   if (hasGnuTar()) return new ImageError('invalid', `cannot unpack the layer: ${first}`);
   return new ImageError(
     'invalid',
-    'cannot unpack images without GNU tar. Install the package tar, and let it come first in PATH',
+    'cannot unpack images without GNU tar. Install the package tar, and put it first in PATH',
   );
 }
 

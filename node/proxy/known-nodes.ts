@@ -8,6 +8,9 @@ const zoneLabel = 'topology.kubernetes.io/zone';
 
 export const zoneOf = (node: Node | undefined): string => node?.metadata?.labels?.[zoneLabel] ?? '';
 
+const podRangesOf = (node: Node | undefined): string[] =>
+  node?.spec?.podCIDRs ?? (node?.spec?.podCIDR ? [node.spec.podCIDR] : []);
+
 function contains(cidr: string, address: string): boolean {
   const range = parseCidr(cidr);
   const ip = parseIp(address);
@@ -26,12 +29,13 @@ export function isSimulatedOn(node: Node | undefined, { addresses, targetRef }: 
   const version = node?.status?.nodeInfo?.containerRuntimeVersion ?? '';
   if (targetRef !== undefined && targetRef.kind !== 'Pod') return false;
   if (isOfSimulatedRuntime(version)) return true;
-  const cidr = node?.spec?.podCIDR;
-  if (!isOwnRuntime(version) || !cidr) return false;
-  const [real, simulated] = halvesOf(cidr);
-  return real !== simulated && contains(simulated, addresses[0] ?? '');
+  const isSimulatedIn = (cidr: string): boolean => {
+    const [real, simulated] = halvesOf(cidr);
+    return real !== simulated && contains(simulated, addresses[0] ?? '');
+  };
+  return isOwnRuntime(version) && podRangesOf(node).some(isSimulatedIn);
 }
 
 /** Returns the facts about a node that matter to Services, so that other changes can be ignored. */
 export const nodeFacts = (node: Node): string =>
-  JSON.stringify([zoneOf(node), node.spec?.podCIDR, node.status?.nodeInfo?.containerRuntimeVersion]);
+  JSON.stringify([zoneOf(node), podRangesOf(node), node.status?.nodeInfo?.containerRuntimeVersion]);

@@ -179,7 +179,7 @@ function lastExitCause(own: PodContainer): Cause {
   if (hook) return hookCause(own, hook.message);
   // blame a probe only if the kubelet killed the container for it, because probes also fail while a program crashes by
   // itself
-  const killed = events.findLast((event) => event.reason === 'Killing' && event.message.includes(`${name} failed`));
+  const killed = events.findLast((event) => event.reason === 'Killing' && event.message.includes(` ${name} failed`));
   const probe = killed && probeCause(container, path, /startup/i.test(killed.message) ? 'startup' : 'liveness', events);
   if (probe) return { ...probe, log };
   if (exitCode === 0) {

@@ -17,6 +17,7 @@ const memoryFree = (available: number): Observations => ({ 'memory.available': {
 void t.test('thresholdsOf reads sizes and percentages, and names invalid ones', (t) => {
   t.equal(thresholdsOf(defaultSettings).length, 5);
   t.strictSame(thresholdsOf(settings({ evictionHard: { 'nodefs.available': '0%' } })), [], '0% switches it off');
+  t.strictSame(thresholdsOf(settings({ evictionHard: { 'nodefs.available': '100%' } })), [], 'and so does 100%');
   t.equal(thresholdsOf(settings({ evictionHard: {}, mergeDefaultEvictionSettings: true })).length, 5);
   const wrong: [Partial<KubeletSettings>, RegExp][] = [
     [{ evictionHard: { 'memory.free': '1Mi' } }, /unsupported eviction signal memory.free/],

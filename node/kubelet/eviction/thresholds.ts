@@ -59,7 +59,8 @@ export function thresholdsOf(settings: KubeletSettings): Threshold[] {
   const read = (field: string, list: Readonly<Record<string, string>>, isSoft: boolean): Threshold[] =>
     Object.entries(list).flatMap(([name, text]) => {
       const signal = signalOf(field, name);
-      const value = valueOf(`${field}.${name}`, text);
+      // as in Kubernetes, 100% also turns a threshold off
+      const value = text === '100%' ? undefined : valueOf(`${field}.${name}`, text);
       const grace = evictionSoftGracePeriod[name];
       if (isSoft && grace === undefined) {
         throw new ConfigurationError(`grace period must be specified for the soft eviction threshold ${name}`);

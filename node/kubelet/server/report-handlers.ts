@@ -38,7 +38,7 @@ export async function metrics({ options, response, parts }: KubeletRequest): Pro
 export function usageHistory({ options, response, query }: KubeletRequest): void {
   const selection = usageSelection(query);
   if (selection === undefined) answerText(response, 400, 'range must be hour or day\n');
-  else if (options.history === undefined) answerText(response, 404, 'this node has no history of use\n');
+  else if (options.history === undefined) answerText(response, 404, 'this node records no usage history\n');
   else answerJson(response, options.history.report(selection));
 }
 

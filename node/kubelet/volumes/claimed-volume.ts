@@ -94,7 +94,7 @@ export async function claimedPath(
   const volume = await sources.volume(claim.spec?.volumeName ?? '');
   if (volume?.spec?.claimRef === undefined || !isVolumeFor(volume, claim)) {
     throw new MissingSourceError(
-      `volume "${claim.spec?.volumeName}" of claim "${claimName}" is not there, or another's`,
+      `volume "${claim.spec?.volumeName}" of claim "${claimName}" does not exist or is bound to another claim`,
     );
   }
   checkMode(pod, volumeName, volume.spec);

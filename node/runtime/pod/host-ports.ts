@@ -152,7 +152,7 @@ export class HostPorts {
     }
     if (mapping.protocol === protocolNumber['UDP'] && isSameNetwork) return openUdp(mapping, route);
     const name = Object.keys(protocolNumber).find((key) => protocolNumber[key] === mapping.protocol);
-    throw new Error(`this runtime opens no host ports of ${name} here`);
+    throw new Error(`${name} host ports are not supported on this node`);
   }
 
   async #dialThere(port: number, host: string): Promise<Socket> {

@@ -23,3 +23,11 @@ void t.test('a pod without an address leaves no files, processes and cgroups', {
   t.strictSame(await readdir(join(folder, 'root', 'sandboxes')), [other.podSandboxId]);
   t.equal(isThere(), false);
 });
+
+void t.test('a pod whose host port is refused releases its address', { skip }, async (t) => {
+  const { client } = await testRuntime(t, 'own', 30);
+  const sctp = 2;
+  const portMappings = [{ protocol: sctp, containerPort: 80, hostPort: 8080 }];
+  await t.rejects(client.call('RunPodSandbox', { config: { ...podNamed('refused', ''), portMappings } }), /SCTP/);
+  await t.resolves(client.call('RunPodSandbox', { config: podNamed('next', '') }), 'the only address is free again');
+});

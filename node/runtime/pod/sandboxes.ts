@@ -112,13 +112,16 @@ export class Sandboxes {
     const id = newId();
     const folder = join(this.#options.folder, id);
     await mkdir(folder, { mode: 0o711 });
+    let ips: readonly string[] = [];
     try {
       const record = { ...(await this.#make(id, config, own, ids)), runtimeHandler };
+      ips = addressesOf(record);
+      if (ips.length > 0) await this.#options.hostPorts.open(id, ips, config.portMappings ?? []);
       await saveRecord(folder, record);
       this.records.set(id, record);
       return record;
     } catch (error) {
-      await this.#clear(id, []);
+      await this.#clear(id, ips);
       await this.#options.cgroups.removeEmpty(`${cgroupOf(id, config)}/${id}`);
       await this.#removeCgroup(cgroupOf(id, config));
       throw error;
@@ -204,7 +207,6 @@ export class Sandboxes {
           throw new Error(`failed to setup network for sandbox: ${(error as Error).message}`, { cause: error });
         })
       : [];
-    if (ips.length > 0) await this.#options.hostPorts.open(id, ips, config.portMappings ?? []);
     return {
       id,
       config,
