@@ -78,7 +78,7 @@ function openError(location: string, error: unknown): BackendError {
   return new BackendError('unusable', `cannot open the store ${location}: ${detail}`, { cause: error });
 }
 
-/** LevelDB would take damaged bytes for data, and soon write them to new tables with right checksums. */
+/** Throws if a table is damaged. LevelDB would not notice, and would copy the damage under valid checksums. */
 async function refuseDamagedTables(location: string): Promise<void> {
   for (const file of filesInUse(location).tables) {
     // another process that has the database open may delete a table; `openDb` then refuses
@@ -150,7 +150,7 @@ async function* read(
   }
 }
 
-/** Reads a database that was not written since it was opened. */
+/** Reads the table files directly, which is faster. They have all data only until the first write after opening. */
 async function* readUnwritten(db: Db): AsyncIterable<readonly BackendEntry[]> {
   const tables = await holdLiveTables(db);
   try {

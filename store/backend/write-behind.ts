@@ -35,7 +35,7 @@ interface Group {
   closed: boolean;
 }
 
-/** a batch of this size accepts no more changes */
+/** a batch that reaches this size accepts no more changes */
 const batchBytes = 2 * 1024 * 1024;
 const opOverheadBytes = 32;
 /** how long a batch collects changes, unless it is full or a caller waits */
@@ -65,7 +65,7 @@ export class WriteBehind {
   #written: number;
   #durable: number;
   #writing: Promise<void> | undefined;
-  /** ends the wait for further changes */
+  /** makes `#gather` stop waiting for more changes, so that the batch is written now */
   #hurry: (() => void) | undefined;
   #syncing: Promise<void> | undefined;
   #failed: Error | undefined;

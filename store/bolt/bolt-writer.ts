@@ -78,7 +78,9 @@ class PageCollector implements PageSink {
   }
 }
 
-/** Writes the tree of each bucket to `sink`, then the tree of buckets. Yields the result of `step` after each batch. */
+/**
+ * Writes the tree of each bucket to `sink`, then the tree of buckets. Yields the items of `step()` after each batch.
+ */
 async function* writeTrees<T>(
   buckets: readonly BoltBucket[],
   sink: PageSink,

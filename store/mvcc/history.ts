@@ -34,7 +34,7 @@ export class History {
   readonly #log: RecordLog;
   #first: number;
   #last: number;
-  /** events of this revision have no previous values */
+  /** the compaction revision; its events have no `prevKv`, because the compaction removes those values */
   #forgotten = 0;
 
   constructor(log: RecordLog, nextRevision: number) {

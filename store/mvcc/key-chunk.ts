@@ -26,8 +26,8 @@ function commonLength(a: KeyName, b: KeyName): number {
  *
  *     prefix   /pods/a/nginx-
  *     ids      7    3    9    4
- *     heads    1    11   12   7c4f      of nginx-1, nginx-11, nginx-12, nginx-7c4f9. If the next key has the same
- *                                       head as the last one, the records decide
+ *     heads    1    11   12   7c4f      of nginx-1, nginx-11, nginx-12, nginx-7c4f9. If a wanted name has the same
+ *                                       head as a key here, we compare the full name in the record
  */
 export class KeyChunk {
   readonly #log: RecordLog;

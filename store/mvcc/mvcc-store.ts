@@ -61,7 +61,7 @@ export class MvccStore {
   #compactRevision = -1;
   /** the next revision to clean up after a compaction; see `compactStep` */
   #sweepNext = 1;
-  /** tombstones below the compaction revision that the clean-up has seen and whose key has a newer record */
+  /** tombstones that the clean-up drops last: they are below the compaction revision, but their key was put again */
   readonly #ended = new Set<Position>();
   /** true if the loaded records include some that a compaction has made unreadable */
   #loadedUnswept = false;
@@ -321,7 +321,8 @@ export class MvccStore {
   }
 
   /**
-   * Data from etcd may lack the compaction revision: etcd drops its deletions, and a bumped revision has no records.
+   * Adds the compaction revision to the history if no loaded record has it. That happens with restored data: etcd drops
+   * that revision's deletions, and a bumped revision has no records.
    */
   #bridgeCompaction(): void {
     const { firstRevision, lastRevision } = this.#history;

@@ -5,7 +5,7 @@ import type { TableEntry } from './table.ts';
 
 const batchEntries = 500;
 
-/** Tables whose keys follow each other, with the entry that comes next. */
+/** A cursor over table files whose keys ascend from one file to the next. `head` is the next entry. */
 class Run {
   readonly #blocks: Iterator<readonly TableEntry[], void>;
   #block: readonly TableEntry[] = [];

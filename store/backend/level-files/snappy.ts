@@ -4,7 +4,7 @@ const loopBytesMax = 32;
 const literal = 0;
 const shortCopy = 1;
 
-/** Appends `length` bytes from `back` bytes earlier. If `length` is the larger number, the bytes repeat. */
+/** Appends `length` bytes from `back` bytes earlier. If `length` exceeds `back`, the bytes repeat. */
 function copyEarlier(out: DataView, start: number, length: number, back: number): void {
   const end = start + length;
   // four bytes at a time need a distance of at least four; a short pattern also repeats at a multiple of its length

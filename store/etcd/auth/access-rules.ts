@@ -5,7 +5,7 @@ import type { AlarmRequest } from '../../../wire/proto/etcd-types.ts';
  *   open    none
  *   user    any authenticated user
  *   admin   the role root
- *   inside  the handler checks the keys, or the command does when it is applied
+ *   inside  checked later: by the handler, or by the state machine when it applies the command
  */
 export type AccessRule = 'open' | 'user' | 'admin' | 'inside';
 

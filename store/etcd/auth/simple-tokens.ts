@@ -50,7 +50,7 @@ export class SimpleTokens implements TokenProvider {
   async owner(token: string, revision: number): Promise<AuthInfo | undefined> {
     const index = /^[^.]*\.(\d{1,15})$/.exec(token)?.[1];
     if (index === undefined) return undefined;
-    // a member that is ahead of this one created the token
+    // if we have not yet applied the entry that created the token, catch up first
     if (Number(index) > this.#options.appliedIndex()) await this.#options.catchUp();
     const user = this.#use(token);
     return user === undefined ? undefined : { user, revision };

@@ -61,7 +61,7 @@ export class BackupFile {
   }
 
   /**
-   * With `needsHash` and `checkHash`, it refuses a file without a hash, because the file may be truncated. Throws
+   * By default, it refuses a file without a hash, which may be truncated; turn off either option to accept one. Throws
    * BoltFileError or BackupError.
    */
   static async open(file: string, { needsHash = true, checkHash = true } = {}): Promise<BackupFile> {

@@ -136,9 +136,9 @@ function commandOf(request: Request): LooseCommand | undefined {
 }
 
 /**
- * Returns the changes of keys and leases in a real etcd's log after the entry `applied`, the last one in its database
- * `file`. There are none if the file is a snapshot or was copied without the log. Throws if those entries change users
- * or roles: etcd must then be started and stopped once, so that it writes them to its database.
+ * Returns the changes of keys and leases that are in a real etcd's log but not yet in its database `file`, whose last
+ * entry is `applied`. There are none if the file is a snapshot or was copied without the log. Throws if those entries
+ * change users or roles: etcd must then be started and stopped once, so that it writes them to its database.
  */
 export function unappliedChanges(file: string, applied: number): readonly LooseCommand[] {
   const folder = join(dirname(file), '..', 'wal');

@@ -18,9 +18,9 @@ export interface JoinTrackerOptions {
 }
 
 /**
- * Tracks whether a member has "arrived" in its cluster. The member publishes its client URLs through the log. Once its
- * own store contains them, it has everything that was committed before its first start. Until then its store is empty
- * or partial, and must not be used to serve clients.
+ * Tracks whether a member has "arrived" in its cluster. The member publishes its client URLs through the log. It has
+ * arrived once its own store contains them: it then has all commits from before its first start. Until then its store
+ * is empty or partial, and must not be used to serve clients.
  */
 export class JoinTracker {
   /** resolves when the member has arrived and a quorum has answered since its start */

@@ -19,8 +19,8 @@ export interface LessorOptions {
 const checkEveryMs = 500;
 const revokesPerCheckMax = 500;
 /**
- * Leases up to this TTL are assumed to be liveness leases, which a running client keeps renewing. Advancing the clock
- * in a test does not bring their expiry closer.
+ * When a test advances the clock, leases up to this TTL keep their remaining time. We assume that they are liveness
+ * leases, which a running client would have kept renewing.
  */
 const heartbeatSecondsMax = 60;
 
@@ -55,7 +55,7 @@ export class Lessor {
   }
 
   started(lease: Lease): void {
-    this.#revoking.delete(lease.id); // a proposed revocation has an older renewal count, so it will fail
+    this.#revoking.delete(lease.id); // a pending revocation names the old renewal count, so it will be ignored
     this.#restart(lease);
   }
 

@@ -28,7 +28,7 @@ export interface MemberLimits {
 export interface MemberContext {
   readonly memberId: bigint;
   readonly clusterId: bigint;
-  /** as in the member's `Identity` */
+  /** only in a restored cluster: the cluster id derived from the flags; `clusterId` is the new one */
   readonly restoredFor: string | undefined;
   readonly node: RaftNode;
   readonly machine: StoreMachine;

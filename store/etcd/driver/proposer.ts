@@ -26,7 +26,7 @@ interface PendingEntry {
   readonly waiters: readonly Waiter[];
   readonly deadlineMs: number;
   readonly leaderChangesBefore: number;
-  /** the number of its latest proposal; 0 before the first one */
+  /** the number of its latest proposal; 0 while it waits to be proposed, or proposed again */
   proposal: number;
   proposedAtMs: number;
   repeats: number;
@@ -256,8 +256,8 @@ export class Proposer {
   }
 
   /**
-   * Retries the oldest entry. If it and all later entries were lost, applying this copy reveals that
-   * the others are lost too.
+   * Retries the oldest entry if it is overdue. One retry is enough: once it is applied, `#markLostBefore` retries all
+   * other entries that were lost.
    */
   #repeatOldest(now: number): void {
     const [oldest] = this.#pending.values();

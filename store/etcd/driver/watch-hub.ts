@@ -253,8 +253,8 @@ export class WatchHub {
   }
 
   /**
-   * Sends a slice of the history to the next watcher, and to all others that have missed part of the
-   * same slice, because thousands can reconnect at once after a failover.
+   * Sends a slice of the history to the first lagging watcher, and to all others whose next revision is in that slice.
+   * They share one scan, because thousands can reconnect at once after a failover.
    * Returns false if no watcher can receive events now.
    */
   #feed(): boolean {

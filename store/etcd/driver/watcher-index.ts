@@ -26,7 +26,7 @@ function deleteFrom<K, V>(map: Map<K, Set<V>>, key: K, value: V): void {
 }
 
 /**
- * Finds the watchers of a key, by the key itself and by its prefixes with the lengths that watchers use.
+ * Finds the watchers of a key: one lookup for the key itself, and one for each prefix length that is watched.
  * Other ranges are rare, so it scans them linearly.
  */
 export class WatcherIndex<W extends Ranged> {

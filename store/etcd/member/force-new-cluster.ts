@@ -12,7 +12,7 @@ import type { Survivor } from './survivor.ts';
 
 const leaveJoint: ConfChange = { transition: 'auto', changes: [], data: new Uint8Array(0) };
 
-/** The steps that remove all members but `id`. Each changes one voter, as a running cluster would. */
+/** The steps that remove all members but `id`. Each changes one member, as a running cluster would. */
 function changesTo(id: string, { voters, votersOutgoing, learners, learnersNext }: ConfState): MemberChange[] {
   const others = [...new Set([...voters, ...votersOutgoing, ...learners, ...learnersNext])].filter((m) => m !== id);
   const promoted: MemberChange[] = voters.includes(id) ? [] : [{ kind: 'promote', id }];

@@ -12,9 +12,9 @@ const deactivate = 2;
 
 /**
  * Clears the NOSPACE alarm once there is space again; etcd leaves that to an operator. It proposes a command, so all
- * members clear the alarm at the same log index. The member that raised the alarm clears it based on its own quota. In
- * case that member is gone or has restarted, the leader also clears it, provided that the store was nearly full by the
- * leader's quota. Alarms raised by clients stay, because they do not mean that the store was full.
+ * members clear the alarm at the same log index. The member that raised the alarm clears it based on its own quota.
+ * That member may be gone or restarted, so the leader clears it too, if the store was nearly full by the leader's
+ * quota. Alarms raised by clients stay, because they do not mean that the store was full.
  */
 export function startNoSpaceAlarmClearer(context: MemberContext): () => void {
   const { clock, machine, node, limits, log, proposer, space } = context;

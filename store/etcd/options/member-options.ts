@@ -85,7 +85,7 @@ export interface EtcdMemberOptions {
   /** the member logs a warning for requests and log entries that take longer; 0 for no warnings */
   readonly slowRequestMs?: number;
   readonly slowApplyMs?: number;
-  /** etcd's JSON gateway, POST /v3/…; default true */
+  /** serves etcd's JSON gateway, POST /v3/…; default true */
   readonly enableGrpcGateway?: boolean;
   /** URLs that serve plain HTTP in place of the client URLs, which then serve only gRPC; default none */
   readonly listenClientHttpUrls?: readonly string[];

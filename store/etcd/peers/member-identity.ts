@@ -29,7 +29,7 @@ import type { Identity } from '../state-machine/identity.ts';
 /** The identity with which a member starts. */
 export interface MemberIdentity extends Bootstrap {
   readonly initialState: 'new' | 'existing';
-  /** see `Identity`; a joining member gets it from its peers */
+  /** only in a restored cluster: the cluster id derived from the flags. A joining member gets it from its peers */
   readonly restoredFor: string | undefined;
 }
 
@@ -86,7 +86,7 @@ export const knownIdsOf = ({ members, removed }: KnownMembers): KnownIds => new 
  * True if the data belongs to the cluster that the flags describe.
  *
  * Kuorum 0.1.0 did not tell joining members that a cluster was restored. We recognize such a cluster by its members:
- * ids depend on peer URLs and the cluster's token, so no other cluster has all the ids derived from the flags.
+ * it knows every member id that the flags yield. No other cluster does, because ids depend on peer URLs and the token.
  */
 export function isOfCluster(
   { clusterId, restoredFor, joined }: Identity,

@@ -15,7 +15,7 @@ const promotePath = '/kuorum.store.v1.Peer/Promote';
 /** The response of `Members`, for a joining member. */
 export interface ClusterInfo {
   readonly clusterId: string;
-  /** see `Identity` */
+  /** only in a restored cluster: the cluster id derived from the flags; `clusterId` is the new one */
   readonly restoredFor?: string;
   readonly members: readonly (MemberRecord & { readonly id: string })[];
   readonly removed: readonly string[];

@@ -36,9 +36,9 @@ async function foreignClusterIds(
 
 /**
  * A member with data from before a restore matches the flags, but its peers refuse it, so it would wait forever for
- * a leader. Therefore, until there is a leader, this asks the peers for their cluster ID, and fails the member if so
- * many peers have another ID that no quorum is possible. A new member without data keeps waiting, because its peers may
- * be replaced next. Returns a function that stops the checks.
+ * a leader. So until there is a leader, this asks the peers for their cluster ID. It fails the member if too few share
+ * its ID for a quorum. A new member without data keeps waiting, because its peers may be replaced next. Returns a
+ * function that stops the checks.
  */
 export function failOnClusterIdMismatch(
   context: MemberContext,

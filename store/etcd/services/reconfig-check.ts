@@ -18,7 +18,7 @@ export interface ClusterView {
 
 const quorumOf = (count: number): number => Math.floor(count / 2) + 1;
 
-/** counts the members that have ever run: a member gets its name only when it first starts */
+/** counts the members that have started; an added member has no name until its first start */
 const started = (members: readonly (readonly [string, MemberRecord])[]): number =>
   members.filter(([, { name }]) => name !== '').length;
 

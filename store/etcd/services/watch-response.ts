@@ -51,7 +51,7 @@ export class WatchResponseEncoder {
     return new EncodedMessage(all);
   }
 
-  /** only revision and term change in a member's headers */
+  /** Reuses the last encoded header if revision and term are equal, because a member's other fields never change. */
   #headerBytes(header: ResponseHeader): Uint8Array {
     const { revision, raftTerm } = header;
     const known = this.#header;

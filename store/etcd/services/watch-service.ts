@@ -138,7 +138,7 @@ class WatchCall implements WatchOutlet {
   /** Checks permissions only when a watch starts. Running watches continue, as in etcd. */
   async #createIfPermitted(request: WatchCreateRequest): Promise<void> {
     const key = request.key.length === 0 ? zeroKey : request.key;
-    // check the revision first, like etcd
+    // like etcd, report a negative revision (in `#create`) rather than a missing permission
     const check = (access: Access): void => {
       if (request.startRevision >= 0) access.range({ key, rangeEnd: request.rangeEnd });
     };

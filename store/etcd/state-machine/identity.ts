@@ -8,7 +8,7 @@ export interface Identity {
   readonly restoredFor?: string;
   /**
    * only for a member that joined: the member list that it received.
-   * Its log does not start with the cluster's configuration
+   * It needs the list because its log does not start with the cluster's configuration
    */
   readonly joined?: readonly (MemberRecord & { readonly id: string })[];
 }

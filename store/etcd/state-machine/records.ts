@@ -11,7 +11,7 @@
  *     s <session>                          the applied entries of a session
  *     u <name>, o <name>                   a user, a role (see auth-records.ts)
  *     x index, x meta, x auth              applied index; revision and compaction revision; state of authentication
- *     y identity                           the owner; stays when a snapshot replaces everything else
+ *     y identity                           this member's id and cluster id; stays when a snapshot replaces the rest
  *     y removed                            this member knows that it was removed from its cluster
  */
 import { etcd } from './command.ts';

@@ -265,8 +265,8 @@ export class StoreMachine implements StateMachine {
   }
 
   /**
-   * Opens a snapshot that is at least as new as the last `apply`; close it after use. `swept` is true if it needs no
-   * clean-up after a compaction.
+   * Opens a snapshot that is at least as new as the last `apply`; close it after use. `swept` is true if the clean-up
+   * after the last compaction is complete in it.
    */
   async openBackup(): Promise<{ snapshot: BackendSnapshot; swept: boolean }> {
     await this.#writer.flush();

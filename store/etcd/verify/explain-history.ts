@@ -28,7 +28,8 @@ export interface Explanation {
 
 interface Attempt extends Explanation {
   /**
-   * the number of faults, plus the anchors that this start puts at a wrong revision; the correct start has the fewest
+   * the number of faults, plus the anchors (writes whose revision is known) that this attempt puts at another revision.
+   * The correct start has the fewest
    */
   readonly doubts: number;
 }
@@ -63,7 +64,7 @@ interface Start {
 export class HistoryExplainer {
   readonly #mvcc: MvccStore;
   readonly #writes: readonly Write[];
-  /** revisions by the position of their write */
+  /** the known revision of each anchor, by its position in `#writes` */
   readonly #anchors = new Map<number, number>();
   #stepsLeft = stepsMax;
 

@@ -18,8 +18,8 @@ export interface ValueComparison {
 }
 
 /**
- * The possible last values of keys whose history is compacted. We cannot know which values a transaction compared, so
- * both of its branches count as possible.
+ * The possible last values of keys whose history is compacted. Without the history, we cannot know which branch a
+ * transaction took, so both count as possible.
  */
 class LastValues {
   readonly #values = new Map<KeyName, LastValue>();

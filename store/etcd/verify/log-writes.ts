@@ -43,8 +43,8 @@ class WriteReader {
     this.#highest.set(session, Math.max(highest ?? 0, sequence));
     // the proposal number equals the sequence number until the session first retries an entry
     const isFirstCopy = proposal === sequence;
-    // otherwise an earlier copy may precede the start of the log, unless the sequence number is the
-    // session's highest so far
+    // After that, the entry may repeat one from before the log's start. We take it as new only if its sequence number
+    // is above all earlier ones of its session in the log.
     const isFirst = isFirstCopy || (highest !== undefined && sequence > highest);
     for (const bytes of commands) this.#command(commandCodec.decode(bytes), { index, isFirstCopy }, isFirst);
   }
