@@ -70,7 +70,7 @@ function recordText(info: ResourceInfo): string {
       ? []
       : [
           `validate: (object) => [...validateObjectMeta(object.metadata, ${namespaced}, nameIsDnsSubdomain), ${checks.join(' ')}],`,
-          `validateUpdate: (object, old) => [...validateObjectMetaUpdate(object.metadata, old.metadata), ${checks.join(' ')}],`,
+          `validateUpdate: (object) => [${checks.join(' ')}],`,
         ]),
     ...(info.subresources.some(({ name }) => name === 'status')
       ? ['prepareForCreate(object) { delete object.status; },']
@@ -83,7 +83,7 @@ function recordText(info: ResourceInfo): string {
     ...(validates
       ? [
           "import { nameIsDnsSubdomain } from '../../meta/names.ts';",
-          "import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';",
+          "import { validateObjectMeta } from '../../meta/object-meta.ts';",
         ]
       : []),
     `import type { ${kind} } from '../../${typesPathOf(info).replace('api/', '')}';`,

@@ -2,7 +2,7 @@
 import { deepEqual } from '../meta/deep-equal.ts';
 import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import { isDns1035Label, isDns1123Subdomain, nameIsDnsSubdomain, type NameCheck } from '../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../meta/object-meta.ts';
 import type { CustomResourceDefinition, CustomResourceDefinitionVersion } from '../types/apiextensions-v1.ts';
 import { validateApproval } from './approval.ts';
 import { isTrue } from './definition-status.ts';
@@ -56,7 +56,6 @@ export function validateDefinitionUpdate(written: Definition, old: Definition): 
   const { spec } = definition;
   const isFixed = isTrue(old, 'Established');
   return [
-    ...validateObjectMetaUpdate(definition.metadata, old.metadata),
     ...validateSpec(definition, old),
     ...(isFixed ? validateImmutable(spec.scope, old.spec.scope, 'spec.scope') : []),
     ...(isFixed ? validateImmutable(spec.names.kind, old.spec.names.kind, 'spec.names.kind') : []),
@@ -69,10 +68,7 @@ export function validateDefinitionUpdate(written: Definition, old: Definition): 
   ];
 }
 
-export const validateDefinitionStatusUpdate = (definition: Definition, old: Definition): FieldError[] => [
-  ...validateObjectMetaUpdate(definition.metadata, old.metadata),
-  ...validateStatus(definition),
-];
+export const validateDefinitionStatusUpdate = (definition: Definition): FieldError[] => validateStatus(definition);
 
 const validateStatus = ({ status }: Definition): FieldError[] =>
   status?.acceptedNames === undefined ? [] : validateNames(status.acceptedNames, 'status.acceptedNames');

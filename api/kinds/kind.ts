@@ -44,7 +44,8 @@ export interface KindRules<T> {
    */
   readonly validate?: (object: T) => FieldError[];
   /**
-   * Validates an update. The object has the old resourceVersion, uid and creationTimestamp if the client omitted them.
+   * Validates an update, apart from the rules for metadata that all kinds share. The object has the old
+   * resourceVersion, uid and creationTimestamp if the client omitted them.
    */
   readonly validateUpdate?: (object: T, old: T) => FieldError[];
   /** Validates an update through `/status`. The object has the old spec. Default: validates only the metadata. */

@@ -1,5 +1,5 @@
 /** The validation of built-in kinds, as their records define it. */
-import type { FieldError } from '../meta/field-error.ts';
+import { errorText, type FieldError } from '../meta/field-error.ts';
 import type { KubeObject } from '../meta/kube-object.ts';
 import { nameIsDnsSubdomain } from '../meta/names.ts';
 import { validateFinalizerDomain, validateObjectMeta, validateObjectMetaUpdate } from '../meta/object-meta.ts';
@@ -34,15 +34,23 @@ export function validateCreate(gvk: GroupVersionKind, object: KubeObject): Field
   return [...errors, ...validateNewFinalizers(gvk, object)];
 }
 
+/** Checks the metadata of an update of any kind. The kind's own errors follow, without those that repeat one. */
+function withMetadataErrors(object: KubeObject, old: KubeObject, own: FieldError[] = []): FieldError[] {
+  const errors = validateObjectMetaUpdate(object.metadata, old.metadata);
+  if (errors.length === 0) return own;
+  const texts = new Set(errors.map(errorText));
+  return [...errors, ...own.filter((error) => !texts.has(errorText(error)))];
+}
+
 /** `object` has the old resourceVersion, uid and creationTimestamp if the client omitted them. */
 export const validateUpdate = (gvk: GroupVersionKind, object: KubeObject, old: KubeObject): FieldError[] => [
-  ...(recordOf(gvk).validateUpdate?.(object, old) ?? validateObjectMetaUpdate(object.metadata, old.metadata)),
+  ...withMetadataErrors(object, old, recordOf(gvk).validateUpdate?.(object, old)),
   ...validateNewFinalizers(gvk, object, old),
 ];
 
 /** Validates an update through `/status`. `object` already has the old spec. */
 export const validateStatusUpdate = (gvk: GroupVersionKind, object: KubeObject, old: KubeObject): FieldError[] =>
-  recordOf(gvk).validateStatusUpdate?.(object, old) ?? validateObjectMetaUpdate(object.metadata, old.metadata);
+  withMetadataErrors(object, old, recordOf(gvk).validateStatusUpdate?.(object, old));
 
 export function validateSubresourceUpdate(
   gvk: GroupVersionKind,
@@ -51,5 +59,6 @@ export function validateSubresourceUpdate(
   old: KubeObject,
 ): FieldError[] {
   if (subresource === 'status') return validateStatusUpdate(gvk, object, old);
-  return recordOf(gvk).validateSubresource?.[subresource]?.(object, old) ?? validateUpdate(gvk, object, old);
+  const own = recordOf(gvk).validateSubresource?.[subresource];
+  return own ? withMetadataErrors(object, old, own(object, old)) : validateUpdate(gvk, object, old);
 }

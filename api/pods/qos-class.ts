@@ -26,9 +26,10 @@ const asksForNothing = ({ resources }: WithResources): boolean =>
 export function qosClassOf(pod: Pod): QosClass {
   // pod-level resources replace those of the containers
   const { requests, limits } = pod.spec?.resources ?? {};
-  const containers: WithResources[] = pod.spec && Object.keys({ ...requests, ...limits }).length > 0
-    ? [pod.spec]
-    : [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
+  const containers: WithResources[] =
+    pod.spec && Object.keys({ ...requests, ...limits }).length > 0
+      ? [pod.spec]
+      : [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
   if (containers.every(asksForNothing)) return 'BestEffort';
   return containers.every(isGuaranteed) ? 'Guaranteed' : 'Burstable';
 }

@@ -5,7 +5,7 @@ import { invalid, notSupported, required, type FieldError } from '../../meta/fie
 import { goQuote } from '../../meta/go-text.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
 import { isDns1035Label, isPortNumber, nameIsPathSegment } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { APIService, APIServiceSpec } from '../../types/apiregistration-v1.ts';
 import { dnsSubdomain, each, named } from '../../validation/field-checks.ts';
 import { serviceReferenceDefaults } from '../admissionregistration/part-defaults.ts';
@@ -65,12 +65,10 @@ function validateApiService({ metadata, spec }: APIService): FieldError[] {
   return [...errors, ...validateService(spec ?? ({} as APIServiceSpec))];
 }
 
-const validateStatusUpdate = (service: APIService, old: APIService): FieldError[] => [
-  ...validateObjectMetaUpdate(service.metadata, old.metadata),
-  ...each(service.status?.conditions, 'status.conditions', ({ status }, at) =>
+const validateStatusUpdate = (service: APIService): FieldError[] =>
+  each(service.status?.conditions, 'status.conditions', ({ status }, at) =>
     conditionStatuses.includes(status) ? [] : [notSupported(`${at}.status`, status, conditionStatuses)],
-  ),
-];
+  );
 
 const localAvailableCondition = {
   type: 'Available',
@@ -86,10 +84,7 @@ export const apiService = kind<APIService>({
   storage: 'apiregistration.k8s.io/apiservices',
   unconditionalUpdate: false,
   validate: validateApiService,
-  validateUpdate: (service, old) => [
-    ...validateObjectMetaUpdate(service.metadata, old.metadata),
-    ...validateApiService(service),
-  ],
+  validateUpdate: validateApiService,
   validateStatusUpdate: validateStatusUpdate,
   partDefaults: { ServiceReference: serviceReferenceDefaults },
   /** Local services are available at once. For remote ones, a controller sets the condition. */

@@ -2,12 +2,7 @@ import { age, nameOf, none } from '../../columns/cell-text.ts';
 import { isObject } from '../../meta/clone.ts';
 import { required, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import {
-  validateImmutable,
-  validateNonnegative,
-  validateObjectMeta,
-  validateObjectMetaUpdate,
-} from '../../meta/object-meta.ts';
+import { validateImmutable, validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { ControllerRevision } from '../../types/apps-v1.ts';
 import { kind } from '../kind.ts';
 
@@ -27,7 +22,6 @@ const validateControllerRevision = (revision: ControllerRevision): FieldError[] 
 ];
 
 const validateControllerRevisionUpdate = (revision: ControllerRevision, old: ControllerRevision): FieldError[] => [
-  ...validateObjectMetaUpdate(revision.metadata, old.metadata),
   ...validateBoth(revision),
   ...validateImmutable(revision.data, old.data, 'data'),
 ];

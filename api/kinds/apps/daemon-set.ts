@@ -3,12 +3,7 @@ import { semanticEqual } from '../../meta/deep-equal.ts';
 import { invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { matcherOfSelector, validateLabelSelector } from '../../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import {
-  validateImmutable,
-  validateNonnegative,
-  validateObjectMeta,
-  validateObjectMetaUpdate,
-} from '../../meta/object-meta.ts';
+import { validateImmutable, validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
 import { templateSpecOf } from '../../pods/template-spec.ts';
 import type { DaemonSet, DaemonSetSpec } from '../../types/apps-v1.ts';
 import { intOrPercent, isZeroIntOrPercent, percentOf } from '../../validation/field-checks.ts';
@@ -82,11 +77,7 @@ const validateDaemonSet = (set: DaemonSet): FieldError[] => [
 function validateDaemonSetUpdate(set: DaemonSet, old: DaemonSet): FieldError[] {
   const now = specOf(set).selector;
   const before = specOf(old).selector;
-  return [
-    ...validateObjectMetaUpdate(set.metadata, old.metadata),
-    ...validateImmutable(now, before, 'spec.selector'),
-    ...validateSpec(specOf(set)),
-  ];
+  return [...validateImmutable(now, before, 'spec.selector'), ...validateSpec(specOf(set))];
 }
 
 const counts = [
@@ -102,7 +93,6 @@ const counts = [
 ] as const;
 
 const validateDaemonSetStatusUpdate = (set: DaemonSet, old: DaemonSet): FieldError[] => [
-  ...validateObjectMetaUpdate(set.metadata, old.metadata),
   ...validateCounts(set.status, counts),
   ...validateCollisionCount(set.status?.collisionCount, old.status?.collisionCount),
 ];

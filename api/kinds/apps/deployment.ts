@@ -1,12 +1,7 @@
 import { age, containerCells, nameOf, selectorText } from '../../columns/cell-text.ts';
 import { forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import {
-  validateImmutable,
-  validateNonnegative,
-  validateObjectMeta,
-  validateObjectMetaUpdate,
-} from '../../meta/object-meta.ts';
+import { validateImmutable, validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
 import { templateSpecOf } from '../../pods/template-spec.ts';
 import type { Deployment, DeploymentSpec, DeploymentStrategy } from '../../types/apps-v1.ts';
 import { intOrPercent, isZeroIntOrPercent, percentOf } from '../../validation/field-checks.ts';
@@ -64,11 +59,7 @@ const validateDeployment = (deployment: Deployment): FieldError[] => [
 function validateDeploymentUpdate(deployment: Deployment, old: Deployment): FieldError[] {
   const now = specOf(deployment).selector;
   const before = specOf(old).selector;
-  return [
-    ...validateObjectMetaUpdate(deployment.metadata, old.metadata),
-    ...validateSpec(specOf(deployment)),
-    ...validateImmutable(now, before, 'spec.selector'),
-  ];
+  return [...validateSpec(specOf(deployment)), ...validateImmutable(now, before, 'spec.selector')];
 }
 
 const counts = [
@@ -84,7 +75,7 @@ const counts = [
 
 function validateDeploymentStatusUpdate(deployment: Deployment, old: Deployment): FieldError[] {
   const status = deployment.status ?? {};
-  const errors = validateObjectMetaUpdate(deployment.metadata, old.metadata);
+  const errors: FieldError[] = [];
   for (const key of counts) errors.push(...validateNonnegative(status[key], `status.${key}`));
   const replicas = status.replicas ?? 0;
   for (const key of ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const) {

@@ -1,12 +1,7 @@
 import { age, containerCells, nameOf, selectorText } from '../../columns/cell-text.ts';
 import { invalid, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import {
-  validateImmutable,
-  validateNonnegative,
-  validateObjectMeta,
-  validateObjectMetaUpdate,
-} from '../../meta/object-meta.ts';
+import { validateImmutable, validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
 import { templateSpecOf } from '../../pods/template-spec.ts';
 import type { ReplicaSet, ReplicaSetSpec } from '../../types/apps-v1.ts';
 import { validateSelectorAndTemplate } from '../../validation/workload.ts';
@@ -31,11 +26,7 @@ const validateReplicaSet = (replicaSet: ReplicaSet): FieldError[] => [
 function validateReplicaSetUpdate(replicaSet: ReplicaSet, old: ReplicaSet): FieldError[] {
   const now = specOf(replicaSet).selector;
   const before = specOf(old).selector;
-  return [
-    ...validateObjectMetaUpdate(replicaSet.metadata, old.metadata),
-    ...validateSpec(specOf(replicaSet)),
-    ...validateImmutable(now, before, 'spec.selector'),
-  ];
+  return [...validateSpec(specOf(replicaSet)), ...validateImmutable(now, before, 'spec.selector')];
 }
 
 const counts = [
@@ -47,9 +38,9 @@ const counts = [
   'terminatingReplicas',
 ] as const;
 
-function validateReplicaSetStatusUpdate(replicaSet: ReplicaSet, old: ReplicaSet): FieldError[] {
+function validateReplicaSetStatusUpdate(replicaSet: ReplicaSet): FieldError[] {
   const { status } = replicaSet;
-  const errors = validateObjectMetaUpdate(replicaSet.metadata, old.metadata);
+  const errors: FieldError[] = [];
   for (const key of counts) errors.push(...validateNonnegative(status?.[key], `status.${key}`));
   for (const key of ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const) {
     const count = status?.[key] ?? 0;

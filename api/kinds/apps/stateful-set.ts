@@ -3,12 +3,7 @@ import { invalid, notSupported, required, type FieldError } from '../../meta/fie
 import { fieldPaths, metadataLabels } from '../../meta/fields.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
 import { nameIsDnsLabel } from '../../meta/names.ts';
-import {
-  validateImmutable,
-  validateNonnegative,
-  validateObjectMeta,
-  validateObjectMetaUpdate,
-} from '../../meta/object-meta.ts';
+import { validateImmutable, validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
 import { templateSpecOf } from '../../pods/template-spec.ts';
 import type { StatefulSet, StatefulSetSpec } from '../../types/apps-v1.ts';
 import type { PodTemplateSpec, Volume } from '../../types/core-v1.ts';
@@ -123,7 +118,6 @@ function validateStatefulSetUpdate(set: StatefulSet, oldSet: StatefulSet): Field
   const spec = specOf(set);
   const old = specOf(oldSet);
   return [
-    ...validateObjectMetaUpdate(set.metadata, oldSet.metadata),
     ...validateSpec(spec, false),
     ...validateImmutable(spec.selector, old.selector, 'spec.selector'),
     ...fixed.flatMap((key) => validateImmutable(spec[key], old[key], `spec.${key}`)),
@@ -149,7 +143,6 @@ function validateStatefulSetStatusUpdate(set: StatefulSet, old: StatefulSet): Fi
     ...validateCounts(status, counts),
     ...validatePartsOfReplicas(status, parts),
     ...(available > (status?.readyReplicas ?? 0) ? [invalid('status.availableReplicas', available, why)] : []),
-    ...validateObjectMetaUpdate(set.metadata, old.metadata),
     ...validateCollisionCount(status?.collisionCount, old.status?.collisionCount),
   ];
 }

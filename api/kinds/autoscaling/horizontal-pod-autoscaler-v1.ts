@@ -19,7 +19,7 @@ export const horizontalPodAutoscalerV1 = kind<HorizontalPodAutoscaler>({
   generationFeature: 'HPAGeneration',
   validate: (object) => validateAutoscaler(autoscalerFromV1(object)),
   validateUpdate: (object, old) => validateAutoscalerUpdate(autoscalerFromV1(object), autoscalerFromV1(old)),
-  validateStatusUpdate: (object, old) => validateAutoscalerStatus(autoscalerFromV1(object), autoscalerFromV1(old)),
+  validateStatusUpdate: (object) => validateAutoscalerStatus(autoscalerFromV1(object)),
   // the conversion to v2 sets the default metric, because only there do we know the metrics from annotations
   defaults(object) {
     specOf(object).minReplicas ??= 1;

@@ -1,6 +1,6 @@
 import { forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import { compareQuantities, parseQuantity, zeroQuantity } from '../../meta/quantity.ts';
 import type {
   CrossVersionObjectReference,
@@ -98,15 +98,7 @@ export const validateAutoscaler = (object: HorizontalPodAutoscaler): FieldError[
   ...validateSpec(specOf(object), undefined),
 ];
 
-export const validateAutoscalerUpdate = (
-  object: HorizontalPodAutoscaler,
-  old: HorizontalPodAutoscaler,
-): FieldError[] => [
-  ...validateObjectMetaUpdate(object.metadata, old.metadata),
-  ...validateSpec(specOf(object), specOf(old)),
-];
+export const validateAutoscalerUpdate = (object: HorizontalPodAutoscaler, old: HorizontalPodAutoscaler): FieldError[] =>
+  validateSpec(specOf(object), specOf(old));
 
-export const validateAutoscalerStatus = (
-  object: HorizontalPodAutoscaler,
-  old: HorizontalPodAutoscaler,
-): FieldError[] => [...validateObjectMetaUpdate(object.metadata, old.metadata), ...validateStatus(object)];
+export const validateAutoscalerStatus = (object: HorizontalPodAutoscaler): FieldError[] => validateStatus(object);

@@ -4,7 +4,7 @@ import { parseCronSchedule } from '../../cron/schedule.ts';
 import { isTimeZone } from '../../cron/time-zone.ts';
 import { invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateNonnegative, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { CronJob, CronJobSpec, JobSpec, JobTemplateSpec } from '../../types/batch-v1.ts';
 import { isChanged, newPodNameWarnings } from '../../warnings/workload-warnings.ts';
 import { kind } from '../kind.ts';
@@ -75,10 +75,8 @@ function validateCronJob(cronJob: CronJob): FieldError[] {
   ];
 }
 
-const validateCronJobUpdate = (cronJob: CronJob, old: CronJob): FieldError[] => [
-  ...validateObjectMetaUpdate(cronJob.metadata, old.metadata),
-  ...validateSpec(specOf(cronJob), specOf(old)),
-];
+const validateCronJobUpdate = (cronJob: CronJob, old: CronJob): FieldError[] =>
+  validateSpec(specOf(cronJob), specOf(old));
 
 /** A CronJob's template has no selector, because each Job gets its own. */
 function validateJobTemplate(template: JobTemplateSpec | undefined, path: string): FieldError[] {

@@ -1,6 +1,6 @@
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { duplicate, invalid, omitValue, required, type FieldError } from '../../meta/field-error.ts';
-import { validateNonnegative, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateNonnegative } from '../../meta/object-meta.ts';
 import type { Job, JobStatus } from '../../types/batch-v1.ts';
 import { countIndexes, overlapOf } from './job-indexes.ts';
 import { isJobConditionTrue } from './job-validation.ts';
@@ -216,7 +216,6 @@ function validateIrreversibleChanges({ job, old, status, before, wrote }: Change
 export function validateJobStatusUpdate(job: Job, old: Job): FieldError[] {
   const change = changeOf(job, old);
   return [
-    ...validateObjectMetaUpdate(job.metadata, old.metadata),
     ...validateCounts(change.status),
     ...validateExclusiveConditions(change),
     ...validateTimes(change),

@@ -3,12 +3,7 @@ import { semanticEqual } from '../../meta/deep-equal.ts';
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { matcherOfSelector, validateLabelSelector } from '../../meta/labels.ts';
 import { isDns1123Label, nameIsDnsSubdomain } from '../../meta/names.ts';
-import {
-  fieldImmutable,
-  validateImmutable,
-  validateObjectMeta,
-  validateObjectMetaUpdate,
-} from '../../meta/object-meta.ts';
+import { fieldImmutable, validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { Job, JobSpec } from '../../types/batch-v1.ts';
 import type { PodSpec, PodTemplateSpec } from '../../types/core-v1.ts';
 import { validateSpecBody } from './job-spec-validation.ts';
@@ -133,7 +128,6 @@ export function validateJobUpdate(job: Job, oldJob: Job): FieldError[] {
   const spec = specOf(job);
   const old = specOf(oldJob);
   return [
-    ...validateObjectMetaUpdate(job.metadata, oldJob.metadata),
     ...validateSpec(spec, 'spec'),
     ...validateCompletionsUpdate(spec, old),
     ...validateImmutable(spec.selector, old.selector, 'spec.selector'),

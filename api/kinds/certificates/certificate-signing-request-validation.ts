@@ -2,7 +2,7 @@ import { base64ToBytes } from '../../meta/base64.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { duplicate, forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { goQuote } from '../../meta/go-text.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import { pemBlocks } from '../../meta/pem.ts';
 import type {
   CertificateSigningRequest,
@@ -170,5 +170,5 @@ export function validateRequestUpdate(
   } else if (after !== before && before !== '') {
     errors.push(forbidden('status.certificate', 'updates may not modify existing certificate content'));
   }
-  return [...errors, ...validateObjectMetaUpdate(request.metadata, old.metadata)];
+  return errors;
 }

@@ -2,7 +2,7 @@ import { nameOf, none } from '../../columns/cell-text.ts';
 import { fieldPaths } from '../../meta/fields.ts';
 import type { FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { ClusterTrustBundle } from '../../types/certificates-v1.ts';
 import { validateSignerName } from '../../validation/signer-name.ts';
 import { kind } from '../kind.ts';
@@ -43,7 +43,6 @@ export const clusterTrustBundle = kind<ClusterTrustBundle>({
   validate: validateBundle,
   validateUpdate: (bundle, old) => [
     ...validateBundle(bundle),
-    ...validateObjectMetaUpdate(bundle.metadata, old.metadata),
     ...validateImmutable(bundle.spec?.signerName, old.spec?.signerName, 'spec.signerName'),
   ],
   checkNew: ({ spec }) => trustBundleErrors(spec?.trustBundle ?? ''),

@@ -1,12 +1,7 @@
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { invalid, omitValue, notSupported, required, tooLong, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import {
-  fieldImmutable,
-  validateImmutable,
-  validateObjectMeta,
-  validateObjectMetaUpdate,
-} from '../../meta/object-meta.ts';
+import { fieldImmutable, validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { PodCertificateRequest, PodCertificateRequestSpec as Spec } from '../../types/certificates-v1beta1.ts';
 import { validateConditions } from '../../validation/conditions.ts';
 import { each, named } from '../../validation/field-checks.ts';
@@ -72,7 +67,6 @@ export function validateRequest({ metadata, spec }: PodCertificateRequest): Fiel
  * would lose the key, and is always refused.
  */
 export const validateRequestUpdate = (request: PodCertificateRequest, old: PodCertificateRequest): FieldError[] => [
-  ...validateObjectMetaUpdate(request.metadata, old.metadata),
   ...(hasStub(old.spec) || hasOlderKey(old.spec)
     ? validateImmutable(request.spec, old.spec, 'spec')
     : [invalid('spec', request.spec, fieldImmutable)]),
@@ -95,7 +89,7 @@ function validateOutcome({ status }: PodCertificateRequest): FieldError[] {
 
 /** A request gets exactly one outcome, which is final. `issuedErrors` checks the certificates. */
 export function validateStatusUpdate(request: PodCertificateRequest, old: PodCertificateRequest): FieldError[] {
-  const errors = [...validateObjectMetaUpdate(request.metadata, old.metadata), ...validateOutcome(request)];
+  const errors = validateOutcome(request);
   if (errors.length > 0) return errors;
   const refuse = (why: string): FieldError[] => [invalid('status', omitValue, why)];
   const isSame = semanticEqual(request.status ?? {}, old.status ?? {});

@@ -2,7 +2,7 @@ import { age, nameOf } from '../../columns/cell-text.ts';
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { fieldPaths } from '../../meta/fields.ts';
 import { isConfigMapKey } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import { compareSemver, semverOf } from '../../meta/semver.ts';
 import type { LeaseCandidate } from '../../types/coordination-v1beta1.ts';
 import { requiredText } from '../../validation/field-checks.ts';
@@ -45,7 +45,6 @@ export const leaseCandidate = kind<LeaseCandidate>({
     ...validateSpec(candidate),
   ],
   validateUpdate: (candidate, old) => [
-    ...validateObjectMetaUpdate(candidate.metadata, old.metadata),
     ...validateSpec(candidate),
     ...validateImmutable(candidate.spec?.leaseName, old.spec?.leaseName, 'spec.leaseName'),
   ],

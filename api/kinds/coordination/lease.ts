@@ -1,7 +1,7 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { forbidden, invalid, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { Lease } from '../../types/coordination-v1.ts';
 import { kind } from '../kind.ts';
 import { validateStrategy } from './lease-strategy.ts';
@@ -27,11 +27,6 @@ const validateLease = (lease: Lease): FieldError[] => [
   ...validateSpec(lease),
 ];
 
-const validateLeaseUpdate = (lease: Lease, old: Lease): FieldError[] => [
-  ...validateObjectMetaUpdate(lease.metadata, old.metadata),
-  ...validateSpec(lease),
-];
-
 export const lease = kind<Lease>({
   group: 'coordination.k8s.io',
   version: 'v1',
@@ -39,7 +34,7 @@ export const lease = kind<Lease>({
   unconditionalUpdate: false,
   createOnUpdate: true,
   validate: validateLease,
-  validateUpdate: validateLeaseUpdate,
+  validateUpdate: validateSpec,
   columns: {
     cells: (object, nowMs) => [nameOf(object), object.spec?.holderIdentity ?? '', age(object, nowMs)],
     texts: { Holder: ['coordination.v1.LeaseSpec', 'holderIdentity'] },

@@ -2,7 +2,7 @@ import { age, nameOf } from '../../columns/cell-text.ts';
 import { base64Length } from '../../meta/base64.ts';
 import { invalid, tooLong, type FieldError } from '../../meta/field-error.ts';
 import { byteLength, nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { ConfigMap } from '../../types/core-v1.ts';
 import { kind } from '../kind.ts';
 import { dataBytesMax, has, total, validateFrozen, validateKeys } from './config-data.ts';
@@ -26,7 +26,6 @@ function validateConfigMap(config: ConfigMap): FieldError[] {
 }
 
 const validateConfigMapUpdate = (config: ConfigMap, old: ConfigMap): FieldError[] => [
-  ...validateObjectMetaUpdate(config.metadata, old.metadata),
   ...validateFrozen(config, old, ['data', 'binaryData']),
   ...validateConfigMap(config).filter((error) => !error.field.startsWith('metadata.')),
 ];

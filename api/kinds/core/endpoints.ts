@@ -3,7 +3,7 @@ import { semanticEqual } from '../../meta/deep-equal.ts';
 import { required, type FieldError } from '../../meta/field-error.ts';
 import { validateEndpointIp, validateIp } from '../../meta/ip.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { EndpointAddress, Endpoints, EndpointSubset } from '../../types/core-v1.ts';
 import {
   dnsLabel,
@@ -48,7 +48,6 @@ const validateEndpoints = (endpoints: Endpoints): FieldError[] => [
 
 /** Unchanged subsets are not validated again, so an update may keep invalid ones. */
 const validateEndpointsUpdate = (endpoints: Endpoints, old: Endpoints): FieldError[] => [
-  ...validateObjectMetaUpdate(endpoints.metadata, old.metadata),
   ...(semanticEqual(endpoints.subsets, old.subsets) ? [] : each(endpoints.subsets, 'subsets', validateSubset)),
 ];
 

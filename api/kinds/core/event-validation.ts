@@ -1,7 +1,7 @@
 /** Event validation is lenient in core/v1 and strict in events.k8s.io/v1. */
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { isDns1123Subdomain, isQualifiedName, nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { Event as CoreEvent } from '../../types/core-v1.ts';
 import type { Event } from '../../types/events-v1.ts';
 import { named } from '../../validation/field-checks.ts';
@@ -122,7 +122,6 @@ const fixed: [keyof Event, string][] = [
 export function validateEventUpdate(event: Event, old: Event): FieldError[] {
   return [
     ...validateCommon(commonOf(event)),
-    ...validateObjectMetaUpdate(event.metadata, old.metadata),
     ...(JSON.stringify(event.series) === JSON.stringify(old.series) ? [] : validateSeries(event)),
     ...fixed.flatMap(([key, path]) =>
       validateImmutable(event[key] || undefined, old[key] || undefined, path, event[key]),

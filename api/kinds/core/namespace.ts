@@ -2,7 +2,7 @@ import { age, nameOf } from '../../columns/cell-text.ts';
 import { invalid, type FieldError } from '../../meta/field-error.ts';
 import { fieldPaths } from '../../meta/fields.ts';
 import { nameIsDnsLabel } from '../../meta/names.ts';
-import { validateFinalizers, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateFinalizers, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { Namespace, NamespaceStatus } from '../../types/core-v1.ts';
 import { kind } from '../kind.ts';
 
@@ -11,8 +11,8 @@ const validateNamespace = (namespace: Namespace): FieldError[] => [
   ...validateFinalizers(namespace.spec?.finalizers, 'spec.finalizers'),
 ];
 
-function validateNamespaceStatusUpdate(namespace: Namespace, old: Namespace): FieldError[] {
-  const errors = validateObjectMetaUpdate(namespace.metadata, old.metadata);
+function validateNamespaceStatusUpdate(namespace: Namespace): FieldError[] {
+  const errors: FieldError[] = [];
   const phase = namespace.status?.phase ?? '';
   const isDeleting = Boolean(namespace.metadata?.deletionTimestamp);
   if (!isDeleting && phase !== 'Active') {
@@ -25,10 +25,8 @@ function validateNamespaceStatusUpdate(namespace: Namespace, old: Namespace): Fi
 }
 
 /** for `/finalize` */
-const validateNamespaceFinalize = (namespace: Namespace, old: Namespace): FieldError[] => [
-  ...validateObjectMetaUpdate(namespace.metadata, old.metadata),
-  ...(namespace.spec?.finalizers ?? []).flatMap((name, i) => validateFinalizers([name], `spec.finalizers[${i}]`)),
-];
+const validateNamespaceFinalize = (namespace: Namespace): FieldError[] =>
+  (namespace.spec?.finalizers ?? []).flatMap((name, i) => validateFinalizers([name], `spec.finalizers[${i}]`));
 
 const namespaceFinalizer = 'kubernetes';
 

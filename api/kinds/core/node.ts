@@ -3,7 +3,7 @@ import { duplicate, forbidden, invalid, type FieldError } from '../../meta/field
 import { fieldOr, fieldPaths } from '../../meta/fields.ts';
 import { ipFamily, validateCidr } from '../../meta/ip.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { Node, NodeSpec, NodeStatus } from '../../types/core-v1.ts';
 import { each } from '../../validation/field-checks.ts';
 import { validateQuantityValue } from '../../validation/resources.ts';
@@ -43,7 +43,7 @@ function validateNode(node: Node): FieldError[] {
 
 /** The same checks for the node and for its status. */
 function validateNodeUpdate(node: Node, old: Node): FieldError[] {
-  const errors = [...validateObjectMetaUpdate(node.metadata, old.metadata), ...validateStatusResources(node)];
+  const errors = validateStatusResources(node);
   const seen = new Set<string>();
   errors.push(
     ...each(node.status?.addresses, 'status.addresses', (address, at) => {

@@ -4,7 +4,7 @@ import { clone } from '../../meta/clone.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { isQualifiedName, nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import { compareQuantities, parseQuantity, unitsOf } from '../../meta/quantity.ts';
 import type { PersistentVolumeClaim, PersistentVolumeClaimSpec } from '../../types/core-v1.ts';
 import { validateClaimSpec } from '../../validation/claim-spec.ts';
@@ -74,7 +74,7 @@ function validateClaimUpdate(claim: PersistentVolumeClaim, old: PersistentVolume
   const [now, before] = withoutAllowedChanges(claim, old);
   const annotation = (of: PersistentVolumeClaim): string => of.metadata?.annotations?.[classAnnotation] ?? '';
   const moved = old.spec?.storageClassName === undefined && claim.spec?.storageClassName === annotation(old);
-  const errors = [...validateObjectMetaUpdate(claim.metadata, old.metadata), ...validateClaim(claim)];
+  const errors = validateClaim(claim);
   if (annotation(claim) !== annotation(old) && !(moved && annotation(claim) === '')) {
     errors.push(...validateImmutable(annotation(claim), annotation(old), `metadata.annotations[${classAnnotation}]`));
   }
@@ -104,9 +104,9 @@ const validateBasicQuantity = (text: string, path: string): FieldError[] => {
   return quantity.nano < 0n ? [invalid(path, unitsOf(quantity), 'must be a valid resource quantity')] : [];
 };
 
-function validateClaimStatusUpdate(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): FieldError[] {
+function validateClaimStatusUpdate(claim: PersistentVolumeClaim): FieldError[] {
   const { status } = claim;
-  const errors = validateObjectMetaUpdate(claim.metadata, old.metadata);
+  const errors: FieldError[] = [];
   if (!claim.spec?.accessModes?.length) errors.push(required('Spec.accessModes'));
   for (const [name, value] of Object.entries(status?.capacity ?? {})) {
     errors.push(...validateBasicQuantity(value, `status.capacity[${name}]`));

@@ -2,7 +2,7 @@ import { isObject } from '../../meta/clone.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { isDns1123Label, nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import { parseQuantity, unitsOf } from '../../meta/quantity.ts';
 import type { PersistentVolume, PersistentVolumeSpec } from '../../types/core-v1.ts';
 import { validateAccessModes, volumeModes } from '../../validation/claim-spec.ts';
@@ -183,6 +183,3 @@ export function validatePersistentVolumeUpdate(volume: PersistentVolume, oldVolu
   }
   return errors;
 }
-
-export const validatePersistentVolumeStatusUpdate = (volume: PersistentVolume, old: PersistentVolume): FieldError[] =>
-  validateObjectMetaUpdate(volume.metadata, old.metadata);

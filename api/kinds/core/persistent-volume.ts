@@ -4,11 +4,7 @@ import { oldClassAnnotation, phaseOf } from '../../columns/volume-text.ts';
 import type { PersistentVolume } from '../../types/core-v1.ts';
 import { persistentVolumeWarnings } from '../../warnings/claim-warnings.ts';
 import { kind } from '../kind.ts';
-import {
-  validatePersistentVolume,
-  validatePersistentVolumeStatusUpdate,
-  validatePersistentVolumeUpdate,
-} from './persistent-volume-validation.ts';
+import { validatePersistentVolume, validatePersistentVolumeUpdate } from './persistent-volume-validation.ts';
 
 function persistentVolumeDefaults(volume: PersistentVolume): void {
   const status = (volume.status ??= {});
@@ -26,7 +22,6 @@ export const persistentVolume = kind<PersistentVolume>({
   returnsDeleted: true,
   validate: validatePersistentVolume,
   validateUpdate: validatePersistentVolumeUpdate,
-  validateStatusUpdate: validatePersistentVolumeStatusUpdate,
   warnings: (object) => persistentVolumeWarnings(object),
   defaults: persistentVolumeDefaults,
   prepareForCreate(object) {

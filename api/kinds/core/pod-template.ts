@@ -1,7 +1,7 @@
 import { containerCells, labelsText, nameOf } from '../../columns/cell-text.ts';
 import type { FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { PodTemplate } from '../../types/core-v1.ts';
 import { validatePodTemplate } from '../../validation/pod-spec.ts';
 import { templateWarnings } from '../../warnings/pod-warnings.ts';
@@ -12,10 +12,8 @@ const validateStoredTemplate = (object: PodTemplate): FieldError[] => [
   ...validatePodTemplate(object.template ?? {}, 'template'),
 ];
 
-const validateStoredTemplateUpdate = (object: PodTemplate, old: PodTemplate): FieldError[] => [
-  ...validateObjectMetaUpdate(object.metadata, old.metadata),
-  ...validatePodTemplate(object.template ?? {}, 'template'),
-];
+const validateStoredTemplateUpdate = (object: PodTemplate): FieldError[] =>
+  validatePodTemplate(object.template ?? {}, 'template');
 
 export const podTemplate = kind<PodTemplate>({
   group: '',

@@ -3,7 +3,7 @@ import { semanticEqual } from '../../meta/deep-equal.ts';
 import { forbidden, invalid, type FieldError } from '../../meta/field-error.ts';
 import { ipFamily, validateIp } from '../../meta/ip.ts';
 import { isInRange, nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import { mayRestartAllContainers, restartsOnExit } from '../../pods/restart-policy.ts';
 import type { Container, ContainerStatus, NodeSelectorTerm, Pod, PodSpec } from '../../types/core-v1.ts';
 import { dnsSubdomain, each, forbiddenIf, qualifiedName } from '../../validation/field-checks.ts';
@@ -179,7 +179,6 @@ export function validatePodUpdate(pod: Pod, oldPod: Pod): FieldError[] {
   const spec = pod.spec ?? empty;
   const old = oldPod.spec ?? empty;
   const errors = [
-    ...validateObjectMetaUpdate(pod.metadata, oldPod.metadata),
     ...withoutMetadata(validatePod(pod)),
     ...validatePodAnnotationsUpdate(pod.metadata?.annotations, oldPod.metadata?.annotations),
   ];
@@ -207,7 +206,6 @@ export function validateEphemeralContainersUpdate(pod: Pod, oldPod: Pod): FieldE
   const at = 'spec.ephemeralContainers';
   const now = new Map((pod.spec?.ephemeralContainers ?? []).map((c) => [c.name, c]));
   const errors = [
-    ...validateObjectMetaUpdate(pod.metadata, oldPod.metadata),
     ...withoutMetadata(validatePod(pod)),
     ...validatePodAnnotationsUpdate(pod.metadata?.annotations, oldPod.metadata?.annotations),
   ];
@@ -266,7 +264,6 @@ export function validatePodStatusUpdate(pod: Pod, oldPod: Pod): FieldError[] {
   const status = pod.status ?? {};
   const old = oldPod.status ?? {};
   const errors = [
-    ...validateObjectMetaUpdate(pod.metadata, oldPod.metadata),
     ...each(status.conditions, 'status.conditions', (condition, at) =>
       builtInConditions.has(condition.type) ? [] : qualifiedName(`${at}.Type`, condition.type),
     ),

@@ -3,7 +3,7 @@ import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { fieldPaths, metadataLabels } from '../../meta/fields.ts';
 import { matcherOfSet } from '../../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateNonnegative, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
 import { templateSpecOf } from '../../pods/template-spec.ts';
 import type { ReplicationController, ReplicationControllerSpec } from '../../types/core-v1.ts';
 import { validatePodTemplate } from '../../validation/pod-spec.ts';
@@ -45,24 +45,15 @@ const validateReplicationController = (controller: ReplicationController): Field
   ...validateSpec(controller.spec ?? {}),
 ];
 
-const validateReplicationControllerUpdate = (
-  controller: ReplicationController,
-  old: ReplicationController,
-): FieldError[] => [
-  ...validateObjectMetaUpdate(controller.metadata, old.metadata),
-  ...validateSpec(controller.spec ?? {}),
-];
+const validateReplicationControllerUpdate = (controller: ReplicationController): FieldError[] =>
+  validateSpec(controller.spec ?? {});
 
 const parts = ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const;
 
-function validateReplicationControllerStatusUpdate(
-  { status, metadata }: ReplicationController,
-  old: ReplicationController,
-): FieldError[] {
+function validateReplicationControllerStatusUpdate({ status }: ReplicationController): FieldError[] {
   const available = status?.availableReplicas ?? 0;
   const tooMany = available > (status?.readyReplicas ?? 0);
   return [
-    ...validateObjectMetaUpdate(metadata, old.metadata),
     ...validateCounts(status, ['replicas', ...parts, 'observedGeneration']),
     ...validatePartsOfReplicas(status, parts),
     ...(tooMany ? [invalid('status.availableReplicas', available, 'cannot be greater than readyReplicas')] : []),

@@ -1,7 +1,7 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { fieldImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { fieldImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import { compareQuantities, parseQuantity } from '../../meta/quantity.ts';
 import type { ResourceQuota, ResourceQuotaSpec, ScopedResourceSelectorRequirement } from '../../types/core-v1.ts';
 import { isQuotaResource, validateQuotaResourceName } from '../../validation/resource-names.ts';
@@ -115,14 +115,12 @@ function validateResourceQuotaUpdate(quota: ResourceQuota, old: ResourceQuota): 
   const before = new Set(old.spec?.scopes);
   const same = now.size === before.size && [...now].every((scope) => before.has(scope));
   return [
-    ...validateObjectMetaUpdate(quota.metadata, old.metadata),
     ...validateSpec(quota.spec ?? {}),
     ...(same ? [] : [invalid('spec.scopes', quota.spec?.scopes, fieldImmutable)]),
   ];
 }
 
-const validateResourceQuotaStatusUpdate = (quota: ResourceQuota, old: ResourceQuota): FieldError[] => [
-  ...validateObjectMetaUpdate(quota.metadata, old.metadata),
+const validateResourceQuotaStatusUpdate = (quota: ResourceQuota): FieldError[] => [
   ...validateQuantities(quota.status?.hard, 'status.hard'),
   ...validateQuantities(quota.status?.used, 'status.used'),
 ];

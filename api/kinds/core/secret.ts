@@ -5,7 +5,7 @@ import { setOwn } from '../../meta/clone.ts';
 import { invalid, required, tooLong, type FieldError } from '../../meta/field-error.ts';
 import { fieldPaths, metadataLabels } from '../../meta/fields.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { Secret } from '../../types/core-v1.ts';
 import { kind } from '../kind.ts';
 import { dataBytesMax, has, total, validateFrozen, validateKeys } from './config-data.ts';
@@ -56,7 +56,6 @@ function validateSecret(secret: Secret): FieldError[] {
 }
 
 const validateSecretUpdate = (secret: Secret, old: Secret): FieldError[] => [
-  ...validateObjectMetaUpdate(secret.metadata, old.metadata),
   ...validateImmutable(secret.type, old.type, 'type'),
   ...validateFrozen(secret, old, ['data']),
   ...validateSecret(secret).filter((error) => !/^metadata\.(?!annotations\[)/.test(error.field)),

@@ -2,7 +2,7 @@ import { duplicate, forbidden, invalid, notSupported, required, type FieldError 
 import { parseIp, validateCidr, validateEndpointIp, validateIp } from '../../meta/ip.ts';
 import { validateLabels } from '../../meta/labels.ts';
 import { nameIsDnsLabel } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { Service, ServicePort, ServiceSpec } from '../../types/core-v1.ts';
 import {
   dnsLabel,
@@ -193,10 +193,7 @@ export const validateService = (service: Service): FieldError[] => [
 export function validateServiceUpdate(service: Service, oldService: Service): FieldError[] {
   const spec = specOf(service);
   const old = specOf(oldService);
-  const errors = [
-    ...validateObjectMetaUpdate(service.metadata, oldService.metadata),
-    ...validateClusterIpsUpdate(spec, old),
-  ];
+  const errors = validateClusterIpsUpdate(spec, old);
   const bothBalancers = spec.type === 'LoadBalancer' && old.type === 'LoadBalancer';
   if (bothBalancers && spec.loadBalancerClass !== old.loadBalancerClass) {
     errors.push(invalid('spec.loadBalancerClass', spec.loadBalancerClass ?? null, 'may not change once set'));
@@ -208,7 +205,7 @@ export function validateServiceUpdate(service: Service, oldService: Service): Fi
 }
 
 export function validateServiceStatusUpdate(service: Service, old: Service): FieldError[] {
-  const errors = validateObjectMetaUpdate(service.metadata, old.metadata);
+  const errors: FieldError[] = [];
   const ingress = service.status?.loadBalancer?.ingress ?? [];
   const path = 'status.loadBalancer.ingress';
   if (service.spec?.type !== 'LoadBalancer' && ingress.length > 0) {

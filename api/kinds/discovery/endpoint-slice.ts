@@ -4,7 +4,7 @@ import { duplicate, invalid, required, tooMany, type FieldError } from '../../me
 import { isIpv4, isIpv6, validateCanonicalIp, validateEndpointIp, validateIp } from '../../meta/ip.ts';
 import { validateLabels } from '../../meta/labels.ts';
 import { isDns1123Label, isDns1123Subdomain, isLabelValue, nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { Endpoint, EndpointHints, EndpointPort, EndpointSlice } from '../../types/discovery-v1.ts';
 import {
   dnsLabel,
@@ -123,7 +123,6 @@ const validateEndpointSlice = (slice: EndpointSlice): FieldError[] => [
 ];
 
 const validateEndpointSliceUpdate = (slice: EndpointSlice, old: EndpointSlice): FieldError[] => [
-  ...validateObjectMetaUpdate(slice.metadata, old.metadata),
   ...validateSliceRest(slice),
   ...(semanticEqual(slice.endpoints, old.endpoints) ? [] : validateSliceEndpoints(slice)),
   ...validateImmutable(slice.addressType, old.addressType, 'addressType', null),

@@ -1,7 +1,7 @@
 import { age, nameOf, none } from '../../columns/cell-text.ts';
 import { forbidden, notSupported, required, tooLong, type FieldError } from '../../meta/field-error.ts';
 import { byteLength, nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { IngressClass, IngressClassParametersReference } from '../../types/networking-v1.ts';
 import { dnsLabel, domainPrefixedPath } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
@@ -40,7 +40,6 @@ function validateIngressClass(ingressClass: IngressClass): FieldError[] {
 }
 
 const validateIngressClassUpdate = (ingressClass: IngressClass, old: IngressClass): FieldError[] => [
-  ...validateObjectMetaUpdate(ingressClass.metadata, old.metadata),
   ...validateImmutable(ingressClass.spec?.controller, old.spec?.controller, 'spec.controller'),
   ...validateIngressClass(ingressClass),
 ];

@@ -9,7 +9,7 @@ import {
   nameIsDnsLabel,
   nameIsDnsSubdomain,
 } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { HTTPIngressPath, Ingress, IngressBackend, IngressRule, IngressTLS } from '../../types/networking-v1.ts';
 import { dnsSubdomain, each, named, portNumber } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
@@ -106,8 +106,7 @@ function validateIngress(ingress: Ingress): FieldError[] {
   return errors;
 }
 
-const validateIngressUpdate = (ingress: Ingress, old: Ingress): FieldError[] => [
-  ...validateObjectMetaUpdate(ingress.metadata, old.metadata),
+const validateIngressUpdate = (ingress: Ingress): FieldError[] => [
   ...validateObjectMeta(ingress.metadata, true, nameIsDnsSubdomain),
   ...validateSpec(ingress),
 ];
@@ -115,7 +114,6 @@ const validateIngressUpdate = (ingress: Ingress, old: Ingress): FieldError[] => 
 function validateIngressStatusUpdate(ingress: Ingress, old: Ingress): FieldError[] {
   const known = (old.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []);
   return [
-    ...validateObjectMetaUpdate(ingress.metadata, old.metadata),
     ...each(ingress.status?.loadBalancer?.ingress, 'status.loadBalancer.ingress', ({ ip, hostname }, at) => [
       ...(ip ? validateIp(ip, `${at}.ip`, known) : []),
       ...(hostname ? dnsSubdomain(`${at}.hostname`, hostname) : []),

@@ -2,7 +2,7 @@ import { age, nameOf, none } from '../../columns/cell-text.ts';
 import { required, type FieldError } from '../../meta/field-error.ts';
 import { validateCanonicalIp } from '../../meta/ip.ts';
 import { nameIsPathSegment, type NameCheck } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { IPAddress, ParentReference } from '../../types/networking-v1.ts';
 import { dnsSubdomain, named, pathSegment } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
@@ -32,7 +32,6 @@ const parentOf = ({ spec }: IPAddress): ParentReference | undefined =>
 
 const validateIpAddressUpdate = (address: IPAddress, old: IPAddress): FieldError[] => [
   ...validateIpAddress(address),
-  ...validateObjectMetaUpdate(address.metadata, old.metadata),
   ...validateImmutable(parentOf(address), parentOf(old), 'spec.parentRef', null),
 ];
 

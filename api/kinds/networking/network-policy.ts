@@ -3,7 +3,7 @@ import { forbidden, invalid, notSupported, required, type FieldError } from '../
 import { isStrictSubnet, validateCidr } from '../../meta/ip.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
 import { isPortName, nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import { specOf } from '../../meta/spec-of.ts';
 import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../types/networking-v1.ts';
 import { each, named, portNumber } from '../../validation/field-checks.ts';
@@ -114,10 +114,7 @@ export const networkPolicy = kind<NetworkPolicy>({
     ...validateObjectMeta(object.metadata, true, nameIsDnsSubdomain),
     ...validateSpec(object, undefined),
   ],
-  validateUpdate: (object, old) => [
-    ...validateObjectMetaUpdate(object.metadata, old.metadata),
-    ...validateSpec(object, old),
-  ],
+  validateUpdate: validateSpec,
   defaults: networkPolicyDefaults,
   partDefaults: { NetworkPolicyPort: networkPolicyPortDefaults },
   columns: {

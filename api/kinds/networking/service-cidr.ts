@@ -3,7 +3,7 @@ import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { cidrFamily, validateCanonicalCidr } from '../../meta/ip.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { fieldImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { fieldImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { ServiceCIDR } from '../../types/networking-v1.ts';
 import { each } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
@@ -41,10 +41,7 @@ export const serviceCidr = kind<ServiceCIDR>({
   version: 'v1',
   plural: 'servicecidrs',
   validate: (cidr) => [...validateObjectMeta(cidr.metadata, false, nameIsDnsSubdomain), ...validateCidrs(cidr)],
-  validateUpdate: (cidr, old) => [
-    ...validateObjectMetaUpdate(cidr.metadata, old.metadata),
-    ...validateCidrsUpdate(cidr, old),
-  ],
+  validateUpdate: validateCidrsUpdate,
   prepareForCreate(object) {
     object.status = {};
   },

@@ -2,7 +2,7 @@ import { age, nameOf } from '../../columns/cell-text.ts';
 import { duplicate, required, type FieldError } from '../../meta/field-error.ts';
 import { validateLabels } from '../../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { RuntimeClass, Scheduling } from '../../types/node-v1.ts';
 import { dnsLabel, each } from '../../validation/field-checks.ts';
 import { validateResources } from '../../validation/resources.ts';
@@ -38,10 +38,7 @@ export const runtimeClass = kind<RuntimeClass>({
     ...(overhead ? validateResources({ limits: overhead.podFixed ?? {} }, 'overhead') : []),
     ...(scheduling ? validateScheduling(scheduling) : []),
   ],
-  validateUpdate: (object, old) => [
-    ...validateObjectMetaUpdate(object.metadata, old.metadata),
-    ...validateImmutable(object.handler, old.handler, 'handler', null),
-  ],
+  validateUpdate: (object, old) => validateImmutable(object.handler, old.handler, 'handler', null),
   warnings: ({ scheduling }) =>
     Object.keys(scheduling?.nodeSelector ?? {}).flatMap((label) => {
       const why = nodeLabelWarning(label);

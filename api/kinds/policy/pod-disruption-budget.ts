@@ -2,7 +2,7 @@ import { age, nameOf } from '../../columns/cell-text.ts';
 import { invalid, notSupported, type FieldError } from '../../meta/field-error.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
 import { nameIsPathSegment } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { PodDisruptionBudget, PodDisruptionBudgetSpec } from '../../types/policy-v1.ts';
 import { validateConditions } from '../../validation/conditions.ts';
 import { intOrPercent, percentOf } from '../../validation/field-checks.ts';
@@ -48,11 +48,6 @@ function validateStatus({ status }: PodDisruptionBudget): FieldError[] {
   return errors;
 }
 
-const changed = (budget: PodDisruptionBudget, old: PodDisruptionBudget, errors: FieldError[]): FieldError[] => [
-  ...validateObjectMetaUpdate(budget.metadata, old.metadata),
-  ...errors,
-];
-
 export const podDisruptionBudget = kind<PodDisruptionBudget>({
   group: 'policy',
   version: 'v1',
@@ -64,8 +59,8 @@ export const podDisruptionBudget = kind<PodDisruptionBudget>({
     // a real server checks the metadata only if the spec is valid, and accepts any name that is a path segment
     return errors.length > 0 ? errors : validateObjectMeta(budget.metadata, true, nameIsPathSegment);
   },
-  validateUpdate: (budget, old) => changed(budget, old, validateSpec(budget.spec ?? {})),
-  validateStatusUpdate: (budget, old) => changed(budget, old, validateStatus(budget)),
+  validateUpdate: (budget) => validateSpec(budget.spec ?? {}),
+  validateStatusUpdate: (budget) => validateStatus(budget),
   prepareForCreate(object) {
     object.status = { disruptionsAllowed: 0, currentHealthy: 0, desiredHealthy: 0, expectedPods: 0 };
   },

@@ -1,6 +1,6 @@
 import type { FieldError } from '../../meta/field-error.ts';
 import { nameIsPathSegment } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { ClusterRoleBinding } from '../../types/rbac-v1.ts';
 import { kind } from '../kind.ts';
 import {
@@ -20,7 +20,6 @@ const validateClusterRoleBinding = (binding: ClusterRoleBinding): FieldError[] =
 
 const validateClusterRoleBindingUpdate = (binding: ClusterRoleBinding, old: ClusterRoleBinding): FieldError[] => [
   ...validateClusterRoleBinding(binding),
-  ...validateObjectMetaUpdate(binding.metadata, old.metadata),
   ...validateSameRole(binding, old),
 ];
 

@@ -1,7 +1,7 @@
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
 import { nameIsPathSegment } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { ClusterRole } from '../../types/rbac-v1.ts';
 import { kind } from '../kind.ts';
 import { validateRules } from './policy-rules.ts';
@@ -28,16 +28,11 @@ const validateClusterRole = (role: ClusterRole): FieldError[] => [
   ...validateAggregation(role),
 ];
 
-const validateClusterRoleUpdate = (role: ClusterRole, old: ClusterRole): FieldError[] => [
-  ...validateClusterRole(role),
-  ...validateObjectMetaUpdate(role.metadata, old.metadata),
-];
-
 export const clusterRole = kind<ClusterRole>({
   group: 'rbac.authorization.k8s.io',
   version: 'v1',
   plural: 'clusterroles',
   createOnUpdate: true,
   validate: validateClusterRole,
-  validateUpdate: validateClusterRoleUpdate,
+  validateUpdate: validateClusterRole,
 });

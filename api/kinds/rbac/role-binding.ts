@@ -1,6 +1,6 @@
 import type { FieldError } from '../../meta/field-error.ts';
 import { nameIsPathSegment } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { RoleBinding } from '../../types/rbac-v1.ts';
 import { kind } from '../kind.ts';
 import {
@@ -20,7 +20,6 @@ const validateRoleBinding = (binding: RoleBinding): FieldError[] => [
 
 const validateRoleBindingUpdate = (binding: RoleBinding, old: RoleBinding): FieldError[] => [
   ...validateRoleBinding(binding),
-  ...validateObjectMetaUpdate(binding.metadata, old.metadata),
   ...validateSameRole(binding, old),
 ];
 

@@ -1,6 +1,6 @@
 import type { FieldError } from '../../meta/field-error.ts';
 import { nameIsPathSegment } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { Role } from '../../types/rbac-v1.ts';
 import { kind } from '../kind.ts';
 import { validateRules } from './policy-rules.ts';
@@ -10,16 +10,11 @@ const validateRole = (role: Role): FieldError[] => [
   ...validateRules(role.rules, true),
 ];
 
-const validateRoleUpdate = (role: Role, old: Role): FieldError[] => [
-  ...validateRole(role),
-  ...validateObjectMetaUpdate(role.metadata, old.metadata),
-];
-
 export const role = kind<Role>({
   group: 'rbac.authorization.k8s.io',
   version: 'v1',
   plural: 'roles',
   createOnUpdate: true,
   validate: validateRole,
-  validateUpdate: validateRoleUpdate,
+  validateUpdate: validateRole,
 });

@@ -1,7 +1,7 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { invalid, type FieldError } from '../../meta/field-error.ts';
 import { isQualifiedName, nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { DeviceClass } from '../../types/resource-v1.ts';
 import { kind } from '../kind.ts';
 import { listOf, requestsMax, validateOpaque, validateSelectors } from './device-claim-validation.ts';
@@ -32,9 +32,6 @@ export const deviceClass = kind<DeviceClass>({
   generationOf: ['spec'],
   returnsDeleted: true,
   validate: validateClass,
-  validateUpdate: (deviceClass, old) => [
-    ...validateObjectMetaUpdate(deviceClass.metadata, old.metadata),
-    ...validateClass(deviceClass),
-  ],
+  validateUpdate: validateClass,
   columns: { cells: (object, nowMs) => [nameOf(object), age(object, nowMs)] },
 });

@@ -4,7 +4,7 @@ import { since } from '../../columns/human-duration.ts';
 import { tooMany, type FieldError } from '../../meta/field-error.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { DeviceTaint, DeviceTaintRule } from '../../types/resource-v1.ts';
 import { validateConditions } from '../../validation/conditions.ts';
 import { csiDriverName } from '../../validation/csi-driver-name.ts';
@@ -26,11 +26,10 @@ function validateSpec({ spec }: DeviceTaintRule): FieldError[] {
   ];
 }
 
-function validateStatus(rule: DeviceTaintRule, old: DeviceTaintRule): FieldError[] {
+function validateStatus(rule: DeviceTaintRule): FieldError[] {
   const at = 'status.conditions';
   const conditions = rule.status?.conditions ?? [];
   return [
-    ...validateObjectMetaUpdate(rule.metadata, old.metadata),
     ...validateConditions(conditions, at),
     ...(conditions.length > conditionsMax ? [tooMany(at, conditions.length, conditionsMax)] : []),
   ];
@@ -44,7 +43,7 @@ export const deviceTaintRule = kind<DeviceTaintRule>({
   generationOf: ['spec'],
   unconditionalUpdate: false,
   validate: (rule) => [...validateObjectMeta(rule.metadata, false, nameIsDnsSubdomain), ...validateSpec(rule)],
-  validateUpdate: (rule, old) => [...validateObjectMetaUpdate(rule.metadata, old.metadata), ...validateSpec(rule)],
+  validateUpdate: validateSpec,
   validateStatusUpdate: validateStatus,
   prepareForCreate(object, { nowMs }) {
     object.status = {};

@@ -1,7 +1,7 @@
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { duplicate, invalid, required, tooLong, type FieldError } from '../../meta/field-error.ts';
 import { byteLength, isDns1123SubdomainCaseless } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable } from '../../meta/object-meta.ts';
 import type {
   PartitionTypeStatus,
   PoolStatus,
@@ -103,7 +103,6 @@ export function validatePoolQuery(spec: ResourcePoolStatusRequestSpec): FieldErr
 export function validatePoolStatus(request: ResourcePoolStatusRequest, old: ResourcePoolStatusRequest): FieldError[] {
   const { status } = request;
   return [
-    ...validateObjectMetaUpdate(request.metadata, old.metadata),
     ...(old.status
       ? validateImmutable(status, old.status, 'status')
       : validateConditions(status?.conditions, 'status.conditions')),

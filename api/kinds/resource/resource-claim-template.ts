@@ -2,12 +2,7 @@ import { age, nameOf } from '../../columns/cell-text.ts';
 import type { FieldError } from '../../meta/field-error.ts';
 import { validateLabels } from '../../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import {
-  validateAnnotations,
-  validateImmutable,
-  validateObjectMeta,
-  validateObjectMetaUpdate,
-} from '../../meta/object-meta.ts';
+import { validateAnnotations, validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { ResourceClaimTemplate } from '../../types/resource-v1.ts';
 import { kind } from '../kind.ts';
 import { validateDeviceClaim } from './device-claim-validation.ts';
@@ -25,9 +20,6 @@ export const resourceClaimTemplate = kind<ResourceClaimTemplate>({
   plural: 'resourceclaimtemplates',
   returnsDeleted: true,
   validate: validateTemplate,
-  validateUpdate: (template, old) => [
-    ...validateObjectMetaUpdate(template.metadata, old.metadata),
-    ...validateImmutable(template.spec, old.spec, 'spec'),
-  ],
+  validateUpdate: (template, old) => validateImmutable(template.spec, old.spec, 'spec'),
   columns: { cells: (object, nowMs) => [nameOf(object), age(object, nowMs)] },
 });

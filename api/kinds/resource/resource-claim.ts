@@ -3,7 +3,7 @@ import { semanticEqual } from '../../meta/deep-equal.ts';
 import { forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type {
   AllocationResult,
   DeviceSubRequest,
@@ -35,10 +35,8 @@ const validateClaim = ({ metadata, spec }: ResourceClaim): FieldError[] => [
   ...validateDeviceClaim(spec?.devices, 'spec.devices'),
 ];
 
-const validateClaimUpdate = (claim: ResourceClaim, old: ResourceClaim): FieldError[] => [
-  ...validateObjectMetaUpdate(claim.metadata, old.metadata),
-  ...validateImmutable(claim.spec, old.spec, 'spec', null),
-];
+const validateClaimUpdate = (claim: ResourceClaim, old: ResourceClaim): FieldError[] =>
+  validateImmutable(claim.spec, old.spec, 'spec', null);
 
 const validateConsumer = (consumer: ResourceClaimConsumerReference, path: string): FieldError[] =>
   (['resource', 'name', 'uid'] as const).flatMap((field) => (consumer[field] ? [] : [required(`${path}.${field}`)]));
@@ -113,7 +111,6 @@ function validateClaimStatus(claim: ResourceClaim, old: ResourceClaim): FieldErr
   const { reservedFor, allocation } = claim.status ?? {};
   const at = 'status.reservedFor';
   const errors = [
-    ...validateObjectMetaUpdate(claim.metadata, old.metadata),
     ...listOf(reservedFor, at, reservedForMax, validateConsumer, ({ uid }) => uid),
     ...validateDevices(claim),
   ];

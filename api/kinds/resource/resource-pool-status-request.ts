@@ -2,7 +2,7 @@ import { nameOf, none } from '../../columns/cell-text.ts';
 import { since } from '../../columns/human-duration.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { PoolStatus, ResourcePoolStatusRequest } from '../../types/resource-v1alpha3.ts';
 import { kind } from '../kind.ts';
 import { validatePoolQuery, validatePoolStatus } from './pool-status-validation.ts';
@@ -24,10 +24,7 @@ export const resourcePoolStatusRequest = kind<ResourcePoolStatusRequest>({
     ...validateObjectMeta(metadata, false, nameIsDnsSubdomain),
     ...validatePoolQuery(spec ?? { driver: '' }),
   ],
-  validateUpdate: (request, old) => [
-    ...validateObjectMetaUpdate(request.metadata, old.metadata),
-    ...validateImmutable(request.spec, old.spec, 'spec', null),
-  ],
+  validateUpdate: (request, old) => validateImmutable(request.spec, old.spec, 'spec', null),
   validateStatusUpdate: validatePoolStatus,
   prepareForCreate(object) {
     delete object.status;

@@ -3,7 +3,7 @@ import { age, nameOf } from '../../columns/cell-text.ts';
 import { fieldPaths } from '../../meta/fields.ts';
 import { goQuote } from '../../meta/go-text.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { ResourceSlice } from '../../types/resource-v1.ts';
 import { kind } from '../kind.ts';
 import { specOf, validateSpec } from './resource-slice-validation.ts';
@@ -33,10 +33,7 @@ export const resourceSlice = kind<ResourceSlice>({
     ...validateObjectMeta(slice.metadata, false, nameIsDnsSubdomain),
     ...validateSpec(specOf(slice), undefined),
   ],
-  validateUpdate: (slice, old) => [
-    ...validateObjectMetaUpdate(slice.metadata, old.metadata),
-    ...validateSpec(specOf(slice), specOf(old)),
-  ],
+  validateUpdate: (slice, old) => validateSpec(specOf(slice), specOf(old)),
   warnings: resourceSliceWarnings,
   prepareForCreate: (object, { nowMs }) => fillTaintTimes(object, nowMs),
   prepareForUpdate: (object, _old, { nowMs }) => fillTaintTimes(object, nowMs),

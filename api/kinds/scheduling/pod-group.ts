@@ -2,7 +2,7 @@ import { age, nameOf, none } from '../../columns/cell-text.ts';
 import type { FieldError } from '../../meta/field-error.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { PodGroup, WorkloadReference } from '../../types/scheduling-v1beta1.ts';
 import { validateConditions } from '../../validation/conditions.ts';
 import { dnsLabel, dnsSubdomain, requiredText } from '../../validation/field-checks.ts';
@@ -34,14 +34,8 @@ export const podGroup = kind<PodGroup>({
   plural: 'podgroups',
   unconditionalUpdate: false,
   validate: (group) => [...validateObjectMeta(group.metadata, true, nameIsDnsSubdomain), ...validateSpec(group)],
-  validateUpdate: (group, old) => [
-    ...validateObjectMetaUpdate(group.metadata, old.metadata),
-    ...validateSpec(group, old),
-  ],
-  validateStatusUpdate: (group, old) => [
-    ...validateObjectMetaUpdate(group.metadata, old.metadata),
-    ...validateConditions(group.status?.conditions, 'status.conditions'),
-  ],
+  validateUpdate: validateSpec,
+  validateStatusUpdate: (group) => validateConditions(group.status?.conditions, 'status.conditions'),
   prepareForCreate(object) {
     object.status = {};
     dropDisabled(object.spec, undefined);

@@ -1,7 +1,7 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { forbidden, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { PriorityClass } from '../../types/scheduling-v1.ts';
 import { kind } from '../kind.ts';
 
@@ -41,7 +41,6 @@ function validatePriorityClass(priorityClass: PriorityClass): FieldError[] {
 }
 
 const validatePriorityClassUpdate = (after: PriorityClass, old: PriorityClass): FieldError[] => [
-  ...validateObjectMetaUpdate(after.metadata, old.metadata),
   ...(after.value === old.value ? [] : [forbidden('value', 'may not be changed in an update.')]),
   ...validateImmutable(after.preemptionPolicy, old.preemptionPolicy, 'preemptionPolicy'),
 ];

@@ -1,7 +1,7 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { duplicate, forbidden, invalid, tooMany, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { PodGroupTemplate, TypedLocalObjectReference, Workload } from '../../types/scheduling-v1beta1.ts';
 import { dnsLabel, dnsSubdomain, each, pathSegment, requiredText } from '../../validation/field-checks.ts';
 import { kind } from '../kind.ts';
@@ -78,10 +78,7 @@ export const workload = kind<Workload>({
   plural: 'workloads',
   unconditionalUpdate: false,
   validate: (object) => [...validateObjectMeta(object.metadata, true, nameIsDnsSubdomain), ...validateSpec(object)],
-  validateUpdate: (object, old) => [
-    ...validateObjectMetaUpdate(object.metadata, old.metadata),
-    ...validateSpec(object, old),
-  ],
+  validateUpdate: validateSpec,
   prepareForCreate: (object) => prepare(object),
   prepareForUpdate: (object, old) => prepare(object, old),
   columns: { cells: (object, nowMs) => [nameOf(object), age(object, nowMs)] },

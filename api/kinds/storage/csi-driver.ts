@@ -2,7 +2,7 @@ import { age, nameOf, unset } from '../../columns/cell-text.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { duplicate, invalid, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import { specOf } from '../../meta/spec-of.ts';
 import type { CSIDriver, TokenRequest } from '../../types/storage-v1.ts';
 import { each, oneOfIfSet } from '../../validation/field-checks.ts';
@@ -48,7 +48,6 @@ function validateDriverSpec({ spec }: CSIDriver): FieldError[] {
 }
 
 const validateDriverUpdate = (driver: CSIDriver, old: CSIDriver): FieldError[] => [
-  ...validateObjectMetaUpdate(driver.metadata, old.metadata),
   ...validateDriverSpec(driver),
   ...validateImmutable(driver.spec?.attachRequired, old.spec?.attachRequired, 'spec.attachedRequired'),
   ...validateImmutable(

@@ -2,7 +2,7 @@ import { semanticEqual } from '../../meta/deep-equal.ts';
 import { invalid, type FieldError } from '../../meta/field-error.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { fieldImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { fieldImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import { parseQuantity } from '../../meta/quantity.ts';
 import type { CSIStorageCapacity } from '../../types/storage-v1.ts';
 import { dnsSubdomain } from '../../validation/field-checks.ts';
@@ -18,7 +18,6 @@ function validateCapacity(capacity: CSIStorageCapacity, old: CSIStorageCapacity 
     errors.push(invalid('capacity', size, 'must be greater than or equal to 0'));
   }
   if (old === undefined) return errors;
-  errors.push(...validateObjectMetaUpdate(capacity.metadata, old.metadata));
   if (!nodeTopology !== !old.nodeTopology || !semanticEqual(nodeTopology, old.nodeTopology)) {
     errors.push(invalid('nodeTopology', nodeTopology, fieldImmutable));
   }
@@ -37,8 +36,5 @@ export const csiStorageCapacity = kind<CSIStorageCapacity>({
     ...validateObjectMeta(object.metadata, true, nameIsDnsSubdomain),
     ...validateCapacity(object, undefined),
   ],
-  validateUpdate: (object, old) => [
-    ...validateObjectMetaUpdate(object.metadata, old.metadata),
-    ...validateCapacity(object, old),
-  ],
+  validateUpdate: validateCapacity,
 });

@@ -1,7 +1,7 @@
 import { age, nameOf, unset } from '../../columns/cell-text.ts';
 import { duplicate, required, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { TopologySelectorLabelRequirement, TopologySelectorTerm } from '../../types/core-v1.ts';
 import type { StorageClass } from '../../types/storage-v1.ts';
 import { each, oneOf, oneOfIfSet, qualifiedName } from '../../validation/field-checks.ts';
@@ -55,7 +55,6 @@ const validateStorageClass = (storageClass: StorageClass): FieldError[] => [
 ];
 
 const validateStorageClassUpdate = (storageClass: StorageClass, old: StorageClass): FieldError[] => [
-  ...validateObjectMetaUpdate(storageClass.metadata, old.metadata),
   ...validateImmutable(storageClass.parameters, old.parameters, 'parameters', null),
   ...validateImmutable(storageClass.provisioner, old.provisioner, 'provisioner', null),
   ...validateImmutable(storageClass.reclaimPolicy, old.reclaimPolicy, 'reclaimPolicy', null),

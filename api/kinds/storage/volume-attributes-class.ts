@@ -2,7 +2,7 @@ import { age, nameOf } from '../../columns/cell-text.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { forbidden, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateObjectMeta } from '../../meta/object-meta.ts';
 import type { VolumeAttributesClass } from '../../types/storage-v1.ts';
 import { kind } from '../kind.ts';
 import { validateParameters, validateProvisioner } from './class-parameters.ts';
@@ -14,7 +14,6 @@ const validateAttributesClass = (attributes: VolumeAttributesClass): FieldError[
 ];
 
 const validateAttributesClassUpdate = (after: VolumeAttributesClass, old: VolumeAttributesClass): FieldError[] => [
-  ...validateObjectMetaUpdate(after.metadata, old.metadata),
   ...(after.driverName === old.driverName ? [] : [forbidden('driverName', 'updates to driverName are forbidden.')]),
   ...(semanticEqual(after.parameters, old.parameters)
     ? []

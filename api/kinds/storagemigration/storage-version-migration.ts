@@ -2,7 +2,7 @@ import { nameOf } from '../../columns/cell-text.ts';
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
 import { isDns1035Label, isDns1123Subdomain, nameIsDnsSubdomain } from '../../meta/names.ts';
-import { validateImmutable, validateObjectMeta, validateObjectMetaUpdate } from '../../meta/object-meta.ts';
+import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
 import type { StorageVersionMigration } from '../../types/storagemigration-v1.ts';
 import { validateConditions } from '../../validation/conditions.ts';
 import { kind } from '../kind.ts';
@@ -25,7 +25,7 @@ const has = ({ status }: StorageVersionMigration, type: string): boolean =>
 function validateStatus(migration: StorageVersionMigration, old: StorageVersionMigration): FieldError[] {
   const { resourceVersion = '', conditions } = migration.status ?? {};
   const at = 'status.conditions';
-  const errors = validateObjectMetaUpdate(migration.metadata, old.metadata);
+  const errors: FieldError[] = [];
   if (resourceVersion !== '' && !/^[1-9]\d*$/.test(resourceVersion)) {
     const why = 'resource version is not well formed: ';
     errors.push(invalid('status.resourceVersion', resourceVersion, why + resourceVersion));
@@ -63,7 +63,6 @@ export const storageVersionMigration = kind<StorageVersionMigration>({
   validate: validateMigration,
   validateUpdate: (migration, old) => [
     ...validateMigration(migration),
-    ...validateObjectMetaUpdate(migration.metadata, old.metadata),
     ...validateImmutable(migration.spec, old.spec, 'spec'),
   ],
   validateStatusUpdate: validateStatus,

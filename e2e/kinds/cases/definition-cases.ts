@@ -127,6 +127,14 @@ export const definitionGroup: KindGroup = {
           items: { type: 'integer', 'x-kubernetes-validations': [{ rule: 'self == oldSelf' }] },
         },
       }),
+      'oldSelf below an atomic map, with an invalid rule beside it': spec({
+        m: {
+          type: 'object',
+          'x-kubernetes-map-type': 'atomic',
+          properties: { n: { type: 'integer', 'x-kubernetes-validations': [{ rule: 'self == oldSelf' }] } },
+        },
+        n: { type: 'integer', 'x-kubernetes-validations': [{ rule: 'sign(quantity("1"))' }] },
+      }),
       'optionalOldSelf without oldSelf': rule([{ rule: 'self.x > 1', optionalOldSelf: true }]),
       'a rule that may cost too much': spec({
         x: {
