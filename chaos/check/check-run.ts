@@ -7,7 +7,7 @@ import type { RunResult } from '../report/run-result.ts';
 import { checkKubeHistory } from './check-kube.ts';
 import { Projection } from './projection.ts';
 
-/** The linearizability search runs only up to this many operations. It only confirms the check by revisions. */
+/** Longer histories skip the slow linearizability search, which only confirms the check that is based on revisions. */
 const searchOperationsMax = 2000;
 
 export interface CheckedRun {

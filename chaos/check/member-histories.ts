@@ -53,7 +53,7 @@ async function stateOf(client: StoreClient): Promise<MemberState> {
   };
 }
 
-/** Returns the events of the load's keys in one member's history, from its compaction to `until`. */
+/** Returns the events of the load's keys in one member's history, from revision `from` to `until`. */
 function historyOf(client: StoreClient, from: number, until: number): Promise<Event[]> {
   return new Promise((resolve, reject) => {
     const found: Event[] = [];
@@ -78,8 +78,8 @@ function historyOf(client: StoreClient, from: number, until: number): Promise<Ev
 const byRevision = (events: readonly Event[]): Map<number, Event[]> => grouped(events, ({ kv }) => kv.modRevision);
 
 /**
- * Checks that every member's own history of the load's keys equals the events that the watch on all keys got during the
- * run.
+ * Checks that every member's own history of the load's keys equals `truth`, the events that a watch on those keys
+ * recorded during the run.
  */
 export async function checkMemberHistories(
   cluster: LoadedCluster,

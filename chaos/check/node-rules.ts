@@ -13,8 +13,9 @@ const tablesIn = (listing: string): readonly string[] => [
 ];
 
 /**
- * Compares a node's rules after all faults with those that a restarted proxy writes from scratch. The new proxy writes
- * a second set of tables, and then deletes the old set. Returns a description of the problem, if there is one.
+ * Compares a node's nftables rules after all faults with those that its Service proxy writes after a restart. The new
+ * proxy writes a second set of tables, and then deletes the old set. Returns a description of the problem, if there is
+ * one.
  */
 async function problemOf(cluster: ChaosCluster, web: WebLoad, node: string): Promise<string | undefined> {
   const network = cluster.shellOf(node);

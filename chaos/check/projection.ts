@@ -85,8 +85,8 @@ export class Projection {
   }
 
   /**
-   * Converts the revision of a key in a comparison. Such revisions touched keys of the load, so the conversion keeps
-   * their order and equality.
+   * Converts the revision of a key in a comparison. That revision changed a key of the load, so the conversion does not
+   * change the comparison's result.
    */
   #compare(compare: Compare): Compare {
     const isRevision = compare.target === 'mod' || compare.target === 'create';

@@ -12,7 +12,8 @@ export interface Facts {
 }
 
 /**
- * True if the user has chosen the time of a fault that loses no data. Together, such faults may take down the majority.
+ * True if the fault has a fixed start time (`at`) and cannot damage data. Such faults are allowed to take down a
+ * majority of the replicas.
  */
 export const isTimedAndHarmless = ({ entry, fault }: PlannedFault): boolean =>
   entry.atMs !== undefined && faultKindOf(fault).needs?.includes('own-cluster') !== true;

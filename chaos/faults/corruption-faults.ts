@@ -26,7 +26,7 @@ import { partition } from './network-faults.ts';
 
 /** The maximum time until a damaged member refuses to start. */
 const refusalMs = 30_000;
-/** A member that still runs this long after its start has shown that it does not need the damaged file. */
+/** If a member still runs this long after its start, we conclude that it does not need the damaged file. */
 const acceptanceMs = 2000;
 /** The maximum time for the writes that make a member lag, and for its snapshot to arrive. */
 const lagMs = 15_000;

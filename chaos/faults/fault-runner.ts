@@ -17,7 +17,7 @@ export interface FaultRunnerOptions extends Pick<InjectionContext, 'load' | 'web
   readonly afterFault?: (record: FaultRecord) => Promise<void>;
 }
 
-/** The maximum time that replicas get to recover before the next fault, and that a fault waits for its target. */
+/** How long the next fault waits at most: first for the replicas to recover, and then for a target. */
 const recoveryMs = 20_000;
 const attemptsMax = 3;
 const againMs = 2000;

@@ -13,7 +13,7 @@ import { changeVersion, cutReplicaPower, jumpClock, kill, pause, replace, stop }
  * - `own-cluster`: chaos has started the cluster itself, with proxies between the replicas and with fault points, and
  *   may damage its data
  * - `loop-disks`: the replicas' folders are on loop devices
- * - `movable-folders`: they are not, because a new member moves the old folder aside
+ * - `movable-folders`: the replicas' folders are not on loop devices, so that a new member can move one aside
  * - `other-version`: `--mix-with`
  * - `containers`: pods are not simulated
  */

@@ -83,7 +83,7 @@ export class WatchLoadClient {
     return `watch ${id} at ${member} is silent: it came to revision ${came()} only, of ${revision}`;
   }
 
-  /** Opens a watch for some time. Resolves with the watch if it breaks early. */
+  /** Keeps a watch open for `forMs`. Resolves with the watch if it breaks earlier, otherwise with undefined. */
   async #watch(request: WatchRequest, forMs: number, resumes: number | undefined): Promise<Watch | undefined> {
     const { recorder } = this.#context;
     const connection = this.#connections[this.#at]!;

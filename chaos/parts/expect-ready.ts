@@ -55,7 +55,7 @@ async function warningsAbout({ client }: Run, namespace: string, all: readonly P
   return [...new Map(latest).values()].slice(-statesMax);
 }
 
-/** Returns the selector of the expected pods, and their number. */
+/** Returns the label selector of the expected pods, and how many of them must be ready. */
 async function podsOf({ client }: Run, { ready, namespace, atLeast }: Omit<ReadyExpectation, 'place' | 'withinMs'>) {
   const [, kind, name = ''] = workloadPattern.exec(ready) ?? [];
   if (kind === undefined) return { labelSelector: ready, wanted: atLeast ?? 1 };

@@ -72,7 +72,7 @@ export interface FaultSummary {
   readonly fault: string;
   readonly count: number;
   readonly leaderHits: number;
-  /** the median, over the faults, of the longest gap between writes that began during a fault or shortly after it */
+  /** for each fault of this kind, take the longest gap between writes that it caused; this is their median */
   readonly medianMs: number;
   readonly longestMs: number;
 }

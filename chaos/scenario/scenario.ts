@@ -54,7 +54,7 @@ export interface Scenario {
 export interface ClusterCapabilities {
   readonly replicas: readonly string[];
   readonly nodes: readonly string[];
-  /** the needs that the cluster does not meet, each with a phrase that follows "needs" in the error message */
+  /** each need that the cluster does not meet, with the text that completes the error message "FAULT needs …" */
   readonly lacks: Readonly<Partial<Record<Need, string>>>;
 }
 

@@ -73,7 +73,7 @@ export interface Difference {
   readonly text: string;
   /** true if the difference is permanent, so that waiting longer would not help */
   readonly isFinal: boolean;
-  /** true if the run has made less progress than the reference. A late timer in the reference cannot explain that */
+  /** true if the run never created an object that the reference has; a late timer of the operator cannot be why */
   readonly isBehind?: boolean;
 }
 

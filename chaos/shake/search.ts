@@ -69,7 +69,7 @@ export class Search {
   /** by symptom */
   readonly #findings = new Map<string, ShakeFinding & { plans: string[] }>();
   readonly #outcomes = new Map<Plan, Omit<ShakePlan, 'id' | 'text'>>();
-  /** by step: a clean run that waits there for late changes */
+  /** for each step, a run without faults that stops after that step and waits for late changes */
   readonly #observations = new Map<number, Promise<void>>();
   /** for each symptom, the repetitions of its suspect plans, which run one after the other */
   readonly #repetitions = new Map<string, Promise<void>>();

@@ -125,7 +125,7 @@ function answersTextOf(folder: string, name: string): string | undefined {
 }
 
 /**
- * Reads a folder of steps. The setup is what comes before the first of them:
+ * Reads a folder of steps, and splits off the setup, the objects that exist before the operator starts:
  *
  *     rbac.yaml, 00-install/    without a number or with 0: setup, except for custom resources
  *     01-apply.yaml             its definitions, namespaces and RBAC are setup; the rest is step 1

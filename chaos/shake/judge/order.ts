@@ -5,7 +5,7 @@ import type { Plan } from './plans.ts';
 /** A turn is one run that tries several plans of the same fault type. It may still be in progress. */
 export interface Turn {
   readonly plans: readonly Plan[];
-  /** the plan that has shown a symptom, and whether no earlier plan has shown that symptom */
+  /** the plan that led to a wrong state; `isNew` if no earlier plan has shown the same symptom */
   readonly suspect?: { readonly plan: Plan; readonly isNew: boolean };
 }
 
@@ -45,8 +45,9 @@ function dueOf(type: Fault['type'], turns: readonly Turn[]): number {
 }
 
 /**
- * Returns a plan's rank, adjusted for the symptoms found at its subject. If a fault of the same type found one, the
- * plan runs later, because it would likely repeat the symptom. If only other types found one, it runs sooner.
+ * Returns a plan's rank, adjusted for the symptoms of earlier plans with the same target (`subject`). If one had the
+ * same fault type, this plan runs later, because it would likely repeat the symptom. If all had other types, it runs
+ * sooner.
  */
 function rankOf({ rank, subject, fault }: Plan, turns: readonly Turn[]): number {
   const suspects = turns.flatMap(({ suspect }) => (suspect?.plan.subject === subject ? [suspect.plan] : []));

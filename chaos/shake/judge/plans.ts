@@ -77,7 +77,8 @@ const turnsOf = (run: Run, step: number, { kind }: Watched): number | undefined 
 function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
   const changed = run.watched.filter((watched) => turnsOf(run, step, watched) !== undefined);
   return changed.flatMap(({ resource, kind }): Plan[] => {
-    // lag from the start only if the step has objects of another kind. Otherwise the operator would just wait
+    // Lag from the step's start only if the step also has objects of another kind. Otherwise the operator would never
+    // see the step, so the lag begins at its first write.
     const isFromStart = objects.some((object) => object.kind !== kind);
     const text = `after its cache of the kind ${kind} lags behind`;
     const plan = { id: `stale:${step}:${resource}`, text, rank: 0, subject: kind };
@@ -89,7 +90,8 @@ function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
 
 /**
  * Ranks a restart whose cache shows the state at `moment`. Old state is dangerous if it makes the operator delete an
- * object that is needed now. So the best moments lie in a step with such a deletion, or at the end of the step before.
+ * object that is needed now. So the best moments lie in a step in which the operator deleted such an object, or just
+ * before that step.
  * Restarts after later steps run sooner, because more objects can be lost.
  */
 function oldStateRank(run: Run, step: number, moment: PastState, of: Watched | undefined, naming: Naming): number {

@@ -15,7 +15,8 @@ export interface Reference {
   /** for each step, the states in which clean runs have ended it */
   readonly states: readonly (readonly State[])[];
   /**
-   * the fields that differ between clean runs, keyed by `ID PATH`: only in their `value`, or also in their `presence`
+   * the fields that differ between clean runs, keyed by `ID PATH`. 'value': every run has the field; 'presence': some
+   * runs lack it
    */
   readonly chance: ReadonlyMap<string, 'value' | 'presence'>;
   /** the creations, deletions and Secret changes of each clean run */

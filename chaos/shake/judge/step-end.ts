@@ -1,4 +1,7 @@
-/** Decides when a step is over. All times are quiet times, as `QuietTimer` counts them. */
+/**
+ * Decides when a step is over. All times are "quiet times": how long the operator and the cluster have been idle, as
+ * `QuietTimer` counts it. The reference is the result of the runs without faults.
+ */
 
 export interface Timing {
   /** the quiet time that ends a step of the reference, and a step whose state is wrong */

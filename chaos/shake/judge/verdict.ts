@@ -14,8 +14,8 @@ export function firstVerdicts(faults: readonly Fault[], run: Pick<Run, 'injected
     // a fault that was not reached stays undecided if an earlier fault may have prevented its write
     if (mismatch === undefined) return injected.includes(index) || index < earliest ? withoutMismatch : 'undecided';
     if (index === latest) return 'suspect';
-    // an earlier fault stays undecided, because its damage may show late, unless a restart cleared the operator's
-    // memory
+    // An earlier fault may have done damage that shows only now, so it stays undecided. 'old-state' is the exception:
+    // the next such fault restarted the operator, which cleared its memory.
     return type === 'old-state' && index < latest ? withoutMismatch : 'undecided';
   });
 }

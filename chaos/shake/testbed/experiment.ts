@@ -234,7 +234,8 @@ export class Experiment {
       ['', metadata.namespace ?? 'default'].some((namespace) =>
         history.named(metadata.name, namespace).some(([, object]) => object.kind === kind),
       );
-    // a user waits until a deleted object is gone, as `kubectl delete` does. So end a fault that blocks this step
+    // End a lasting fault first if an object that the last step deleted still exists, or if one that this step patches
+    // or deletes is missing. A user would wait for that too.
     const isHeldUp = this.#deleted.some(exists) || (step.action !== 'apply' && !step.objects.every(exists));
     if (isHeldUp && this.#injector.isLasting) await this.#endFault();
     this.#deleted = step.action === 'delete' ? step.objects : [];

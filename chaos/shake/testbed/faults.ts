@@ -147,7 +147,7 @@ export class Injector {
     return (await send()).answer;
   }
 
-  /** Returns the next fault, which becomes the current one, if its time has come. */
+  /** If the next fault is due at this point of `step`, makes it the current one and returns it. */
   #advance(step: number, isAfterStep: boolean): Fault | undefined {
     const next = this.#faults[this.#index + 1];
     if (next?.step !== step || isAfterStep !== (next.type === 'old-state')) return undefined;

@@ -60,7 +60,7 @@ export class Testbed {
   /** the operator's own files */
   readonly #folder: string;
   readonly #clusterPids = descendantsOf(process.pid);
-  /** lines of a revision and a message, which `kuorum replay --history` shows */
+  /** lines of the form `REVISION MESSAGE`, which `kuorum replay --history` shows */
   #marks: string[] = [];
   #prepared: Snapshot | undefined;
 
