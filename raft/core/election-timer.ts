@@ -7,8 +7,8 @@ const earlyAttemptsMax = 8;
 /** The number of quick retries if the campaign after an election timeout fails. */
 const retriesAfterTimeout = 3;
 /**
- * The number of steps between the early campaigns of two members, so that the first collects its pre-votes
- * before the second starts.
+ * Members start early campaigns this many steps apart, in the order of their ids (their "rank"). So each can collect
+ * its pre-votes before the next one starts.
  */
 const stepsPerRank = 3;
 /** The delay between retries doubles at most this many times. */

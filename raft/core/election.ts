@@ -141,7 +141,8 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
 }
 
 /**
- * Two members that ask for pre-votes at the same time would split the vote, so the one with the higher id withdraws.
+ * Postpones our early campaign after we granted `other` a pre-vote. If we are asking for pre-votes too, the vote could
+ * split, so the member with the higher id withdraws.
  */
 function yieldTo(raft: Raft, other: NodeId): void {
   raft.timer.yieldEarly();

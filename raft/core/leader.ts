@@ -107,9 +107,9 @@ export function tickLeader(raft: Raft): void {
 }
 
 /**
- * Counts a tick for each follower that lacks entries. Returns true if the starved followers form a quorum, so that they
- * could elect a leader by themselves. A follower is starved if it answers heartbeats but receives no appends. A
- * follower with a slow disk does receive appends, so it does not count.
+ * Counts a tick for each follower that lacks entries. A follower is "starved" if it has long answered heartbeats but
+ * received no appends. One with a slow disk does receive appends, so it is not starved. Returns true if the starved
+ * followers form a quorum, so that they could elect a leader by themselves.
  */
 function starvesQuorum({ id: own, tracker, log, stalls }: Raft): boolean {
   const isStarved = (peer: Progress | undefined): boolean => (peer?.starvedTicks ?? 0) >= stalls.starvedTicksMax;
@@ -137,8 +137,8 @@ function hasHeardQuorum({ id: own, tracker }: Raft): boolean {
 }
 
 /**
- * Lets an idle leader send its heartbeat and check its quorum early. The check runs only if a quorum has responded, so
- * this call never makes the leader step down sooner than its ticks would.
+ * Lets an idle leader send its heartbeat and check its quorum early. The check runs only if it will pass, so this call
+ * never makes the leader step down.
  */
 export function maybeHeartbeatEarly(raft: Raft): void {
   const { heartbeatTicks } = raft.config;

@@ -33,7 +33,7 @@ export class Raft {
   gotAppend = false;
 
   /**
-   * On a leader: reads that wait for a round of heartbeats, and (below) reads that wait for the leader's first commit.
+   * On a leader: `reads` wait for a round of heartbeats, and `readsBeforeFirstCommit` for the term's first commit.
    */
   reads = new ReadOnly();
   readsBeforeFirstCommit: Message[] = [];
@@ -100,7 +100,7 @@ export class Raft {
     return this.config.checkQuorum && this.leader !== '' && this.timer.withinLease;
   }
 
-  /** Our position among the voters that can replace a lost leader. */
+  /** Our position among the voters sorted by id, not counting a leader whose connection closed. */
   #rank(): number {
     const candidates = [...this.tracker.voters()].filter((id) => id !== this.closedLeader);
     return Math.max(0, candidates.sort().indexOf(this.id));

@@ -207,8 +207,8 @@ export class RawNode implements RawNodeApi {
       softState: softStateChanged ? softState : undefined,
       hardState: sameHardState(hardState, before) ? undefined : hardState,
       // A change of only the commit index needs no fsync, because a restarted member learns the index again. The commit
-      // of a configuration change needs one, because all other members that know of it may have been removed before the
-      // restart.
+      // of a configuration change does need one: by the time we restart, all members that could tell us of it may have
+      // been removed.
       mustSync:
         entries.length > 0 ||
         snapshot !== undefined ||

@@ -97,11 +97,11 @@ export interface Message {
   readonly commitTerm?: Term;
   /** a refusal; in `heartbeat-resp`: no append has arrived since the last heartbeat */
   readonly reject?: boolean;
-  /** `app-resp` with `reject`: the follower's hint where logs may agree (with its term in `logTerm`) */
+  /** `app-resp` with `reject`: the last index at which the logs may agree; `logTerm` is the follower's term there */
   readonly rejectHint?: LogIndex;
   /**
    * `read-index` and its response: the request's identity; `heartbeat` and its response: the leader's round for reads.
-   * `vote`: the human-readable reason; a leadership transfer overrides leases. `transfer-leader`: target and reason,
+   * `vote`: the reason; 'leadership transfer' makes voters ignore leases. `transfer-leader`: target and reason,
    * with a space between; `timeout-now`: the reason.
    */
   readonly context?: string;

@@ -35,7 +35,7 @@ export class Applier {
   #lastGiven: LogIndex;
   #busy: Promise<void> | undefined;
   #stopped = false;
-  /** configurations with the index of their first entry, oldest first */
+  /** each configuration with the index at which it takes effect, oldest first */
   #configurations: { index: LogIndex; confState: ConfState }[];
 
   constructor(host: ApplierHost, applied: LogIndex, confState: ConfState) {

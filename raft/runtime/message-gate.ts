@@ -3,7 +3,7 @@ import type { LogIndex, Message, RawNodeApi } from '../core/types.ts';
 import type { LogWindow } from './log/log-window.ts';
 import type { StateMachine } from './types.ts';
 
-/** the limit of unapplied entries in memory */
+/** once the log in memory has this size, we accept entries only while at least half of it is applied */
 const unappliedBytesMax = 256 * 1024 * 1024;
 
 export interface MessageGateHost {

@@ -25,11 +25,11 @@ const limits = {
 } as const;
 
 /**
- * The interval of an idle group's heartbeats, as a share of the election timeout, if `idleHeartbeatMs` returns
- * undefined.
+ * The interval of an idle group's heartbeats, as a share of the election timeout. It applies only if the timeout is too
+ * short to align heartbeats with the process's other periodic work (see `idleHeartbeatMs`).
  */
 const restingShare = 1 / 3;
-/** How many ticks the shared wake-up (see ticker.ts) may be late before the leader's own timer sends the heartbeat. */
+/** An idle leader sends heartbeats at the process's periodic wake-up. If that is this many ticks late, a tick does. */
 const beatSpareTicks = 2;
 
 /** Replacements for the clock, disk, network and other parts, for tests, simulation and fault injection. */

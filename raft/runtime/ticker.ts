@@ -3,10 +3,9 @@ import type { Clock } from '../../base/clock.ts';
 /** Ticks per heartbeat: enough for random election timeouts to differ, and for early campaigns to start soon. */
 export const ticksPerHeartbeat = 4;
 /**
- * The longest time that the timer sleeps (called a "rest"), as a fraction of `pauseMs`. We notice that the process was
- * paused only because the timer fires late. A pause that goes unnoticed adds at most one rest and one heartbeat
- * interval to a follower's election timer. Even with the time since the last heartbeat, that is less than an election
- * timeout.
+ * The longest time that the timer sleeps (called a "rest"), as a fraction of `pauseMs`. A late timer is our only sign
+ * that the process was paused, so we miss a pause during a rest. Such a pause advances a follower's election timer by
+ * at most one rest and one heartbeat interval, which is too little to start an election.
  */
 const restShareMax = 1 / 2;
 

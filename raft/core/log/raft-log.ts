@@ -131,8 +131,8 @@ export class RaftLog {
   }
 
   /**
-   * Returns the last index at or before `index` whose term is at most `term`. Two logs may still agree at that index;
-   * see `handleRejection` in leader.ts.
+   * Returns the last index at or before `index` whose term is at most `term`. That is the last place where our log can
+   * match a peer whose entry at `index` has `term`; see `handleRejection` in leader.ts.
    */
   findConflictByTerm(index: LogIndex, term: Term): { index: LogIndex; term: Term } {
     let at = Math.min(index, this.lastIndex);

@@ -53,7 +53,7 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // After a snapshot the follower is known to hold at least what the snapshot holds.
+    // After a snapshot, the follower has all entries up to the snapshot's index.
     const next = this.state === 'snapshot' ? Math.max(this.match, this.pendingSnapshot) + 1 : this.match + 1;
     this.#become('probe');
     this.next = next;

@@ -5,17 +5,17 @@ type Host = Pick<LeadershipHost, 'raw' | 'wal' | 'clock' | 'log' | 'options'>;
 
 /**
  * If we handed leadership to a member and got it back, that member may have a worse problem, such as a link
- * that loses large packets. For this many election timeouts, we choose that member again only after our disk has been
- * stuck for `stuckTimeoutsForSameSuccessor` election timeouts.
+ * that loses large packets. We remember the member for this many election timeouts. Meanwhile our disk must be stuck
+ * for longer (`stuckTimeoutsForSameSuccessor`) before we choose it again.
  */
 const rememberedTimeouts = 60;
 const stuckTimeoutsForSameSuccessor = 4;
 
 /**
  * A leader with a stuck disk can still commit through the other members' disks, but it applies only entries that
- * are on its own disk, so its clients wait. After an election timeout it hands over leadership, provided that a
- * majority has had more entries on disk than the leader for half of that time. If every majority includes a slow
- * disk, a new leader would not help.
+ * are on its own disk, so its clients wait. After an election timeout it hands over leadership, but only if a
+ * majority's disks have been ahead of its own for half a timeout. If every majority includes a slow disk, a new leader
+ * would not help.
  */
 export class DiskWatch {
   readonly #host: Host;

@@ -10,7 +10,7 @@ import type { Wal } from '../wal/wal.ts';
 const logBytesMax = 64 * 1024 * 1024;
 /** the memory limit while a follower receives a snapshot and will need the entries after it */
 const neededBytesMax = 512 * 1024 * 1024;
-/** Followers rarely lag by more than this period, so entries expire after one to two periods. */
+/** Entries expire after one to two of these periods, because followers rarely lag by more than one. */
 const freshMs = 20_000;
 /**
  * The log keeps its newest entries up to this size, even if they have expired. It drops expired entries only once it is
@@ -36,7 +36,8 @@ export interface CutterParts {
  *     logStart ... mark ......... durable .. applied ... last
  *              \___ kept for slow followers ___/
  *
- * It first makes the new mark durable, then deletes the entries up to the mark's `logStart` from memory and disk.
+ * A mark is a log record that says up to which entry the state machine is durable, and where the log starts. We sync
+ * the new mark first, then delete the entries up to its `logStart` from memory and disk.
  */
 export class LogCutter {
   readonly #wal: Wal;

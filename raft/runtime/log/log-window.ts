@@ -71,7 +71,7 @@ export class LogWindow implements LogStorage {
     this.#bytes = this.#bytesOf(this.firstIndex(), this.lastIndex() + 1);
   }
 
-  /** The index between `low` and `high` up to which to cut, so that at most `bytesMax` remain. */
+  /** Returns the index up to which to cut so that at most `bytesMax` remain, clamped to [low, high]. */
   cutKeeping(bytesMax: number, low: LogIndex, high: LogIndex): LogIndex {
     let cut = this.lastIndex();
     for (let bytes = 0; cut > low; cut--) {

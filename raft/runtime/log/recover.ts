@@ -37,8 +37,8 @@ function bootAt(at: 0 | 1, confState: ConfState): { mark: SnapshotMark; hardStat
 }
 
 /**
- * Opens log and snapshots and brings the state machine at least to the log's mark. The machine's own durable state may
- * be newer than the mark. The entries after that state are applied later, from the log.
+ * Opens log and snapshots, and brings the state machine at least to the log's last snapshot mark. The machine's own
+ * durable state may be newer than the mark. The entries after that state are applied later, from the log.
  */
 export async function recover(
   options: RaftNodeOptions,

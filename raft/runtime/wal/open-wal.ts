@@ -170,9 +170,9 @@ async function reopen(
 }
 
 /**
- * Makes the log durable before we rely on it, because after a crash parts may exist only in the page cache. We rewrite
- * the end of the log unless a later record proves that it was synced: after a failed fsync, the kernel considers the
- * pages clean, and another fsync would succeed without writing them. The directory is synced for the same reason.
+ * Makes the log durable before we rely on it, because after a crash parts may exist only in the page cache. Syncing is
+ * not enough: after a failed fsync, the kernel considers the pages clean and never writes them. So we first rewrite
+ * `unsynced`, the tail that is not known to be synced. We sync the directory too, for a newly created segment.
  */
 async function makeDurable(
   disk: Disk,

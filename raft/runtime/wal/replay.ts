@@ -28,8 +28,8 @@ export class WalReplay {
   #base: LogIndex;
 
   /**
-   * `firstIndex` is the first index of the oldest segment. Earlier entries were compacted, and a mark in
-   * the log must confirm that
+   * `firstIndex` is the first index of the oldest segment. Earlier entries were compacted; `finish` checks that the
+   * log's last mark agrees
    */
   constructor(expected: WalMetadata, firstIndex: LogIndex) {
     this.#expected = expected;

@@ -38,7 +38,7 @@ interface Queued {
   readonly done: () => void;
 }
 
-/** The state at the head of each new segment, so that older segments can be deleted. */
+/** The state that each new segment repeats at its start, so that older segments can be deleted. */
 export interface WalHead {
   readonly metadata: WalMetadata;
   mark: SnapshotMark;
