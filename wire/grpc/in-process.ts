@@ -6,7 +6,7 @@ import type { CallContext, GrpcServer, GrpcServerOptions, Method, ServerStream }
 
 /** A streaming handler must wait after it has sent this much within one turn of the event loop. */
 const turnBytesMax = 256 * 1024;
-/** Receivers need milliseconds to decode a message of this size or larger. */
+/** A message of this size takes milliseconds to decode, so it is delivered in an event loop turn of its own. */
 const largeMessageBytes = 64 * 1024;
 
 /** The caller's identity, which a connection and its certificate would otherwise provide. */
@@ -240,8 +240,8 @@ class InProcessCalls {
 }
 
 /**
- * Gives callers in the server's process access to its methods. Call its `serve` in place of the function passed to the
- * constructor: it starts the same server, and records the methods.
+ * Gives callers in the server's process access to its methods. Start the server through this object's `serve`, which
+ * calls the function passed to the constructor and records the methods.
  */
 export class InProcessPort {
   readonly #serve: (options: GrpcServerOptions) => Promise<GrpcServer>;

@@ -18,7 +18,7 @@ export interface ReceivingStream {
 }
 
 const debugDataBytesMax = 256;
-/** the maximum number of remembered streams that we reset and the peer may still use */
+/** we remember this many streams that we reset, because the peer may still send frames on them */
 const recentResetsMax = 1_000;
 /** answers wait while the socket has more unwritten data than this */
 const socketBytesMax = 1024 * 1024;

@@ -61,9 +61,9 @@ function insert(root: Node, code: number, bits: number, symbol: number): void {
 }
 
 /**
- * Tables to decode four bits at a time: `steps[state * 16 + bits]` has the next state in the upper half and, in the
- * lower, the completed symbol plus one. There is at most one, because codes have at least five bits. -1 means an
- * invalid code.
+ * Tables to decode four bits at a time: `steps[state * 16 + bits]` is the next state × 512, plus the completed symbol +
+ * 1 (or 0 for none). A step completes at most one symbol, because codes have at least five bits. -1 means an invalid
+ * code.
  */
 function decoderTables(): { steps: Int32Array; mayEnd: readonly boolean[] } {
   const states: Node[] = [codeTree()];

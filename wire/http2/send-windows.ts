@@ -120,7 +120,7 @@ export class SendWindows<Stream extends SendingStream> {
     for (const stream of this.#waiting) {
       if (!this.#pump(stream, turnBytes)) continue;
       this.#waiting.delete(stream);
-      this.#waiting.add(stream); // adding it again puts it at the end of this loop
+      this.#waiting.add(stream); // moves it to the end of the set, so this loop visits it again
     }
   }
 

@@ -114,8 +114,8 @@ function typeName(field: protobuf.FieldBase): string {
 }
 
 /**
- * The variable for another message's codec in generated code.
- * It is set on first use, because messages can contain each other.
+ * The name of the variable in which generated code caches the codec of a field's message type.
+ * The variable is set on first use, because messages can contain each other.
  */
 const slotOf = (field: protobuf.FieldBase): string => `$${typeName(field).replaceAll('.', '_')}`;
 const nested = (field: protobuf.FieldBase): string =>

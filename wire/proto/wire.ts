@@ -273,8 +273,7 @@ export class WireWriter {
   }
 
   /**
-   * The largest int64 is decoded as the number 2 ** 63 because of rounding, so that number is
-   * encoded as the largest int64.
+   * Clamps values from 2 ** 63 on to the largest int64, because decoding rounds the largest int64 up to 2 ** 63.
    */
   int64(value: number): void {
     if (value >= 0 && value < two32) this.uint32(value);

@@ -52,7 +52,7 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
   headersSent = false;
   /** true after the trailers or a reset, so that nothing more may be sent */
   closed = false;
-  /** true if the trailers must follow the queued responses */
+  /** true if the handler has finished, but the trailers must wait until the queued responses are sent */
   trailers = false;
   /** the request of a unary call, until the handler runs */
   unaryRequest: Buffer | undefined;

@@ -17,8 +17,8 @@ import type { PlainHead } from './plain-http.ts';
 /** The maximum size of incomplete messages in all calls of a connection. */
 const assemblingBytesMax = 64 * 1024 * 1024;
 /**
- * The maximum size of the responses queued for a client. Above that, new calls are refused, unless the client is still
- * reading, as it is during a large range response.
+ * The maximum size of the responses queued for a client. Above that, we refuse new calls if the client has stopped
+ * reading. A client that reads, say, a large range response may go up to the hard limit.
  */
 const queuedBytesMax = 32 * 1024 * 1024;
 const queuedBytesHardMax = 1024 * 1024 * 1024;
@@ -90,7 +90,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     if (queuedBytes === 0 || wentOutBytes !== this.#wentOutBytes) this.#idleChecks = 0;
     else this.#idleChecks++;
     this.#wentOutBytes = wentOutBytes;
-    // check at a steady pace whether the client reads the queued responses
+    // while responses are queued, ask for the next check as soon as the timer allows, to see if the client reads them
     let nextMs = queuedBytes > 0 ? nowMs : Infinity;
     for (const call of this.#calls.values()) {
       if (call.deadlineMs > nowMs) {

@@ -19,7 +19,7 @@ export class ClientCall extends SendingStream implements ServedStream, Receiving
   /** true once END_STREAM has been written */
   requestsEnded = false;
   owedBytes = 0;
-  /** False, because the server ends a call and its stream together. */
+  /** Always false: when the server finishes sending, the whole call ends, so the stream is never half-closed. */
   readonly halfClosed = false;
 
   constructor(id: number, listener: CallListener, deadlineMs: number, sendWindow: number) {

@@ -32,7 +32,7 @@ export class ResponseBlocks {
   }
 
   okTrailers(usesTable: boolean): Buffer {
-    // The table holds content-type first and grpc-status second, so their indexes are known.
+    // Add grpc-status to the table only after content-type, because the constant indexes above assume that order.
     if (!usesTable || !this.#headersKnown) return literalTrailers;
     if (this.#trailersKnown) return laterTrailers;
     this.#trailersKnown = true;
