@@ -178,7 +178,7 @@ function whyRefused(socket: TLSSocket, tls: NonNullable<GrpcServerOptions['tls']
   const certificate = socket.getPeerCertificate();
   if (certificate.subject === undefined) return 'the client shows no certificate';
   // `authorizationError` is typed as an Error, but it is really the error's code
-  if (!socket.authorized) return `the client's certificate does not do: ${String(socket.authorizationError)}`;
+  if (!socket.authorized) return `the client's certificate is invalid: ${String(socket.authorizationError)}`;
   return tls.refuses?.(certificate);
 }
 

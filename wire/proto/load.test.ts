@@ -36,6 +36,7 @@ const cases: Record<string, Record<string, unknown>> = {
   'wide integers at a byte boundary': { big: 2n ** 32n, number: 2 ** 32, ubig: 2n ** 35n - 1n, sbig: 64n },
   lists: { packed: [1, -1, 0x7fffffff], texts: ['', 'b'], inners: [{ name: 'n', id: 1n }, {}] },
   maps: { labels: { a: 'b', '': 'c' }, nested: { x: { name: 'y', id: 3n } }, counts: { 4: 5n } },
+  'a byte order mark': { text: '\uFEFFroot' },
   presence: { left: '', maybe: 0, inner: {} },
 };
 

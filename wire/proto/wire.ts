@@ -11,7 +11,7 @@ const two32 = 4294967296;
 const halves = new DataView(new ArrayBuffer(8));
 /** up to this size, a loop copies bytes faster than a call to `set` */
 const loopBytesMax = 96;
-const decoder = new TextDecoder();
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 const encoder = new TextEncoder();
 
 export class WireError extends Error {

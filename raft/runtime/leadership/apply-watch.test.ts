@@ -26,7 +26,7 @@ void t.test('a leader hands over if its state machine hangs for some election ti
   }
   t.strictSame(handed, [], 'a slow state machine does not count as stuck');
   pass(2000);
-  t.match(handed, [/^b: the state machine has taken nothing for 5\d{3} ms$/]);
+  t.match(handed, [/^b: the state machine has applied no entry for 5\d{3} ms$/]);
   pass(4000);
   t.equal(handed.length, 1);
   pass(2000);

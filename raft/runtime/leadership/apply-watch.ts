@@ -36,6 +36,6 @@ export class ApplyWatch {
     const isStuck = isHeldUp && applied === this.#applied;
     this.#applied = applied;
     const to = isStuck ? raw.bestSuccessor() : '';
-    if (to !== '') this.#handOver(to, `the state machine has taken nothing for ${Math.round(stuckMs)} ms`);
+    if (to !== '') this.#handOver(to, `the state machine has applied no entry for ${Math.round(stuckMs)} ms`);
   }
 }

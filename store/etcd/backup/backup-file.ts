@@ -68,7 +68,7 @@ export class BackupFile {
     const { size } = statSync(file);
     if (!hasHash(size) && needsHash && checkHash) {
       throw new BackupError(
-        `${file} has no SHA-256 at its end (${size} bytes): it was cut off, or copied from a data directory; ` +
+        `${file} has no SHA-256 at its end (${size} bytes): it is compressed, was cut off, or was copied from a data directory; ` +
           'if it was copied, say so with --skip-hash-check',
       );
     }

@@ -66,7 +66,7 @@ export async function readSurvivor(dataDir: string, log: Log): Promise<Survivor>
   const { mark, entries, hardState, lastIndex, confState } = offline;
   if (state.appliedIndex < mark.index && mark.kind !== 'boot') {
     const where = `the store holds entries up to ${state.appliedIndex}, the log begins behind ${mark.index}`;
-    throw new Error(`${dataDir} was stopped while it took a snapshot in (${where}): start it once, or use another`);
+    throw new Error(`${dataDir} was stopped while it restored a snapshot (${where}): start it once, or use another`);
   }
   const commit = Math.min(Math.max(hardState.commit, state.appliedIndex), lastIndex);
   for (const entry of entries) if (entry.index <= commit) applyEntry(state, entry);

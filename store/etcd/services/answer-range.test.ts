@@ -32,4 +32,9 @@ void t.test('a long range response that is built in slices is complete and consi
   t.strictSame(namesOf(some), names.toSpliced(1, 1).slice(0, 7000));
   t.match(some, { count: keys - 1, more: true, header: { revision: keys / opsMax + 2 } });
   t.ok(some.kvs.every(({ value }) => value.length === 0));
+
+  // a negative revision also means the current one
+  const lastKey = bytes(names.at(-1)!);
+  const [current] = await Promise.all([list({ revision: -1 }), client.call('KV/Put', { key: lastKey })]);
+  t.ok(current.kvs.every(({ modRevision }) => modRevision <= current.header!.revision));
 });

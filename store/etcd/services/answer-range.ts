@@ -28,7 +28,7 @@ function isSliceable(r: RangeRequest): boolean {
 export function answerRange(context: MemberContext, request: RangeRequest): object | Promise<object> {
   const { mvcc } = context.machine.state;
   if (!isSliceable(request)) return withHeader(context, mvcc.range(request));
-  const revision = request.revision || mvcc.revision;
+  const revision = request.revision > 0 ? request.revision : mvcc.revision;
   const slices = chunksOf(context, request, revision, { firstKeys: firstSliceKeys, wantedBytes: sliceBytes });
   const { result, isLast } = slices.next().value!;
   return isLast ? withHeader(context, result) : inSlices(context, request, revision, result, slices);
