@@ -166,7 +166,7 @@ class CandidateIndex {
     return ends;
   }
 
-  /** Returns the lease that ended in this revision although it cannot have expired yet. */
+  /** Returns the lease whose keys this revision deletes. If nothing explains the revision, that lease ended early. */
   earlyEnd(timeline: Timeline, revision: number): LeaseName | undefined {
     return this.#leaseEnds(timeline, revision)[0]?.lease;
   }

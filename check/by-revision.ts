@@ -73,8 +73,8 @@ export class ByRevision {
   check(operations: readonly Operation[], leases: LeaseTimes): Claims {
     const seen = seenAt(this.#timeline, this.#placed);
     const isRevoke = ({ operation }: Placed): boolean => operation.request.kind === 'lease-revoke';
-    // a revocation's response does not say whether it deleted keys. So check revocations last: a revocation has created
-    // its revision only if no other operation did
+    // a revocation's response does not say whether it deleted keys. So check revocations last: a revocation counts as
+    // the writer of its revision only if no other operation has claimed that revision
     const placed = [
       ...this.#placed.filter((one) => !isRevoke(one)).map((one) => this.#checkPosition(one, one.writes)),
       ...this.#placed.filter(isRevoke).map((one) => this.#checkPosition(one, this.#revoked(one, seen))),

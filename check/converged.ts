@@ -5,7 +5,7 @@ import type { Findings } from './report.ts';
 export interface LivenessLimits {
   /** The maximum time from the end of the last fault to the first answered write after it, in units of Time. */
   readonly recoveryMax: number;
-  /** The maximum time for an answer, once `recoveryMax` has passed after the faults. Not checked if absent. */
+  /** The maximum latency of operations that begin at least `recoveryMax` after the last fault. Unchecked if absent. */
   readonly answerMax?: number;
 }
 

@@ -132,7 +132,8 @@ function withoutEvents(
 }
 
 /**
- * The etcd store as a model for the linearizability search. It also knows the true revisions, where they are recorded.
+ * The etcd store as a model for the linearizability search. If the history has `revisions`, each write must also
+ * produce the events recorded there.
  */
 export class EtcdModel implements Model<EtcdState, ModelOperation> {
   readonly #initial: EtcdState;

@@ -285,8 +285,8 @@ export interface LockTaken {
   readonly name: string;
   readonly key: Key;
   /**
-   * the revision of the response, or a later one. If it is a later one, the key may already be gone, so `created`
-   * identifies the key
+   * the revision of the response, or a later one. At a later revision the key may already be deleted, so the check
+   * then needs `created`
    */
   readonly revision: number;
   /** the key's create revision */

@@ -95,8 +95,8 @@ function fill(timeline: Timeline, history: History, findings: Findings): boolean
 }
 
 /**
- * Returns the highest revision in any watch response. If an unanswered write created it, no operation's response has
- * it.
+ * Returns the highest revision in any watch response. It can be higher than the revision of every operation's response,
+ * because watches also see unanswered writes.
  */
 const highestWatchedRevision = ({ watches = [] }: History): number =>
   watches.flatMap(({ responses }) => responses).reduce((high, { revision }) => Math.max(high, revision), 0);

@@ -90,7 +90,7 @@ function keptAlive(
   return `lease ${lease} ended in revision ${end.revision}, before the time that it was kept alive for was over`;
 }
 
-/** Returns a key that the lease holds at that revision. */
+/** Describes one key that is attached to `lease` at `revision`; undefined if there is none. */
 function keysOf(timeline: Timeline, lease: LeaseName, revision: number): string | undefined {
   if (revision > timeline.last) return undefined;
   const kv = timeline.list('\0', '\0', revision).find((found) => found.lease === lease);

@@ -26,8 +26,8 @@ export interface Model<S, O> {
   /** Returns an integer below 2^52, which is equal for equal states and almost always different for others. */
   hash(state: S): number;
   /**
-   * Returns the position that the state has right after the operation (see `at`), if the outcome reveals it. Positions
-   * never decrease, so the search prunes a state whose position is past that of a remaining operation.
+   * A position is a number that never decreases, such as etcd's revision; `at` returns that of a state. Returns the
+   * position right after `op`, if its outcome reveals it. The search prunes states that are past a remaining operation.
    */
   position?(op: O): number | undefined;
   at?(state: S): number;
@@ -82,7 +82,7 @@ const modulus = 2 ** 52;
 const plus = (a: number, b: number): number => (a + b >= modulus ? a + b - modulus : a + b);
 const minus = (a: number, b: number): number => (a >= b ? a - b : a - b + modulus);
 
-/** Yields a number for each operation. The sum identifies the set of linearized operations. */
+/** Yields a pseudo-random hash for each operation. The sum of these hashes identifies a set of operations. */
 function* operationHashes(): Generator<number, never> {
   let seed = 0x9e3779b9;
   const next = (): number => {

@@ -1,7 +1,7 @@
 /**
  * Checks the guarantees of etcd's watches (etcd.io/docs, "KV API guarantees", and the checks of etcd's robustness
- * suite), each under its own name. Two more checks cover what clients rely on: events are `Genuine`, and a compaction
- * cancels a watch only if the watch needs lost history.
+ * suite), each under its own name. We add two checks: every delivered event really happened (`Genuine`), and a
+ * compaction cancels a watch only if the watch needs compacted revisions (`CompactCancel`).
  */
 import { describeEvent, describeKv } from './describe.ts';
 import { sameEvent, sameKv } from './difference.ts';

@@ -210,7 +210,7 @@ export interface ClusterOptions {
   readonly nodes?: number;
   /**
    * the duration of the controllers' and scheduler's Leases.
-   * It is long for tests without a failover, because a busy machine is slow
+   * Tests without a failover can set a long one, so that the Leases do not expire on a busy machine
    */
   readonly lease?: string;
   /** the runtime; default `simulated` */

@@ -18,8 +18,8 @@ export interface LogLine {
 
 export interface LogBatch {
   readonly lines: readonly LogLine[];
-  /** pods and containers that are being read */
+  /** the number of containers whose logs are being read */
   readonly sources: number;
-  /** why some cannot be read */
+  /** an error message for each pod whose log cannot be read */
   readonly failures: readonly string[];
 }

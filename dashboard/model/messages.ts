@@ -1,5 +1,6 @@
 /**
- * The messages between the page and the proxy. One WebSocket of a tab carries all of its exchanges, each with a number.
+ * The messages between the page and the proxy. An exchange is a request with its responses, which share an `id`.
+ * One WebSocket carries all exchanges of a tab.
  */
 import type { ChangeList, ChangesRequest } from '../../diagnosis/model/changes.ts';
 import type { Draft, DraftRequest, ObjectRef } from './drafts.ts';
@@ -29,7 +30,7 @@ export const endedCode = 4410;
 
 /** The first message of the proxy. */
 export interface Welcome {
-  /** admits this tab again after a lost connection */
+  /** the secret with which this tab reconnects after a lost connection */
   readonly key: string;
   readonly cluster: string;
   readonly server: string;

@@ -38,7 +38,7 @@ export interface TableWindow {
   readonly emptyColumns: readonly number[];
   readonly rows: readonly TableRow[];
   readonly from: number;
-  /** all rows so far, and those that match the filter */
+  /** `total` counts the rows received so far, and `matching` those that pass the filter */
   readonly total: number;
   readonly matching: number;
   /** false while more pages arrive */

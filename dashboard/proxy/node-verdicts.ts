@@ -10,7 +10,7 @@ import { refusalText } from '../../diagnosis/model/causes/scheduling-causes.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 import { recordLister } from './record/record-lister.ts';
 
-/** Objects to read in a turn of the event loop. */
+/** The number of pods to read before yielding to the event loop. */
 const sliceObjects = 300;
 const verdictsMax = 200;
 

@@ -45,7 +45,7 @@ async function dial(config: ClientConfig, path: string, signal: AbortSignal): Pr
   });
 }
 
-/** The last message says how the shell ended, as a Status. */
+/** Parses the Status that the error channel sends when the shell exits. Returns its message; undefined on success. */
 function endText(message: string): string | undefined {
   const { status, message: text } = JSON.parse(message) as { status?: string; message?: string };
   return status === 'Success' ? undefined : text;

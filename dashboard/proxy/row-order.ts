@@ -40,7 +40,7 @@ export function arrangeRows(
     return words.every((word) => text.includes(word));
   });
   if (sortBy === undefined) return found.sort((a, b) => compare(nameKeyOf(a), nameKeyOf(b)));
-  // -1 is the column of namespaces
+  // `sortBy` -1 means the Namespace column, which is not among the row's cells
   const cellOf = (row: TableRow): Cell => (sortBy === -1 ? row.namespace : (row.cells[sortBy] ?? ''));
   // cache the sort keys, because most columns repeat a few values
   const keys = new Map<Cell, number | string>();

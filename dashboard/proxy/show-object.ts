@@ -122,7 +122,7 @@ function pastView(others: Others, request: ObjectRequest, atMs: number): ObjectV
 }
 
 /**
- * Watches the EndpointSlices of a Service, which the record leaves out.
+ * Watches the EndpointSlices of a Service.
  * Returns a getter for them, which returns undefined while they are unknown.
  */
 function followSlices(

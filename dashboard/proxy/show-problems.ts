@@ -10,7 +10,7 @@ import type { ReplicaSource } from './show-replicas.ts';
 
 const brokenMax = 20;
 const problemsMax = 200;
-/** The interval of checks without any change, because some problems begin only when a timeout expires. */
+/** Problems are rechecked this often even if nothing changes, because some begin only when a timeout expires. */
 const recheckMs = 5000;
 
 const momentOf = (at: string): number => (at === '' ? Infinity : Date.parse(at));

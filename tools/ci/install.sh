@@ -6,7 +6,7 @@ folder=$(cd "$1" && pwd)
 prefix=$2
 cd "$(dirname "$0")/../.."
 if ! ls "$folder"/kuorum-*.tgz > /dev/null 2>&1; then
-  # npm prints what the build prints, too, so the file's name cannot come from there
+  # the output of `npm pack` includes the build's output, so we find the package by a glob instead of parsing it
   npm pack --loglevel warn --pack-destination "$folder" > /dev/null
 fi
 # without root, the runner's own prefix may not be writable

@@ -11,7 +11,7 @@ const countStep = 60;
 const differencesShown = 3;
 const verbs = { created: 'was created', deleted: 'was deleted', changed: '' } as const;
 
-/** The moment just before a change, to compare with the one after it. */
+/** Returns the time one second before `at`, for the link to the cluster's state before a change. */
 const before = (at: string): string => new Date(Date.parse(at) - 1000).toISOString();
 
 function Entry({ change, withName }: { change: ChangeView; withName: boolean }) {

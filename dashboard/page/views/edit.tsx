@@ -11,7 +11,7 @@ export function EditView({ view }: { view: ObjectView }) {
   const box = useRef<HTMLDivElement>(null);
   const editor = useRef<EditorView>(undefined);
   const reviewed = useSignal<string | undefined>(undefined);
-  // keep the user's text even if the object changes
+  // create the editor only once, so that the user's text stays even if the object changes
   useEffect(() => {
     if (box.current === null) return undefined;
     const label = `YAML of ${view.link?.name ?? ''}. Press Escape and then Tab to leave`;

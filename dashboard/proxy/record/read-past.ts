@@ -78,7 +78,7 @@ async function* eventsOf(request: PastRequest): AsyncGenerator<PastEvent, void, 
       const { message } = event.object as { readonly message?: string };
       const oldest = event.type === 'ERROR' ? Number(tooOld.exec(message ?? '')?.[1]) : 0;
       if (oldest > version && oldest < until) throw new HistoryBeginsLater(oldest);
-      // the store has compacted this part meanwhile
+      // stop at an error, such as a compaction since we began, or at the first event that is newer than the first list
       if (event.type === 'ERROR' || versionOf(event.object) > until) return;
       version = versionOf(event.object);
       wanted.delete(version);
