@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
 # Installs the real programs that tests and benchmarks compare Kuorum with: `npm run peers [-- etcd helm ...]`.
-# `all` installs every program that any of them calls. That takes more than half an hour, so the default leaves out the conformance
-# suite and programs of single tests.
+# `all` installs every program that a test or benchmark uses. That takes more than half an hour, so the default leaves
+# out the conformance suite and programs that only a few tests need.
 #
-# Debian's packages where apt-get is there, Go programs (into $KUORUM_PEERS, by default /opt/kuorum-peers/bin) where go is
-# there. What is there already is left as it is. Nothing of Kuorum needs them: what is missing is skipped, by name.
+# Debian packages need apt-get. Go programs need go, and are put into $KUORUM_PEERS (default /opt/kuorum-peers/bin).
+# Installed programs are kept. Kuorum itself needs none of them: a test is skipped if its program is missing.
 set -euo pipefail
 
 bin=${KUORUM_PEERS:-/opt/kuorum-peers/bin}
 etcd_releases=(3.7.3 3.6.16)
 benchmark_release=3.6.8
 kubernetes_release=${KUBERNETES_RELEASE:-1.37.2}
-# that of Kubernetes' go.mod
+# must match the Ginkgo version in Kubernetes' go.mod
 ginkgo_release=2.32.0
 coredns_release=1.15.0
 cri_tools_release=1.37.0
@@ -34,13 +34,13 @@ install_debian() {
   done
   [ ${#missing[@]} -gt 0 ] || return 0
   say "apt-get install ${missing[*]}"
-  # services that a package would start are not wanted: tests start their own
+  # RUNLEVEL=1 asks packages not to start their services, because tests start their own
   apt-get update -q
   RUNLEVEL=1 DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends "${missing[@]}"
 }
 
-# A program that is a package of a module with `replace` directives cannot be installed by `go install`: a module of our
-# own that requires it can build it. go_build MODULE-FOLDER NAME PACKAGE [LDFLAGS]
+# `go install` refuses modules with `replace` directives, so we build such a program from our own module that requires
+# it. Usage: go_build MODULE-FOLDER NAME PACKAGE [LDFLAGS]
 go_build() {
   local folder=$1 name=$2 package=$3 ldflags=${4:-}
   say "building $name ($package)"
@@ -69,12 +69,12 @@ install_etcd() {
       go_build "$folder" "$program-$line" "$module"
     done
   done
-  # the newest also under its plain name; etcd and etcdctl are those of the system's packages
+  # link plain `etcdutl` to the newest release; plain `etcd` and `etcdctl` come from the system's packages
   [ -e "$bin/etcdutl" ] || ln -s "etcdutl-${etcd_releases[0]%.*}" "$bin/etcdutl"
 }
 
-# Copies a module with tests to $bin/../FOLDER, because they read files beside their packages. Its go.mod loses the
-# folders of its repository, and a module of etcd that is not published. copy_module MODULE FOLDER
+# Copies a module to $bin/../FOLDER, because its tests read files beside their packages. Removes `replace` directives
+# and the unpublished module etcd/cache from its go.mod. Usage: copy_module MODULE FOLDER
 copy_module() {
   local folder=$bin/../$2
   [ -d "$folder" ] && return
@@ -99,7 +99,7 @@ install_etcd_suites() {
   for suite in common e2e robustness; do go_build_test etcd-tests "etcd-$suite.test" "./$suite" -tags e2e; done
 }
 
-# Kubernetes' tests of its etcd storage embed their server. The one function that starts it runs a program instead.
+# Kubernetes' etcd storage tests start an embedded etcd. We patch them to start an external program instead.
 install_storage_suite() {
   local server=$bin/../apiserver-tests/pkg/storage/etcd3/testserver
   copy_module "k8s.io/apiserver@v0.${kubernetes_release#*.}" apiserver-tests
@@ -138,7 +138,7 @@ install_h2spec() {
   GOBIN=$bin nice -n 19 go install github.com/summerwind/h2spec/cmd/h2spec@v2.2.1+incompatible
 }
 
-# critest is a test program of a package. What tells a program's effective user is for an image of its tests.
+# critest is a Go test binary. Its tests also need an image with effective-uid, which prints its effective user id.
 install_critest() {
   local module=sigs.k8s.io/cri-tools folder
   if [ ! -x "$bin/crictl" ] || [ ! -x "$bin/critest" ]; then
@@ -180,7 +180,7 @@ install_metrics_server() {
   GOBIN=$bin CGO_ENABLED=0 nice -n 19 go install -p "${KUORUM_PEERS_JOBS:-1}" -trimpath -ldflags '-s -w' sigs.k8s.io/metrics-server/cmd/metrics-server@v0.8.0
 }
 
-# With Go, Traefik has to be built from its repository: conda-forge has the program.
+# Traefik comes from conda-forge, because Go can build it only from a clone of its repository.
 install_traefik() {
   [ -x "$bin/traefik" ] && return
   have micromamba || { say "no micromamba here: without traefik"; return; }
@@ -210,7 +210,7 @@ install_prometheus() {
   cp "$work/prometheus/bin/prometheus" "$bin/prometheus"
 }
 
-# A collector of few parts, because the usual ones have hundreds. It receives OTLP and writes it into a file.
+# A minimal OpenTelemetry collector that writes OTLP into a file. The usual builds have hundreds of components.
 install_otelcol() {
   [ -x "$bin/otelcol" ] && return
   local folder=$work/otelcol collector=go.opentelemetry.io/collector
@@ -236,7 +236,7 @@ install_helm() {
   done
 }
 
-# Kubernetes' own go.mod replaces its staging modules by folders; published, they are v0.x modules.
+# Kubernetes' go.mod points its staging modules at local folders. Ours points them at their published v0.x versions.
 kubernetes_module() {
   local release=$1 folder=$2 theirs
   [ -f "$folder/.ready" ] && return
@@ -247,7 +247,7 @@ kubernetes_module() {
     sed -n 's|^\s*\(k8s.io/[a-z0-9-]*\) => ./staging/.*|\1|p' "$theirs" | while read -r module; do
       go mod edit "-replace=$module=$module@v0.${release#*.}"
     done
-    # by package: so also the sums of what they import are there
+    # get each program's package, not just the module, so that go.sum also covers its imports
     for theirs in kube-apiserver kube-controller-manager kube-scheduler; do go get "k8s.io/kubernetes/cmd/$theirs@v$release"; done
     touch .ready
   )
@@ -269,8 +269,8 @@ install_kubernetes() {
   done
 }
 
-# The conformance suite: a test program of a package, so what only its tests import is needed as well. And for tests with
-# real containers, what the images hold (e2e/conformance/images.ts makes them), a proxy for Services, and DNS.
+# The conformance suite is a Go test binary, so it needs test dependencies too (`go get -t`). For tests with real
+# containers, this also builds kube-proxy, CoreDNS, and the programs for the images of e2e/conformance/images.ts.
 install_conformance() {
   local folder=$work/kubernetes-$kubernetes_release package=k8s.io/kubernetes/test/e2e program images=k8s.io/kubernetes/test/images
   if [ ! -x "$bin/e2e.test" ]; then
@@ -299,11 +299,11 @@ install_conformance() {
   go_build "$work/coredns" coredns github.com/coredns/coredns
 }
 
-# With it people certify distributions. Its image runs the suite of `conformance` by these two programs.
+# Hydrophone certifies distributions. Its image runs the conformance suite with ginkgo and conformance-runner.
 install_hydrophone() {
   local folder=$work/kubernetes-$kubernetes_release runner=k8s.io/kubernetes/test/conformance/image/go-runner
   [ -x "$bin/hydrophone" ] || GOBIN=$bin CGO_ENABLED=0 nice -n 19 go install -p "${KUORUM_PEERS_JOBS:-1}" -trimpath -ldflags '-s -w' sigs.k8s.io/hydrophone@v0.8.0
-  # another version than that in e2e.test waits for ever when tests run in parallel
+  # ginkgo must have the same version as the Ginkgo library in e2e.test, or parallel runs hang
   "$bin/ginkgo" version 2>/dev/null | grep -q " $ginkgo_release$" ||
     GOBIN=$bin CGO_ENABLED=0 nice -n 19 go install -p "${KUORUM_PEERS_JOBS:-1}" -trimpath -ldflags '-s -w' "github.com/onsi/ginkgo/v2/ginkgo@v$ginkgo_release"
   [ -x "$bin/conformance-runner" ] && return

@@ -77,8 +77,8 @@ const dates = [
 ];
 
 /**
- * These files compare the wall clock with stored times that StoredTimes, or their own code,
- * corrects when the clock is set.
+ * These files compare the wall clock with stored times. When the clock jumps, StoredTimes or the file's own code
+ * adjusts those times.
  */
 const corrected = [
   'base/time/stored-times.ts',

@@ -60,8 +60,8 @@ export class FaultEnv {
   }
 
   /**
-   * The voters as known to the running member that has applied the most entries, without those whose removal was
-   * requested.
+   * The voters, according to the running member with the highest applied index.
+   * Members whose removal was requested are left out.
    */
   get voters(): readonly SimMember[] {
     const [newest] = this.alive.flatMap(({ status }) => status ?? []).sort((a, b) => b.applied - a.applied);

@@ -54,8 +54,8 @@ const trapped: readonly DiskOperation[] = ['sync', 'sync', 'sync', 'sync', 'name
 const lateRestartMs = 500;
 
 /**
- * Power fails during or right after a disk operation, whose kind and number `strength` selects. The trap stays armed
- * until then, even after the fault's planned end. Ending the fault only restarts the member if it has crashed.
+ * Cuts the power during or right after a coming disk operation; `strength` selects which one. The returned function
+ * restarts the member if it has crashed. Otherwise the trap stays armed, and the member restarts soon after its crash.
  */
 function crashAtTrap(env: FaultEnv, member: SimMember, strength: number, countMax: number): () => void {
   const operation = trapped[Math.floor(strength * trapped.length)]!;
@@ -143,7 +143,7 @@ function ring(env: FaultEnv, { pick }: PlannedFault): [Endpoint, Endpoint][] {
   return pairs;
 }
 
-/** Returns two halves that cannot reach each other, and one member that reaches both. */
+/** Returns two halves to separate. The first member is in neither half, so it still reaches both. */
 function bridge(members: SimMember[]): SimMember[][] {
   const [, ...others] = members;
   const half = Math.ceil(others.length / 2);

@@ -10,7 +10,7 @@ import type { RunConfig } from './run-config.ts';
 const syncTimesMs = [0, 0, 0, 0, 0, 0, 30, 150, 400, 400, 1000, 2000];
 /**
  * With small segments, almost every write starts a new segment and takes three syncs. A request may wait for two
- * writes, and a member times it out after a little more than 5 s, so syncs must stay below this limit.
+ * writes, and it times out after a little more than 5 s. So six syncs must fit into 5 s.
  */
 const syncMsMaxWithSmallSegments = 800;
 const slowSyncMs = 8000;

@@ -69,8 +69,8 @@ const describeMember = (member: SimMember): string => {
 const describeAll = ({ env }: LivenessParts): string => env.members.map(describeMember).join('; ');
 
 /**
- * True once the list of members is known. The first call requests the list, and later calls retry
- * if that request failed.
+ * True once `settleMembership` has read the member list and completed interrupted membership changes. The first call
+ * starts it, and later calls retry if it failed.
  */
 function settles(parts: LivenessParts): boolean {
   if (parts.settled === undefined) {

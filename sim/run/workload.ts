@@ -92,8 +92,8 @@ export class WorkloadClient {
   }
 
   /**
-   * Writes through this client's member while a read at another member is in flight, and then reads there again. The
-   * second read must see the write.
+   * Starts a read at another member, and writes the key through this client's own member while that read is in flight.
+   * Then reads again at the other member. The second read must see the write.
    */
   async #overtakeRead(): Promise<void> {
     const places = this.#parts.places().filter(({ place }) => place !== this.#place);

@@ -9,9 +9,9 @@ const reads: ReadonlySet<string> = new Set(['constructor', 'status', 'bestSucces
 type Method = (this: RawNode, a?: unknown, b?: unknown) => unknown;
 
 /**
- * A Raft core whose invariants are checked after every call, before any message is sent. One class serves
- * all cores, because compiled code stays valid for objects of one shape. The most frequent methods are written out
- * here. `addTheRest` adds all others, so that new methods are checked from the start.
+ * A Raft core whose invariants are checked after every call, before any message is sent. All wrappers share
+ * this class, so that V8 keeps their optimized code. The most frequent methods are written out here. `addTheRest`
+ * wraps all other methods of RawNode, including any that are added later.
  */
 class ObservedCore {
   readonly core: RawNode;

@@ -7,7 +7,8 @@ import type { Connection, SimPath } from './sim-path.ts';
 import { chance } from './sim-random.ts';
 import type { SimTransport } from './sim-transport.ts';
 
-// the values of OutboundLane, except for a shorter `verdictMs`
+// These match the real transport's OutboundLane, except for a shorter `verdictMs`: the time for reconnecting after a
+// break, before the peer is reported as closed.
 const backoffMinMs = 20;
 const backoffMaxMs = 200;
 const backoffRefusedMs = 2_000;

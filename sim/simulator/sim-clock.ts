@@ -10,7 +10,7 @@ const epochMs = 1_767_225_600_000;
 export class MachineClock implements SimClockControl {
   readonly #queue: EventQueue;
   readonly #random: Random;
-  /** The longest wait for a turn of the event loop. During a wait, several messages may arrive. */
+  /** The longest delay of a `soon` callback. It simulates a busy event loop, so several messages may arrive first. */
   readonly #turnUsMax: number;
   /** local microseconds per global microsecond */
   #rate = 1;
@@ -50,7 +50,7 @@ export class MachineClock implements SimClockControl {
       after: (delayMs, action) => cancellation(queue.plan(this.#globalUs(delayMs), life, action)),
       every: (periodMs, action) => {
         const event: SimEvent = queue.plan(this.#globalUs(periodMs), life, () => {
-          // like setInterval, it fires once after a delay of any length
+          // like setInterval, it does not make up for periods that it missed during a pause
           queue.again(event, this.#globalUs(periodMs));
           action();
         });

@@ -88,7 +88,7 @@ export class SimFile {
     this.#unsynced.push({ kind: 'truncate', number: this.#made++, size });
   }
 
-  /** Makes the changes with numbers from `from` to just below `mark` durable. `#take` may add earlier ones. */
+  /** Makes the changes with numbers from `from` to just below `mark` durable. Earlier ones may follow: see `#take`. */
   synced(mark: number, from = 0): void {
     for (const change of this.#take(mark, from)) apply(this.#durable, change);
   }
@@ -187,8 +187,8 @@ function tear(durable: Extent, changes: readonly Change[], random: Random): void
 }
 
 /**
- * Keeps, for each block of the file, the first few of its changes. The system writes blocks in any order, each with its
- * content at an arbitrary moment. The file's size is also from an arbitrary moment. Missing bytes read as zeros.
+ * The kernel writes blocks back in any order. So each block independently keeps a random prefix of `changes`, and
+ * another random prefix decides the file's size. Missing bytes read as zeros.
  */
 function scatter(durable: Extent, changes: readonly Change[], random: Random): void {
   const blockBytes = chance(random, 0.5) ? sectorBytes : pageBytes;
