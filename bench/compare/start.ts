@@ -25,7 +25,7 @@ const [name = 'store'] = isNamed ? process.argv.splice(2, 1) : [];
 const file = benchmarks[name];
 if (file === undefined)
   throw new Error(`there is no benchmark "${name}". Choose one of ${Object.keys(benchmarks).join(', ')}`);
-// the other benchmarks keep the flag, and refuse it as unknown
+// only the benchmarks of `npm run figures` support `--out`. For the others it stays in argv, so their parser rejects it
 const isOfFigures = Object.values(measurements).some(({ args }) => args.startsWith(`${name} `));
 const outAt = process.argv.indexOf('--out');
 if (outAt > 0 && isOfFigures) process.env['KUORUM_BENCH_OUT'] = process.argv.splice(outAt, 2)[1];

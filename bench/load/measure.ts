@@ -85,7 +85,7 @@ const latencyOf = ({ latencies, calls }: Generated): Pick<Measured, 'p50Ms' | 'p
   p99Ms: rounded(latencies.percentile(0.99)),
 });
 
-/** Returns the wanted rate, or about half of the highest measured rate if the server cannot sustain the wanted one. */
+/** Returns `wanted` if it is at most `loadShareMax` of the `highest` measured rate; otherwise about half of that. */
 export const rateFor = (wanted: number, highest: number): number =>
   wanted <= highest * loadShareMax ? wanted : Math.max(1, Number((highest / 2).toPrecision(1)));
 

@@ -20,7 +20,7 @@ export interface OwnStores {
 
 const kill = { fault: 'kill', perSecond: 1000, afterMs: 1500, durationMs: 5000 } as const;
 
-/** Kills the leader of each store that has followers, at one rate that the slowest of them sustains. */
+/** Kills the leader of each store that has followers, under a put rate that the slowest of these stores sustains. */
 async function killLeaders(run: BenchRun, sides: readonly Side[], groups: readonly StoreProcesses[]): Promise<void> {
   const chosen = sides.filter(({ replicas }) => replicas! > 1);
   const highest = chosen.map((side) => {

@@ -11,7 +11,7 @@ export interface Failover {
   /** puts started each second */
   readonly perSecond: number;
   readonly killedAtMs: number;
-  /** from the signal until the first put that was started after it is acknowledged; absent if there was none */
+  /** the time from the fault to the first acknowledgement of a put sent after it; undefined if writes never resumed */
   readonly outageMs: number | undefined;
   readonly acknowledged: number;
   /** puts that got an error or no response. The store may or may not have them */

@@ -95,7 +95,7 @@ export const transactions: StoreCalls = async (clients, prefix) => {
 };
 
 /**
- * Spreads the watchers evenly over the keys. A call is a put, and it ends when each watcher of its key has the event.
+ * Spreads the watchers evenly over the keys. Each call puts one key, and ends when all its watchers have the event.
  */
 export const watches =
   (watchers: number, watchedKeys: number): StoreCalls =>

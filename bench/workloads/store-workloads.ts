@@ -69,7 +69,7 @@ export const furtherWorkloads: readonly StoreWorkload[] = [
  * start would be attributed to the first store.
  */
 export async function warmGenerator(): Promise<void> {
-  // with large responses, the generator would otherwise need more CPU time for its garbage than a store for the calls
+  // with a small heap, collecting large responses would cost the generator more CPU time than the store uses
   growHeapFast();
   const server = createServer().on('stream', (stream) => {
     stream.on('error', () => {}).resume();

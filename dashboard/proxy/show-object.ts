@@ -122,7 +122,7 @@ function pastView(others: Others, request: ObjectRequest, atMs: number): ObjectV
 }
 
 /**
- * Watches the EndpointSlices of a Service.
+ * Watches the EndpointSlices of a Service, because the ClusterRecord omits those that the controller manages.
  * Returns a getter for them, which returns undefined while they are unknown.
  */
 function followSlices(

@@ -15,7 +15,7 @@ import { fill } from './big-store.ts';
 interface Growth {
   /** the smaller of the two measured sizes */
   readonly size: number;
-  /** runs the workload, and adds to `clients` the connections that must stay open until the member is measured */
+  /** runs the workload. Connections that it adds to `clients` stay open until the member has been measured */
   work(member: StoreMember, count: number, clients: StoreClient[]): Promise<unknown>;
 }
 
