@@ -159,8 +159,8 @@ export interface ClientConfig extends ClientPem {
   /** the total timeout of requests except watches; default 60 s */
   readonly requestTimeoutMs?: number;
   /**
-   * the client probes a server that is silent for this time during a request, and aborts its requests if the probe
-   * fails; default 5 s
+   * If a server sends nothing for this long during a request, the client probes it. If the probe fails, the client
+   * aborts its requests to that server. Default 5 s
    */
   readonly probeAfterSilenceMs?: number;
 }

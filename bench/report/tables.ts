@@ -110,7 +110,7 @@ export function warningsOf({ measurements, failovers, warnings }: BenchResult): 
     ),
     ...warnings,
     ...(isLimited
-      ? ['≥: the generator was the limit, because it was busy all the time. The servers may be faster.']
+      ? ['≥ marks a rate that the load generator limited: it was busy all the time. The servers may be faster.']
       : []),
     ...(few.size > 0 ? [`p99 is the slowest of fewer than 100 calls for: ${[...few].join('; ')}.`] : []),
   ];

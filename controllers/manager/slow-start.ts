@@ -1,6 +1,6 @@
 /**
- * Runs `action` `count` times in batches of 1, 2, 4, ... and stops after a batch with a failure, so that pods that a
- * quota or an admission plugin refuses do not cost a request each. Returns the number that succeeded and the first
+ * Runs `action` `count` times in batches of 1, 2, 4, ... and stops after a batch with a failure. So if a quota or an
+ * admission plugin refuses new pods, only a few requests are wasted. Returns the number that succeeded and the first
  * error.
  */
 export async function slowStart(

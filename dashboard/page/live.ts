@@ -19,6 +19,7 @@ interface Exchange {
 }
 
 const retryMs = 1000;
+const changingTopics: ReadonlySet<TopicName> = new Set(['draft', 'delete', 'act-on-replica']);
 const exchanges = new Map<number, Exchange>();
 let socket: WebSocket | undefined;
 let lastId = 0;
@@ -50,10 +51,17 @@ function receive(message: FromProxy): void {
   else exchange.finish();
 }
 
+/** Ends the changes that have no answer yet. They may have happened, so they must not be sent again. */
+function failChanges(): void {
+  const message = 'The connection was lost, so the change may or may not have happened';
+  for (const [id, { topic }] of exchanges) if (changingTopics.has(topic)) receive({ id, error: { code: 0, message } });
+}
+
 function connect(secret: string): void {
   socket = new WebSocket(`ws://${location.host}/`, [protocolName, secret]);
   socket.addEventListener('message', ({ data }) => receive(JSON.parse(String(data)) as FromProxy));
   socket.addEventListener('close', ({ code }) => {
+    if (isAdmitted) failChanges();
     isAdmitted = false;
     if (code === endedCode || code === notAdmittedCode) {
       // keep no cluster data in the page
@@ -91,7 +99,7 @@ export interface Subscription<T extends TopicName> {
   end(): void;
 }
 
-/** Opens an exchange. After a lost connection it opens again by itself. */
+/** Opens an exchange. After a lost connection it opens again by itself, unless it changes something. */
 export function subscribe<T extends TopicName>(
   topic: T,
   input: InputOf<T>,

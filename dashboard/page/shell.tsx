@@ -109,12 +109,18 @@ function Navigation({ hasReplicas, isReadOnly }: Welcome) {
   );
 }
 
+/** Moves the focus without changing the address, whose fragment is the route. */
+function skipToContent(event: Event): void {
+  event.preventDefault();
+  document.getElementById('main')?.focus();
+}
+
 /** The frame of all views: the cluster's name, the navigation, and the chosen namespace. */
 export function Shell({ children }: { children: ComponentChildren }) {
   const isOpen = useSignal(false);
   return (
     <div class="shell" data-menu={isOpen.value ? 'open' : undefined}>
-      <a class="skip" href="#main">
+      <a class="skip" href="#main" onClick={skipToContent}>
         Skip to the content
       </a>
       <header class="bar">

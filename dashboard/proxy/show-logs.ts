@@ -31,7 +31,9 @@ class LogReader {
   readonly #record: ClusterRecord;
   readonly #request: LogRequest;
   readonly #signal: AbortSignal;
-  readonly #reading = new Map<string, Promise<void>>();
+  readonly #reading = new Set<string>();
+  /** the uids of the workload's current pods */
+  #pods = new Set<string>();
   readonly #failures = new Map<string, string>();
   readonly #bell = new WakeSignal();
   #waiting: LogLine[] = [];
@@ -56,22 +58,26 @@ class LogReader {
 
   /** Starts reading the containers that are not being read yet, such as those of new pods. */
   #findSources(): void {
-    for (const recorded of podsOwnedBy(this.#record, this.#request)) {
+    const current = podsOwnedBy(this.#record, this.#request);
+    this.#pods = new Set(current.map(({ link }) => link.uid));
+    for (const recorded of current) {
       const pod = this.#record.versionAt(recorded) as Pod | undefined;
       const containers = [...(pod?.spec?.initContainers ?? []), ...(pod?.spec?.containers ?? [])];
       for (const { name: container } of containers) {
         const id = `${recorded.link.uid} ${container}`;
         const isWanted = this.#request.container === '' || this.#request.container === container;
         if (!isWanted || this.#reading.has(id) || this.#reading.size >= sourcesMax) continue;
-        this.#reading.set(id, this.#read({ pod: recorded.link.name, container }));
+        this.#reading.add(id);
+        void this.#read(id, recorded.link.uid, { pod: recorded.link.name, container });
       }
     }
   }
 
-  async #read(source: Source): Promise<void> {
+  /** Reads a container's log until its pod is deleted. */
+  async #read(id: string, podUid: string, source: Source): Promise<void> {
     const { previous } = this.#request;
     let since = '';
-    while (!this.#signal.aborted) {
+    while (!this.#signal.aborted && this.#pods.has(podUid)) {
       try {
         since = await this.#follow(source, since);
         this.#failures.delete(source.pod);
@@ -83,6 +89,8 @@ class LogReader {
       // the container may start again, or not run yet
       await sleep(againMs, systemClock, this.#signal).catch(() => {});
     }
+    this.#reading.delete(id);
+    this.#failures.delete(source.pod);
   }
 
   /** Reads a container's log until the stream ends. Resolves with the last line's time, for the next call's `since`. */

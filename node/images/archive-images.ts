@@ -24,8 +24,8 @@ interface Found {
 }
 
 /**
- * Returns a descriptor's image for this platform. Undefined if the archive lacks it, because an index may list images
- * that the archive does not contain.
+ * Returns a descriptor's image for this platform. Undefined if the archive lacks it. That is normal: an index may list
+ * images that the archive does not contain.
  */
 async function findImage(
   files: ArchiveFiles,

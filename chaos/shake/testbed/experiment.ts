@@ -234,8 +234,7 @@ export class Experiment {
       ['', metadata.namespace ?? 'default'].some((namespace) =>
         history.named(metadata.name, namespace).some(([, object]) => object.kind === kind),
       );
-    // End a lasting fault first if an object that the last step deleted still exists, or if one that this step patches
-    // or deletes is missing. A user would wait for that too.
+    // end a lasting fault first if it delays the last step's deletion, or the object that this step patches or deletes
     const isHeldUp = this.#deleted.some(exists) || (step.action !== 'apply' && !step.objects.every(exists));
     if (isHeldUp && this.#injector.isLasting) await this.#endFault();
     this.#deleted = step.action === 'delete' ? step.objects : [];

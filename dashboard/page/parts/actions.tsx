@@ -91,14 +91,14 @@ function Removal({ view: { link, childCount }, close }: { view: ObjectView; clos
 /** The actions for an object. Each change shows its effect first. */
 export function Actions({ view }: { view: ObjectView }) {
   const open = useSignal<DraftAction | 'delete' | undefined>(undefined);
-  const replicas = useSignal(Number(view.brief.text.split('/')[1] ?? 1));
+  const replicas = Number(view.brief.text.split('/')[1] ?? 1);
   if (view.link === undefined || welcome.value?.isReadOnly === true || moment.value !== '') return null;
   const close = (): void => {
     open.value = undefined;
   };
   const choose = (type: DraftAction['type']): void => {
     if (type === 'edit') changeQuery({ tab: 'edit' });
-    else open.value = type === 'scale' ? { type, replicas: replicas.value } : { type };
+    else open.value = type === 'scale' ? { type, replicas } : { type };
   };
   const wish = open.value;
   return (
@@ -121,10 +121,9 @@ export function Actions({ view }: { view: ObjectView }) {
             type="number"
             min={0}
             max={10_000}
-            value={replicas.value}
+            value={wish.replicas}
             onInput={({ currentTarget }) => {
-              replicas.value = Math.max(0, Math.round(currentTarget.valueAsNumber) || 0);
-              open.value = { type: 'scale', replicas: replicas.value };
+              open.value = { type: 'scale', replicas: Math.max(0, Math.round(currentTarget.valueAsNumber) || 0) };
             }}
           />
         </label>

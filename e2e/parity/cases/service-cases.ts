@@ -61,7 +61,7 @@ const locks = group('lock', [
     async (s) => {
       await lock(s, 99n);
     },
-    { differs: '`Lock` and `Campaign` keep the codes' },
+    { differs: '`Lock` and `Campaign` keep the gRPC codes of store errors' },
   ],
 ]);
 
@@ -107,7 +107,7 @@ const elections = group('election', [
     async (s) => {
       await campaign(s, 99n, 'x');
     },
-    { differs: '`Lock` and `Campaign` keep the codes' },
+    { differs: '`Lock` and `Campaign` keep the gRPC codes of store errors' },
   ],
 ]);
 

@@ -48,7 +48,8 @@ void t.test(
         const { faults, torn } = checkLevelFiles(database);
         const [found] = [...faults, ...torn];
         if (found?.file !== file) t.fail(`${name}: byte ${at} was flipped unnoticed`);
-        else if (found.offset > at + 48) t.fail(`${name}: byte ${at} was flipped, and ${found.offset} named`);
+        else if (found.offset > at + 48)
+          t.fail(`${name}: byte ${at} was flipped, but the check reported offset ${found.offset}`);
       }
       writeFileSync(file, sound);
     }

@@ -11,11 +11,9 @@ const fails = /^[A-Z_]+: (?!.*(?:permission denied|user name is empty))/;
 const key = bytes('secret');
 const id = 4711n;
 
-/**
- * The responses to an anonymous user and to a user without permissions. `any` matches every response except an access
- * error.
- */
+/** The responses to an anonymous user and to a user without permissions. */
 type Row = readonly [method: string, request: object, anonymous: string | RegExp, withoutRights: string | RegExp];
+/** matches every response except an access error */
 const any = /^OK$|^[A-Z_]+: (?!.*(?:permission denied|user name is empty))/;
 const reason = (text: string): string => `rpc error: code = ${text}`;
 const rows: readonly Row[] = [
