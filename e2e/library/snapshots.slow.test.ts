@@ -122,7 +122,13 @@ for (const replicas of [1, 3] as const) {
       const path = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
       const selector = 'labelSelector=kubernetes.io/service-name%3Dkubernetes';
       const { items } = await client.request<KubeList<KubeObject>>('GET', `${path}?${selector}`);
-      return items.length === replicas; // each API server has its own slice, because their ports differ
+      // Servers that start together may overwrite each other in the Endpoints, until their next round.
+      const { subsets = [] } = await client.request<{ subsets?: unknown[] }>(
+        'GET',
+        '/api/v1/namespaces/default/endpoints/kubernetes',
+      );
+      // Each API server has its own slice and subset, because their ports differ.
+      return items.length === replicas && subsets.length === replicas;
     });
     const snapshot = await cluster.snapshot();
     const wanted = await contentOf(client);

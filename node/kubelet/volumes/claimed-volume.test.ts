@@ -75,7 +75,7 @@ void t.test('a claim is mounted from its volume’s path', async (t) => {
     ['waits', /"waits" is not bound/],
     ['gone', /is not a directory/],
     ['csi', /only hostPath, local and CSI volumes/],
-    ['stolen', /another's/],
+    ['stolen', /bound to another claim/],
   ];
   for (const [name, message] of refused) await t.rejects(claimedPath(sources, pod, 'v', name, place), { message });
 });
