@@ -28,6 +28,14 @@ void t.test('a second process for a data directory gets an error that names the 
 const noSuchPid = 2 ** 22 - 1;
 const nonce = '0123456789abcdef';
 
+void t.test('a process that dies while it waits for the lock leaves no file', async (t) => {
+  const dir = await tempDir(t);
+  const lock = await lockDataDir(dir);
+  await writeFile(join(dir, `lock.${noSuchPid}.1.${nonce}`), '');
+  await lock.release();
+  t.strictSame(await readdir(dir), []);
+});
+
 void t.test('at most one of many simultaneous attempts gets the lock, and a later attempt succeeds', async (t) => {
   for (let round = 0; round < 5; round++) {
     const dir = await tempDir(t);

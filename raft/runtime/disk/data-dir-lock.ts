@@ -56,7 +56,7 @@ export async function lockDataDir(dir: string): Promise<DataDirLock> {
     for (let attempt = 1; ; attempt++) {
       const mine = await claim(dir);
       const other = await livingRival(dir, mine);
-      if (other === undefined) return { release: () => withdraw(dir, mine) };
+      if (other === undefined) return { release: () => release(dir, mine) };
       await withdraw(dir, mine);
       if (attempt === attemptsMax) throw new DataDirLockedError(dir, other.pid);
       await sleep(1 + systemRandom.below(backoffMsMax));
@@ -86,15 +86,23 @@ async function withdraw(dir: string, mine: Claim): Promise<void> {
   ownNonces.delete(mine.nonce);
 }
 
+/** Also removes the claims of processes that died while they waited, which would keep a deleted cluster's folder. */
+async function release(dir: string, mine: Claim): Promise<void> {
+  await withdraw(dir, mine);
+  await livingRival(dir, mine).catch(() => {}); // the folder may be gone
+}
+
+/** Returns the claim of another running process, and removes the claims of dead ones. */
 async function livingRival(dir: string, mine: Claim): Promise<Claim | undefined> {
+  let rival: Claim | undefined;
   for (const name of await readdir(dir)) {
     const match = /^lock\.(\d+)\.(\d+)\.([0-9a-f]{16})$/.exec(name);
     if (match === null || name === mine.name) continue;
     const other = { name, pid: Number(match[1]), startTime: match[2]!, nonce: match[3]! };
-    if (isAlive(other)) return other;
-    await unlink(join(dir, name)).catch(() => {});
+    if (isAlive(other)) rival ??= other;
+    else await unlink(join(dir, name)).catch(() => {});
   }
-  return undefined;
+  return rival;
 }
 
 function isAlive({ pid, startTime, nonce }: Claim): boolean {
