@@ -1,4 +1,6 @@
 /** Converts HorizontalPodAutoscalers between v1 and v2. Fields that v1 lacks are stored in its annotations. */
+import { decodeStruct } from '../codec/strict.ts';
+import { structOf } from '../schema/schema.ts';
 import type * as V1 from '../types/autoscaling-v1.ts';
 import type * as V2 from '../types/autoscaling-v2.ts';
 import { specFromV1, specToV1, statusFromV1, statusToV1 } from './v1-metrics.ts';
@@ -73,28 +75,31 @@ function rulesOfGo(rules: GoRules): V2.HPAScalingRules {
   };
 }
 
-function behaviorOf(text: string): V2.HorizontalPodAutoscalerBehavior | undefined {
-  const behavior = parsed(text) as { ScaleUp?: GoRules | null; ScaleDown?: GoRules | null } | null | undefined;
-  if (!behavior?.ScaleUp && !behavior?.ScaleDown) return undefined;
-  return {
-    ...(behavior.ScaleUp && { scaleUp: rulesOfGo(behavior.ScaleUp) }),
-    ...(behavior.ScaleDown && { scaleDown: rulesOfGo(behavior.ScaleDown) }),
-  };
-}
+const decodeAs = (type: string, value: unknown): object =>
+  decodeStruct(value, structOf(`io.k8s.api.autoscaling.${type}`)).object;
 
-/** Returns undefined for invalid JSON, which is ignored. */
-function parsed(text: string | undefined): unknown {
+/** Like Kubernetes, ignores an annotation that is not JSON of the expected type. */
+function readAnnotation<T>(text: string | undefined, convert: (json: never) => T): T | undefined {
   try {
-    return text === undefined ? undefined : JSON.parse(text);
+    return text === undefined ? undefined : convert(JSON.parse(text) as never);
   } catch {
     return undefined;
   }
 }
 
-const list = (text: string | undefined): unknown[] | undefined => {
-  const value = parsed(text);
-  return Array.isArray(value) ? value : undefined;
-};
+function behaviorOfGo({
+  ScaleUp,
+  ScaleDown,
+}: Record<string, GoRules | null>): V2.HorizontalPodAutoscalerBehavior | undefined {
+  if (!ScaleUp && !ScaleDown) return undefined;
+  return decodeAs('v2.HorizontalPodAutoscalerBehavior', {
+    scaleUp: ScaleUp && rulesOfGo(ScaleUp),
+    scaleDown: ScaleDown && rulesOfGo(ScaleDown),
+  });
+}
+
+const listOf = (type: string, text: string | undefined): object[] | undefined =>
+  readAnnotation(text, (items: unknown[]) => items.map((item) => decodeAs(type, item)));
 
 const condition = (it: V2.HorizontalPodAutoscalerCondition): object => ({
   type: it.type,
@@ -150,17 +155,19 @@ export function autoscalerFromV1(object: V1.HorizontalPodAutoscaler): V2.Horizon
     ...counts
   } = object.status ?? ({} as V1.HorizontalPodAutoscalerStatus);
   const metrics = [
-    ...((list(of('metrics')) ?? []) as V1.MetricSpec[]).map(specFromV1),
+    ...((listOf('v1.MetricSpec', of('metrics')) ?? []) as V1.MetricSpec[]).map(specFromV1),
     ...(share === undefined ? [] : [cpuShare(share)]),
   ];
-  const behavior = behaviorOf(of('behavior') ?? '');
-  const known = (list(of('current-metrics')) as V1.MetricStatus[] | undefined)?.map(statusFromV1);
+  const behavior = readAnnotation(of('behavior'), behaviorOfGo);
+  const known = (listOf('v1.MetricStatus', of('current-metrics')) as V1.MetricStatus[] | undefined)?.map(statusFromV1);
   const measured: V2.MetricStatus[] | undefined =
     used === undefined
       ? undefined
       : [{ type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: used } } }];
   const currentMetrics = known ?? measured;
-  const conditions = list(of('conditions')) as V2.HorizontalPodAutoscalerCondition[] | undefined;
+  const conditions = listOf('v2.HorizontalPodAutoscalerCondition', of('conditions')) as
+    | V2.HorizontalPodAutoscalerCondition[]
+    | undefined;
   return {
     kind: 'HorizontalPodAutoscaler',
     apiVersion: 'autoscaling/v2',
