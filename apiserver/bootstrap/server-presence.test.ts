@@ -38,3 +38,18 @@ void t.test('servers behind one address share an endpoint, until the last one le
   await first.stop();
   t.equal(await subsetsOf(second), '10.95.0.1:6443', 'the remaining server keeps the shared endpoint');
 });
+
+void t.test('a server that has written an outdated list corrects it at once', async (t) => {
+  const etcd = new MemoryEtcd();
+  const client = etcd.client();
+  const range = client.range.bind(client);
+  const other = { key: '/registry/masterleases/10.95.0.2:6443', value: new Uint8Array() };
+  client.range = async (request) => {
+    const answer = await range(request);
+    if (request.key === '/registry/masterleases/') await client.write({ guards: [], operations: [{ put: other }] });
+    return answer;
+  };
+  const server = await startTestServer({ etcdClient: client, advertiseAddress: '10.95.0.1', advertisePort: 6443 });
+  t.teardown(() => server.stop());
+  t.equal(await subsetsOf(server), '10.95.0.1:6443,10.95.0.2:6443');
+});

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { beatTimeMs, rfc3339, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { Service } from '../../api/types/core-v1.ts';
-import { semanticEqual } from '../../api/meta/deep-equal.ts';
+import { deepEqual, semanticEqual } from '../../api/meta/deep-equal.ts';
 import { StatusError } from '../../api/meta/status.ts';
 import type { Storage } from '../storage/storage.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
@@ -138,8 +138,16 @@ export class ServerPresence {
     return isLoopback(this.#options.self.host) ? servers : servers.filter(({ host }) => !isLoopback(host));
   }
 
+  /** Checks the list again after writing it, because the write may have replaced another server's newer list. */
   async #publish(): Promise<void> {
-    const servers = await this.#live();
+    let written: ServerAddress[] | undefined;
+    for (let servers = await this.#live(); !deepEqual(servers, written); servers = await this.#live()) {
+      await this.#write(servers);
+      written = servers;
+    }
+  }
+
+  async #write(servers: ServerAddress[]): Promise<void> {
     const { endpoints, slices } = this.#options;
     await put(endpoints, kubernetesEndpoints(servers), 'subsets');
     const wanted = kubernetesSlices(servers);

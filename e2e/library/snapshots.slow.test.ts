@@ -122,7 +122,6 @@ for (const replicas of [1, 3] as const) {
       const path = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
       const selector = 'labelSelector=kubernetes.io/service-name%3Dkubernetes';
       const { items } = await client.request<KubeList<KubeObject>>('GET', `${path}?${selector}`);
-      // Servers that start together may overwrite each other in the Endpoints, until their next round.
       const { subsets = [] } = await client.request<{ subsets?: unknown[] }>(
         'GET',
         '/api/v1/namespaces/default/endpoints/kubernetes',
