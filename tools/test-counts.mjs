@@ -16,6 +16,9 @@ export function countsOf(output, exitCode) {
   };
 }
 
-/** Removes the tests and assertions that passed, so that the cause of a failure is near the file's name. */
+/** Removes what passed, and tap's excerpts of compiled code, so that the cause of a failure is near the file's name. */
 export const withoutPassed = (output) =>
-  output.replace(/^( *)# Subtest.*\n(?:\1 .*\n|\n)*\1ok \d.*\n/gm, '').replace(/^ *(ok \d.*)?\n/gm, '');
+  output
+    .replace(/^( +)(?:source|generated):.*\n(?:\1 .*\n|\n)*/gm, '')
+    .replace(/^( *)# Subtest.*\n(?:\1 .*\n|\n)*\1ok \d.*\n/gm, '')
+    .replace(/^ *(ok \d.*)?\n/gm, '');

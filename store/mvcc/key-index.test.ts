@@ -1,6 +1,6 @@
 import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
-import { cpuMs } from '../../base/testing/cpu-ms.ts';
+import { countCalls } from '../../base/testing/effort.ts';
 import { KeyIndex } from './key-index.ts';
 import { keyBytes } from './key-name.ts';
 import { noKey, KeyTable } from './key-table.ts';
@@ -62,13 +62,13 @@ void t.test('an old revision is found by jumps between segments', (t) => {
     const fields = { createRevision: 2, modRevision, version: modRevision - 1, lease: 0n, sub: 0, hash: 0 };
     index.append('hot', id, log.append({ key, value, ...fields }, before));
   }
-  const ms = cpuMs(() => {
+  const steps = countCalls(log, 'previous', () => {
     for (let revision = 2; revision < 300_000; revision += 997) {
       const found = index.newestUpTo(index.find('hot'), revision);
       if (log.modRevision(found) !== revision) t.fail(`at ${revision} there is ${log.modRevision(found)}`);
     }
   });
-  t.ok(ms < 3000, '300 lookups take less than 3 s of CPU time');
+  t.ok(steps < 4_500_000, `${steps} steps; a walk through all records takes 45 million`);
   t.end();
 });
 

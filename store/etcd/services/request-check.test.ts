@@ -1,5 +1,6 @@
 import t from 'tap';
-import { cpuMs } from '../../../base/testing/cpu-ms.ts';
+import { countCalls } from '../../../base/testing/effort.ts';
+import { KeyIntervals } from '../../mvcc/key-intervals.ts';
 import type { GrpcError } from '../../../wire/grpc/server.ts';
 import type { TxnRequest } from '../../../wire/proto/etcd-types.ts';
 import { etcd } from '../state-machine/command.ts';
@@ -52,15 +53,13 @@ void t.test('checkTxn checks operations, keys and overlaps like etcd', (t) => {
   t.end();
 });
 
-void t.test('checkTxn compares many puts and deletes quickly', (t) => {
+void t.test('checkTxn looks up each put once for each level, however many deletes there are', (t) => {
   const nested = (n: number): object =>
     txn(Array.from({ length: 42 }, (_, i) => txn(Array.from({ length: 40 }, (_, j) => both(n, i, j)))));
   const both = (n: number, i: number, j: number): object => (n % 2 ? put(`p${n}/${i}/${j}`) : del(`d${n}/${i}/${j}`));
   const request = codec.decode(codec.encode({ success: Array.from({ length: 42 }, (_, n) => nested(n)) }));
-  let outcome = '';
-  const ms = cpuMs(() => (outcome = textOf(() => checkTxn(request, 128))));
-  t.equal(outcome, 'ok');
-  t.ok(ms < 2000, `${Math.round(ms)} ms`);
+  const lookups = countCalls(KeyIntervals.prototype, 'has', () => checkTxn(request, 128));
+  t.equal(lookups, 3 * 21 * 42 * 40);
   t.end();
 });
 
