@@ -77,7 +77,7 @@ const cacheTimeMs = (): number => systemClock.monotonicMs();
 function certificateAuthenticators({ requestHeader, clientCa, kubeletClient, nowMs }: AuthOptions): Authenticator[] {
   const found: Authenticator[] = [];
   if (requestHeader !== undefined) found.push(new RequestHeaderAuthenticator(requestHeader, nowMs));
-  // if TLS also trusts the proxy's CA, we must check which CA signed a certificate
+  // with a front proxy, TLS trusts the proxy's CA too, so we must check that the client CA signed a user's certificate
   if (clientCa !== undefined) {
     const authorities = requestHeader === undefined ? undefined : authoritiesOf(clientCa);
     found.push(new X509Authenticator(nowMs, authorities, () => kubeletClient && clientPemNow(kubeletClient).cert));
@@ -88,7 +88,9 @@ function certificateAuthenticators({ requestHeader, clientCa, kubeletClient, now
 const ownAudiences = ({ audiences = [] }: AuthOptions, accounts: ServiceAccountTokens | undefined): readonly string[] =>
   accounts?.audiences ?? audiences;
 
-/** The kinds of tokens in order. Those that need no other server come first. */
+/**
+ * Returns the token authenticators in the order in which they are tried. Those that call no other server come first.
+ */
 function tokenKinds(options: AuthOptions, accounts: ServiceAccountTokens | undefined): TokenAuthenticator[] {
   const { tokenFile, store, nowMs, egress, bootstrapTokens, jwt, tokenWebhook } = options;
   const kinds: TokenAuthenticator[] = [];

@@ -9,7 +9,9 @@ import type { RequestContext } from './request/request-context.ts';
 import type { RequestInfo } from './request/request-info.ts';
 import type { Stage } from './request/stage.ts';
 
-/** The endpoint that closes and opens the gate during the restore of a snapshot. Only administrators may use it. */
+/**
+ * The endpoint that closes and opens the ChangeGate during the restore of a snapshot. Only administrators may use it.
+ */
 export const changeGatePath = '/kuorum/change-gate';
 
 /** The gate opens by itself after this time, because the program that closed it may have died. */

@@ -107,9 +107,10 @@ async function answerRoute(routes: RouteTable, ctx: RequestContext): Promise<voi
 
 /**
  * True for a request for a Namespace object.
- * `/api/v1/namespaces/x` has both the name and the namespace x, so that administrators of x may use it. The path
- * `…/x/namespaces/y` and the list `…/x/namespaces` must not pass, because they would expose other namespaces. That list
- * gets the name x from a field selector `metadata.name=x`, so requests with a selector do not pass either.
+ * A request for `/api/v1/namespaces/x` has both the name and the namespace x, so that administrators of x may send it.
+ * The result must be false for `…/x/namespaces/y` and for the list `…/x/namespaces`, which would expose other
+ * namespaces. The field selector `metadata.name=x` would give that list the name x too, so the result is also false for
+ * any request with a field selector.
  */
 const isNamespaceItself = ({ group, resource, namespace, name, fieldSelector }: RequestInfo): boolean =>
   group === '' && resource === 'namespaces' && name === namespace && fieldSelector === undefined;

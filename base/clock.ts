@@ -58,9 +58,9 @@ export const jumpBetween = (beforeMs: number, afterMs: number): number =>
 const originReadings = 5;
 
 /**
- * The wall clock's time when the monotonic clock began. `performance.timeOrigin` is off by however long a busy machine
- * delayed the start of the process, so this reads both clocks several times, and uses the reading that took the least
- * time.
+ * Returns the wall-clock time at which the monotonic clock was zero. `performance.timeOrigin` is inexact if a busy
+ * machine has delayed the start of the process. So this function reads both clocks several times, and uses the reading
+ * that took the least time.
  */
 export function wallOrigin({ monotonicMs, nowMs }: Pick<Clock, 'monotonicMs' | 'nowMs'>): number {
   const readings = Array.from({ length: originReadings }, () => {
@@ -155,8 +155,9 @@ export const inBackground = (periodMs: number, action: () => void): (() => void)
 const afterBeatMs = 5;
 
 /**
- * Returns the first monotonic time at or after `fromMs` when the process wakes for its whole-second periodic work.
- * Use it for one-off timers that may fire late.
+ * Returns the first monotonic time at or after `fromMs` when the process wakes anyway for periodic work (a whole
+ * second).
+ * Use it for one-off timers that need not be exact, so that they cause no extra wake-up.
  */
 export const nextWakeUpMs = (fromMs: number): number =>
   Math.ceil((fromMs + originMs) / 1000) * 1000 - originMs + afterBeatMs;

@@ -1,6 +1,7 @@
 /**
- * Updates an object's managedFields for a request; updater.ts computes the ownership (apimachinery, managedfields). It
- * merges and timestamps the entries of updates, strips fields that no manager can own, and caps the number of entries.
+ * Updates an object's managedFields for a request (apimachinery, managedfields). It merges and timestamps the entries
+ * of updates, strips fields that no manager can own, and caps the number of entries. updater.ts computes which manager
+ * owns which field.
  */
 import { clone, isObject } from '../meta/clone.ts';
 import { newBadRequest, StatusError } from '../meta/status.ts';
@@ -55,7 +56,7 @@ export interface FieldScope {
   readonly versions: Versions;
   /** true for custom resources with the conversion strategy `None` */
   readonly convertsNameOnly?: boolean;
-  /** an empty object of this kind in Go's form */
+  /** an empty object of this kind in Go's form (see codec/go-values.ts) */
   readonly zero: Json;
   /** converts a merged object to Go's form with defaults. The result is a deep copy. Throws for wrong types */
   complete(object: Json): Json;

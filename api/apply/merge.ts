@@ -96,7 +96,7 @@ class ListMerge {
           r++;
           continue;
         }
-        // both lists have this item, but the right list wants another common item first, so take this one later
+        // both lists have this item, but another common item precedes it in the right list, so take it later
         const next = this.#shared[0];
         if (this.#right.items.has(own) && next !== undefined && next !== own) {
           l++;

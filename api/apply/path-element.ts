@@ -14,7 +14,7 @@ import { withMarkedIntegers } from '../meta/large-integer.ts';
 
 export type PathElement = string;
 
-/** the size of the cache of elements by name */
+/** the maximum number of field names whose path elements are cached */
 const knownNamesMax = 16_384;
 const known = new Map<string, PathElement>();
 

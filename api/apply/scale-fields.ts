@@ -12,7 +12,7 @@ export type ReplicasPath = (apiVersion: string) => readonly PathElement[] | unde
 
 type Entries = ManagedFieldsEntry[] | undefined;
 
-/** Returns the managers of the replicas as `managedFields` of the Scale. */
+/** Returns the Scale's `managedFields`: one entry for each manager that owns the workload's replicas field. */
 export function scaleEntries(parent: Entries, pathOf: ReplicasPath): Entries {
   const managed = readManaged(parent);
   const result = emptyManaged();

@@ -3,7 +3,7 @@ import type { PathElement } from './path-element.ts';
 
 /**
  * Collects paths during a walk over an object.
- * It follows the walk's path, so adding the current path takes one step instead of a traversal from the root.
+ * It remembers the nodes along the current path, so adding that path needs no traversal from the root.
  */
 export class SetBuilder {
   readonly #root: GrowingFieldSet = {};

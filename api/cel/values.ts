@@ -70,7 +70,7 @@ export abstract class CelList {
     return new ArrayList([...this.values(), ...other.values()]);
   }
 
-  /** compares lists with special rules: sets, and lists that are maps by their keys */
+  /** compares lists that have their own equality rules: those of the list types `set` and `map` */
   equals?(other: CelList, equal: (a: CelValue, b: CelValue) => boolean): boolean;
 
   *values(): Generator<CelValue> {
@@ -135,7 +135,7 @@ export const mapKey = (key: CelValue): string | undefined => {
  * A map that shares its entries with the maps that are derived from it. Adding a key to the newest one copies nothing.
  */
 export class EntryMap extends CelMap {
-  /** entries in order; those from `size` on belong to later maps */
+  /** entries in order; those at index `size` and above belong to derived maps */
   readonly #entries: Map<string, readonly [key: CelValue, value: CelValue, index: number]>;
   readonly size: number;
 

@@ -23,7 +23,7 @@ export type FieldValidation = 'Ignore' | 'Warn' | 'Strict';
 export type JsonObject = Record<string, unknown>;
 
 export interface DecodedBody {
-  /** the object with apiVersion and kind, in Go's form and without unknown fields */
+  /** the object with apiVersion and kind, in Go's form (see go-values.ts) and without unknown fields */
   object: JsonObject;
   /** messages for Warning headers: `unknown field "spec.foo"` */
   warnings: string[];

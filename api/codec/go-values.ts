@@ -1,6 +1,7 @@
 /**
- * Decides which fields Go's encoding/json writes. Objects always have exactly that form, so our responses match those
- * of a real server: no nulls, no empty optional lists, but `status: {}` and a required `containers: null`.
+ * Decides which fields Go's encoding/json writes. Other comments call the result "Go's form". Objects always have
+ * exactly this form, so our responses match those of a real server: no nulls, no empty optional lists, but `status: {}`
+ * and a required `containers: null`.
  */
 import type { SchemaField, StructSchema, TypeNode } from '../schema/schema.ts';
 import { structOf } from '../schema/schema.ts';

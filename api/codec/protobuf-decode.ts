@@ -1,4 +1,7 @@
-/** Decodes protobuf messages of Kubernetes' types into JSON objects in Go's form. Like Go, it skips unknown fields. */
+/**
+ * Decodes protobuf messages of Kubernetes' types into JSON objects in Go's form (see go-values.ts). Like Go, it skips
+ * unknown fields.
+ */
 import protobuf from 'protobufjs/minimal.js';
 import type { Reader } from 'protobufjs';
 import { bytesToBase64 } from '../meta/base64.ts';

@@ -1,6 +1,6 @@
 /**
  * Decodes JSON values by the type table, like Kubernetes' typed JSON decoder: wrong types are errors with
- * Go's messages, unknown and duplicate fields are listed, and the result has Go's form.
+ * Go's messages, unknown and duplicate fields are listed, and the result has Go's form (see go-values.ts).
  */
 import { isObject, setOwn } from '../meta/clone.ts';
 import { largeIntegerOf } from '../meta/large-integer.ts';

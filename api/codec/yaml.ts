@@ -57,7 +57,7 @@ function* tokensOf(text: string, lines: LineCounter): Generator<CST.Token, void>
 }
 
 /**
- * True if the text has more than `most` tokens. Counting them is much faster than parsing them. A short text needs no
+ * True if the text has more than `most` tokens. Counting tokens is much faster than parsing. A short text needs no
  * count, because a character produces at most two tokens.
  */
 function hasMoreTokens(text: string, most: number): boolean {

@@ -110,7 +110,8 @@ export class CustomKind {
   }
 
   /**
-   * Returns the stored form: apiVersion and kind first, and metadata in Go's form. The rest is shared with `object`.
+   * Returns the stored form: apiVersion and kind first, and metadata in Go's form (see codec/go-values.ts). The rest is
+   * shared with `object`.
    */
   normalized(object: JsonObject): JsonObject {
     const { kind, apiVersion, metadata, ...rest } = object;

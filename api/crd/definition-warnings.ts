@@ -23,7 +23,7 @@ function warningsWithin(definition: CustomResourceDefinition): string[] {
   return [...formats, ...[...new Set(sets)].sort()];
 }
 
-/** Warnings about settings without effect. For an update, only the new ones. */
+/** Returns warnings about settings that have no effect. Omits warnings that the old definition also causes. */
 export function definitionWarnings(
   definition: CustomResourceDefinition,
   old: CustomResourceDefinition | undefined,

@@ -13,7 +13,7 @@ function isHostname(text: string): boolean {
   return text.length <= 255 && text.split('.').every((part) => label.test(part));
 }
 
-/** Go's request URIs are absolute, or a path from the root. */
+/** True for a request URI as Go defines it: an absolute URI, or a path that starts with `/`. */
 function isRequestUri(text: string): boolean {
   if (/[^\x21-\x7e\u0080-\uffff]/.test(text) || /%(?![0-9a-f]{2})/i.test(text)) return false;
   if (text.startsWith('/')) return true;

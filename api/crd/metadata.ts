@@ -1,4 +1,4 @@
-/** Converts the metadata of custom objects, and of objects embedded in them, to Go's form. */
+/** Converts the metadata of custom objects, and of objects embedded in them, to Go's form (see codec/go-values.ts). */
 import { DecodeError, decodeStruct } from '../codec/strict.ts';
 import { isObject } from '../meta/clone.ts';
 import { errorText, invalid, required, type FieldError } from '../meta/field-error.ts';

@@ -170,7 +170,7 @@ function validateSelectable(version: Version, path: string, old: Definition | un
   return validateSelectableFields(selectableFields, schema, `${path}.selectableFields`, isOld);
 }
 
-/** Validates the fields that are equal in all versions, once. */
+/** Validates the fields that are equal in all versions. Each is checked once, not once per version. */
 function validateShared({ spec: { versions } }: Definition, old: Definition | undefined): FieldError[] {
   const [version] = versions;
   if (version === undefined) return [];

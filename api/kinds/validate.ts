@@ -34,7 +34,7 @@ export function validateCreate(gvk: GroupVersionKind, object: KubeObject): Field
   return [...errors, ...validateNewFinalizers(gvk, object)];
 }
 
-/** Checks the metadata of an update of any kind. The kind's own errors follow, without those that repeat one. */
+/** Returns an update's metadata errors, followed by the kind's `own` errors that do not duplicate them. */
 function withMetadataErrors(object: KubeObject, old: KubeObject, own: FieldError[] = []): FieldError[] {
   const errors = validateObjectMetaUpdate(object.metadata, old.metadata);
   if (errors.length === 0) return own;

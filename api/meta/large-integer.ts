@@ -38,7 +38,7 @@ export function exactJson(value: unknown, indent?: number): string {
 const longNumber = /[:,[]\s*-?\d{16}/;
 const textOrLongInteger = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![\d.eE+-])-?[1-9]\d{15,18}(?![\d.eE])/g;
 
-/** Returns JSON in which large integers have their mark, for JSON.parse. Without any, it returns the same text. */
+/** Replaces the large integers in JSON text with marked strings, so that JSON.parse keeps all their digits. */
 export const withMarkedIntegers = (json: string): string =>
   longNumber.test(json)
     ? json.replaceAll(textOrLongInteger, (found) =>

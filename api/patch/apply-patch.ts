@@ -30,7 +30,7 @@ export function parsePatch(body: Uint8Array, kind: PatchKind): unknown {
   }
 }
 
-/** Returns the patched object in Go's form, without changing `current`. Throws StatusError. */
+/** Returns the patched object in Go's form (see codec/go-values.ts), without changing `current`. Throws StatusError. */
 export function applyPatch(
   kind: PatchKind,
   current: JsonObject,

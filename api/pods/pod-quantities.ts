@@ -13,8 +13,8 @@ const empty: QuantityList = new Map();
 const isPodLevel = (name: string): boolean => name === 'cpu' || name === 'memory' || name.startsWith('hugepages-');
 
 /**
- * Returns the exact requests or limits of a pod at its peak: init containers run one after another before the
- * containers run together, and sidecars run together with everything after them.
+ * Returns the exact requests or limits of a pod at its peak. Init containers run one at a time, and then all main
+ * containers run together. A sidecar runs alongside every container that starts after it.
  */
 export function podQuantities(
   pod: Pod,

@@ -31,8 +31,8 @@ export type ContainerAmounts = (container: Container) => Amounts;
 const requestsOf: ContainerAmounts = (container) => amountsOf(container.resources?.requests);
 
 /**
- * Computes the peak: init containers run one after another before the containers run together, and sidecars run
- * together with everything after them.
+ * Computes the pod's peak demand. Init containers run one at a time, and then all main containers run together. A
+ * sidecar runs alongside every container that starts after it.
  */
 function peakOf(pod: Pod, of: ContainerAmounts): Record<string, number> {
   let running: Record<string, number> = {};
@@ -57,7 +57,7 @@ export function podRequests(pod: Pod, of: ContainerAmounts = requestsOf): Record
 
 type Requests = Readonly<Record<string, string>> | undefined;
 
-/** A quick comparison of the JSON. It also reports equal amounts as different if they are written differently. */
+/** Compares the JSON text, which is fast. Equal amounts in different notations (`1`, `1000m`) count as different. */
 const mayDiffer = (a: Requests, b: Requests): boolean =>
   a !== undefined && JSON.stringify(a) !== JSON.stringify(b ?? {});
 

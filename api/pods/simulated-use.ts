@@ -10,7 +10,7 @@ import { parseDurationMs, settingsIn, simulationOf } from './simulation.ts';
  *     cpu=100m..900m every=10m                      rises from 100m to 900m and falls again, once in ten minutes
  *
  *     900m        ▁▃▅▇█▇▅▃▁
- *     100m  ▁▁▁▁▁▁         ▁▁▁▁     0 and 10 min are low, 5 min is high, by the clock, so all pods rise together
+ *     100m  ▁▁▁▁▁▁         ▁▁▁▁     low at 0 and 10 min, high at 5 min; wall-clock time, so all pods rise together
  */
 export interface Use {
   /** billionths of a CPU */

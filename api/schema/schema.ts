@@ -101,7 +101,7 @@ const specials: Record<string, TypeNode> = {
 };
 /** The type of the schema in a `schemaOr`. */
 export const jsonSchemaType = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps';
-/** Go's name of the one type without fields, a definition's `subresources.status` */
+/** The Go name of the only type without fields: the type of a CRD's `subresources.status`. */
 export const emptyMessage = 'v1.CustomResourceSubresourceStatus';
 
 const scalars: Record<string, TypeNode> = {

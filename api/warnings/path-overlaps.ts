@@ -10,7 +10,7 @@ export const pairWarningsMax = 256;
 
 interface Place {
   readonly path: string;
-  /** '' if there is only one source */
+  /** where the path comes from; '' if the volume has only one source */
   readonly source: string;
 }
 

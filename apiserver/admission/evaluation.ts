@@ -1,4 +1,4 @@
-/** The variables for expressions on a request, created on demand. */
+/** Provides the variables that CEL expressions can read about a request. Each is created on first use. */
 import { EvaluationError } from '../../api/cel/errors.ts';
 import { evaluate } from '../../api/cel/cel.ts';
 import { fromJson } from '../../api/cel/json-values.ts';

@@ -123,8 +123,8 @@ export const matchResources = async (
 };
 
 /**
- * Policies and webhooks from the API do not apply to requests in their own API group, so that administrators can always
- * repair them.
+ * Policies and webhooks from the API do not apply to requests for admissionregistration.k8s.io, so that administrators
+ * can always repair a broken policy or webhook.
  */
 export const isExempt = ({ entry }: AdmissionRequest): boolean => entry.info.group === 'admissionregistration.k8s.io';
 

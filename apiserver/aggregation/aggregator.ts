@@ -54,8 +54,8 @@ export interface AggregatorOptions {
 }
 
 /**
- * Handles the APIs of other servers: it tracks them and forwards requests. It also maintains the APIService objects
- * for this server's own APIs.
+ * Tracks the APIs of extension API servers, and forwards requests to those servers. It also maintains the APIService
+ * objects for this server's own APIs.
  */
 export class Aggregator {
   readonly #options: AggregatorOptions;
@@ -76,7 +76,7 @@ export class Aggregator {
     this.#proxy = new ApiProxy({ connections: this.#connections, store, egress, log });
   }
 
-  /** The resources of all available other servers: the same array until something changes. */
+  /** The resources of all available extension API servers. Returns the same array until something changes. */
   get served(): readonly ResourceInfo[] {
     return this.#served;
   }

@@ -9,7 +9,7 @@ import { HttpAgent } from '../egress/http-agent.ts';
 import type { RemoteService } from './remote-services.ts';
 
 interface CachedAgent {
-  /** identifies the certificates of both sides */
+  /** the service's connection settings plus our client certificate; the agent is replaced if they change */
   readonly identities: string;
   readonly agent: HttpAgent;
 }

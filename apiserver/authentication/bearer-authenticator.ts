@@ -7,8 +7,8 @@ import type { User } from '../../api/meta/user.ts';
 import { webSocketToken } from './web-socket-token.ts';
 
 /**
- * A kind of bearer token.
- * It returns undefined if the token is not a valid one of this kind; then the next kind is tried.
+ * Authenticates one kind of bearer token. Its methods return undefined unless the token is a valid token of this kind.
+ * The next authenticator is then tried.
  */
 export interface TokenAuthenticator {
   authenticateToken(token: string, audiences?: readonly string[]): Promise<User | undefined> | User | undefined;
@@ -69,7 +69,7 @@ export class BearerAuthenticator implements Authenticator {
     return (await this.review(token, audiences ?? []))?.user;
   }
 
-  /** Reviews a token. Empty `wanted` means this server. The result names the matching audiences. */
+  /** Reviews a token. An empty `wanted` stands for this server's audiences. The result names the matching audiences. */
   async review(token: string, wanted: readonly string[]): Promise<ReviewedToken | undefined> {
     const asked = wanted.length > 0 ? wanted : this.#own;
     for (const kind of this.#kinds) {

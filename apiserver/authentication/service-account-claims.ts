@@ -17,7 +17,7 @@ interface NamedReference {
   readonly uid: string;
 }
 
-/** The token's part below `kubernetes.io`: its account, and the object that it is bound to. */
+/** The token's `kubernetes.io` claim: its service account, and the object that the token is bound to. */
 export interface PrivateClaims {
   readonly namespace: string;
   readonly serviceaccount: NamedReference;

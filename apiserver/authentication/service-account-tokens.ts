@@ -138,7 +138,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     return iss !== legacyIssuer && isStringList(aud) ? aud : this.#audiences;
   }
 
-  /** Checks a Secret's token. It is valid only for this server, although it names no audience. */
+  /** Checks a legacy token, which is stored in a Secret. It names no audience, and is valid only for this server. */
   async #legacyUser(
     claims: Record<string, unknown>,
     token: string,

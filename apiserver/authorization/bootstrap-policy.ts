@@ -16,8 +16,8 @@ const controllerRolePrefix = 'system:controller:';
 const roleKinds: ReadonlySet<string> = new Set(['ClusterRole', 'Role']);
 
 /**
- * In Kubernetes, each controller has its own service account. Ours share the identity of their
- * manager, so we bind that identity to each controller's role.
+ * In Kubernetes, each controller has its own service account. Our controllers all run as the controller manager's
+ * identity, so we bind that identity to each controller's role.
  */
 function managerBindings(objects: readonly KubeObject[]): KubeObject[] {
   return objects

@@ -38,7 +38,10 @@ const accessCheckOf = (verb: string, part: Part): RequestInfo => ({
   ...part,
 });
 
-/** Returns the namespace and name of a service account. Other users with the same prefix do not get its groups. */
+/**
+ * Returns the namespace and name in a service account's user name. Returns undefined if either is invalid, so that such
+ * a user does not get the groups of service accounts.
+ */
 function serviceAccountOf(user: string): { namespace: string; name: string } | undefined {
   const [, namespace = '', name = ''] = /^system:serviceaccount:([^:]*):([^:]*)$/.exec(user) ?? [];
   const isValid = isDns1123Label(namespace).length === 0 && isDns1123Subdomain(name).length === 0;

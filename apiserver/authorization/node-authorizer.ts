@@ -100,7 +100,7 @@ const podCertificate: Rule = (node, info) => {
   return no('can only list/watch podcertificaterequests with nodeName field selector');
 };
 
-/** Allows more than necessary, because NodeRestriction checks the details. */
+/** Allows writes to any Node, because the NodeRestriction admission plugin limits them to the kubelet's own Node. */
 const ownNode: Rule = (node, { verb, subresource, name }) => {
   if (subresource === 'status') return verb === 'update' || verb === 'patch' ? yes : no();
   if (subresource !== '') return no();

@@ -38,7 +38,8 @@ export function startCompactor(client: EtcdClient, prefix: string, log: Log, clo
         return { succeeded: true, revision: await currentRevision(), current: [] };
       });
   const runRound = async (): Promise<void> => {
-    // The guard always fails, so this only reads the marker key. Unlike a plain read, it throws if the store is full.
+    // The write's revision check always fails, so this only reads the marker key. Unlike a plain read, it throws if the
+    // store is full.
     const { revision, current } = await writeMark(impossibleRevision, 0);
     const [mark] = current;
     const nowMs = clock.monotonicMs();

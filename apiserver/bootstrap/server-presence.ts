@@ -138,7 +138,9 @@ export class ServerPresence {
     return isLoopback(this.#options.self.host) ? servers : servers.filter(({ host }) => !isLoopback(host));
   }
 
-  /** Checks the list again after writing it, because the write may have replaced another server's newer list. */
+  /**
+   * Publishes the live servers. Reads them again afterwards, in case this write replaced another server's newer list.
+   */
   async #publish(): Promise<void> {
     let written: ServerAddress[] | undefined;
     for (let servers = await this.#live(); !deepEqual(servers, written); servers = await this.#live()) {

@@ -103,7 +103,7 @@ type Kinds = ReadonlyMap<string, CustomKind>;
 
 const knownKinds = new WeakMap<CustomResourceDefinition['spec'], { readonly names: string; readonly kinds: Kinds }>();
 
-/** Returns the kinds of all versions. They are cached, with their compiled schemas, until the spec changes. */
+/** Returns a CustomKind for each version. They are cached, with their compiled schemas, until the spec changes. */
 function kindsOf({ spec }: CustomResourceDefinition, names: CustomResourceDefinitionNames): Kinds {
   const known = knownKinds.get(spec);
   if (known?.names === names.kind) return known.kinds;

@@ -40,7 +40,8 @@ function sortedForDiscovery(discovered: readonly ResourceInfo[]): ResourceInfo[]
 }
 
 /**
- * Provides the custom resources of all definitions in the watch cache. It processes each version of a definition once.
+ * Provides the custom resources of all definitions in the watch cache. It processes a definition only when it has
+ * changed.
  */
 export class DefinitionSource implements CustomSource {
   readonly #options: DefinitionSourceOptions;

@@ -61,8 +61,8 @@ export function startElector({ storages, objects, clock, log }: ElectorOptions):
     });
 
   /**
-   * Runs a pass after each change that `concerns` selects.
-   * `pass` uses that to skip Leases without a strategy, such as those of nodes: they change often and have no
+   * Runs a pass after each change of an object for which `concerns` is true.
+   * `pass` uses this filter to skip Leases without a strategy, such as those of nodes: they change often and have no
    * candidates.
    */
   function follow(cache: WatchCache, concerns: (object: KubeObject) => boolean): void {

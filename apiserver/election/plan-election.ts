@@ -28,7 +28,7 @@ const timeOf = (text: string | undefined): number => (text ? Date.parse(text) : 
 
 export const isGone = ({ spec }: Candidate, nowMs: number): boolean => timeOf(spec.renewTime) + candidateMs < nowMs;
 
-/** Returns the strategy of the newest program; undefined if programs of one version disagree. */
+/** Returns the strategy of the candidates with the newest binary version; undefined if those candidates disagree. */
 function strategyOf(candidates: readonly Candidate[]): string | undefined {
   const binary = ({ spec }: Candidate): Semver => semverOf(spec.binaryVersion) ?? zero;
   const newest = candidates.map(binary).reduce((a, b) => (compareSemver(a, b) < 0 ? b : a), zero);

@@ -9,8 +9,8 @@ import type { Form } from './negotiation.ts';
 import type { ResourceRequest } from './resource-request.ts';
 
 /**
- * `read` returns the object in the body. `make` returns the object that the create, patch or apply produces, with
- * defaults and managedFields.
+ * The step `read` returns the object in the body. The step `make` returns the object that the create, patch or apply
+ * produces, with defaults and managedFields.
  */
 export interface BodyStep extends StepResource {
   readonly step: 'read' | 'make';

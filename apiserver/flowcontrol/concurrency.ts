@@ -1,8 +1,8 @@
-/** Computes the seats of each priority level, including borrowed ones. */
+/** Computes the seats (units of request concurrency) of each priority level, including borrowed ones. */
 import type { PriorityLevelConfiguration } from '../../api/types/flowcontrol-v1.ts';
 
 export interface SeatLimits {
-  /** its share of the server's seats */
+  /** the level's share of the server's seats */
   readonly nominal: number;
   /** the seats that it never lends */
   readonly min: number;

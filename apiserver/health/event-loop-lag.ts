@@ -53,7 +53,7 @@ function watchLateness(record: (lateness: Lateness) => void): void {
 }
 
 /**
- * Measures how late periodic work begins.
+ * Measures the event loop's delay: how late a periodic timer fires.
  * The returned function renders the metrics: gauges since its last call, and histograms since the start.
  */
 export function eventLoopMetrics(): () => string {

@@ -4,8 +4,8 @@ import type { EtcdClient } from '../storage/etcd-client.ts';
 import type { Storages } from '../objects/storages.ts';
 
 /**
- * How long a successful read of the store is cached. This can be long, because each check also tests that the member
- * has a leader.
+ * How long a successful read of the store is cached. This can be long, because each check also tests that the store
+ * member in use has a leader.
  */
 const resultValidMs = 30_000;
 

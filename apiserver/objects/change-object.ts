@@ -89,7 +89,7 @@ async function nextVersion(
   const allocator = entry.allocator && services.allocators[entry.allocator];
   if (isGone(entry, complete)) return { object: 'delete', last: complete, ...allocator?.release(current) };
   const reserved = subresource === '' ? await allocator?.reserve(complete, current) : undefined;
-  // an allocator may have restored the object's addresses and ports, so the comparison in `checkLarge` does not count
+  // an allocator may have restored the object's addresses and ports, so `checkLarge`'s comparison is outdated
   const isSame = allocator === undefined ? checked?.isUnchanged : undefined;
   if (isSame ?? isUnchanged(complete, current)) return undefined;
   return { object: toStored(entry, complete, stored), ...reserved, keepsManagers: write.keepsManagers };

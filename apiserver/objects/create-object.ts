@@ -46,8 +46,8 @@ export async function createObject(
   const { resourceVersion } = object.metadata ?? {};
   const generateName = object.metadata?.name ? '' : (object.metadata?.generateName ?? '');
   for (let attempt = 1; ; attempt++) {
-    // The kind's own rules derive fields from the name (labels of Jobs and namespaces), so each name starts from a
-    // fresh copy.
+    // The kind's own rules derive fields from the name (labels of Jobs and namespaces), so each attempt with a new name
+    // starts from a fresh copy of the object.
     const named = generateName === '' ? object : withName(object, generatedName(generateName));
     const { clock, features } = services;
     prepareNew(entry, named, { nowMs: clock.nowMs(), user, features, warn: (text) => write.warn(text) });

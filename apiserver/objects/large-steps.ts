@@ -9,7 +9,7 @@ import type { Prepared } from './object-preparation.ts';
 import type { PreviousObject, ObjectWrite } from './object-write.ts';
 import { shareParts } from './shared-parts.ts';
 
-/** Identifies the resource of a step, so that the thread finds its entry. */
+/** A step is one task for the worker thread. This names the step's resource, so that the thread finds its entry. */
 export interface StepResource {
   readonly group: string;
   readonly version: string;
@@ -19,8 +19,8 @@ export interface StepResource {
 }
 
 /**
- * `complete` adds defaults and managedFields to an object that replaces `live`.
- * `check` validates an object and returns its final form.
+ * The step `complete` adds defaults and managedFields to an object that replaces `live`.
+ * The step `check` validates an object and returns its final form.
  */
 export interface ObjectStep extends StepResource {
   readonly step: 'complete' | 'check';

@@ -196,7 +196,7 @@ export function checkVersion(entry: ResourceEntry, asked: ObjectMeta | undefined
  * shared with the `old` version already have this form.
  */
 export function normalized(entry: ResourceEntry, object: KubeObject, old?: KubeObject): KubeObject {
-  // leave managedFields alone: they are already normalized, and a copy would miss the caches keyed by their identity
+  // do not copy managedFields: they are already normalized, and caches look them up by object identity
   const { managedFields, ...bare } = object.metadata ?? {};
   const whole = { ...object, metadata: bare };
   entry.custom?.kind.prune(whole); // admission may have added unknown fields

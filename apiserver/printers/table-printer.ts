@@ -35,7 +35,7 @@ function makeFormat(resource: ResourceInfo): TableFormat {
     return { rows: customRows(resource), columns: definitionsOf(resource.columns) };
   }
   const own = resource.resource === 'scales' ? scaleColumns : kindOf(resource)?.columns;
-  // A kind needs both its own cells and its own headings. With only one of them, they would not match: use neither.
+  // Use the generic columns unless the kind has both its own cells and its own headings, because the two must match.
   if (own === undefined || resource.columns.length === 0) {
     return { rows: genericRows, columns: definitionsOf(genericColumns) };
   }

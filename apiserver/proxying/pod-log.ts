@@ -95,7 +95,7 @@ function refusal(code: number, text: string, name: string): StatusError {
   if (code === 400) return newBadRequest(text);
   const unknown = `the server responded with the status code ${code} but did not return more information`;
   const [reason, knownMessage] = reasons[code] ?? ['', unknown];
-  // kube-apiserver has a space here instead of a verb
+  // the space after `(` is intended: kube-apiserver's message has an empty verb there
   const message = `${knownMessage === '' ? text : knownMessage} ( pods/log ${name})`;
   return new StatusError(code, reason, message, { name, kind: 'pods/log' });
 }

@@ -18,7 +18,7 @@ export interface CustomSource {
   /** the number of changes of definitions */
   readonly changes: number;
   entries(): CustomEntries;
-  /** resolves when all currently stored definitions are in use, or after a timeout */
+  /** resolves when all currently stored definitions have been loaded, or after a timeout */
   catchUp(): Promise<void>;
   /** resolves with false if the definitions could not be read in time */
   synced(): Promise<boolean>;

@@ -102,7 +102,7 @@ export class CachedObject {
 
   /**
    * Frees cached data that is not needed soon and can be recreated.
-   * If the JSON is available, it keeps only the JSON, which takes a fifth of the memory.
+   * If the JSON is available, it keeps only the JSON, which takes a fifth of the decoded object's memory.
    */
   pack(): void {
     this.#frames = undefined;

@@ -45,7 +45,7 @@ const retryDelayMs = 100;
  * Executes a commit exactly once. After a lost response, it resends the same guarded write.
  * If the guard then fails, the key's history shows whether the first attempt succeeded.
  * That is not enough for a create, because its guard ("the key does not exist") holds again after a delete. So before
- * it resends a create, it raises the fence, which makes earlier attempts fail, and checks the history.
+ * it resends a create, it makes all earlier attempts fail (see create-fence.ts), and then checks the history.
  */
 export async function commit(client: EtcdClient, change: Commit, history: KeyHistory): Promise<CommitResult> {
   const { key, expected, value, lease, rangeGuard } = change;

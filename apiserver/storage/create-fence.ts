@@ -2,8 +2,8 @@ import type { EtcdClient, Guard, KeyValue } from './etcd-client.ts';
 
 /**
  * Invalidates creates that are still in flight. Their guard "the key does not exist" holds again after a delete, so a
- * create that a slow member forwards late would bring the object back. Each create therefore also requires a certain
- * revision of the fence's key, and writing that key makes all earlier creates fail.
+ * create that a slow member forwards late would bring the object back. Each create therefore has a second guard, on the
+ * revision of a dedicated key (the fence). Writing that key makes all earlier creates fail.
  */
 export class CreateFence {
   readonly #client: EtcdClient;

@@ -18,8 +18,8 @@ const pingTimeoutMsMax = 30_000;
  */
 const versionWithoutStatus = '3.5.28';
 /**
- * a placeholder for a leader whose id we may not read.
- * If there is no leader, calls fail and move to another member anyway
+ * Stands for the leader's id if the member denies the status call, so we assume that there is a leader.
+ * If there is none, calls fail and move to another member anyway.
  */
 const unknownLeader = -1n;
 

@@ -6,7 +6,7 @@ import type { EtcdTransport } from './etcd-transport.ts';
 const pingPeriodMs = 1_000;
 /**
  * The number of pings without a leader before we switch to another member. A member queues requests until there is a
- * leader, which usually happens soon. Switching helps only if this member alone has no leader.
+ * leader, which usually happens soon. Switching helps only if the other members have a leader.
  */
 const leaderlessPingsMax = 2;
 /** the number of successful pings to our own member before we disconnect from the others */

@@ -69,7 +69,7 @@ export class EventRing {
     }
   }
 
-  /** Forgets expired events, and packs the replaced and deleted versions in the others. */
+  /** Drops expired events. Calls `CachedObject.pack` on replaced and deleted object versions, to save memory. */
   age(): void {
     const packedUpTo = Math.max(this.#revisionsAtAge.at(-1) ?? 0, this.#completeAfter);
     for (const { type, previous, current } of this.since(packedUpTo) ?? []) {

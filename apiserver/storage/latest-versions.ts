@@ -23,8 +23,8 @@ function lookupOf(key: string, cached: Lookup['cached']): Lookup {
 const comparisonsMax = 100;
 
 /**
- * Confirms the latest versions of single objects with a quorum, without transferring them: the store compares their
- * revisions with those of the cache, in one transaction for many callers. Callers that arrive during a transaction wait
+ * Checks with a quorum whether single cached objects are current, without transferring them. The store compares their
+ * revisions with the cached ones, in one transaction for many callers. Callers that arrive during a transaction wait
  * for the next one, because the running one may miss writes that finished just before they arrived.
  */
 export class LatestVersions {

@@ -16,7 +16,7 @@ export interface ListQuery {
   /** 0 for no limit */
   readonly limit: number;
   readonly continue: string;
-  /** undefined means the latest, 0 any; otherwise `match` decides */
+  /** undefined means the latest version, and 0 means any version; `match` says how to interpret other values */
   readonly resourceVersion: number | undefined;
   readonly match: 'Exact' | 'NotOlderThan' | undefined;
   /** default: selects everything */

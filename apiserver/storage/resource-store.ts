@@ -23,7 +23,9 @@ export interface ReservedKeys {
   readonly guards?: readonly Guard[];
   readonly rangeGuard?: RangeGuard;
   readonly operations?: readonly Operation[];
-  /** Called if a guard of these keys failed, with their values. Throw an error, or return to try again. */
+  /**
+   * Called with the guarded keys' current values if one of the guards failed. Throw an error, or return to try again.
+   */
   readonly onTaken?: (guarded: readonly (KeyValue | undefined)[]) => void;
 }
 
@@ -146,9 +148,9 @@ export class ResourceStore {
   }
 
   /**
-   * Reads the object, calls `change`, and writes if there was no other write in between; otherwise it starts again. It
-   * first uses the cached version. If `change` throws with that one, it tries again with the latest version before it
-   * reports the error. The object keeps its lease unless `lease` is given.
+   * Reads the object, calls `change`, and writes if there was no other write in between; otherwise it starts again. The
+   * first attempt uses the cached version. If `change` throws for that version, a second attempt uses the latest
+   * version before the error is reported. The object keeps its lease unless `lease` is given.
    */
   async update(
     key: string,

@@ -117,7 +117,7 @@ export class WatchCache {
     return this.#changes;
   }
 
-  /** the reason why objects below `prefix` are missing; undefined if the cache is complete */
+  /** the error for objects below `prefix` that could not be decrypted or decoded; undefined if there are none */
   unreadable(prefix: string): UnreadableError | undefined {
     if (this.#unreadable.size === 0) return undefined;
     const [first, ...others] = [...this.#unreadable]

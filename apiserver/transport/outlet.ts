@@ -97,7 +97,7 @@ export class ResponseOutlet implements Outlet {
     this.#raw.end(last);
   }
 
-  /** Records each written piece. `#tookPiece` is called after the client has read it. */
+  /** Counts a written piece as pending, until `#tookPiece` reports that the client has read it. */
   #wrotePiece(): void {
     if (this.#waiting++ === 0) this.#progressMs = systemClock.monotonicMs();
   }

@@ -15,7 +15,7 @@ const newForMs = 10_000;
 /** The maximum age of a reading that is used for an average. A longer window would hide the current usage. */
 const windowMsMax = 60_000;
 /**
- * The time between two readings if there is no recent one.
+ * Without a recent reading to compare with, we take two readings this far apart.
  * It must exceed 1 s, because a kubelet caches its response that long.
  */
 const firstWindowMs = 1_100;

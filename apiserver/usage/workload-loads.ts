@@ -122,7 +122,7 @@ export class WorkloadLoads {
     if (owner?.metadata?.uid !== uid) return undefined;
     const above = await this.#loadOf(owner, namespace, owners);
     const text = owner.metadata.annotations?.[loadAnnotation];
-    // A ReplicaSet copies its Deployment's annotations, and keeps them after the Deployment drops them.
+    // Ignore the annotation on a Deployment's ReplicaSet: it is a copy, which stays after the Deployment drops it.
     const isRepeated = kind === 'ReplicaSet' && controllerOf(owner)?.kind === 'Deployment';
     return above ?? (text === undefined || isRepeated ? undefined : { uid, text, sinceMs: loadSinceMs(owner) });
   }

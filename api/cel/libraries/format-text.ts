@@ -120,7 +120,7 @@ const hex = (value: CelValue): string => {
   return integer.toString(16);
 };
 
-/** Formats a value inside a list or map like a literal. */
+/** Formats an element of a list or map as a CEL literal, so strings get quotes. */
 const literal = (value: CelValue): string => {
   if (typeof value === 'string') return JSON.stringify(value);
   if (value instanceof Uint8Array) return `b${JSON.stringify(new TextDecoder().decode(value))}`;

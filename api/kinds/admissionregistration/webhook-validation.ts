@@ -28,7 +28,10 @@ const reviewVersions = ['v1', 'v1beta1'];
 const noSideEffectClasses = ['None', 'NoneOnDryRun'];
 const sideEffectClasses = ['None', 'NoneOnDryRun', 'Some', 'Unknown'];
 
-/** The checks to relax in an update: the old configuration fails them too, or its match conditions are unchanged. */
+/**
+ * The checks that an update skips. A check is skipped if the old configuration fails it too. Match conditions are
+ * skipped if they are unchanged.
+ */
 interface Leniency {
   readonly sideEffects: boolean;
   readonly versions: boolean;

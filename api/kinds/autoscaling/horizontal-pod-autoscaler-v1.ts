@@ -20,7 +20,7 @@ export const horizontalPodAutoscalerV1 = kind<HorizontalPodAutoscaler>({
   validate: (object) => validateAutoscaler(autoscalerFromV1(object)),
   validateUpdate: (object, old) => validateAutoscalerUpdate(autoscalerFromV1(object), autoscalerFromV1(old)),
   validateStatusUpdate: (object) => validateAutoscalerStatus(autoscalerFromV1(object)),
-  // the conversion to v2 sets the default metric, because only there do we know the metrics from annotations
+  // the conversion to v2 sets the default metric, because the metrics in annotations are only parsed there
   defaults(object) {
     specOf(object).minReplicas ??= 1;
   },

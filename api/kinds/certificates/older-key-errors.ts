@@ -1,4 +1,6 @@
-/** Checks the older form of keys in PodCertificateRequests: the key itself, and the pod's UID signed with it. */
+/**
+ * Checks PodCertificateRequests that give their key in the older form: a public key and a signature of the pod's UID.
+ */
 import { hasSigned, readPublicKey } from '../../../base/crypto/public-key.ts';
 import { base64Length, base64ToBytes } from '../../meta/base64.ts';
 import { invalid, omitValue, tooLong, type FieldError } from '../../meta/field-error.ts';

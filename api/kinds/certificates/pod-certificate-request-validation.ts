@@ -63,8 +63,8 @@ export function validateRequest({ metadata, spec }: PodCertificateRequest): Fiel
 }
 
 /**
- * The spec is immutable. If the key is a `pkixPublicKey`, v1 does not show it, so `old` has no key. Such an update
- * would lose the key, and is always refused.
+ * The spec is immutable. v1 lacks the field `pkixPublicKey`, so in v1 `old` may have no key at all. Updating such a
+ * request through v1 would lose the key, and is always refused.
  */
 export const validateRequestUpdate = (request: PodCertificateRequest, old: PodCertificateRequest): FieldError[] => [
   ...(hasStub(old.spec) || hasOlderKey(old.spec)

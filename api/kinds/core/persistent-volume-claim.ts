@@ -127,8 +127,9 @@ function validateClaimStatusUpdate(claim: PersistentVolumeClaim): FieldError[] {
 const specOf = (object: PersistentVolumeClaim): PersistentVolumeClaimSpec | undefined => object.spec;
 
 /**
- * Copies `dataSource` to `dataSourceRef` or back, if only one is set. Before that, it drops a new `dataSourceRef` with
- * a namespace (an alpha feature), and a new, lone `dataSource` that is neither a claim nor a snapshot.
+ * If only one of `dataSource` and `dataSourceRef` is set, copies it to the other. First it drops a new `dataSourceRef`
+ * that has a namespace (an alpha feature). It also drops a new `dataSource` that is neither a claim nor a snapshot,
+ * unless `dataSourceRef` is set.
  */
 function normalizeDataSources(spec: PersistentVolumeClaimSpec | undefined, old?: PersistentVolumeClaimSpec): void {
   if (spec === undefined) return;

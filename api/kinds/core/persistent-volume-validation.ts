@@ -153,7 +153,8 @@ export const validatePersistentVolume = (volume: PersistentVolume): FieldError[]
 ];
 
 /**
- * Returns the volume source to compare, without a CSI `controllerExpandSecretRef` if `old` lacks it: it may be added.
+ * Returns the volume source to compare with the old one. Omits the CSI field `controllerExpandSecretRef` if `old` lacks
+ * it, because an update may add that field.
  */
 function sourceOf(spec: PersistentVolumeSpec, old: PersistentVolumeSpec): Record<string, unknown> {
   const source: Record<string, unknown> = {};

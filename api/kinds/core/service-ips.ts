@@ -54,7 +54,7 @@ export function validateClusterIps(spec: ServiceSpec, old: ServiceSpec | undefin
   return errors;
 }
 
-/** The primary entry is immutable. A secondary one may be added, or removed if `ipFamilyPolicy` is `SingleStack`. */
+/** The first entry is immutable. An update may add a second one, or remove it if `ipFamilyPolicy` is `SingleStack`. */
 function validateListUpdate(
   now: readonly string[],
   old: readonly string[],

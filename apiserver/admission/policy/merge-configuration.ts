@@ -46,7 +46,9 @@ export function mergeConfiguration(object: KubeObject, configuration: KubeObject
   }
 }
 
-/** Checks that a patched object is still valid for the kind that it had `before`. Throws a StatusError. */
+/**
+ * Checks that a patched object still matches the type of `before`, the object before the patch. Throws a StatusError.
+ */
 export function checkedObject(object: KubeObject, before: KubeObject): KubeObject {
   const gvk = kindOf(before);
   return typeOf(gvk.group, gvk.version, gvk.kind) === undefined ? object : decodePatched(object, gvk, 'Strict').object;

@@ -36,7 +36,7 @@ const resolveService = async (
   return { host: clusterIP, port };
 };
 
-/** Returns the server of a `clientConfig`. Throws if there is none. */
+/** Returns the server that a webhook's `clientConfig` points to. Throws if there is none. */
 export const targetOfClientConfig = async (
   config: WebhookClientConfig,
   store: ObjectStore,

@@ -21,7 +21,7 @@ import { accessReview, randomCase, type Call, type Case } from './random-request
 
 export const casesPerSeed = 50;
 
-/** The file with the real server's verdicts: one line for each seed from 1. */
+/** The file with the real server's verdicts: one line per seed, starting with seed 1. */
 export const recordedFile = new URL('verdicts.txt', import.meta.url);
 export const recordedSeeds = 16;
 

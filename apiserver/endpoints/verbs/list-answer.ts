@@ -38,7 +38,7 @@ async function all(parts: AsyncIterable<Buffer>): Promise<Buffer[]> {
   return found;
 }
 
-/** Returns a function for the JSON of items. Only custom objects repeat their kind in a list. */
+/** Returns a function that gives a list item's JSON. Only the items of custom resources include their kind. */
 const jsonIn =
   (entry: ResourceEntry, slim = false) =>
   (item: CachedObject): string => {

@@ -77,7 +77,7 @@ export async function patch(request: ResourceRequest): Promise<void> {
     makeLarge: (current) => buildLargeObject(request, current),
     accept: (next, current) => {
       checkName(write, next);
-      // A patch with a version applies only to that version.
+      // A patch that sets a resourceVersion applies only to that version.
       checkVersion(entry, next.metadata, current);
     },
   });

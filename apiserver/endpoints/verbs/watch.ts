@@ -53,8 +53,8 @@ export async function watch(request: ResourceRequest): Promise<void> {
 }
 
 /**
- * Starts the watch. Returns undefined if it has ended with an error. Neither the local variables of `watch` nor the
- * closures of `run` may refer to the `Start`: they live as long as the watch, and would keep all initial objects in
+ * Starts the watch. Returns undefined if it has ended with an error. The local variables of `watch` and the closures of
+ * `run` live as long as the watch. They must not refer to the `Start` object, or all initial objects would stay in
  * memory.
  */
 function begin(

@@ -48,7 +48,7 @@ export function startAddressRepairer(options: AddressRepairerOptions): () => voi
     const reservation = guardOf(addresses, ip);
     const { namespace, name } = owner?.metadata ?? {};
     const { key } = reservation;
-    // The guards refuse the repair if a cache is behind the store.
+    // The guards make this write fail if a cache is behind the store.
     const { succeeded } = await client.write({
       guards: owner ? [reservation, guardOf(services, `${namespace}/${name}`)] : [reservation],
       operations: [owner ? { put: { key, value: encodeForStore(addressOf(ip, owner)) } } : { delete: { key } }],

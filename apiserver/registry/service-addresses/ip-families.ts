@@ -89,7 +89,7 @@ export function settleIpFamilies(service: Service, old: Service | undefined, ser
   if (!isFree) refuseAny(notServed(spec, served));
   if (!spec.ipFamilies?.length) spec.ipFamilies = served.slice(0, 1);
   const [family] = spec.ipFamilies;
-  // Add the second family. `isFree` (headless, without a selector) gets it even if the cluster lacks that family.
+  // Add the second family. A headless Service without a selector (`isFree`) gets it even if the cluster lacks it.
   if ((isFree || served.length === 2) && spec.ipFamilies.length === 1 && spec.ipFamilyPolicy !== 'SingleStack') {
     spec.ipFamilies = [family as string, family === 'IPv4' ? 'IPv6' : 'IPv4'];
   }

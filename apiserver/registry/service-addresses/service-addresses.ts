@@ -22,7 +22,7 @@ const serviceKind = { group: '', kind: 'Service' };
 const nodePortsDefault = { first: 30_000, last: 32_767 };
 /** The number of random picks before a full scan. */
 const randomPicksMax = 64;
-/** A transaction allows only a few guards. With more new ports, one guard covers the keys of all ports. */
+/** A transaction allows only a few guards. Above this many new ports, a single range guard covers all port keys. */
 const portGuardsMax = 32;
 
 export interface ServiceAddressesOptions {
