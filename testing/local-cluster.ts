@@ -158,7 +158,7 @@ class Cluster implements LocalCluster {
       if (accept(status)) return status;
       if (Date.now() > deadline)
         throw new Error(`not within ${timeoutMs} ms: ${what}\n${JSON.stringify(status, null, 1)}`);
-      await pause(400); // each status call costs every replica two handshakes
+      await pause(400); // poll slowly, because each status call costs every replica two handshakes
     }
   }
 

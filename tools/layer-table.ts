@@ -131,7 +131,7 @@ export const unshipped: readonly string[] = ['bench/compare', 'e2e', 'testing'];
 /**
  * The only files of cluster/ that cli/, library/ and chaos/ may import.
  * The four entry points come first.
- * The rest are modules that few commands need, and that would slow down the startup of the others.
+ * The rest are modules that few commands need, and that would slow down the startup of other commands.
  */
 export const clusterEntries: readonly string[] = [
   'cluster.ts',

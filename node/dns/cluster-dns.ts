@@ -13,7 +13,7 @@ export interface ClusterDnsOptions {
   readonly source: NameSource;
   /** resolves with false if the cluster's names are not loaded in time */
   readonly ready: () => Promise<boolean>;
-  /** answers for names outside the cluster */
+  /** answers queries for names outside the cluster */
   readonly outside: AnswerQuery;
   /**
    * the answer for names such as `host.docker.internal`: the addresses at which pods reach this machine's shared ports.

@@ -84,8 +84,8 @@ class FolderFiles extends Files {
 }
 
 /**
- * Writes the contents of a tar archive into one file.
- * This way no entry name can escape to another path, and many entries are cheap.
+ * Unpacks all entries of a tar archive into a single file, and remembers the offset of each.
+ * Entry names never become paths on disk, so none can escape to another folder, and each entry costs little.
  */
 class UnpackedFiles extends Files {
   readonly #file: string;

@@ -19,7 +19,7 @@ void t.test('list reads the records again only when their folder has changed', a
   const aMinuteAgo = Date.now() / 1000 - 60;
   utimesSync(folder, aMinuteAgo, aMinuteAgo);
   t.strictSame(names(await ours.list()), ['a', 'b']);
-  for (const file of readdirSync(folder)) writeFileSync(join(folder, file), ''); // does not change the folder itself
+  for (const file of readdirSync(folder)) writeFileSync(join(folder, file), ''); // keeps the folder's mtime
   t.strictSame(names(await ours.list()), ['a', 'b'], 'the emptied files were not read again');
   await others.put({ name: 'c', image: 'sha256:3' });
   t.strictSame(names(await ours.list()), ['c'], 'another process has changed the folder');

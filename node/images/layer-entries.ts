@@ -12,7 +12,7 @@ export interface LayerRules {
   readonly overlayAttributes: 'trusted' | 'user';
   /** If false, all files belong to the current user, and folders stay writable for their owner. */
   readonly keepsOwnership: boolean;
-  /** Gives `tar` and `rm` the necessary rights. */
+  /** Runs `tar` and `rm` as root of a user namespace. */
   readonly asRoot?: AsRoot;
   readonly unpackedBytesMax: number;
   readonly entriesMax: number;
@@ -58,7 +58,7 @@ export const parentsOf = (path: string): string[] => [...path.matchAll(/\//g)].m
  *
  * A whiteout affects only lower layers, at any position in the archive (OCI image-spec, layer.md). So if a layer has
  * both a whiteout and a folder for one path, the folder becomes opaque; a file replaces the whiteout. This class writes
- * every header itself, so `tar` gets only checked ones: each entry follows those of its folders, and no path leads
+ * every header itself, so `tar` gets only checked headers: each entry comes after its parent folders, and no path leads
  * through a symbolic link.
  */
 export class LayerEntries {
@@ -207,7 +207,7 @@ export class LayerEntries {
     return true;
   }
 
-  /** Keeps only `security.capability`. A layer could use overlayfs attributes to refer to other layers. */
+  /** Keeps only `security.capability`. Otherwise a layer could set overlayfs attributes that refer to other layers. */
   #attributes({ type, attributes }: TarHeader): ReadonlyMap<string, string> {
     if (attributes.size === 0 || type !== '0' || !this.#rules.keepsOwnership) return noAttributes;
     const capability = attributes.get('security.capability');

@@ -215,7 +215,7 @@ export class LayerStore {
     await Promise.all(names.map((name) => this.#removeTree(join(this.#folder, name))));
   }
 
-  /** Removes the layer at once. The returned function deletes its files, which takes longer. */
+  /** Takes the layer out of use by renaming its folder. The returned function deletes the files, which takes longer. */
   async takeAway(diffId: string): Promise<() => Promise<void>> {
     const aside = join(this.#folder, `.${hexOf(diffId)}.old-${randomBytes(4).toString('hex')}`);
     try {

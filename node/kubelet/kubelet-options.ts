@@ -21,12 +21,12 @@ export interface KubeletOptions {
   readonly runtimeEndpoint: RuntimeEndpoint;
   /**
    * for `oci`. With `own` (default), pods have a separate network.
-   * With `current`, they use the node's, which gets a bridge
+   * With `current`, they connect to a bridge in the node's network
    */
   readonly podNetwork?: 'own' | 'current';
   /**
-   * For `oci`: a time, in ms since 1970. Until a registry answers a pull made after it, pods with missing images are
-   * simulated.
+   * For `oci`: a time, in ms since 1970. Pods with missing images are simulated until a registry answers a pull after
+   * this time.
    * If absent, pods wait for their images, as in Kubernetes.
    */
   readonly simulatesOfflineSinceMs?: number;
@@ -34,7 +34,7 @@ export interface KubeletOptions {
   readonly images?: Pick<ImageStoreOptions, 'holder' | 'pullsThrough'>;
   /** tells users why containers are simulated here */
   readonly simulationNote?: string;
-  /** for `oci`: how long containers may take to end when the kubelet stops. If absent, they continue without it */
+  /** for `oci`: how long containers may take to end when the kubelet stops. If absent, they keep running */
   readonly podsEndWithinMs?: number;
   /** the folder for pods' volumes and logs, and the embedded runtime's state */
   readonly dataDir: string;

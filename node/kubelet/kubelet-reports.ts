@@ -67,7 +67,7 @@ export class KubeletReports {
     this.#healthChecks++;
   }
 
-  /** The only check of /healthz is that the kubelet answers. */
+  /** Returns the health check metrics. The only check is `ping`, which passes whenever the kubelet answers. */
   healthMetrics(): string {
     const check = { name: 'ping', type: 'healthz' };
     return (

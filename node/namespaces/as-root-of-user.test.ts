@@ -20,7 +20,7 @@ void t.test(
     t.teardown(() => rmSync(folder, { recursive: true, force: true }));
     let working = 0;
     for (const [name, asRoot] of Object.entries(asRootMethods())) {
-      if ((await idsAsRoot(asRoot)) === '') continue; // crun refuses some machines
+      if ((await idsAsRoot(asRoot)) === '') continue; // crun does not work on some machines
       working++;
       const file = join(folder, String(working));
       const [program = '', ...args] = asRoot(['sh', '-c', 'cat >"$0" && chown 33 "$0" && echo done; exit 7', file]);

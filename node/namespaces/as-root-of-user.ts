@@ -32,7 +32,7 @@ const byNewuidmap: AsRoot = (command) => {
 
 const runAndRemove = '"$1" --root "$2/state" run --bundle "$2" "${2##*/}"; code=$?; rm -rf "$2"; exit $code';
 
-/** For systems on which only certain programs may create user namespaces. */
+/** Runs the command in an OCI container, for systems on which only certain programs may create user namespaces. */
 const byOciRuntime =
   (program: string): AsRoot =>
   (command) => {

@@ -12,7 +12,7 @@ const enterCgroups = readFileSync(new URL('./enter-cgroups.sh', import.meta.url)
 
 /**
  * Each node has its own cgroups, because all kubelets use the same cgroup names, such as `kubepods`.
- * It sees them at the usual path:
+ * A node sees its cgroups at the usual path:
  *
  *     version 1: /sys/fs/cgroup/memory/kubepods      is /sys/fs/cgroup/memory/kuorum-1f2e/node-1/kubepods of the machine
  *     version 2: processes of the node are in …/kuorum-1f2e/node-1/kuorum-agents, and its pods beside that

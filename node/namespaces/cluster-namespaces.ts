@@ -39,7 +39,7 @@ export interface NodeOptions {
   readonly podCidr: string;
   /** the part of `podCidr` for simulated pods */
   readonly simulatedPodCidr: string;
-  /** addresses of this machine at which the node and its pods find Services */
+  /** a loopback range of this machine that routes to Services, also for the node and its pods */
   readonly machineRange?: string;
   /** further folders of this machine that this node must see */
   readonly visible?: readonly string[];

@@ -4,7 +4,7 @@ import type { OwnIds } from './subordinate-ids.ts';
 
 export interface MachineEntry {
   readonly name: string;
-  /** the link's target */
+  /** the target, if the entry is a symlink */
   readonly link?: string;
   readonly isFolder?: boolean;
 }

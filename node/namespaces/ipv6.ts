@@ -8,6 +8,6 @@ export const single = (address: string): string => (address.includes(':') ? `${a
 
 /**
  * Shell commands that turn IPv6 on in a network namespace, regardless of the machine's setting.
- * Addresses of links work at once, and router advertisements do not change the routes.
+ * They turn off duplicate address detection, so that new addresses work at once, and ignore router advertisements.
  */
 export const turnOnIpv6 = readFileSync(new URL('./turn-on-ipv6.sh', import.meta.url), 'utf8');

@@ -49,7 +49,7 @@ function start(argv: readonly string[], folder: string, logFile: string): Promis
 
 const namespaces = ['--net', '--mount', '--pid', '--fork', '--kill-child'];
 
-/** For root, who needs no user namespace. */
+/** The launcher for root, who needs no user namespace. */
 const asRoot = (prefix: readonly string[]): Launcher => ({
   name: 'unshare',
   mountsEach: false,

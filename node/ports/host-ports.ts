@@ -88,7 +88,7 @@ export class HostPorts {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#cancelRetry();
-    this.#requests.close(); // a request may still wait for an answer
+    this.#requests.close(); // ends a pending request, which would block `#loop.stop()`
     await Promise.all([this.#loop.stop(), this.#factory.stop()]);
     this.#requests.close();
     await this.#events.stop();

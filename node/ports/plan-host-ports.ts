@@ -85,7 +85,7 @@ function problemOf(code: string): Problem {
   return { reason: 'PortNotOpen', text: `the port could not be opened: ${code}` };
 }
 
-/** Sorts the oldest object first, because it gets a port that several objects want. */
+/** Sorts the oldest object first, because the oldest gets the port if several objects want the same one. */
 export const byAge = (a: Service | Pod, b: Service | Pod): number => {
   const [first, second] = [a, b].map((each) => `${each.metadata?.creationTimestamp} ${keyOf(each)}`) as [
     string,
@@ -115,7 +115,7 @@ export function portWarning(
   return [{ object, reason: problem.reason, message: `${what} does not answer at ${place}: ${problem.text}` }];
 }
 
-/** Returns the same ports at the nodes' addresses. Each routes to its own node. */
+/** Returns a copy of each port in `listen` for each node's address. The copy routes to that node. */
 export const portsOfNodes = (listen: readonly HostPort[], entrances: readonly NodePortAddresses[]): HostPort[] =>
   entrances.flatMap(({ address, node }) =>
     listen.flatMap((port) => {

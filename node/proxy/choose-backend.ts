@@ -59,7 +59,7 @@ class CheckedBackend implements ServiceBackend {
 }
 
 export interface BackendOptions extends Omit<KernelServicesOptions, 'run'> {
-  /** by default, the first that is installed */
+  /** by default, the best mode whose tools are installed */
   readonly mode?: ProxyMode | undefined;
   readonly run?: RunNft | undefined;
 }

@@ -95,7 +95,7 @@ else {
       await kill(proxy);
       execFileSync('nft', ['flush', 'ruleset']);
       proxy = start();
-      // the hooks of each family are written last
+      // the proxy writes hook chains such as `dnat-in` last, for each IP family
       await eventually('the new proxy has written its rules', () => {
         const rules = rulesNow();
         return ['ip', 'ip6'].every((family) => `${family} kuorum-proxy chain dnat-in` in rules);

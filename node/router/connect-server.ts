@@ -41,7 +41,7 @@ export async function serveConnect({ socket, dial, passesUdp = false }: ConnectS
   });
   server.maxConnections = connectionsMax;
   const connect = async ({ url = '', headers }: IncomingMessage, client: Socket, head: Buffer): Promise<void> => {
-    client.on('error', () => client.destroy()); // errors may come before any reader
+    client.on('error', () => client.destroy()); // an error may occur before other listeners are attached
     const target = parseTarget(url);
     if (target === undefined) {
       answer(client, 400, `not an address with a port: ${url.slice(0, 300)}`);

@@ -1,5 +1,5 @@
 /**
- * Lets one process serve all connections of pods to addresses outside, and read their targets from the sockets.
+ * Lets one process accept all connections from pods to addresses outside the cluster, and find their destinations.
  *
  * Every address outside the cluster is routed as local to the node, so the original destination is the socket's local
  * address. Node.js cannot read the original port (SO_ORIGINAL_DST), so the firewall puts the port's high byte into a

@@ -7,7 +7,7 @@ import { connectUnix } from '../../base/net/unix-socket.ts';
 export interface RelayOptions {
   /** the addresses for clients inside the node */
   readonly addresses: readonly RelayAddress[];
-  /** the unix socket to which connections are passed. At times no process listens there */
+  /** the unix socket to which connections are passed. Its server may be down */
   readonly socket: string;
 }
 

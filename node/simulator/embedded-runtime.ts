@@ -47,8 +47,8 @@ export interface EmbeddedRuntimeOptions {
 }
 
 /**
- * How long a simulated program runs on after its input ends, so that a client that retries with a second protocol gets
- * the same answer.
+ * How long a simulated program keeps running after its input ends, so that a client that retries with a second protocol
+ * gets the same answer.
  */
 const inputEndsAfterMs = 1000;
 export const containersMax = 10_000;

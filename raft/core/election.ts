@@ -25,7 +25,7 @@ export function maybeCampaign(raft: Raft, reason: string, transfer = false): boo
   return true;
 }
 
-/** The leader hands over to us. If a committed configuration change is not applied yet, we campaign right after it. */
+/** Campaigns because the leader transfers leadership to us. A committed configuration change must be applied first. */
 export function handleTimeoutNow(raft: Raft, { context }: Pick<Message, 'context'> = {}): void {
   const started = maybeCampaign(raft, context ? `${transferReason}: ${context}` : transferReason, true);
   raft.campaignOnceApplied = !started && raft.role !== 'leader' && raft.isPromotable;
@@ -57,8 +57,8 @@ function campaign(raft: Raft, kind: Campaign): void {
 }
 
 /**
- * A member sends a response to itself to learn when its vote is on disk.
- * A candidate's own vote counts only then, like all others.
+ * Sends a vote response to this member itself, which arrives once its vote is on disk.
+ * Like any other vote, a candidate's own vote counts only when it is durable.
  */
 function saveVote(raft: Raft): void {
   raft.isSavingVote = true;

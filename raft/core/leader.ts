@@ -100,7 +100,7 @@ export function tickLeader(raft: Raft): void {
       becomeFollower(raft, raft.term, '', 'quorum lost');
       return;
     }
-    // If the target has not taken over within an election timeout, it won't (thesis, section 3.10).
+    // Abort a leadership transfer that has not finished within an election timeout (thesis, section 3.10).
     abortTransfer(raft);
   }
   if (raft.heartbeatElapsed >= heartbeatInterval(raft)) broadcastHeartbeat(raft);

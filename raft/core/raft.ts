@@ -47,7 +47,7 @@ export class Raft {
   broadcastPending = false;
   /** with `lazyCommit`: true if the followers have not been sent the newest commit index yet */
   commitUntold = false;
-  /** the last entry that a follower proposed; the follower waits for its commit */
+  /** the index of the last proposal that a follower forwarded; that follower waits for its commit */
   forwardedIndex: LogIndex = 0;
 
   leadTransferee: NodeId = '';

@@ -14,8 +14,8 @@ const doublingsMax = 4;
 const rememberedTimeouts = 60;
 
 /**
- * Tracks that a leader stepped down because its heartbeats arrived but its appends did not, as on a link that
- * loses large packets. Check-quorum does not notice that, and the followers would never campaign.
+ * Tracks stalls. In a stall, a leader's heartbeats arrive but its appends do not, as on a link that loses large
+ * packets. The leader must then step down by itself: check-quorum passes, and the followers would never campaign.
  */
 export class StallGuard {
   readonly #electionTicks: number;

@@ -24,7 +24,7 @@ type Handlers = Partial<Record<MessageType, Handler>>;
 
 const voteRequests: Handlers = { vote: handleVoteRequest, 'pre-vote': handleVoteRequest };
 
-/** Another member leads our term, so follow it. */
+/** Wraps a handler for a message from our term's leader: this member first becomes its follower. */
 const concede =
   (handle: Handler): Handler =>
   (raft, message) => {

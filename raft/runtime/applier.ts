@@ -53,7 +53,7 @@ export class Applier {
     return this.#lastGiven;
   }
 
-  /** the machine's buffer is full, or a snapshot replaces its state */
+  /** true while the state machine's buffer is full, or a snapshot is replacing its state */
   get isHeldUp(): boolean {
     return this.#busy !== undefined;
   }

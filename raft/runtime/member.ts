@@ -171,7 +171,7 @@ export class RaftMember implements RaftNode, TransportEvents {
     return this.#raw;
   }
 
-  /** Proposes data at once, since the caller has already batched it. */
+  /** Proposes data and runs a turn at once, since the caller has already batched it. */
   propose(data: Uint8Array): void {
     this.#request('a proposal', () => this.#raw.propose(data));
     this.#turns.now();

@@ -167,7 +167,7 @@ void t.test('writes and reads survive lost messages', async (t) => {
   const written: string[] = [];
   for (let i = 0; i < 20; i++) {
     const node = [...group.live.values()][i % 3]!;
-    // only writes that were seen to be applied count
+    // record only the writes that the node has confirmed
     await group.write(node, `value ${i}`, 900).then(
       () => written.push(`value ${i}`),
       () => {},

@@ -29,7 +29,10 @@ const limits = {
  * short to align heartbeats with the process's other periodic work (see `idleHeartbeatMs`).
  */
 const restingShare = 1 / 3;
-/** An idle leader sends heartbeats at the process's periodic wake-up. If that is this many ticks late, a tick does. */
+/**
+ * An idle leader sends heartbeats at the process's periodic wake-up. If the wake-up is this many ticks late, the core's
+ * own heartbeat timer sends them instead.
+ */
 const beatSpareTicks = 2;
 
 /** Replacements for the clock, disk, network and other parts, for tests, simulation and fault injection. */

@@ -1,8 +1,8 @@
 import type { Clock } from '../../base/clock.ts';
 
 /**
- * Runs a member's turns, in each of which it handles one Ready: either after all pending callbacks or at once, but
- * never nested.
+ * Schedules a member's turns; a turn handles one Ready. A turn runs either at once or after all pending callbacks, but
+ * never inside another turn.
  * Even an empty turn costs an event loop iteration, so callers wake it only when there is work.
  */
 export class TurnScheduler {

@@ -121,7 +121,7 @@ export interface NodeStatus extends RaftStatus {
   readonly snapshotIndex: LogIndex;
 }
 
-/** The error of a proposal, a read barrier or a leadership transfer. A client decides by `kind` if it may retry. */
+/** The error of a proposal, a read barrier or a leadership transfer. `kind` tells a client whether it may retry. */
 export class RaftUnavailableError extends Error {
   override name = 'RaftUnavailableError';
   /**
@@ -155,7 +155,7 @@ export interface RaftNode {
   setPeers(peers: readonly PeerAddress[]): void;
   /** how long the peer has been connected, in milliseconds; undefined if it is not */
   connectedMs(peer: NodeId): number | undefined;
-  /** the time since the peer's last message; undefined if this member does not lead, or has only just begun to */
+  /** the time since the peer's last message; undefined if this member does not lead, or has only just become leader */
   silentMs(peer: NodeId): number | undefined;
   status(): NodeStatus;
   /** calls back after each change of leader or role */

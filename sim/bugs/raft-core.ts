@@ -1,6 +1,6 @@
 import type { Bug } from './bug.ts';
 
-/** Mistakes in elections, log and commitment. */
+/** Bugs in elections, the log and committing entries. */
 export const coreBugs: readonly Bug[] = [
   {
     name: 'impatient-candidate',

@@ -54,7 +54,7 @@ const trapped: readonly DiskOperation[] = ['sync', 'sync', 'sync', 'sync', 'name
 const lateRestartMs = 500;
 
 /**
- * Cuts the power during or right after a coming disk operation; `strength` selects which one. The returned function
+ * Cuts the power during or right after an upcoming disk operation; `strength` selects which one. The returned function
  * restarts the member if it has crashed. Otherwise the trap stays armed, and the member restarts soon after its crash.
  */
 function crashAtTrap(env: FaultEnv, member: SimMember, strength: number, countMax: number): () => void {
@@ -179,7 +179,7 @@ const restartInARow: Fault = (env, { pick, atMs, untilMs }) => {
   return nothing;
 };
 
-/** Flips a bit on the disk of a member that is down. Hits only a minority, because a majority must keep its data. */
+/** Flips a bit on the disk of a member that is down. It spares a majority, which must keep its data. */
 function bitFlip(match: RegExp): Fault {
   return (env, { pick }) => {
     const minority = Math.floor((env.voters.length - 1) / 2);

@@ -151,7 +151,7 @@ export async function settleMembership(env: FaultEnv): Promise<boolean> {
   for (const { place } of cluster.members) {
     if (withUrl(list, peerUrl(place)) === undefined) env.retire(place);
   }
-  // the cluster has this member, but it never started
+  // an interrupted change may have added a member that never started
   const place = cluster.members.length;
   const added = withUrl(list, peerUrl(place));
   if (added !== undefined) {

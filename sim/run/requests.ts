@@ -12,7 +12,7 @@ import type {
 } from '../../check/history.ts';
 import type { Sorting } from '../../check/wire.ts';
 
-/** A client's knowledge, from which it makes its requests. */
+/** The state that a client has observed, from which it builds its requests. */
 export interface ClientState {
   /** the greatest revision seen in a response */
   revision: number;

@@ -1,4 +1,4 @@
-/** Some seeds; thousands run with `npm run sim -- --seeds 5000 --jobs 2`. */
+/** Runs a few seeds. To run thousands, use `npm run sim -- --seeds 5000 --jobs 2`. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';

@@ -1,6 +1,5 @@
 /**
- * The rule: a leader whose appends reach no majority steps down, and one that only waits for disks or for a minority
- * does not.
+ * A leader must step down if its appends reach no majority, but not if it only waits for disks or for a minority.
  */
 import t from 'tap';
 import { createSimulator } from '../simulator/simulator.ts';

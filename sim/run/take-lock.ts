@@ -14,7 +14,7 @@ type LockAnswer = Header & { readonly key: Uint8Array };
 type CampaignAnswer = Header & { readonly leader: { readonly key: Uint8Array; readonly rev: number } };
 type LeaderAnswer = Header & { readonly kv: { readonly key: Uint8Array } };
 
-/** The client of a request, and the member that it asks. */
+/** A client, and the member to which it sends its request. */
 interface Asking {
   readonly parts: WorkloadParts;
   readonly client: SimClient;

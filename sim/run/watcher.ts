@@ -23,7 +23,7 @@ interface Subscription {
   readonly request: HistoryWatch;
   /** the subscription's last watch in the history */
   record: OpenWatch | undefined;
-  /** the first revision that it has not seen in full; 0 if unknown */
+  /** the first revision whose events have not all arrived; 0 if unknown */
   next: number;
 }
 
@@ -87,7 +87,7 @@ export class WatcherClient {
 
   /**
    * True if the client has seen all events up to `revision`. As in etcd, a stream sends no progress
-   * while one of its watches begins at a future revision. For such a stream, it returns true without a check.
+   * while one of its watches begins at a future revision. For such a stream, this method returns true without a check.
    */
   isCurrent(revision: number): boolean {
     const watched = [...this.#byId.values()];

@@ -28,7 +28,7 @@ interface Link {
   readonly forth: SimPath;
   readonly back: SimPath;
   readonly connection: Connection;
-  /** TCP retransmits a packet that is too large, until the keep-alive ends the connection */
+  /** true while TCP keeps retransmitting a packet that is too large, until the keep-alive ends the connection */
   isStalled?: boolean;
 }
 

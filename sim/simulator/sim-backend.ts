@@ -24,7 +24,8 @@ async function* sortedEntries(content: Content, range: EntryRange = {}): AsyncIt
 }
 
 /**
- * The database of one machine, which outlives its processes. It gives LevelDB's guarantees, without files.
+ * The database of one simulated machine. It outlives the machine's processes. It gives LevelDB's guarantees, without
+ * files.
  * A power failure loses a suffix of the unsynced writes, and never a part of a write.
  */
 export class BackendStore {

@@ -57,7 +57,7 @@ export class MachineClock implements SimClockControl {
         return cancellation(event);
       },
       soon: (action) => {
-        // all callbacks that are requested before the turn run in it, in order
+        // all callbacks that are scheduled before the next event loop turn run in that turn, in order
         if (turnUs <= queue.timeUs) turnUs = queue.timeUs + this.#turnDelayUs();
         queue.plan(turnUs - queue.timeUs, life, action);
       },

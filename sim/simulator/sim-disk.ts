@@ -28,8 +28,8 @@ interface NameChange {
 }
 
 /**
- * The disk of one machine, which outlives its processes. A power failure keeps all synced data. The seed decides
- * how much of the rest remains: see SimFile. A sync of a directory makes its names durable, in the order
+ * The disk of one simulated machine. It outlives the machine's processes. A power failure keeps all synced data. The
+ * seed decides how much of the rest remains: see SimFile. A sync of a directory makes its names durable, in the order
  * of their changes. Directories themselves are durable at once.
  * The files and the store's backend share one latency model and one set of faults.
  */

@@ -88,7 +88,10 @@ export class SimFile {
     this.#unsynced.push({ kind: 'truncate', number: this.#made++, size });
   }
 
-  /** Makes the changes with numbers from `from` to just below `mark` durable. Earlier ones may follow: see `#take`. */
+  /**
+   * Makes the changes with numbers from `from` to just below `mark` durable. That may include earlier ones: see
+   * `#take`.
+   */
   synced(mark: number, from = 0): void {
     for (const change of this.#take(mark, from)) apply(this.#durable, change);
   }

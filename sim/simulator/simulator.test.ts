@@ -25,7 +25,7 @@ function started(seed: number, members = 3): Simulator {
   if (!sim.runUntil(() => sim.cluster.leader() !== undefined, 20_000)) {
     throw new Error(`seed ${seed}: no leader; ${JSON.stringify(sim.failures)}`);
   }
-  // members hold calls back until they have joined
+  // members delay client calls until they have joined the cluster
   sim.runFor(1000);
   return sim;
 }

@@ -9,7 +9,7 @@ import { randomStream } from './sim-random.ts';
 import type { SimServer } from './sim-server.ts';
 import type { Place, SimClient, SimFailure, Simulator, SimulatorOptions } from './types.ts';
 
-/** In one of this many seeds, messages pass through the wire's codec. */
+/** In one out of this many seeds, messages pass through the wire's codec. */
 const encodeOneIn = 8;
 /** The longest wait for a turn of the event loop. In some seeds it is long, so that several events share a turn. */
 const turnUsChoices = [0, 0, 300, 3_000] as const;

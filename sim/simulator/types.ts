@@ -255,7 +255,7 @@ export interface SimNetworkControl {
   unblock(from: Endpoint, to: Endpoint): void;
   /**
    * blocks all links between two groups, or with `oneWay` only those from the first to the second.
-   * Others still reach both groups
+   * Endpoints in neither group still reach both
    */
   partition(a: readonly Endpoint[], b: readonly Endpoint[], options?: { readonly oneWay?: boolean }): void;
   /** holds all frames in one direction of a link for `forMs`, and then delivers them in order */

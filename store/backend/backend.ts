@@ -9,7 +9,7 @@ export interface Backend {
   sync(): Promise<void>;
   get(key: Uint8Array): Promise<Uint8Array | undefined>;
   /**
-   * entries in order and in batches, as they are at the time of the call. Reading all of them is fastest before the
+   * entries in order and in batches, as they are at the time of the call. A full read is fastest before the
    * first write after opening or `replace`.
    */
   entries(range?: EntryRange): AsyncIterable<readonly BackendEntry[]>;

@@ -17,7 +17,7 @@ import { filesInUse } from './level-files/manifest.ts';
 import { mergeTables } from './level-files/merge-tables.ts';
 import { tableFault } from './level-files/table.ts';
 
-/** In Node.js, `Level` is this class, but its own types lack the methods that only LevelDB has. */
+/** In Node.js, `Level` is `ClassicLevel`, but the types of `Level` lack the methods that only LevelDB has. */
 type Db = ClassicLevel<Uint8Array, Uint8Array>;
 
 /**
@@ -37,7 +37,7 @@ const formatVersion = 1;
 const formatKey = new TextEncoder().encode('!format');
 
 const writeBufferBytes = 16 * 1024 * 1024;
-/** we close LevelDB's current log at this size, before LevelDB would close it unsynced; see `#write` */
+/** we sync and close LevelDB's current log at this size, before LevelDB would close it without a sync; see `#write` */
 const logBytesMax = writeBufferBytes / 2;
 /** an upper bound of LevelDB's memory overhead per entry, besides key and value */
 const entryOverheadBytes = 128;
@@ -81,7 +81,7 @@ function openError(location: string, error: unknown): BackendError {
 /** Throws if a table is damaged. LevelDB would not notice, and would copy the damage under valid checksums. */
 async function refuseDamagedTables(location: string): Promise<void> {
   for (const file of filesInUse(location).tables) {
-    // another process that has the database open may delete a table; `openDb` then refuses
+    // another process that has the database open may delete a table; `openDb` then fails on its lock
     const content = await readFile(file).catch(undefinedIfMissing);
     const fault = content && tableFault(content);
     if (fault !== undefined) throw damagedStore(location, `${file}, byte ${fault.offset}: ${fault.what}`);
@@ -141,7 +141,7 @@ async function* read(
     for (let batch = await iterator.nextv(readBatchEntries); batch.length > 0;) {
       // LevelDB's thread reads the next batch while the caller works on this one
       const next = iterator.nextv(readBatchEntries);
-      next.catch(() => {}); // thrown below, unless the caller stops
+      next.catch(() => {}); // the `await` below throws the error, unless the caller stops reading
       yield batch.map((entry) => ({ key: entry[0], value: entry[1] })).filter(({ key }) => !isFormatKey(key));
       batch = await next;
     }
@@ -150,7 +150,10 @@ async function* read(
   }
 }
 
-/** Reads the table files directly, which is faster. They have all data only until the first write after opening. */
+/**
+ * Reads the table files directly, which is faster. This works only until the first write after opening, because newer
+ * data is in the log.
+ */
 async function* readUnwritten(db: Db): AsyncIterable<readonly BackendEntry[]> {
   const tables = await holdLiveTables(db);
   try {
@@ -176,7 +179,7 @@ async function fill(db: Db, entries: AsyncIterable<readonly BackendEntry[]>): Pr
     writing._clear();
     [filling, writing] = [writing, filling];
     written = writing._write({});
-    written.catch(() => {}); // thrown at the next wait
+    written.catch(() => {}); // the next `await written` throws the error
     bytes = 0;
   };
   try {
@@ -271,9 +274,8 @@ export class LevelBackend implements Backend {
   }
 
   /**
-   * LevelDB's own synced write covers only the current log. The previous one may still be
-   * unsynced if it is not a table yet. So we sync all log files ourselves, which has the added benefit of not blocking
-   * writes.
+   * LevelDB's own synced write covers only the current log. The previous log may still be unsynced if LevelDB has not
+   * turned it into a table yet. So we sync all log files ourselves, which has the added benefit of not blocking writes.
    */
   async sync(): Promise<void> {
     const location = join(this.#directory, this.#name);

@@ -211,7 +211,7 @@ export class BoltFile {
 function readMeta(source: PageSource): BoltMeta {
   if (source.bytes < metaHeadBytes) throw source.damaged(source.bytes, 'it ends within its first page');
   const first = decodeMetaPage(source.read(0, metaHeadBytes));
-  // the second meta page starts one page in; if the first is damaged, assume the usual page size
+  // the second meta page's offset is the page size; if the first is damaged, assume the usual page size
   const pageBytes = typeof first === 'string' ? 4096 : first.pageBytes;
   if (pageBytes < 1024 || pageBytes > pageBytesMax || (pageBytes & (pageBytes - 1)) !== 0) {
     throw source.damaged(0, `pages of ${pageBytes} bytes`);

@@ -24,7 +24,7 @@
  *     page 6  leaf    key  → root page 5 ────┘
  *                     meta → root page 0 | leaf page of 16 + 16 + 3 + ... bytes
  *
- * bolt-file.test.ts writes and reads this one.
+ * bolt-file.test.ts writes and reads this example.
  */
 export const pageBytes = 4096;
 export const pageHeaderBytes = 16;

@@ -37,7 +37,7 @@ function orderOf(r: RangeRequest): Order | undefined {
 const isBackwards = (r: RangeRequest): boolean =>
   (r.sortTarget ?? sortTarget.key) === sortTarget.key && r.sortOrder === sortOrder.descend;
 
-/** How many keys to read before sorting. Like etcd, only the first `limit + 1` if there is no filter or sort order. */
+/** How many keys to read before sorting. As in etcd, that is only `limit + 1` if there is no filter or sort order. */
 const limitBeforeSort = (r: RangeRequest, filtered: boolean, limit: number): number =>
   filtered || (r.sortOrder ?? sortOrder.none) !== sortOrder.none ? Infinity : limit + 1;
 

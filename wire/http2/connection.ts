@@ -26,7 +26,7 @@ import type { Announced } from './settings.ts';
 /** above this amount of unwritten data, we stop reading from the socket */
 const unwrittenBytesMax = 4 * 1024 * 1024;
 const noBytes = Buffer.alloc(0);
-/** Stream ids run out after days of load. A client that has used half of them needs another connection. */
+/** Stream ids run out after days of load. A client opens a new connection once it has used half of them. */
 export const streamIdMax = 2 ** 30;
 
 interface HeaderBlock {

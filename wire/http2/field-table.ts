@@ -11,7 +11,7 @@ const shared: ReadonlySet<string> = new Set([':authority', 'accept', 'authorizat
  * Those that most requests share go to the peer's table, and take one byte from then on.
  */
 export class FieldTable {
-  /** by name and value, each entry's number in the order of insertion */
+  /** maps a field's name and value to its entry number, counted in the order of insertion */
   readonly #entries = new Map<string, number>();
   #bytes = 0;
 

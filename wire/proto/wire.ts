@@ -273,7 +273,7 @@ export class WireWriter {
   }
 
   /**
-   * Clamps values from 2 ** 63 on to the largest int64, because decoding rounds the largest int64 up to 2 ** 63.
+   * Writes values of 2 ** 63 or more as the largest int64, because decoding rounds the largest int64 up to 2 ** 63.
    */
   int64(value: number): void {
     if (value >= 0 && value < two32) this.uint32(value);

@@ -10,7 +10,7 @@ import { proxyFor } from './proxy-settings.ts';
 import { isLoopback } from './settings.ts';
 import type { Endpoint } from './settings.ts';
 
-/** `url` is the address that has answered, after any redirects. */
+/** A response. `url` is its final address, after any redirects. */
 export type Answer = Dispatcher.ResponseData & { readonly url: URL };
 
 /** The `Authorization` header for each origin. */
@@ -18,7 +18,7 @@ export type Authorizations = ReadonlyMap<string, string | undefined>;
 
 const redirectsMax = 5;
 const connectTimeoutMs = 10_000;
-/** The longest time without a received byte. */
+/** A request fails if no byte arrives for this long. */
 const silenceMs = 30_000;
 const redirects: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 

@@ -90,7 +90,8 @@ export async function imageOf(
     openLayer: async (index) => {
       const layer = manifest.layers[index];
       if (layer === undefined) throw new ImageError('invalid', `${label} has no layer ${index}`);
-      // the name has both digests, so that an image with a wrong diff id cannot use another image's file
+      // the file name contains both the diff id and the blob's digest, so that an image with a wrong diff id cannot use
+      // another image's file
       const path = join(folder, `${hexOf(diffIds[index]).slice(0, 32)}-${hexOf(layer.digest).slice(0, 32)}`);
       await download(client, layer, path, onBytes);
       const file = await open(path, 'r');

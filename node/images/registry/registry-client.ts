@@ -98,7 +98,7 @@ export class RegistryClient {
     }
   }
 
-  /** Resolves with a status below 400, or 416. Retries errors that may be temporary. */
+  /** Resolves with the response if its status is below 400, or is 416. Retries errors that may be temporary. */
   async #get(path: string, headers: Readonly<Record<string, string>> = {}): Promise<Answer> {
     const { base } = this.#endpoint;
     for (let attempt = 1; ; attempt++) {

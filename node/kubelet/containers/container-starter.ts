@@ -47,7 +47,7 @@ export interface StartInput {
   /** the path on the host for each mounted volume */
   readonly volumes: ReadonlyMap<string, string>;
   readonly volumeGroups: ReadonlySet<number>;
-  /** how many times all containers of the pod have restarted together */
+  /** the number of restarts of the whole pod; see restart-round.ts */
   readonly round: number;
   readonly targetId?: string;
   readonly event: EventSink;

@@ -54,7 +54,7 @@ export class UserNamespaces {
   /**
    * Changes the owner of new files in the pod's volumes from the host's root to the pod's own id range. Our runtime
    * does that when a container starts; this method covers files that are written later. Other runtimes use id-mapped
-   * mounts, and need neither.
+   * mounts, so they need no change of owner.
    */
   async giveFiles({ metadata, spec }: Pod): Promise<void> {
     const uid = metadata?.uid ?? '';

@@ -19,7 +19,7 @@ export interface EvictionStep {
   readonly state: EvictionState;
   /** the node's conditions, which last for a while so that they do not flap */
   readonly pressures: ReadonlySet<PressureType>;
-  /** the threshold to handle now: memory first, and hard ones before soft ones */
+  /** the threshold for which to reclaim resources now: memory first, and hard ones before soft ones */
   readonly reclaim: Threshold | undefined;
 }
 

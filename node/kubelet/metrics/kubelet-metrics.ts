@@ -44,7 +44,7 @@ const volumeColumns = [
   ['inodes_used', 'Used inodes of the volume', 'inodesUsed'],
 ] as const;
 
-/** Returns the metrics of volumes with claims. As in Kubernetes, others have none. */
+/** Returns the metrics of volumes with claims. As in Kubernetes, other volumes have no metrics. */
 function volumesText(volumes: readonly VolumeStats[]): string {
   const claimed = volumes.flatMap((volume) =>
     volume.pvcRef

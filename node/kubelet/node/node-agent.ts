@@ -38,7 +38,7 @@ const retryMsFirst = 200;
 const retryMsMax = 7000;
 const retryMsAfterFailure = 1000;
 
-/** Returns the parts of a status that matter to others, without the times of heartbeats. */
+/** Returns the parts of a status that matter to other components, without the times of heartbeats. */
 const comparableStatus = (status: NodeStatus | undefined): string =>
   JSON.stringify([
     status?.capacity,
@@ -68,7 +68,9 @@ export class NodeAgent {
     return this.#node;
   }
 
-  /** Reads the node again, because others may have changed it. Keeps the last known state if the request fails. */
+  /**
+   * Reads the node again, because other clients may have changed it. Keeps the last known state if the request fails.
+   */
   async recheck(): Promise<void> {
     const { client, input } = this.#options;
     this.#node = await client

@@ -5,7 +5,7 @@ interface Note {
   readonly type: string;
   readonly textOf: (input: NodeInput) => string | undefined;
   readonly reason: string;
-  /** the reason and message of the condition when there is no note, and its status is False */
+  /** the condition's reason and message when its status is False, because `textOf` returns nothing */
   readonly otherwise: readonly [reason: string, message: string];
 }
 
@@ -25,8 +25,8 @@ const notes: readonly Note[] = [
 ];
 
 /**
- * Returns the node conditions that tell users about simulated or limited containers. One that does not apply is left
- * out, or is set to False if the node already has it.
+ * Returns the node conditions that tell users about simulated or limited containers. A condition that does not apply is
+ * left out, or is set to False if the node already has it.
  */
 export const noteConditions = (input: NodeInput, before: readonly NodeCondition[]): NodeCondition[] =>
   notes.flatMap(({ type, textOf, reason, otherwise }): NodeCondition[] => {

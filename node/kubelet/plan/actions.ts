@@ -6,7 +6,7 @@ export interface StopAction {
   readonly name: string;
   readonly graceMs: number;
   readonly why: string;
-  /** true if a new container replaces it, regardless of the restart policy */
+  /** true if a new container replaces this one, regardless of the restart policy */
   readonly replaced: boolean;
   /** the ids of containers that must end first, within the grace period */
   readonly after?: readonly string[];
@@ -21,7 +21,7 @@ export type Action =
   | { readonly type: 'create-sandbox'; readonly attempt: number }
   | {
       readonly type: 'start-container';
-      /** a container of any kind. This type adds `targetContainerName`, which only ephemeral ones have */
+      /** a regular, init or ephemeral container. It has this type because that includes `targetContainerName` */
       readonly container: EphemeralContainer;
       readonly attempt: number;
       readonly sandboxId: string;

@@ -68,7 +68,7 @@ type Start = Extract<Action, { type: 'start-container' }>;
 
 const mountRetryMsFirst = 500;
 const mountRetryMsMax = 10_000;
-/** A restarted container gets the current ConfigMaps and Secrets if they can be read in this time. */
+/** How long a container's restart waits for the refresh of its ConfigMap and Secret volumes. */
 const refreshMsMax = 3000;
 /** The delay before the next try after background work has failed. */
 const failurePauseMs = 2000;
@@ -315,7 +315,8 @@ export class PodActions {
     const { cri, machineMemory, cgroups } = this.#options;
     const { pod } = record;
     if (pod === undefined) return;
-    await cgroups?.prepare(pod); // the kernel may still refuse a lower pod limit; the second `prepare` then sets it
+    // the kernel may refuse to lower the pod's limit before the container's, so `prepare` runs again below
+    await cgroups?.prepare(pod);
     const linux = resourcesOf(pod, container, machineMemory);
     // runtimes treat 0 as "unchanged", so "no limit" is sent as -1
     const limits = { cpuQuota: linux.cpuQuota || -1, memoryLimitInBytes: linux.memoryLimitInBytes || -1 };

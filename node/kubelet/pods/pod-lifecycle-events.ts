@@ -13,7 +13,10 @@ export interface PodLifecycleOptions {
   readonly log: Log;
   /** called when the pod's state in the runtime has changed */
   readonly changed: (uid: string) => void;
-  /** how often to list all pods. This finds changes that the runtime's events miss, or all if it has no events */
+  /**
+   * how often to list all pods. This finds changes that the runtime's events miss, or all changes if the runtime sends
+   * no events
+   */
   readonly relistMs: number;
   readonly activity?: KubeletActivity;
 }
@@ -32,7 +35,7 @@ export class PodLifecycleEvents {
     this.#options = options;
   }
 
-  /** The error of the last list, or undefined. */
+  /** The error of the last relist, or undefined. */
   get problem(): string | undefined {
     return this.#problem;
   }

@@ -15,7 +15,7 @@ export interface SimulatorPart {
 
 type ConfigUpdate = CriMethods['UpdateRuntimeConfig'][0];
 
-/** The fields of a request that identify its runtime. */
+/** The fields of a request that decide which runtime handles it. */
 interface Target {
   readonly podSandboxId?: string;
   readonly containerId?: string;

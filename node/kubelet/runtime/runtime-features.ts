@@ -1,6 +1,6 @@
 import type { StatusResponse } from '../../cri/types.ts';
 
-/** The features that a runtime reports. Older runtimes report none and have none. */
+/** The features that a runtime reports. Older runtimes report nothing, and count as having no features. */
 export interface RuntimeFeatures {
   readonly supplementalGroupsPolicy: boolean;
   /** by the handler of a RuntimeClass; '' is the default one */

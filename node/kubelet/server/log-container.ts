@@ -29,7 +29,7 @@ export function logContainerId(pod: Pod, name: string, previous: boolean): strin
   }
   if (running !== undefined) return runtimeIdOf(status.containerID ?? '');
   if (terminated !== undefined || last !== undefined) {
-    // if the next container did not start, only the last state has an id
+    // if the container's latest start failed, only `lastState` has an id
     const id = terminated?.containerID || last?.containerID;
     if (!id) throw new Error(`${inPod} is terminated`);
     return runtimeIdOf(id);

@@ -29,7 +29,7 @@ export async function openNewest(path: string): Promise<OpenLog> {
     const before = await listParts(path);
     const file = await open(path, 'r');
     const older = await listParts(path);
-    // retry if the log was rotated between the two listings, because the open file could be among its own older parts
+    // retry if the log was rotated between the two listings, because `older` could then include the open file
     if (tries === openTriesMax || before.map(identityOf).join() === older.map(identityOf).join())
       return { file, older };
     await file.close();

@@ -80,7 +80,7 @@ export class DiskStats {
     const known = this.#pods.get(uid);
     if (known && this.#options.clock.monotonicMs() - known.readMs < maxAgeMs) return known;
     const disk = await this.#read(pod);
-    // drop expired entries, or those of deleted pods would stay forever
+    // drop expired entries. Otherwise the entries of deleted pods would stay forever
     for (const [other, { readMs }] of this.#pods) if (disk.readMs - readMs >= keptMs) this.#pods.delete(other);
     this.#pods.set(uid, disk);
     return disk;

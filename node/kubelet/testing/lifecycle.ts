@@ -39,7 +39,7 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
   const cri = createCriClient(endpoint);
   t.teardown(() => cri.close());
 
-  /** Creates a folder of this machine for one pod's log. */
+  /** Creates a host folder in which a pod's containers write their shared log. */
   const shared = async () => {
     const folder = await mkdtemp(join(tmpdir(), 'kuorum-log-'));
     t.teardown(() => rm(folder, { recursive: true }));

@@ -34,7 +34,7 @@ export async function startNode(test: Test, options: Partial<KubeletOptions> = {
   ]);
   const client = createKubeClient({ servers: [await server.listen()] });
   const dataDir = await mkdtemp(join(tmpdir(), 'kuorum-kubelet-'));
-  await chmod(dataDir, 0o711); // pods' users must pass through, as with /var/lib/kubelet
+  await chmod(dataDir, 0o711); // like /var/lib/kubelet: the pods' users must be able to traverse it
   const start = (): Promise<Kubelet> =>
     startKubelet({
       client,

@@ -61,7 +61,7 @@ async function locate(path: string, type: string, standIn: string): Promise<stri
 export async function hostPathOf({ path, type = '' }: HostPathVolumeSource, place: HostPathPlace): Promise<string> {
   if (type === '' && place.isSimulated) return path;
   if (!isAbsolute(path)) throw new MissingSourceError(`hostPath ${path} is relative; write the whole path, from /`);
-  // the runtime also refuses hidden paths, but by then this function would have created the path
+  // refuse paths that are hidden from pods. The runtime checks too, but only after this function has created the path
   const rules = await PathRules.ofThisNode();
   await rules.checkShown(path).catch((error: Error) => Promise.reject(new MissingSourceError(error.message)));
   const located = await locate(path, type, join(place.standIns, resolve('/', path)));

@@ -220,7 +220,7 @@ export async function prepareVolume(context: VolumeContext, volume: Volume): Pro
   }
   await mkdir(folder, { recursive: true });
   const group = context.pod.spec?.securityContext?.fsGroup;
-  // the same modes as in Kubernetes, which keeps all these volumes except ConfigMaps in a tmpfs.
+  // the same modes as in Kubernetes, where all these volumes except ConfigMaps are a tmpfs, whose mode is 1777.
   // Containers mount these folders read-only
   const folderMode = volume.configMap ? 0o777 : 0o1777;
   await writeAtomically(folder, made.files, { mode: made.mode, group, folderMode });

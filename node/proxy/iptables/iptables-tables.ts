@@ -44,7 +44,7 @@ export class IptablesTables {
   }
 }
 
-/** Removes the rules of all processes in this network namespace, if there are any. */
+/** Removes the chains and hooks of these frames from this network namespace, whichever process wrote them. */
 export async function removeIptablesRules(...frames: readonly IptablesFrame[]): Promise<void> {
   for (const family of ['IPv4', 'IPv6'] as const) {
     // without the program, or with one that the kernel does not support, there are no rules

@@ -102,7 +102,7 @@ function hooks(table: string, { family }: BaseOptions): string[] {
     ['guard-out', 'filter', 'output', -110, guard],
     ['dnat-in', 'nat', 'prerouting', -100, 'jump services'],
     ['dnat-out', 'nat', 'output', -100, 'jump services'],
-    // before routing, because a node may have no route to the addresses of Services
+    // refuse before routing, because a node may have no route to the addresses of Services
     ['refuse-in', 'filter', 'prerouting', -90, 'ct state new jump refusals'],
     ['gone-in', 'filter', 'prerouting', -90, 'meta l4proto tcp jump gone'],
     ['refuse-out', 'filter', 'output', 0, 'ct state new jump refusals'],

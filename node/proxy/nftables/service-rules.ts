@@ -11,7 +11,7 @@ import { familyKeywords, markForMasquerade, type RulePart } from './rule-part.ts
 export interface ProxyView extends NodeView {
   /** the ranges of pods. Clients with other addresses are outside the cluster */
   readonly podCidrs: readonly string[];
-  /** addresses of this node's host machine that route to Services: `127.25.43.0/24`; absent: none */
+  /** the host machine's loopback range that routes to Services, if any, such as `127.25.43.0/24` */
   readonly machineRange?: string;
   /**
    * cluster IPs that another server answers while their Service has no endpoints, such as the built-in nameserver's

@@ -142,8 +142,8 @@ class PolicyReader {
   }
 
   /**
-   * Returns what an egress rule allows to the built-in nameserver: at most port 53, because other servers listen at the
-   * same addresses.
+   * Returns the traffic to the built-in nameserver that an egress rule allows. It is limited to port 53, because other
+   * servers listen at the same addresses.
    */
   #toNameserver({ peers, ports }: Rule): Allowance[] {
     const { nameserver, family } = this.#view;

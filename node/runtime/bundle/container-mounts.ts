@@ -119,7 +119,7 @@ export function containerMounts(config: ContainerConfig, files: PodFiles, rights
   ];
 }
 
-/** Returns the propagation that the root file system needs for the mounts below it. */
+/** Returns the mount propagation that the root file system needs for the mounts below it. */
 export function rootPropagation(mounts: readonly Mount[]): string | undefined {
   const most = Math.max(0, ...mounts.map(({ propagation }) => propagation ?? 0));
   return most === 0 ? undefined : propagations[most];

@@ -13,7 +13,7 @@ import { defaultSeccompProfile } from './seccomp-profile.ts';
 import type { ImageConfig } from '../../images/manifest.ts';
 import type { OciNamespace, OciSeccomp, OciSpec, OciUser } from './spec.ts';
 
-/** The machine's limits for this runtime. */
+/** The features and limits of this machine that determine what containers can get. */
 export interface MachineLimits {
   readonly capabilities: readonly string[];
   readonly hasSeccomp: boolean;

@@ -8,7 +8,7 @@ export interface ContainerDevices {
   readonly rules: readonly OciDeviceRule[];
 }
 
-/** The C library splits a device number in the same way. */
+/** Splits a device number into its major and minor parts, as the C library does. */
 const majorOf = (device: bigint): number => Number(((device >> 8n) & 0xfffn) | ((device >> 32n) & 0xfffff000n));
 const minorOf = (device: bigint): number => Number((device & 0xffn) | ((device >> 12n) & 0xffffff00n));
 

@@ -177,7 +177,7 @@ export class Containers {
       });
       this.#follow(record, process);
     } catch (error) {
-      await supervision.log.close().catch(() => {}); // the first error is more useful
+      await supervision.log.close().catch(() => {}); // report the start error, not this one
       const message = messageOf(error);
       const failure = { exitCode: notStartedCode, finishedAtMs: clock.nowMs(), reason: 'StartError', message };
       Object.assign(record, failure, { state: containerState.exited });

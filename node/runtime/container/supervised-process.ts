@@ -45,7 +45,7 @@ export interface SupervisedOptions {
 }
 
 export interface StartOptions extends SupervisedOptions {
-  /** runs in the foreground, and writes the PID to `pid` in the folder once the container runs */
+  /** the command that runs the container in the foreground, and writes its PID to the file `pid` in the folder */
   readonly command: readonly string[];
   /** the user that may reopen the output, as programs do through /dev/stdout; default: root */
   readonly owner?: number;

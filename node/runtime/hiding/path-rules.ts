@@ -47,7 +47,7 @@ export class PathRules {
     const real = async (paths: readonly string[]) => [...new Set(await Promise.all(paths.map(realPath)))];
     const [homes, hidden, shown] = await Promise.all([real(given.homes), real(given.hidden), real(given.shown)]);
     const targets = await Promise.all([
-      ...homes.map((home) => targetsOfLinks(home, '.')), // such as ~/.aws, which points to a Windows folder
+      ...homes.map((home) => targetsOfLinks(home, '.')), // for example, ~/.aws may link to a Windows folder
       ...(given.linksToHidden ?? []).map((folder) => targetsOfLinks(folder, '')),
     ]);
     return new PathRules({ homes, hidden: [...hidden, ...targets.flat()], shown });

@@ -33,7 +33,7 @@ async function tryOut(runtime: OciRuntime, cgroups: Cgroups): Promise<void> {
     await writeFile(join(folder, 'config.json'), JSON.stringify(config));
     await (canStart ? commands.startDetached(id, folder) : commands.create(id, folder));
   } finally {
-    await commands.remove(id).catch(() => {}); // the first error is more useful
+    await commands.remove(id).catch(() => {}); // must not hide an error from the start
     await cgroups.removeEmpty(`/${id}`);
     await rm(folder, { recursive: true, force: true });
   }

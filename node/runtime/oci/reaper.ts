@@ -46,7 +46,7 @@ export const hasReaperProgram = (architecture: string): boolean => architecture 
 
 /**
  * The init process of pods whose containers see each other's processes: a static program of some 200 bytes.
- * Another program would need files of the machine, which containers could then read through /proc/1/root.
+ * An ordinary program would need files of the machine, which containers could then read through /proc/1/root.
  */
 export function reaperProgram(architecture: string): Buffer {
   const program = programs[architecture];

@@ -6,8 +6,8 @@
 import { isIPv4 } from 'node:net';
 
 /**
- * A command that prints the node's routes for that range, which pods need, too. It fails if the kernel lacks policy
- * routing.
+ * A command that prints the node's routes into 127.0.0.0/8, so that pods can get the same routes. It fails if the
+ * kernel lacks policy routing.
  */
 export const findMachineRoutes = 'ip -4 rule show >/dev/null && ip -4 -o route show table local type unicast';
 

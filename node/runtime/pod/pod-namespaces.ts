@@ -37,7 +37,7 @@ const defaultSysctls = [
   [`?${pingGroups}`, `0 ${2 ** 31 - 1}`],
 ] as const;
 
-/** Caps a range of groups at the last one that exists, because the kernel refuses others. */
+/** Caps a range of group ids at the highest mapped gid, because the kernel refuses unmapped ids. */
 function withinGroups(range: string, gids: readonly IdRange[]): string {
   const last = Math.max(...gids.map(({ first, count }) => first + count - 1));
   return range.replace(/(?<=\s)\d+(?=\s*$)/, (end) => String(Math.min(Number(end), last)));

@@ -22,7 +22,7 @@ const isInOne = (ranges: readonly IdRange[], from: number, length: number): bool
 export const hasIds = ({ uids, gids }: ExistingIds, { first, count }: IdRange): boolean =>
   isInOne(uids, first, count) && isInOne(gids, first, count);
 
-/** The first ids of the ranges that pods can get here, `max` at most. */
+/** Returns the first id of each range that pods can get here, for at most `max` ranges. */
 export function podRanges(ids: ExistingIds, max: number): number[] {
   const ends = ids.uids.map(({ first, count }) => first + count);
   const last = Math.min(Math.floor(Math.max(0, ...ends) / idsPerPod), max + firstRange);

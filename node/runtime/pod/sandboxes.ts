@@ -52,7 +52,7 @@ export interface SandboxesOptions {
   readonly log: Log;
 }
 
-/** RuntimeClasses of other clusters name the usual runtimes. All of them map to this machine's runtime. */
+/** The handler names that RuntimeClasses commonly use. All of them select this machine's OCI runtime. */
 export const runtimeHandlers = ['', 'runc', 'crun'];
 const ownCgroup = '/kuorum';
 const cgroupOf = (id: string, { linux }: PodSandboxConfig): string => linux?.cgroupParent || `${ownCgroup}/${id}`;

@@ -206,7 +206,7 @@ export class StreamingServer {
         return;
       }
       streams[name] = stream;
-      // clients send no data on these streams, and only close them
+      // clients send data only on stdin and resize. Drain the other streams, which clients only close
       if (name !== 'stdin' && name !== 'resize') stream.resume();
       if (wanted.every((each) => streams[each] !== undefined)) begin();
     });

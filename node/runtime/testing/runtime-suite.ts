@@ -218,7 +218,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
       });
     }
     await ended(containerId);
-    // after the last rotation there may be nothing more to print
+    // a file may be missing if the container printed nothing after the last rotation
     const texts = [`${path}.1`, `${path}.2`, `${path}.3`, path].map((name) => readFile(name, 'utf8').catch(() => ''));
     const numbers = (await Promise.all(texts))
       .join('')

@@ -9,7 +9,7 @@ const maxMessagesInFlight = 400;
 /** The maximum drift of a clock, as a fraction of true time. */
 const clockDriftMax = 0.1;
 
-/** A group whose events `random` chooses, with Raft's invariants checked after each. */
+/** A Raft group that is driven by random events. Raft's invariants are checked after each event. */
 export class CheckedGroup {
   readonly members = new Map<NodeId, TestMember>();
   readonly invariants = new RaftInvariants();

@@ -86,7 +86,7 @@ async function withdraw(dir: string, mine: Claim): Promise<void> {
   ownNonces.delete(mine.nonce);
 }
 
-/** Also removes the claims of processes that died while they waited, which would keep a deleted cluster's folder. */
+/** Releases the lock. Also removes the claims of dead processes, so that no stale file is left in the directory. */
 async function release(dir: string, mine: Claim): Promise<void> {
   await withdraw(dir, mine);
   await livingRival(dir, mine).catch(() => {}); // the folder may be gone

@@ -65,7 +65,7 @@ function entriesOf(wire: unknown): Entry[] {
     const type = entryTypes[count(fields[2], 'entries')];
     const data: unknown = fields[3];
     if (type === undefined) throw new RangeError(`a peer sent an entry of the unknown type ${String(fields[2])}`);
-    // proposals have no index yet
+    // indexes must be consecutive, except in proposals, whose index is still 0
     const hasGap = index !== 0 && entries.length > 0 && index !== entries[entries.length - 1]!.index + 1;
     if (hasGap || !(data instanceof Uint8Array)) refuse('entries');
     entries.push({ term: count(fields[0], 'entries'), index, type, data });

@@ -3,8 +3,8 @@ import { crc32c } from '../../../base/crypto/crc32c.ts';
 import { decodeMessages, encodeMessages } from './message-codec.ts';
 
 /**
- * The frames of a snapshot: its message, chunks of at most `chunkBytesMax`, and an end to check that all
- * arrived. The first byte of a frame is its kind.
+ * The frames of a snapshot: its Raft message, chunks of at most `chunkBytesMax`, and a final frame to check that all
+ * chunks arrived. The first byte of a frame is its kind.
  */
 const frameKind = { offer: 1, chunk: 2, end: 3 } as const;
 const chunkBytesMax = 1024 * 1024;

@@ -63,8 +63,8 @@ export interface WalOptions {
 export type DiskFault = (operation: 'write' | 'fdatasync', file: string) => Promise<void> | undefined;
 
 /**
- * The writing half of the log. Records that arrive while it waits for the disk go out with its next
- * write and share the sync. After a failed write or sync it acknowledges nothing more, and `failed` has the error.
+ * Writes the log. Records that arrive while it waits for the disk go out with its next
+ * write and share the sync. After a failed write or sync it acknowledges nothing more, and `failed` reports the error.
  */
 export class Wal {
   readonly failed: Promise<DiskError>;

@@ -25,7 +25,7 @@ for (const seed of [1, 2, 3]) {
     );
     const keys = Array.from({ length: 900 }, (_, i) => bytes(i === 0 ? 40_000 : 1 + random.below(12), 4));
     const model = new Map<string, string>();
-    // each start adds a table, and LevelDB merges them from the fourth on
+    // each start adds a table, and LevelDB merges tables once there are four
     for (let start = 0; start < 12; start++) {
       const backend = await LevelBackend.open(directory);
       const expected = [...model].map(([key, value]) => `${key} ${value}`).sort();
@@ -42,7 +42,7 @@ for (const seed of [1, 2, 3]) {
       if (random.below(6) === 0) await backend.compact();
       await backend.close();
     }
-    // after an opening, only tables have data
+    // opening turns the log into a table, so afterwards all data is in tables
     await (await LevelBackend.open(directory)).close();
     const merged = [...mergeTables(filesInUse(join(directory, 'db-1')).tables.map((file) => [file]))].flat();
     const found = merged.map(({ key }) => hex(key)).filter((key) => key !== hex(Buffer.from('!format')));

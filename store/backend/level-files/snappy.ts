@@ -7,7 +7,8 @@ const shortCopy = 1;
 /** Appends `length` bytes from `back` bytes earlier. If `length` exceeds `back`, the bytes repeat. */
 function copyEarlier(out: DataView, start: number, length: number, back: number): void {
   const end = start + length;
-  // four bytes at a time need a distance of at least four; a short pattern also repeats at a multiple of its length
+  // copying four bytes at a time needs a distance of at least four. For a shorter pattern, copy from four repetitions
+  // back, where the bytes are the same
   const distance = back < 4 ? 4 * back : back;
   let at = start;
   for (; at < end && at - distance < start - back; at++) out.setUint8(at, out.getUint8(at - back));

@@ -78,7 +78,7 @@ function entriesOf(table: Buffer, { offset, size }: Handle): TableEntry[] {
   return entries;
 }
 
-/** the meta index and the index */
+/** Reads the locations of the meta index and the index from the footer. */
 function listsOf(table: Buffer): [Handle, Handle] {
   const footer = new WireReader(table.subarray(table.length - footerBytes));
   return [readHandle(footer), readHandle(footer)];

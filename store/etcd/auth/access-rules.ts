@@ -53,7 +53,7 @@ const rules: Readonly<Record<string, AccessRule | ((request: unknown) => AccessR
   '/etcdserverpb.Auth/RoleDelete': 'inside',
   '/etcdserverpb.Auth/RoleGrantPermission': 'inside',
   '/etcdserverpb.Auth/RoleRevokePermission': 'inside',
-  // locks and elections call KV and Lease, which check each call
+  // locks and elections call the KV and Lease services, which check access themselves
   '/v3lockpb.Lock/Lock': 'inside',
   '/v3lockpb.Lock/Unlock': 'inside',
   '/v3electionpb.Election/Campaign': 'inside',

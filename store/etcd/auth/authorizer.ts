@@ -74,7 +74,7 @@ export class Authorizer {
     return who === undefined ? command : { ...command, user: who.user, authRevision: who.revision };
   }
 
-  /** Checks and acts in the same event loop turn, so that permissions cannot change in between. */
+  /** Runs `check` and `act` in the same event loop turn, so that permissions cannot change in between. */
   async ask<T>(call: Caller, check: (access: Access, who: AuthInfo) => void, act: () => T): Promise<T> {
     const who = (await this.who(call)) ?? nobody;
     check(this.#access(who), who);

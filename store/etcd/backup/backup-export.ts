@@ -156,7 +156,10 @@ async function* authEntries(snapshot: BackendSnapshot): Batches {
 
 async function* nothing(): Batches {}
 
-/** The buckets of a backup of the snapshot. They are read while the file is written, so little memory is needed. */
+/**
+ * Returns the buckets for a backup of the backend snapshot. They are read while the file is written, so little memory
+ * is needed.
+ */
 export function backupBuckets(snapshot: BackendSnapshot, facts: BackupFacts): BoltBucket[] {
   const of = (prefix: string): AsyncIterable<readonly BackendEntry[]> => snapshot.entries(rangeOf(prefix));
   const contents: Record<string, () => Batches> = {

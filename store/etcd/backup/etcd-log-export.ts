@@ -9,8 +9,8 @@ import { idToHex } from '../options/member-ids.ts';
 import { etcdLog, frameHeadBytes, recordsIn, recordType } from './real-etcd-log.ts';
 
 /**
- * One of our log entries holds many commands, but an etcd entry holds one. So each of our entries is exported as this
- * many etcd entries, which gives a command the same index on all members.
+ * One of our log entries holds many commands, but an etcd entry holds one. So each of our entries is exported as
+ * exactly this many etcd entries, which gives a command the same index on all members.
  */
 const commandsPerEntryMax = 32;
 const nothing = new Uint8Array(0);

@@ -39,11 +39,11 @@ export interface RestoreOptions {
   /** accepts files with a wrong or missing hash */
   readonly skipHashCheck?: boolean;
   /**
-   * added to the revision, and earlier revisions are compacted.
+   * the amount to add to the revision. All earlier revisions then count as compacted.
    * Clients that saw revisions newer than the backup's then get a compaction error, and read everything again
    */
   readonly bumpRevision?: number;
-  /** `bumpRevision` is added to this revision instead, if it is higher than the backup's */
+  /** if this revision is higher than the backup's, `bumpRevision` is added to it instead */
   readonly bumpFrom?: number;
   /** distinguishes this cluster from others that are restored from the same file */
   readonly salt?: string;

@@ -72,6 +72,9 @@ export function httpEndpoints(context: MemberContext, gateway?: HttpHandler): Ht
   };
 }
 
-/** inherits the properties instead of copying them, because `request` may be a class instance */
+/**
+ * Returns the request with another path. The result inherits the properties instead of copying them, because `request`
+ * may be a class instance
+ */
 const renamed = (request: HttpRequest, path: string): HttpRequest =>
   Object.create(request, { path: { value: path } }) as HttpRequest;

@@ -46,7 +46,7 @@ const rows: readonly Row[] = [
   ['kuorum_leases', 'gauge', 'Leases.', (d) => d.leases],
 ];
 
-/** metrics whose values are not all in the MemberDescription */
+/** Returns the metrics that need more data than the MemberDescription has. */
 function more(
   context: MemberContext,
   { leaderChangesByReason, id }: Pick<MemberDescription, 'leaderChangesByReason' | 'id'>,

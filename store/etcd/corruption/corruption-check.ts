@@ -10,7 +10,7 @@ import type { CorruptionCheckTimes } from '../options/member-options.ts';
 const attemptsMax = 3;
 const peerWaitMs = 5000;
 const activate = 1;
-/** the member id for an alarm on all members. As in etcd, it is used if no majority identifies the damaged member */
+/** the member id for an alarm on all members. As in etcd, it is used if no majority agrees on a hash */
 const everybody = '0'.repeat(16);
 
 /**

@@ -40,7 +40,7 @@ export async function waitForCompactionCleanup(machine: MemberContext['machine']
 
 /**
  * Returns this member's hash at the revision that a peer requests. Throws if this member does not reach the revision in
- * time, or has compacted further.
+ * time, or has compacted to a later revision than the peer.
  */
 export async function answerHash(context: MemberContext, request: HashRequest): Promise<HashAnswer> {
   const { machine, clock, node, clusterId } = context;

@@ -2,7 +2,7 @@ import { addToGroup } from '../../../base/grouped.ts';
 import type { MemberHash } from '../driver/ask-peer.ts';
 
 export type Verdict =
-  /** `checked` members, including the asking one, have the same data */
+  /** `checked` members, including this one, have the same data */
   | { readonly kind: 'same'; readonly checked: number }
   /** a majority of all members has the same data, and these members differ */
   | { readonly kind: 'odd'; readonly members: readonly string[] }

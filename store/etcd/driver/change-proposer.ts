@@ -7,7 +7,7 @@ import { type MemberChange, type ProposedChange, changeFault, toConfChange } fro
 import type { StoreState } from '../state-machine/store-state.ts';
 
 export interface ChangeProposerOptions {
-  /** a random number for this run of the member */
+  /** a random id that is new at each start of the member */
   readonly session: bigint;
   /** the maximum time that a caller waits */
   readonly timeoutMs: number;

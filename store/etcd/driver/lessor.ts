@@ -6,7 +6,7 @@ export interface LessorOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly leases: () => ReadonlyMap<bigint, Lease>;
-  /** the term that this member leads as far as it knows; undefined if it does not lead */
+  /** the term in which this member believes it is the leader; undefined if it does not lead */
   readonly leadingTerm: () => number | undefined;
   /**
    * resolves when a quorum has confirmed our leadership, and this member has applied everything that was committed

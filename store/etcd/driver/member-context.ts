@@ -28,7 +28,7 @@ export interface MemberLimits {
 export interface MemberContext {
   readonly memberId: bigint;
   readonly clusterId: bigint;
-  /** only in a restored cluster: the cluster id derived from the flags; `clusterId` is the new one */
+  /** only in a restored cluster: the cluster id that the flags yield. `clusterId` is the id that the restore created */
   readonly restoredFor: string | undefined;
   readonly node: RaftNode;
   readonly machine: StoreMachine;

@@ -69,7 +69,7 @@ export class Membership {
   /** all members to connect to */
   get peers(): PeerAddress[] {
     const { members } = this.options.state();
-    // a joining member does not know all others from its state yet, so it also uses the list that it received when
+    // a joining member's state does not list all members yet, so it also uses the list that it received when
     // joining
     const known = members.has(this.options.id) ? members : new Map([...this.options.known, ...members]);
     const current = [...known].map(addressOf);

@@ -8,7 +8,7 @@ import { TestClock } from '../testing/test-clock.ts';
 function make() {
   const clock = new TestClock();
   const proposed: { sequence: number; commands: number }[] = [];
-  /** simulates that the latest proposal of this entry reached the log */
+  /** simulates that the latest proposal of this entry has reached the log */
   const arrived = (sequence: number) => ({ sequence, proposal: numbers.get(sequence) ?? 0 });
   const numbers = new Map<number, number>();
   const node = {

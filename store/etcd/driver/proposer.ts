@@ -7,7 +7,7 @@ import { sessionWindow } from '../state-machine/sessions.ts';
 import type { Outcome } from '../state-machine/store-machine.ts';
 
 export interface ProposerOptions {
-  /** a random number for this run of the member */
+  /** a random id that is new at each start of the member */
   readonly session: bigint;
   readonly maxRequestBytes: number;
   /** the maximum time that a caller waits */

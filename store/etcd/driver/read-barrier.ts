@@ -37,7 +37,7 @@ export class ReadBarrier {
   }
 
   async #retry(first: unknown): Promise<void> {
-    // avoid reading the clock on each read: only an attempt that timed out has used up time
+    // estimate the first attempt's duration, so that reads need not check the clock. Only a timeout takes long
     const usedMs = first instanceof RaftUnavailableError && first.kind === 'timeout' ? attemptMs : 0;
     const deadlineMs = this.#clock.monotonicMs() + this.#timeoutMs - usedMs;
     for (let error = first; ;) {

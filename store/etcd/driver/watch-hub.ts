@@ -83,7 +83,8 @@ interface Missed {
 
 /**
  * Sends events to all watchers of a member. It buffers no events: for a slow watcher it reads them again from the
- * store's history. So a slow watcher costs no memory and delays no other. All events of a revision are sent together.
+ * store's history. So a slow watcher costs no memory and delays no other watcher. All events of a revision are sent
+ * together.
  */
 export class WatchHub {
   readonly #store: () => MvccStore;

@@ -56,7 +56,7 @@ export class GatewayCall implements CallContext {
       this.signal.addEventListener('abort', over, { once: true });
       if (this.signal.aborted) over();
     });
-    promise.catch(() => {}); // callers that wait for it get the error
+    promise.catch(() => {}); // avoids an unhandled rejection; callers that await it still get the error
     return { promise, stop };
   }
 }

@@ -198,7 +198,7 @@ async function streamAnswer(
   return { status: 200, headers, body: lines };
 }
 
-/** etcd's warning for clients that expect to be identified by their certificate */
+/** etcd's message for clients that expect to be identified by their certificate */
 const notByName = 'CommonName of client sending a request against gateway will be ignored and not used as expected';
 
 /** etcd's JSON gateway: POST /v3/… calls the methods of the client port. */

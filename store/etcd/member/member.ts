@@ -45,7 +45,7 @@ export async function startEtcdMember(
     openBackend: (dir) => openStamped(dataDir, () => platform.openBackend(dir, log)),
   };
   if (options.grpcServer !== 'grpc-js') return openMember(options, stamping);
-  // loaded only on request
+  // load grpc-js only if the options select it
   const { serveGrpcJs: serve } = await import('../../../wire/grpc/grpc-js-server.ts');
   return openMember(options, { ...stamping, serve, serveHttp: (http: GrpcServerOptions) => platform.serve(http) });
 }

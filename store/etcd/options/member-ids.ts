@@ -3,7 +3,8 @@ import { createHash } from 'node:crypto';
 function firstEightBytes(...parts: (string | Buffer)[]): string {
   const hash = createHash('sha1');
   for (const part of parts) hash.update(part);
-  // not a slice of a longer string, because V8 compares slices slowly, and ids are compared all the time
+  // encode only 8 bytes instead of slicing the hex string: V8 compares sliced strings slowly, and ids are compared
+  // often
   return hash.digest().toString('hex', 0, 8);
 }
 

@@ -21,7 +21,7 @@ void t.test('a new member closes connections to its peer port while it waits for
 
   silent.close();
   for (const socket of asked) socket.destroy();
-  const member = await starting; // it gets the port back for its real listener
+  const member = await starting; // succeeds only if the held port was freed for the real listener
   await member.stop();
   await remove();
 });

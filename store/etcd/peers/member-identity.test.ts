@@ -31,7 +31,8 @@ const optionsOf = (place: number, more: Partial<EtcdMemberOptions> = {}): EtcdMe
 
 /**
  * The data directories of three members, as the commands of a local cluster leave them. Members start through the real
- * identifyMember and answer joining members as in a real cluster. This class tracks the membership instead of a log.
+ * identifyMember and answer joining members as in a real cluster. There is no Raft log: this class tracks the
+ * membership itself.
  */
 class Folders {
   readonly #random: Random;

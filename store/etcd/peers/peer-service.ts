@@ -15,7 +15,7 @@ const promotePath = '/kuorum.store.v1.Peer/Promote';
 /** The response of `Members`, for a joining member. */
 export interface ClusterInfo {
   readonly clusterId: string;
-  /** only in a restored cluster: the cluster id derived from the flags; `clusterId` is the new one */
+  /** only in a restored cluster: the cluster id that the flags yield. `clusterId` is the id that the restore created */
   readonly restoredFor?: string;
   readonly members: readonly (MemberRecord & { readonly id: string })[];
   readonly removed: readonly string[];

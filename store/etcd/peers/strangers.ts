@@ -35,10 +35,10 @@ async function foreignClusterIds(
 }
 
 /**
- * A member with data from before a restore matches the flags, but its peers refuse it, so it would wait forever for
- * a leader. So until there is a leader, this asks the peers for their cluster ID. It fails the member if too few share
- * its ID for a quorum. A new member without data keeps waiting, because its peers may be replaced next. Returns a
- * function that stops the checks.
+ * A member's data from before a restore still matches its flags, but the restored peers refuse the member, so it would
+ * wait forever for a leader. So until there is a leader, this function asks the peers for their cluster ID. It fails
+ * the member if too few of them share its ID to form a quorum. A new member without data keeps waiting, because its
+ * peers may be replaced next. Returns a function that stops the checks.
  */
 export function failOnClusterIdMismatch(
   context: MemberContext,

@@ -35,7 +35,8 @@ async function checkPassword(context: MemberContext, { name, password }: Authent
 }
 
 /**
- * Checks the password on this member. The log gets only the result, which is valid if users and roles have not changed.
+ * Checks the password on this member. The log entry records only the result, which stays valid as long as users and
+ * roles do not change.
  */
 async function authenticate(context: MemberContext, request: AuthenticateRequest, peer: string): Promise<object> {
   await context.barrier.wait();

@@ -99,7 +99,7 @@ async function observe(
   }
 }
 
-/** The current or next leader's proclamation; undefined means that the caller must retry. */
+/** Returns the value that the current or next leader has proclaimed. Undefined means that the caller must retry. */
 async function firstProclamation(
   hub: WatchHub,
   calls: LocalCalls,

@@ -73,7 +73,7 @@ export async function rangeStream(
   if (!request.serializable) await context.barrier.wait();
   const head = context.machine.state.mvcc.revision;
   const revision = request.revision || head;
-  // this also refuses an invalid revision
+  // counting also throws if the revision is invalid
   const countAll = (): number => context.machine.state.mvcc.range({ ...request, revision, countOnly: true }).count;
   const { auth } = context;
   const count = auth.enabled ? await auth.read(stream, (access) => access.range(request), countAll) : countAll();

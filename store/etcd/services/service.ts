@@ -8,7 +8,7 @@ import type { MemberContext } from '../driver/member-context.ts';
 export const needsLeader = (call: { metadata(name: string): string | undefined }): boolean =>
   call.metadata('hasleader') === 'true';
 
-/** The requests that a learner answers, as in etcd: by method, and for a range by its options. */
+/** The methods that a learner serves, as in etcd. It serves a Range request only if that is serializable. */
 const learnersAnswer: Readonly<Record<string, (request: unknown) => boolean>> = {
   '/etcdserverpb.Maintenance/Status': () => true,
   '/etcdserverpb.KV/Range': (request) => (request as RangeRequest).serializable,

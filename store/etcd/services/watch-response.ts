@@ -63,7 +63,7 @@ export class WatchResponseEncoder {
 
   #idBytes(watchId: number): Uint8Array {
     if (watchId < 0 || watchId >= idsMax) return codec.encode({ watchId });
-    // in order, so that the array has no holes
+    // also encode all lower ids, so that the array has no holes
     while (this.#ids.length <= watchId) this.#ids.push(Uint8Array.from(codec.encode({ watchId: this.#ids.length })));
     return this.#ids[watchId]!;
   }

@@ -4,7 +4,7 @@ import type { MemberRecord } from '../options/member-record.ts';
 export interface Identity {
   readonly memberId: string;
   readonly clusterId: string;
-  /** only in a restored cluster: the cluster id derived from the flags; `clusterId` is the new one */
+  /** only in a restored cluster: the cluster id that the flags yield. `clusterId` is the id that the restore created */
   readonly restoredFor?: string;
   /**
    * only for a member that joined: the member list that it received.

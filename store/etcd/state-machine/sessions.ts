@@ -7,7 +7,7 @@ export const sessionWindow = 4096;
 const sessionsMax = 64;
 
 interface Session {
-  /** entries up to here were applied, or never will be */
+  /** entries up to this sequence number were applied, or never will be */
   low: number;
   readonly above: Set<number>;
   /** the log index of the last applied entry */

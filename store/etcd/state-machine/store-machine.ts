@@ -128,8 +128,8 @@ export class StoreMachine implements StateMachine {
   }
 
   static async open(options: StoreMachineOptions): Promise<StoreMachine> {
-    // the only writes during loading delete records that an interrupted compaction left; we stage them once
-    // the state machine exists
+    // loading may delete records that an interrupted compaction left, and writes nothing else. Collect these deletions,
+    // and stage them once the state machine exists
     const early: { key: Uint8Array; value: undefined }[] = [];
     let machine: StoreMachine | undefined;
     const stage = (key: Uint8Array, value: Uint8Array | undefined): void => {

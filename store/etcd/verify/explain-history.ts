@@ -97,7 +97,10 @@ export class HistoryExplainer {
     return best ?? this.#withoutAnchors(doubtsMax);
   }
 
-  /** Searches without anchors, because there may be none: all values may be deleted, or equal older values. */
+  /**
+   * Searches without anchors, because there may be none: every written value may have been deleted, or may equal an
+   * older one.
+   */
   #withoutAnchors(doubtsMax: number): Explanation | undefined {
     for (const place of this.#allStarts()) {
       const found = this.#from(place, doubtsMax);

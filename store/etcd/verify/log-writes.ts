@@ -43,8 +43,8 @@ class WriteReader {
     this.#highest.set(session, Math.max(highest ?? 0, sequence));
     // the proposal number equals the sequence number until the session first retries an entry
     const isFirstCopy = proposal === sequence;
-    // After that, the entry may repeat one from before the log's start. We take it as new only if its sequence number
-    // is above all earlier ones of its session in the log.
+    // Once the session has retried, an entry may duplicate one from before the log's start. We treat it as new only if
+    // its sequence number is above all earlier ones of its session in the log.
     const isFirst = isFirstCopy || (highest !== undefined && sequence > highest);
     for (const bytes of commands) this.#command(commandCodec.decode(bytes), { index, isFirstCopy }, isFirst);
   }

@@ -31,7 +31,7 @@ function linkOrCopy(from: string, to: string, link: boolean): void {
   try {
     if (link) return linkSync(from, to);
   } catch {
-    // on another file system, we copy below
+    // linking fails across file systems, so copy instead
   }
   copyFileSync(from, to);
 }

@@ -21,7 +21,7 @@ export interface CallOutlet {
 
 /** The start of a call. */
 export interface CallRequest {
-  /** the path is '' for plain HTTP */
+  /** the called method; its path is '' for plain HTTP */
   readonly method: Method;
   readonly head: CallHead;
   readonly headers: HeaderFields;

@@ -18,7 +18,8 @@ import type { PlainHead } from './plain-http.ts';
 const assemblingBytesMax = 64 * 1024 * 1024;
 /**
  * The maximum size of the responses queued for a client. Above that, we refuse new calls if the client has stopped
- * reading. A client that reads, say, a large range response may go up to the hard limit.
+ * reading. A client that keeps reading, such as one with a large range response, is limited only by
+ * `queuedBytesHardMax`.
  */
 const queuedBytesMax = 32 * 1024 * 1024;
 const queuedBytesHardMax = 1024 * 1024 * 1024;

@@ -187,7 +187,7 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
   }
 
   headers(call: ClientCall, block: DecodedBlock<CallEnd>, endStream: boolean): void {
-    if (!endStream) return; // the answer follows
+    if (!endStream) return; // these are the response headers; only the trailers have the status
     const { code, message } = block.head(call.id);
     if (code !== grpcCode.ok) this.#end(call, new CallError(code, message));
     else if (this.#assemblers.get(call)?.end() === false) {

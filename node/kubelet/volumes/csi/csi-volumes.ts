@@ -312,7 +312,7 @@ export class CsiVolumes {
     if (stagingTargetPath !== '') {
       await csiCall(socket, '/csi.v1.Node/NodeUnstageVolume', { volumeId, stagingTargetPath }).catch(
         async (error: unknown) => {
-          await writeWhole(join(folder, dataFile), JSON.stringify(data)); // for the next attempt
+          await writeWhole(join(folder, dataFile), JSON.stringify(data)); // restore the record for a retry
           throw error;
         },
       );
