@@ -16,7 +16,7 @@ export interface Discovery {
   readonly failures: { groupVersion: string; message: string }[];
 }
 
-/** Servers before 1.30 do not know this format, and answer with plain JSON. */
+/** The Accept header for aggregated discovery. Servers before 1.30 ignore that format, and send plain JSON. */
 const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json';
 
 const isAggregated = (answer: { readonly kind?: string }): answer is APIGroupDiscoveryList =>

@@ -35,7 +35,7 @@ export interface InformerOptions<T extends KubeObject> extends InformerFilter, R
   readonly transform?: (object: T) => T;
   /**
    * For resources that are new in Kubernetes: treat the resource as empty if the server does not serve it.
-   * Default: wait for it.
+   * By default, the informer waits until the server serves it.
    */
   readonly mayBeUnknown?: boolean;
   /**
@@ -47,8 +47,8 @@ export interface InformerOptions<T extends KubeObject> extends InformerFilter, R
 
 export interface InformerEnvironment extends ListWatchEnvironment {
   /**
-   * Checks whether the server serves the resource. A 403 does not tell, because the server also answers 403 for an
-   * unknown resource that no RBAC role lists.
+   * Checks whether the server serves the resource. A 403 does not answer that question, because the server also answers
+   * 403 for an unknown resource that no RBAC role lists.
    */
   readonly isServed?: () => Promise<boolean>;
   readonly log?: Log;

@@ -50,7 +50,9 @@ const jitterFactor = 1.2;
  * without a release, and because a release hangs without a quorum, such as when the whole cluster stops.
  */
 const witnessedReleaseMs = 1000;
-/** `#durationFactor` stretches a lease up to this duration, client-go's default. A configured one may be longer. */
+/**
+ * `#durationFactor` stretches a lease up to this duration, client-go's default. A configured duration may be longer.
+ */
 const durationMsMax = 15_000;
 /** each quick renewal multiplies `#durationFactor` by this */
 const durationFactorDecay = 0.95;
@@ -91,8 +93,8 @@ class Campaign {
   /**
    * The factor by which a lease lasts longer than configured. On a very busy machine, a leader may be unable to renew
    * in time, and would start and stop its work forever. So this factor doubles when the lease is lost without another
-   * candidate taking it, and quick renewals reduce it to 1. The factor grows only between two terms, because other
-   * candidates wait for the duration that is recorded in the Lease.
+   * candidate taking it, and quick renewals reduce it to 1. The factor never grows while this candidate leads, because
+   * other candidates wait for the duration that is recorded in the Lease.
    */
   #durationFactor = 1;
   #observedLease: Lease | undefined;
@@ -236,7 +238,7 @@ class Campaign {
   async #tryAcquireOrRenew(): Promise<boolean> {
     const startedMs = this.#clock.monotonicMs();
     try {
-      // While we lead, our copy should be current. If it is not, the update fails with a conflict.
+      // While we lead, our copy of the Lease should be current. If it is not, the update fails with a conflict.
       const held = this.isLeader() && this.#observedLease !== undefined;
       // A waiting candidate may read from the server's cache: if the record is outdated, the update gets a conflict.
       const isWaiting = this.#observedLease !== undefined && !this.#leading;

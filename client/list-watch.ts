@@ -77,8 +77,9 @@ export class ListWatch<T extends KubeObject> {
   }
 
   /**
-   * The resource version up to which the follower has seen changes. Infinity while no watch is open, because the client
-   * sends the lowest `seen` of its informers with each write (see `ResourceClient.tellSeen`).
+   * The resource version up to which the follower has seen changes. The client sends the lowest `seen` of its informers
+   * with each write (see `ResourceClient.tellSeen`). While no watch is open, the value is Infinity, so that this
+   * informer does not count.
    */
   get seen(): number {
     return this.#isWatching ? Number(this.#resourceVersion) : Infinity;

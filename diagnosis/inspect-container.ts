@@ -43,7 +43,7 @@ function withoutSecrets(lines: readonly string[], sources: readonly Source[]): s
 
 /**
  * Looks for the mistake behind a cause in the container's log, ConfigMaps and Secrets.
- * Values of the Secrets do not leave this function: it returns the log without them.
+ * The Secrets' values do not leave this function: they are redacted from the log that it returns.
  */
 export async function inspectContainer(
   client: KubeClient,

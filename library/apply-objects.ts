@@ -77,7 +77,7 @@ async function applyOne(client: KubeClient, { object: given }: FoundObject, ref:
     return await resource.patch(name, 'apply', object, namespace);
   } catch (error) {
     if (!(error instanceof ApiError) || !error.message.includes('failed to create typed patch object')) throw error;
-    // server-side apply responds 500 to an unknown field or a wrong type; kubectl's users get 400
+    // server-side apply responds 500 to an unknown field or a wrong type; report 400, as kubectl's users would get
     if (/not declared|expected/.test(error.message) || !error.message.includes('duplicate entries for key'))
       throw new ApiError(400, 'BadRequest', error.message);
   }

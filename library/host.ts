@@ -109,7 +109,7 @@ class HostedCluster implements HostCalls {
 
   async scale({ replicas, nodes, drainTimeoutMs }: ScaleOptions): Promise<void> {
     const config = withChoices(this.#multiProcess.layout.config, { replicas, nodes }, 'names', false);
-    await this.#opened?.close(); // it has the old list of replicas
+    await this.#opened?.close(); // close it, because it has the old list of replicas
     this.#opened = undefined;
     await this.#run(await Cluster.plan({ config }), { drainTimeoutMs });
   }

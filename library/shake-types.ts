@@ -18,7 +18,7 @@ export interface ShakeOptions {
   readonly serviceAccount?: string;
   /** The built-in controllers that the cluster runs, such as `*,-job`. */
   readonly controllers?: string;
-  /** The quiet time that ends a step. Default: `4s`. */
+  /** A step ends after this long without activity. Default: `4s`. */
   readonly settle?: string;
   /** How long a wrong state must last before it is reported. Default: `20s`, or `65s` after a failed write. */
   readonly patience?: string;

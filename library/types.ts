@@ -1,5 +1,5 @@
 /// <reference lib="esnext.disposable" />
-// The build makes the package's types from this file and the one that it imports, and drops the import.
+// The build joins this file, testkit/types.ts and shake-types.ts into the package's types, and drops the import.
 import type { ObjectHelpers } from './testkit/types.ts';
 
 /** Options for `startCluster()`. */

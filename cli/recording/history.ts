@@ -84,7 +84,7 @@ export function isNamed({ kind = '', metadata }: KubeObject, target: string): bo
   );
 }
 
-/** These change all the time, or belong to every cluster. */
+/** Objects of these kinds change all the time, or belong to every cluster. */
 const noisyKinds = new Set(['Lease', 'Event', 'APIService', 'ServiceCIDR', 'IPAddress']);
 const isHeartbeat = (line: string): boolean => line.includes('.lastHeartbeatTime: ');
 /** A date with a time, or a Unix timestamp in any unit from seconds to nanoseconds. */
@@ -175,7 +175,10 @@ export function revisionAt(changes: Iterable<ObjectChange>, moment: string): num
   return dated.findLast(({ atMs }) => Math.floor(atMs / 1000) <= Math.floor(untilMs / 1000))?.revision;
 }
 
-/** Takes a time of day on the day of the newest change, or on the day before if the recording ends hours earlier. */
+/**
+ * Converts a time of day to a timestamp on the day of the newest change. Uses the day before instead if the result
+ * would be over an hour after that change, and the recording reaches back far enough.
+ */
 function onRecordedDay(clock: string, times: readonly number[]): number {
   const newestMs = times.reduce((a, b) => Math.max(a, b));
   const sameDayMs = Date.parse(`${new Date(newestMs).toISOString().slice(0, 11)}${clock}Z`);

@@ -15,7 +15,7 @@ import { TarParser } from '../../node/images/tar-parser.ts';
  *     store.db                                 the store with its history, as an etcd snapshot
  *     logs/replica-1.log                       the end of each component's log
  *     pods/NAMESPACE/POD/CONTAINER.log         the end of each container's log
- *     pods/NAMESPACE/POD/CONTAINER.previous.log  that of the run before its last restart
+ *     pods/NAMESPACE/POD/CONTAINER.previous.log  the same for the container's previous run
  */
 export interface RecordingMetadata {
   readonly format: 1;

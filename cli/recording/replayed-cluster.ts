@@ -54,7 +54,7 @@ export interface ReplayOptions {
   readonly folder: string;
   readonly dataDir: string;
   readonly about: RecordingMetadata;
-  /** 0 or undefined for a free one */
+  /** 0 or undefined for any free port */
   readonly port?: number | undefined;
   /** opens the cluster as it was after this change, by default after the last one */
   readonly revision?: number | undefined;

@@ -107,7 +107,7 @@ const copied = function* (entries: Iterable<BoltEntry>): Generator<BoltEntry> {
   for (const { key, value } of entries) yield { key: key.slice(), value: value.slice() };
 };
 
-/** Writes a part of the snapshot as another snapshot. */
+/** Writes a copy of the snapshot without the parts that `cut` leaves out. */
 export async function writeTrimmed(backup: BackupFile, file: string, cut: StoreCut): Promise<void> {
   const kept = planOf(backup, cut);
   const contentOf = (name: string): Iterable<BoltEntry> => {

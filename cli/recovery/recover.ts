@@ -44,7 +44,7 @@ async function confirm(yes: boolean): Promise<void> {
   if ((await ask('To continue, type "recover": ')) !== 'recover') throw new UserError(unchanged);
 }
 
-/** Prints the report, and returns `choice`. Throws if there is none. */
+/** Prints the report, and returns `choice`. Throws if `choice` is undefined. */
 function printReport<T>(report: readonly string[], choice: T | undefined): T {
   for (const line of report) print(line);
   if (choice === undefined) throw new UserError(`${unchanged}: see above`);

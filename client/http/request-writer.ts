@@ -7,7 +7,7 @@ import type { SendingStream } from '../../wire/http2/sending-stream.ts';
 
 const noBytes = Buffer.alloc(0);
 
-/** Writes whole requests. */
+/** Writes the HTTP/2 frames of requests, each with its headers and its complete body. */
 export class RequestWriter<Stream extends SendingStream> extends FrameWriter<Stream> {
   readonly #fields = new FieldTable();
 

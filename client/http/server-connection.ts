@@ -104,7 +104,8 @@ export class ServerConnection {
   }
 
   async #askLivez(signal: AbortSignal): Promise<void> {
-    // Use the connection pool for watches, because hanging requests may occupy all sockets of the ordinary pool.
+    // Send the probe through the watches' connection pool, because hanging requests may occupy all sockets of the
+    // ordinary pool.
     const { body } = await this.send({ method: 'GET', path: `${this.basePath}/livez`, headers: {}, signal }, true);
     for await (const _ of body) void _;
   }

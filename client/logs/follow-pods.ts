@@ -79,8 +79,8 @@ class Follower {
     const { client, signal, range = {}, onProblem, clock } = this.#options;
     const position = from ?? new Position();
     const request = { client, source, range: from ? range : {}, position, follow: !previous, previous, signal };
-    // A stream also ends if the connection breaks or the log file is replaced, and the server does not say why. So
-    // reconnect until a read has begun after the container ended.
+    // A stream ends when the container exits, but also if the connection breaks or the log file is replaced. The server
+    // does not say which happened. So keep reconnecting, and read one last time after the container has exited.
     for (let wasRunning = true; wasRunning && !signal.aborted;) {
       wasRunning = !previous && this.#known.get(keyOf(source)) === true;
       try {

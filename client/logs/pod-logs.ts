@@ -14,7 +14,7 @@ import type { LogLine, LogSource } from './types.ts';
 
 const pageItems = 500;
 
-/** Thrown if the scope has more containers than can be read at the same time. */
+/** Thrown if the scope has more container logs than can be read at the same time. */
 export class TooManyLogsError extends Error {
   override name = 'TooManyLogsError';
 }

@@ -11,7 +11,10 @@ const restingPeriodMs = 2_000;
 /** An idle API server is probed less often, because each request wakes it. */
 const restingRoundsPerReadiness = 5;
 const readyTimeoutMs = 1000;
-/** The timeout of a ping. /version does not need the store, so an API server that misses it is busy, paused or dead. */
+/**
+ * The timeout of a ping. /version does not need the store, so an API server that does not answer in time is busy,
+ * paused or dead.
+ */
 const pingTimeoutMs = 350;
 /** An unanswered probe is aborted after this time. Until then it keeps its connection, even after its timeout. */
 const lateMsMax = 10_000;
@@ -29,7 +32,7 @@ export interface ProberOptions {
   onPinged(backend: Backend): void;
 }
 
-/** Regularly checks whether API servers answer (`silences`) and are ready (`failures`). */
+/** Regularly checks that API servers answer and are ready, and updates each backend's `silences` and `failures`. */
 export class Prober {
   readonly #options: ProberOptions;
   readonly #backends: readonly Backend[];

@@ -47,7 +47,10 @@ function folderGuard(layout: Layout): Part {
   return { name: 'folder', failed, stop: () => Promise.resolve(cancel()) };
 }
 
-/** Restarts crashed components. The balancer restarts all others; the link and the replicas restart the balancer. */
+/**
+ * Restarts crashed components. The balancer restarts every other component, and the link process and the replicas
+ * restart the balancer.
+ */
 function restarter(layout: Layout, own: string, log: Log): Part[] {
   if (process.env['KUORUM_FRONT_HEALS'] === undefined) return [];
   const covers = (component: string): boolean => (own === 'front') !== (component === 'front');

@@ -75,8 +75,8 @@ export interface StartedNode {
 }
 
 /**
- * Starts a node's kubelet and its pods' connections in this process. `inNode` is true if the process is in the node's
- * own namespaces.
+ * Starts a node's kubelet, and the networking for its pods, in this process. `inNode` is true if the process is in the
+ * node's own namespaces.
  */
 export async function startNode(layout: Layout, node: NodePlace, inNode: boolean, log: Log): Promise<StartedNode> {
   // import lazily, so that other processes do not load this code, which saves memory

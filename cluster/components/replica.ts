@@ -58,7 +58,7 @@ interface StartedReplica {
 
 interface OwnMember {
   readonly member: EtcdMember;
-  /** its client port, for the API server in this process */
+  /** the member's client port, for the API server in this process */
   readonly port: InProcessPort;
 }
 

@@ -6,8 +6,8 @@ import type { Place } from './port.ts';
 import { hostsMax, isCount, isHost, isKey, isPort, list, machinesMax, object } from './shapes.ts';
 
 /**
- * The addresses at which a machine listens. Machines gossip these records, and the highest stamp wins, so no quorum is
- * needed.
+ * The addresses at which a machine listens. Machines gossip these records, and the record with the highest `stamp`
+ * wins, so no quorum is needed.
  */
 export interface Address extends Place {
   readonly key: string;

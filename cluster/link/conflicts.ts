@@ -3,7 +3,7 @@ import { isMajority } from '../state/config/machine-table.ts';
 import type { Machine, MachineTable } from '../state/config/machine-table.ts';
 
 export interface RecoveryFacts {
-  /** the time since another machine recovered alone */
+  /** the time since another machine ran `kuorum recover` to continue alone */
   readonly recoveredAgoMs: number;
   /** the time since this machine last served without the recovered machine; Infinity if it never did */
   readonly servedAgoMs: number;
@@ -23,8 +23,8 @@ export function answerToRecovery(news: RecoveryFacts): 'overrule' | 'wait' | 'st
 }
 
 /**
- * `sender` tells this machine to stop. Returns true if a majority still works without the sender. Then the sender is
- * wrong: after a real removal, the other machines would have disconnected from this one too.
+ * Called when `sender` tells this machine to stop. Returns true if a majority still works without the sender. In that
+ * case the sender is wrong: after a real removal, the other machines would have disconnected from this one too.
  */
 export const isOutvoted = (table: MachineTable, sender: Machine, works: (machine: Machine) => boolean): boolean =>
   isMajority(table, (machine) => machine.key !== sender.key && works(machine));

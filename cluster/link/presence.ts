@@ -4,8 +4,8 @@
  */
 export const silentTicks = 5;
 /**
- * Each silence causes new TLS handshakes, and their load can keep a busy machine silent. So `Presence.silentTicks`
- * doubles after each short silence, up to this maximum.
+ * Whenever a machine counts as silent, new TLS handshakes follow. Their load can make a busy machine miss further
+ * messages. So `Presence.silentTicks` doubles after each short silence, up to this maximum.
  */
 const silentTicksMax = 4 * silentTicks;
 const pauseTicksMax = 10;

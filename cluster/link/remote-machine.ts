@@ -169,7 +169,9 @@ export class RemoteMachine {
     for (const [socket, path] of this.#streams) if (!isKept(path)) socket.destroy();
   }
 
-  /** Reports if the machine has started or stopped answering. `ending` says why its last channel has closed. */
+  /**
+   * Calls `onChange` if the machine has started or stopped answering. `ending` says why its last channel has closed.
+   */
   #updatePresence(ending = 'the connection has ended'): void {
     const stateWithoutAnswer = this.#channels.size > 0 ? 'silent' : 'closed';
     const state = this.#live().length > 0 ? 'up' : stateWithoutAnswer;

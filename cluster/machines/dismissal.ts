@@ -36,8 +36,8 @@ const toKeep = ({ dataDir }: Layout, others: string): string =>
 export async function answerRecovery({ layout, link }: Host, sender: Machine, recoveredAgoMs: number): Promise<void> {
   if (layout().replicas.length === 0) return;
   const news = { recoveredAgoMs, servedAgoMs: servedAgoMs(layout()), isFromReplica: sender.replicas.length > 0 };
-  // two machines that restart after the recovery could form a new majority, so serving counts only if this machine has
-  // served since the recovery, or its link has run since before it
+  // two machines that restart after the recovery could form a new majority, which must not overrule the recovery. So
+  // this machine counts as serving only if it has served since the recovery, or its link started before the recovery
   const mayServe = news.servedAgoMs < recoveredAgoMs || link.ageMs > recoveredAgoMs;
   const answer = answerToRecovery({ ...news, isServing: mayServe && (await isServing(layout())) });
   if (answer === 'overrule') return link.overrule(sender);

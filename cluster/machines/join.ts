@@ -77,7 +77,7 @@ async function callInviter<T>(identity: Identity, token: Token, request: Request
 }
 
 interface Checked {
-  /** as it would be after the join */
+  /** the layout as it would be after the join */
   readonly layout: Layout;
   readonly config: ClusterConfig;
   readonly founders: number | undefined;

@@ -16,7 +16,8 @@ import { changeTable } from './stored-table.ts';
 const planMs = 60_000;
 
 /**
- * The options for a change that runs in the link. It does not wait for other changes, because its caller tries again.
+ * The options for a change that runs in the link process. Such a change does not wait for other changes, because its
+ * caller retries.
  */
 export const optionsOfLink = ({ layout, link }: Host, what: string): RunOptions => ({
   what,

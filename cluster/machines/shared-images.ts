@@ -72,7 +72,10 @@ function noteLoaded(layout: Layout, { names, atMs }: Archive): void {
   writeWholeSync(loadedFileOf(layout), JSON.stringify([...loaded]));
 }
 
-/** Offers an archive that this machine has loaded. Resolves with a status line for each other machine with nodes. */
+/**
+ * Offers the other machines an archive that this machine has loaded. Resolves with a status line for each other machine
+ * with nodes.
+ */
 export async function shareArchive(
   layout: Layout,
   file: string,

@@ -64,7 +64,8 @@ const recoveryAdvice =
 /** Throws if the remaining replicas are not a majority. */
 export function checkMajorityLeft(layout: Layout, lost: readonly string[], voters: readonly string[]): void {
   if (!costsMajority(lost, voters)) return;
-  // others may still serve: an interrupted removal may have removed the member but left it in the table of machines
+  // other machines may still serve: an interrupted removal may have removed a member from the store but left it in the
+  // table of machines
   const ifServing =
     '. If another machine still serves, remove this one there with `kuorum machine remove`, and join again';
   throw new UserError(

@@ -32,7 +32,7 @@ async function checkApiAddress({ apiServer: { address }, nodes }: ClusterConfig)
     throw new UserError(`apiServer.address ${address} is not an address of this machine (${code})`);
 }
 
-/** Refuses settings that tie a cluster, or a machine's nodes, to one machine. */
+/** Refuses settings that do not work in a cluster of several machines. */
 export function checkCanLink({ config, fleet }: Layout): void {
   requireOwnStore(config, 'a cluster of several machines', 'Use a cluster without store.endpoints');
   if (config.apiServer.address !== '') {

@@ -43,8 +43,8 @@ export async function adoptKeys(layout: Layout): Promise<void> {
 /** How long the lease is kept after a reload: long enough for the machine's other replicas to poll the file twice. */
 const siblingsMs = 10_000;
 /**
- * How long to wait for the lease. Another replica of this machine may admit the keys meanwhile. Only a new attempt
- * notices that, so the wait is short.
+ * How long to wait for the lease. The wait is short, because another replica of this machine may accept the keys
+ * meanwhile, and this replica notices that only in its next attempt.
  */
 const turnMs = 2000;
 

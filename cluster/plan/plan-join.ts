@@ -130,12 +130,12 @@ export function checkRanges(
 }
 
 export interface ObservedByJoiner {
-  /** as it would be after the join */
+  /** the configuration as it would be after the join */
   readonly config: ClusterConfig;
   readonly machine: Observed;
   /** the arguments of `checkClock` */
   readonly times: Readonly<Parameters<typeof checkClock>>;
-  /** the addresses of its network interfaces */
+  /** the addresses of this machine's network interfaces */
   readonly hosts: readonly string[];
   /** the cluster's ports that are in use here, each with the folder of the cluster that uses it, if any */
   readonly takenPorts: readonly { readonly port: number; readonly cluster: string | undefined }[];

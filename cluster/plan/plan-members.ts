@@ -62,7 +62,7 @@ function startAdvice({ table }: ObservedMembers, names: readonly string[]): stri
 }
 
 /**
- * Returns `leaving` with those that are down first.
+ * Sorts `leaving` so that replicas that are down come first.
  * Throws unless the healthy voters stay a majority after each removal.
  */
 function orderOfRemoval(observed: ObservedMembers, leaving: readonly string[]): string[] {

@@ -160,7 +160,7 @@ export async function runPlan(given: Layout, planned: Plan, options: RunOptions)
   const faults = await withRun(layout, options, (run) => performStart(planned, run), planned);
   if (planned.steps.at(-1)?.do !== 'finish') return faults;
   const now = loadState(layout.dataDir);
-  // reload the table of machines, which finishing a recovery changes
+  // reload the table of machines, because finishing a recovery changes it
   const config = { ...wanted.config, ...(now.config.machines && { machines: now.config.machines }) };
   const again = { ...given, ...layoutDuring(config, now.replicas.length) };
   return runPlan(again, plan({ ...wanted, config }, observe(again, now)), options);

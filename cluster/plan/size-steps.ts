@@ -39,7 +39,8 @@ export function resizeOf({ config, replicas }: Layout, { stored, places, members
 export function memberSteps(layout: Layout, { members }: Observed, { leaving }: Resize): Step[] {
   const { machines, replicas } = layout.config;
   const kept = layout.replicas.slice(0, machines ? undefined : replicas).map(({ name }) => name);
-  // with three or more voting machines, the link process reduces each to one replica, and finishes those removals
+  // with three or more voting machines, the link process reduces each machine to one replica. It also finishes those
+  // removals itself
   const isLinksWork = machines !== undefined && kept.length > 1 && machines.machines.filter(isVoting).length >= 3;
   // the member of an interrupted removal may be gone, so the removal must finish before the replica joins again
   const again = kept.filter((name) => !isLinksWork && (members[name] === 'leaves' || members[name] === 'left'));

@@ -17,7 +17,7 @@ interface StartOutcomeOptions {
  * Collects which components started. A failure ends the start only if the cluster cannot work without the component.
  */
 export class StartOutcome {
-  /** the failed components with their last message and the next step */
+  /** for each failed component, its last message and advice for the user */
   readonly faults = new Map<string, string>();
   readonly #options: StartOutcomeOptions;
 

@@ -6,8 +6,8 @@ import { takenPorts } from './ports.ts';
 const triesMax = 50;
 
 /**
- * Returns the configuration with a port for which all ports of the cluster are free. `draw` returns a candidate at each
- * call.
+ * Returns the configuration with a `port` chosen so that all of the cluster's ports are free. Each call of `draw`
+ * returns a candidate.
  */
 export async function onFreePorts(config: ClusterConfig, draw: () => number | Promise<number>): Promise<ClusterConfig> {
   for (let tries = 0; tries < triesMax; tries++) {

@@ -30,7 +30,7 @@ interface RunFile {
   readonly damage?: string;
   /** true if the process is a shell that restarts the component, which is its only child */
   readonly restarts?: boolean;
-  /** the installation that the process runs, from `ownBuild`; absent for other versions */
+  /** the installation that the process runs, from `ownBuild`; absent if it runs another version */
   readonly build?: string | undefined;
   /** true if a replica runs only its member of the store */
   readonly hasNoClients?: boolean;

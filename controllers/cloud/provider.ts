@@ -19,7 +19,7 @@ export interface Instances {
   /** If this is false for a node that is not ready, the cluster deletes the Node. */
   exists(node: Node): Promise<boolean>;
   isShutDown(node: Node): Promise<boolean>;
-  /** undefined: the node belongs to another provider */
+  /** Resolves with undefined if the node belongs to another provider. */
   metadata(node: Node): Promise<InstanceMetadata | undefined>;
 }
 
@@ -37,7 +37,7 @@ export interface InstanceMetadata {
 }
 
 export interface LoadBalancers {
-  /** undefined: the Service has none */
+  /** Resolves with undefined if the Service has no load balancer. */
   get(service: Service): Promise<LoadBalancerStatus | undefined>;
   /** Creates the load balancer, or changes it to match the Service. `nodes`: the targets for its traffic */
   ensure(service: Service, nodes: readonly Node[]): Promise<LoadBalancerStatus>;

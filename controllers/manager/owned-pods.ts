@@ -100,7 +100,7 @@ export class OwnedPods<O extends KubeObject> implements Source {
     return Math.max(sizeMs, this.#options.delayMs ?? 0);
   }
 
-  /** False while the cache does not show our last creations and deletions, which a sync would repeat. */
+  /** False while the cache does not show our last creations and deletions. A sync now would repeat them. */
   isCurrent(key: string): boolean {
     return this.#expectations.satisfied(key);
   }

@@ -14,7 +14,7 @@ import type { Selection, Source } from './watch.ts';
 
 /**
  * Most controllers make the cluster match what the objects of one kind ask for. Such a controller declares the kind,
- * the changes that wake it, and a `reconcile` function. This one gives each team's namespace a quota:
+ * the changes that wake it, and a `reconcile` function. This example gives each team's namespace a quota:
  *
  *     export const teamQuotaController = (context: ControllerContext): Controller =>
  *       reconciler(context, {

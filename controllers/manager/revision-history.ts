@@ -122,7 +122,8 @@ export class RevisionHistory<O extends RevisionedOwner> {
     } catch (error) {
       if (!isAlreadyExists(error)) throw error;
       const existing = await this.#client.get(name, namespace);
-      // Equal data: we created it, and the cache does not show it yet. Otherwise another template has the same hash.
+      // If the data is equal, we created this revision, and the cache does not show it yet. Otherwise another template
+      // has the same hash.
       if (semanticEqual(existing.data, data)) return { revision: existing, collisionCount };
       return this.#create(owner, data, number, collisionCount + 1);
     }

@@ -54,7 +54,7 @@ export interface Feasible {
   readonly reasons: Map<string, number>;
   /** the plugins that refused nodes */
   readonly plugins: Set<string>;
-  /** the reason that no node at all is possible */
+  /** a reason that rules out all nodes */
   readonly general?: string;
 }
 

@@ -13,7 +13,10 @@ export interface KnownRefusal {
 /** the plugin name that stands for any extender that refused a pod */
 export const extenderName = 'Extender';
 
-/** Returns the filter for events that may help, from the plugins that refused the pod. A new node may always help. */
+/**
+ * Returns a predicate for the events that may help the pod, based on the plugins that refused it. A new node may always
+ * help.
+ */
 export function queueingHintOf(
   refused: PodInfo,
   plugins: ReadonlySet<string>,

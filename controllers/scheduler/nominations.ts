@@ -13,7 +13,7 @@ export class Nominations {
   readonly #byUid = new Map<string, Nomination>();
   #version = 0;
 
-  /** changes with each update */
+  /** a number that changes with each update */
   get version(): number {
     return this.#version;
   }

@@ -18,7 +18,7 @@ interface Judge {
  */
 export class PodFilter {
   readonly #prepared: readonly Judge[];
-  /** why no node at all is possible */
+  /** a refusal that rules out all nodes */
   readonly general: Refusal | undefined;
   /** copies of the nodes whose pods were hypothetically changed, by name */
   readonly #changed = new Map<string, NodePods>();

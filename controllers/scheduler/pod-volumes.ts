@@ -50,7 +50,7 @@ export interface FreeCapacity {
 
 /** The requirements that a pod's claims place on its node. */
 export interface PodVolumes {
-  /** the reason why no node is possible */
+  /** a reason that rules out all nodes */
   readonly refusal?: string;
   readonly bound: readonly PersistentVolume[];
   readonly waiting: readonly WaitingClaim[];

@@ -17,7 +17,7 @@ export interface QueueOptions {
  */
 export type QueueingHint = (event: ClusterEvent) => boolean;
 
-/** the limit of recorded events while a pod is in flight; after more, the pod is tried again anyway */
+/** the most events to record while a pod is in flight. If more arrive, the pod is retried whatever they are */
 const missedEventsMax = 64;
 
 /** An entry of the queue: a pod that needs a node, or a group whose pods need theirs together. */
@@ -231,7 +231,7 @@ export class SchedulingQueue {
   }
 }
 
-/** The parts of an object that decisions read, with the claims that a controller has made for a pod. */
+/** The parts of an object that affect scheduling, including the claims that a controller has created for a pod. */
 const partsOf = ({ metadata, spec, status }: Waiting): string =>
   JSON.stringify([spec, metadata?.labels, status?.resourceClaimStatuses]);
 

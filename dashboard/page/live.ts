@@ -51,7 +51,7 @@ function receive(message: FromProxy): void {
   else exchange.finish();
 }
 
-/** Ends the changes that have no answer yet. They may have happened, so they must not be sent again. */
+/** Fails the write requests that have no answer yet. They may have taken effect, so they must not be sent again. */
 function failChanges(): void {
   const message = 'The connection was lost, so the change may or may not have happened';
   for (const [id, { topic }] of exchanges) if (changingTopics.has(topic)) receive({ id, error: { code: 0, message } });
@@ -99,7 +99,7 @@ export interface Subscription<T extends TopicName> {
   end(): void;
 }
 
-/** Opens an exchange. After a lost connection it opens again by itself, unless it changes something. */
+/** Opens an exchange. After a lost connection, the exchange reopens automatically, unless it is a write request. */
 export function subscribe<T extends TopicName>(
   topic: T,
   input: InputOf<T>,

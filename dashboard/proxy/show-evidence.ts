@@ -33,7 +33,10 @@ async function logOf(api: ApiAccess, { of, log }: EvidenceRequest): Promise<Evid
   }
 }
 
-/** Shows a field of a pod where people change it: in the template of the pod's Deployment, CronJob or the like. */
+/**
+ * Shows a pod's field in the place where users would edit it: in the template of the pod's Deployment, CronJob or the
+ * like.
+ */
 function fieldLines(record: ClusterRecord, { of, root, field = '' }: EvidenceRequest, atMs: number): Evidence {
   const read = (link: ObjectLink): AnyObject | undefined => {
     const recorded = record.objects.get(link.uid);

@@ -10,8 +10,8 @@ import { TableList } from './table-list.ts';
 import type { TableSource } from './table-list.ts';
 
 /**
- * Changes within this time reach the page together. The pause grows to `quietFactor` times the time for sorting and
- * sending, so a long table is sent less often.
+ * The shortest pause between updates; changes within it reach the page together. The pause grows to `quietFactor` times
+ * the time for sorting and sending, so a long table is sent less often.
  */
 const quietMsMin = 100;
 const quietFactor = 8;

@@ -31,7 +31,7 @@ export interface ChangeList {
   readonly changes: readonly ChangeView[];
   readonly minutes: readonly Minute[];
   readonly hasMore: boolean;
-  /** the past before this is unknown */
+  /** the start of the recorded history */
   readonly since: string;
   /** false while the proxy is still reading the changes from before the dashboard's start */
   readonly isComplete: boolean;

@@ -45,7 +45,7 @@ export interface Evidence {
 }
 
 /**
- * Returns the path of a pod's field where people change it: in the template of the pod's Deployment, CronJob or the
+ * Returns the path at which users would edit a pod's field: in the template of the pod's Deployment, CronJob or the
  * like.
  */
 export function fieldInTemplate(owner: AnyObject | undefined, field: string | undefined): string | undefined {
@@ -54,12 +54,12 @@ export function fieldInTemplate(owner: AnyObject | undefined, field: string | un
   return 'jobTemplate' in owner.spec ? `spec.jobTemplate.spec.template.${field}` : undefined;
 }
 
-/** Returns a cause with the mistake that its container's log and settings reveal. */
+/** Adds to a cause the mistake that was found in its container's log and settings. */
 export function withMistake(cause: Cause, mistake: Mistake | undefined): Cause {
   if (mistake === undefined) return cause;
   if (cause.isAdviceFinal === true) return { ...cause, why: `${mistake.why} ${cause.why}`, isVague: false };
-  // the mistake replaces the advice of a vague cause, or of a cause without a log if the mistake names a field. Other
-  // causes, such as a failed probe, keep their advice, because the mistake may be unrelated
+  // the mistake's advice replaces the cause's in two cases: the cause is vague, or the cause has no log and the mistake
+  // names a field. Other causes, such as a failed probe, keep their advice, because the mistake may be unrelated
   const isReplaced = cause.isVague === true || (cause.log === undefined && mistake.field !== undefined);
   const both = isGuess(mistake.advice) ? [cause.advice, mistake.advice] : [mistake.advice, cause.advice];
   return {

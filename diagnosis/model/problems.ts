@@ -20,7 +20,8 @@ export interface Problem {
   readonly subject: ObjectLink;
   readonly cause: Cause;
   /**
-   * The affected objects. The cause is that of the first. The others have the same cause, or fail because of the first.
+   * The affected objects. `cause` describes the first object. The others have the same cause, or fail because of the
+   * first.
    */
   readonly broken: readonly ObjectLink[];
   /** how many objects are broken, and how many of them are pods. `broken` may be cut short */

@@ -108,8 +108,8 @@ function groupsOf(shown: Iterable<Shown>): RolloutGroup[] {
 
 /**
  * Returns the last rollout of a workload, frame by frame: from the last change of its spec until now. `owners` are the
- * objects that own its pods: the ReplicaSets of a Deployment, or else the workload itself. The past before `knownMs` is
- * unknown.
+ * objects that own its pods: the ReplicaSets of a Deployment, or else the workload itself. The recorded history starts
+ * at `knownMs`.
  */
 export function rolloutOf(
   workload: ObjectHistory,

@@ -30,7 +30,10 @@ export interface Change {
   object: Recorded;
   /** true if a user or an external program made the change, not one of the cluster's own components */
   readonly isIntended: boolean;
-  /** the version before it, compressed with the version after it as the dictionary; undefined for a new object */
+  /**
+   * the object before this change, compressed with the object after the change as the dictionary; undefined for a new
+   * object
+   */
   before: Packed | undefined;
   /** the changes of the same object before and after this one */
   older: Change | undefined;
@@ -108,7 +111,7 @@ export class ClusterRecord {
     this.#beginMs = clock.nowMs();
   }
 
-  /** The past before this is unknown. */
+  /** The start of the recorded history. */
   get beginMs(): number {
     return this.#beginMs;
   }
@@ -283,7 +286,7 @@ export class ClusterRecord {
     for (const owner of owners) this.#owned.set(owner, (this.#owned.get(owner) ?? new Set()).add(recorded));
   }
 
-  /** Imports another record's history of the time before the first lists of this one. */
+  /** Imports older history from `past`, which covers the time before this record's first lists. */
   addPast(past: ClusterRecord): void {
     for (const object of past.#objects.values()) {
       const known = this.#objects.get(object.link.uid);
@@ -316,7 +319,8 @@ export class ClusterRecord {
       return;
     }
     // a heartbeat is not recorded as a change.
-    // But the last change uses the newest text as its dictionary, so it must be compressed again
+    // But it replaces the newest text, which is the compression dictionary of the last change, so compress that change
+    // again
     const last = known.lastChange;
     if (last?.before !== undefined) last.before = packWithDictionary(unpackWithDictionary(last.before, old), text);
   }

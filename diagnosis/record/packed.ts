@@ -11,8 +11,8 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 export type Packed = string;
 
 /**
- * One of several strings that are compressed together. Pods of a Deployment are alike, so each takes about 200 bytes,
- * and a tenth of the time that compressing it alone would take.
+ * One of several strings that are compressed together. Pods of a Deployment are alike, so each takes about 200 bytes.
+ * Compressing them together is also ten times faster than one by one.
  */
 export interface PackedTogether {
   readonly texts: Packed;

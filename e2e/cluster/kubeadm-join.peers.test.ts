@@ -24,7 +24,8 @@ const nodeAddress = '192.168.1.11';
 const page = readFileSync('docs/guides/kubeadm-nodes.md', 'utf8');
 
 /**
- * The kubelet sets these sysctls for the whole kernel. To prevent that, it gets copies that already have these values.
+ * The kubelet sets these sysctls for the whole kernel. To prevent that, the test gives it stand-in files that already
+ * have these values.
  */
 const sysctls = {
   'vm/overcommit_memory': 1,

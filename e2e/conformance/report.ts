@@ -132,8 +132,8 @@ export function summaryOf(outcomes: readonly TestOutcome[]): object {
 }
 
 /**
- * Returns the tests of `now`.
- * Those that have not run keep their result from an earlier run, unless they are unsupported.
+ * Merges the results of two runs. Tests that did not run in `now` keep their result from `earlier`, unless they are
+ * unsupported.
  */
 export function mergeOutcomes(earlier: readonly TestOutcome[], now: readonly TestOutcome[]): TestOutcome[] {
   const known = new Map(earlier.map((each) => [each.name, each]));

@@ -112,7 +112,7 @@ async function runTests(
     return [];
   }
   const outcomes = parseReport(text, isListed);
-  rmSync(report); // it describes all tests of e2e.test, in 10 MB
+  rmSync(report); // the report takes 10 MB, because it lists all tests of e2e.test
   return outcomes;
 }
 
@@ -160,8 +160,8 @@ const hasOnlyLoopback = (): boolean =>
 
 /**
  * Runs this program again in its own network namespace, so that containers and tests cannot reach other machines, and
- * all firewall rules disappear with it. Ordinary users cannot create one, but their clusters change nothing outside
- * anyway.
+ * all firewall rules disappear with it. Ordinary users cannot create a network namespace, but their clusters do not
+ * change this machine's network anyway.
  */
 async function againInOwnNetwork(): Promise<number> {
   const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];

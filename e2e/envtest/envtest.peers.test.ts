@@ -1,6 +1,5 @@
 /**
- * controller-runtime's envtest, unmodified, with Kuorum as its kube-apiserver and etcd: what an operator's own tests
- * do.
+ * Runs controller-runtime's unmodified envtest as an operator's tests would, with Kuorum as kube-apiserver and etcd.
  */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

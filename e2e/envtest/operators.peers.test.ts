@@ -40,7 +40,7 @@ async function runSuite(name: keyof typeof suites, assets: string) {
     env,
     timeoutMs: 900_000,
   });
-  // a suite of Ginkgo is one test of Go, and prints its own count
+  // a Ginkgo suite counts as one Go test, and prints its own count
   const passed = Number(/(\d+) Passed/.exec(stdout)?.[1] ?? stdout.match(/^--- PASS/gm)?.length ?? 0);
   const failed: string[] = stdout.match(/(?<=^--- FAIL: )\S+|(?<=^ {2}\[FAIL\] ).*/gm) ?? [];
   return { passed, failed, hasEnded: code === 0 || code === 1, output: `${stdout}\n${stderr}` };

@@ -1,5 +1,5 @@
 /**
- * Makes invalid frames of WebSocket and SPDY, mixed with valid ones, which are necessary to reach interesting states.
+ * Makes invalid WebSocket and SPDY frames. It mixes in valid ones, which are necessary to reach interesting states.
  */
 import { deflateSync } from 'node:zlib';
 import type { Random } from '../../base/random.ts';

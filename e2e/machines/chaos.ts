@@ -69,8 +69,8 @@ const faults: Record<string, (machine: TestMachine, restarts: () => void) => Pro
 };
 
 /**
- * Runs a random command. It may restart any replica at any moment, so while it runs, `restarts` keeps telling the load
- * clients that every replica restarts.
+ * Runs a random command. The command may restart any replica at any moment. So while it runs, `restarts` keeps telling
+ * the load clients that all replicas are restarting.
  */
 async function typeCommand(at: number, restarts: (at: number) => void): Promise<void> {
   const [name, command] = Object.entries(commands)[random.below(Object.keys(commands).length)]!;

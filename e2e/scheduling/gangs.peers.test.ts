@@ -95,7 +95,8 @@ async function decisions(t: Test, gangs: RandomGangs): Promise<[real: Seen, ours
   const theirs = await startApi(t, gangs);
   const own = await startApi(t, gangs);
   startReal(t, theirs);
-  // A second attempt for a group gives other messages. Ours starts last, so that we see the messages of its first.
+  // A scheduler's second attempt for a group gives different messages. So start our scheduler last, to see the messages
+  // of its first attempt.
   const hasDecided = async (): Promise<boolean> =>
     Object.entries(await seen(theirs)).some(
       ([name, text]) => name.startsWith('group g') && !text.startsWith('undefined'),

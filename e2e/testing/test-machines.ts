@@ -1,6 +1,6 @@
 /**
  * Machines for tests: each has its own network, mount and PID namespaces, a folder and an ordinary user.
- * A switch in another namespace joins them, and nothing else is reachable from there. Needs root.
+ * A virtual network switch in another namespace connects them, and nothing else is reachable from there. Needs root.
  */
 import { execFile, execFileSync, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';

@@ -73,8 +73,8 @@ const addressesOf = ({ status }: Ingress | Service): string[] =>
   (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) => ip ?? hostname ?? []);
 
 /**
- * Finds the Service of an Ingress' controller, by the address that the controller writes into the Ingress' status. That
- * write can take a minute, so the address in another Ingress of the same class also counts.
+ * Finds the Service of an Ingress' controller, by the address that the controller writes into the Ingress' status. The
+ * controller can take a minute to write it. Until then, this uses the address of another Ingress of the same class.
  */
 function controllerOf({ spec, status }: Ingress, { services, ingresses }: NamedObjects): Service | undefined {
   const { ingressClassName } = spec ?? {};

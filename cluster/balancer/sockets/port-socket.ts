@@ -68,7 +68,7 @@ class OpenPorts {
   }
 
   /**
-   * Opens the wanted ports and closes the owner's others. Open connections stay.
+   * Opens the wanted ports and closes the owner's other ports. Open connections stay.
    * Resolves with the ports that could not be opened.
    */
   async set({ ports: wanted, owner = '' }: PortRequest): Promise<PortAnswer> {
@@ -130,8 +130,8 @@ class OpenPorts {
   }
 
   /**
-   * Makes a port listen on exactly these addresses, unless it was requested for another address than 127.0.0.1. It
-   * ignores failures: the machine may have no IPv6, or another program may use the port there.
+   * Makes a port listen on exactly these addresses. Does nothing if the port was requested for an address other than
+   * 127.0.0.1. Ignores failures: the machine may have no IPv6, or another program may use the port there.
    */
   async #syncListeners({ wanted, servers }: OpenPort, addresses: readonly string[]): Promise<void> {
     if ((wanted.address ?? host) !== host) return;

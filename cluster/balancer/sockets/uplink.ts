@@ -60,7 +60,7 @@ export class Uplink {
     const plans = planUplink({ pid, isRoot: process.getuid?.() === 0, hasIpv6 });
     const plan = plans[this.#failures % plans.length];
     if (plan === undefined) {
-      this.#failures = failuresMax; // one message is enough
+      this.#failures = failuresMax; // give up, so that the message is logged only once
       this.#log.info({}, uplinkMissing());
       return;
     }

@@ -28,7 +28,8 @@ export interface WitnessOptions {
 
 /**
  * Detects whether the holders of Leases are still alive.
- * The store's members hear from each other three times a second, and the operating system knows which processes run.
+ * It uses two sources: the messages that the store's members exchange three times a second, and the operating system's
+ * list of running processes.
  */
 export class ReplicaWitness implements LeaseWitness {
   readonly #options: WitnessOptions;

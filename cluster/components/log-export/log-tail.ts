@@ -10,7 +10,7 @@ export interface Position {
   /** the inode of the file, which may have another name by now */
   readonly file: number;
   readonly offset: number;
-  /** the wall clock when it was read */
+  /** the wall-clock time of the last read */
   readonly atMs: number;
 }
 

@@ -46,7 +46,10 @@ export async function routesOf(
   return app;
 }
 
-/** Serves the metrics of a replica's parts at unix sockets, which the nodes' network routes to. */
+/**
+ * Serves the metrics of a replica's parts on unix sockets. relay-metrics.ts makes these sockets reachable from the
+ * nodes' network.
+ */
 export async function serveMetrics(
   layout: Layout,
   replica: ReplicaPlace,

@@ -58,7 +58,7 @@ export interface ClusterStatus {
   readonly pulls: readonly PullProgress[];
   /**
    * the process that connects this machine with the others.
-   * This and the next three are absent for a cluster of one machine
+   * This field and the next three are absent for a cluster of one machine
    */
   readonly link?: ProcessStatus;
   readonly machines?: readonly MachineStatus[];

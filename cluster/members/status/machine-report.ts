@@ -26,7 +26,10 @@ export interface MachineReport {
   readonly nodes: readonly NodeStatus[];
   /** absent if the machine runs an older version */
   readonly facts?: MachineFacts;
-  /** its clock minus the asking machine's clock, as the smallest skew that the round trip allows */
+  /**
+   * how far its clock is ahead of the asking machine's. The round trip makes this uncertain, so it is the smallest
+   * possible skew
+   */
   readonly clockAheadMs?: number;
 }
 

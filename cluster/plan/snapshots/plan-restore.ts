@@ -5,7 +5,7 @@ import type { StoredState, StoredValue } from './stored-state.ts';
 
 export interface RestorePlan {
   readonly removed: readonly string[];
-  /** written after the removals. `expires`: needs a new lease */
+  /** the keys to write after the removals. `expires` is true if the key needs a new etcd lease */
   readonly written: readonly { readonly key: string; readonly value: Uint8Array; readonly expires: boolean }[];
 }
 

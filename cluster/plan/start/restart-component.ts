@@ -96,7 +96,7 @@ export async function restartComponent(layout: Layout, name: string, lease: Chan
     await lease.hold();
   }
   if (isReplica) await endClients(layout, name);
-  // kill a kubelet, because after SIGTERM it would terminate its pods
+  // stop a kubelet with SIGKILL, because after SIGTERM it would terminate its pods
   if (layout.nodes.some((node) => node.name === name)) await killComponent(layout, name, true);
   else await stopProcesses(layout, [name], graceMs);
   await startOne(layout, name).catch((error: unknown) => {

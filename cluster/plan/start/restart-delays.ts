@@ -1,6 +1,6 @@
 const delayMsMin = 1000;
 const delayMsMax = 120_000;
-/** A component that has run for this long starts again with the shortest delay. */
+/** If a component has run for this long before it crashes, its restart delay resets to the minimum. */
 const stableMs = 600_000;
 
 interface Crashes {

@@ -69,9 +69,10 @@ export const addLearner: StepKind<{ replica: string }> = {
         `${replica} is a member, but its data is gone. Replace it with \`kuorum replace ${replica}\``,
       );
     }
-    setReplicaRole(layout, replica, 'joins'); // makes the replica join, and a later `up` finish this step
+    // with this role, the replica joins, and a later `up` can resume this step
+    setReplicaRole(layout, replica, 'joins');
     if (known === undefined && hasLog(place)) {
-      // its member was removed while it joined
+      // the replica has a log but no member, so its member was removed during an earlier join
       await stopComponents(layout, [replica]);
       setAside(place.dir, 'removed');
     }

@@ -58,7 +58,7 @@ export const save: StepKind<{ changed: readonly string[] | undefined; origin: Or
     keepSchedulerFile(layout);
     if (origin !== undefined) noteOrigin(layout.dataDir, origin);
     removeLeftoverCgroups();
-    return endUnusedNamespaces(layout); // the next node makes new ones, with the new settings
+    return endUnusedNamespaces(layout); // the next node to start recreates them with the new settings
   },
 };
 

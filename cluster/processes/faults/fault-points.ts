@@ -49,7 +49,7 @@ export class FaultPoints {
     return this.#armed.get(point)?.text ?? '';
   }
 
-  /** Returns how often the point acted. */
+  /** Returns how many times the point's action has fired. */
   hitsOf(point: FaultPoint): number {
     return this.#hits.get(point) ?? 0;
   }

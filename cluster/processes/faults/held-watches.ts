@@ -4,7 +4,10 @@ import type { ReachFaultPoint } from '../../../raft/runtime/fault-point.ts';
 type Stream = ServerStream<unknown, unknown>;
 type Reach = ReachFaultPoint<'beforeSendWatchResponse'>;
 
-/** While the fault point acts, the stream holds back its responses in order, as if the client were slow. */
+/**
+ * Returns a stream that delays its responses while the fault point's action runs, as if the client were slow. The
+ * responses stay in order.
+ */
 function held(stream: Stream, reach: Reach): Stream {
   let waiting: Promise<unknown> | undefined;
   return {

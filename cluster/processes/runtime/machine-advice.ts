@@ -57,8 +57,8 @@ export function missingPrograms(machine: MachineFacts): MissingFeature | undefin
     ...missing.map(([program]) => `${program} is not installed`),
   ];
   const packages = [
-    // crun refuses hybrid cgroups (v1 mounted alongside v2), so advise runc there. That package would replace Docker's
-    // runc, but this machine has no runc and so no Docker's own runc, but a machine without any runc has no Docker
+    // crun refuses hybrid cgroups (v1 mounted alongside v2), so advise runc there. The runc package would replace
+    // Docker's own runc, but a machine without any runc has no Docker
     ...(hasRuntime ? [] : [hasCgroupV2(machine) ? 'crun' : 'runc']),
     ...missing.map(([, name]) => name),
     ...(isRoot || has('newuidmap') ? [] : ['uidmap']),
@@ -68,7 +68,7 @@ export function missingPrograms(machine: MachineFacts): MissingFeature | undefin
 }
 
 const appArmorSetting = 'kernel.apparmor_restrict_unprivileged_userns';
-/** Kernel settings that can forbid namespaces for users, with the necessary values. */
+/** Kernel settings that can forbid user namespaces, each with the value that forbids them and one that allows them. */
 const settings: readonly (readonly [name: string, refuses: string, allows: string])[] = [
   ['user.max_user_namespaces', '0', '15000'],
   ['kernel.unprivileged_userns_clone', '0', '1'],

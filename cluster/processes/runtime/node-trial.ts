@@ -37,8 +37,8 @@ export interface TrialReport {
 const errorOf = (step: Promise<unknown>): Promise<string | undefined> => step.then(() => undefined, messageOf);
 
 /**
- * Tries an overlay mount. mount limits the length of the list of layers, so the names here are as long as those in the
- * image store.
+ * Tries an overlay mount. `mount` limits the total length of the layers' paths, so the names here are as long as those
+ * in the image store.
  */
 async function mountLayers(inUserNamespace: boolean): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'layers-'));
@@ -52,7 +52,7 @@ async function mountLayers(inUserNamespace: boolean): Promise<void> {
 
 const podRanges = { IPv4: '10.244.0.0/16', IPv6: 'fd00:10:244::/56' } as const;
 
-/** Loads the rules of a proxy without Services, with each installed program until one works. */
+/** Loads the firewall rules of a Service proxy that has no Services. Tries each installed program until one works. */
 async function loadRules(families: readonly IpFamily[]): Promise<RefusedRules[]> {
   const podCidrs = families.map((family) => podRanges[family]);
   const options = { families, podCidrs, log: silentLog };

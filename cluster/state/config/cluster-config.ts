@@ -63,7 +63,7 @@ function readValue(rule: AnyRule, written: Written): Outcome<unknown> {
   return isStringOrStrings(written) ? rule.read(written) : { problem: 'must be a single value or a list, not a map' };
 }
 
-/** Returns the key's name in the schema, in any letter case. */
+/** Returns the schema's spelling of a key, which the file may write in any letter case. */
 const nameOf = (key: unknown, known: readonly string[]): string | undefined => {
   const written = isScalar(key) ? String(key.value).toLowerCase() : '';
   return known.find((name) => name.toLowerCase() === written);

@@ -118,7 +118,7 @@ interface MachinePlace {
   readonly machines?: Machines | undefined;
 }
 
-/** Returns why this machine is out of its cluster; undefined if it is not. */
+/** Returns why this machine no longer belongs to its cluster; undefined if it still does. */
 export function removalReasonOf({ dataDir, machines }: MachinePlace): string | undefined {
   if (machines === undefined) return undefined;
   return ownMachine(machines) === undefined ? removedText : haltOf(dataDir);
@@ -134,8 +134,8 @@ export const saveTable = (dataDir: string, table: Machines): void =>
 
 export const removedKeysMax = 200;
 /**
- * A recovery raises the table's version by this much, which is more than the lost majority can have changed it
- * meanwhile.
+ * A recovery raises the table's version by this much, so that it exceeds any version that the lost majority may have
+ * reached meanwhile.
  */
 const recoveryLead = 1_000_000;
 

@@ -14,14 +14,14 @@ const choiceOf: Readonly<Record<string, keyof Choices>> = {
   'nodes.runtime': 'runtime',
   'network.podCidr': 'clusterCidr',
   'network.serviceCidr': 'serviceClusterIpRange',
-  'network.nodeCidr': 'clusterCidr', // it follows the pods' range
+  'network.nodeCidr': 'clusterCidr', // the nodes' range depends on the pods' range
   'otlp.endpoint': 'otlpEndpoint',
   'otlp.logs': 'otlpLogs',
 };
 
 /**
  * Applies the edits in cluster.yaml to the cluster's configuration. `before` has the file's values at the last start.
- * Older versions did not record them; then values that a flag may have set are kept.
+ * It is undefined if an older version ran that start. In that case, keys that a flag can override keep their values.
  */
 export function withEdits(existing: ClusterConfig, before: KeyValues | undefined, now: Description): ClusterConfig {
   const known = before ?? Object.fromEntries(Object.entries(now.given).filter(([key]) => key in choiceOf));

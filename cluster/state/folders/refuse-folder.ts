@@ -139,7 +139,7 @@ export function suggestFolder(folder: string): string | undefined {
   return below.length === 0 ? undefined : `there is data in ${below.join(' and ')}: use that folder`;
 }
 
-/** Returns why a log must not be created here. Undefined for our own log or an empty folder. */
+/** Returns why a write-ahead log must not be created here. Undefined for our own log or an empty folder. */
 export function logFolderFault(folder: string): string | undefined {
   if (!isOurLog(folder)) return `${folder} contains the log of an etcd member. Use an empty folder`;
   if (namesIn(folder).some((name) => name.endsWith('.wal')) || contentOf(folder) === undefined) return undefined;

@@ -45,8 +45,8 @@ function restoreOwner(path: string, { uid, gid }: { uid: number; gid: number }):
 }
 
 /**
- * Replaces the file's text in one step, under the lock. Only its owner may read it, because it contains keys. Throws a
- * KubeconfigLockedError if another program holds the lock. Returns true if the text has changed.
+ * Replaces the file's text atomically, under the lock. Only the owner may read the file, because it contains keys.
+ * Throws a KubeconfigLockedError if another program holds the lock. Returns true if the text has changed.
  */
 export function changeKubeconfig(path: string, change: (source: string) => string): boolean {
   makeFolderSync(dirname(path), 0o700);

@@ -13,7 +13,7 @@ export type MonitoredPart = keyof typeof monitoredPorts;
 
 export const monitoredParts = Object.keys(monitoredPorts) as readonly MonitoredPart[];
 
-/** The unix socket through which a replica serves a part's port. */
+/** The unix socket behind one of `monitoredPorts`, on which a replica serves that part's metrics. */
 export const monitoringSocket = (
   { runDir }: Pick<Layout, 'runDir'>,
   { name }: ReplicaPlace,

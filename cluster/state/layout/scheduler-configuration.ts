@@ -6,7 +6,7 @@ import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import { readSchedulerConfiguration } from '../../../controllers/scheduler/configuration/scheduler-configuration.ts';
 import type { Layout } from './layout.ts';
 
-/** A KubeSchedulerConfiguration. Threads get it as text, because they cannot share its plugins. */
+/** A KubeSchedulerConfiguration. Threads get it as text, because plugin objects cannot be passed between threads. */
 export interface SchedulerFile {
   readonly text: string;
   /** the base folder for the file's relative paths */

@@ -66,7 +66,9 @@ export function startedReplicas(dataDir: string): readonly string[] | undefined 
 /** True if the replicas' stores come from a backup. */
 export const isRestored = (dataDir: string): boolean => readState(dataDir)?.restored === true;
 
-/** What `kuorum restore` adds by default. It far exceeds the revisions that clients could have seen since a backup. */
+/**
+ * How much `kuorum restore` raises the revision by default: far beyond any revision that clients saw after the backup.
+ */
 export const defaultRevisionBump = 1_000_000_000;
 
 /** Returns the highest revision that `kuorum restore` has given the store, or 0. Older versions did not record it. */

@@ -51,7 +51,8 @@ export interface Validity {
 
 /**
  * Returns a new certificate's validity period. This machine's clock may be wrong, so the period starts no later than
- * that of the `replaced` certificate. If that one is not valid yet, the period also ends no earlier.
+ * that of the `replaced` certificate. If that certificate is not valid yet, the new period also lasts at least until it
+ * expires.
  */
 function validity(days: number, replaced?: Validity): { notBefore: Date; notAfter: Date } {
   const now = machineTimeMs(systemClock);

@@ -220,7 +220,7 @@ export async function ensurePki(
   const { pkiDir: dir, config } = layout;
   makeFolderSync(dir, 0o700);
   const cas = await Promise.all(caNames.map((name) => ensureCa(dir, name, config.name, isDurable)));
-  // Node.js' thread pool generates the keys and signs
+  // key generation and signing run in Node.js' thread pool
   const issue = async ([name, { ca, subject }]: [string, Leaf]): Promise<void> => {
     const { issueCertificate } = await import('./certificate.ts');
     const old = certificateIn(dir, name);

@@ -6,7 +6,10 @@ import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import type { KeyValues } from '../config/config-keys.ts';
 import { resolveDataDir } from '../folders/linked-folder.ts';
 
-/** <data-dir>/origin.json: where a cluster comes from. Clusters of the library and of older versions have none. */
+/**
+ * <data-dir>/origin.json: where a cluster comes from. Clusters that the library or an older version created have no
+ * such file.
+ */
 export interface Origin {
   /** the project's `.kuorum`, if the data is in the user's state folder */
   readonly links?: string | undefined;

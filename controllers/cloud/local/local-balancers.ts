@@ -13,7 +13,7 @@ import type { OpenPort } from './open-ports.ts';
 
 /** A client of the balancer process, which opens ports on this machine and forwards them to the nodes. */
 export interface PortOpener {
-  /** Opens these ports for `owner` and closes its others; resolves with those that could not be opened. */
+  /** Opens these ports for `owner` and closes its other ports; resolves with those that could not be opened. */
   ask(ports: readonly HostPort[], owner: string): Promise<RefusedPorts>;
   close(): void;
 }

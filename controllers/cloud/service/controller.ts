@@ -88,7 +88,7 @@ class ServiceBalancers {
     const isNew = !hasFinalizer(service);
     if (isNew) {
       this.#recordEvent(service, 'Normal', 'EnsuringLoadBalancer', 'Ensuring load balancer');
-      // the finalizer comes first, so that no load balancer is left behind
+      // add the finalizer first, so that deleting the Service cannot leave a load balancer behind
       const stillExists = await this.#changeFinalizers(service, (others) => [...others, balancerFinalizer]);
       if (!stillExists) return;
     }

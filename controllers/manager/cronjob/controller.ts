@@ -114,7 +114,7 @@ class Schedules {
         this.#recordEvents(cronJob, [{ type: 'Warning', reason: 'FailedCreate', message }]);
         throw error;
       }
-      // We may have created it before a restart, or for an earlier time in the same minute.
+      // We may have created this Job before a restart, or for an earlier time in the same minute.
       const existing = await this.#find(wanted.metadata?.name ?? '', wanted.metadata?.namespace);
       return existing && controllerOf(existing)?.uid === cronJob.metadata?.uid ? existing : undefined;
     }

@@ -61,7 +61,7 @@ class Daemons {
   readonly #recorder: EventRecorder;
   readonly #history: RevisionHistory<DaemonSet>;
   readonly #written = new WrittenVersions();
-  /** retries by set and node */
+  /** the backoff for failed pods, keyed by DaemonSet and then by node */
   readonly #retries = new Map<string, Map<string, Retry>>();
 
   constructor(context: ControllerContext) {

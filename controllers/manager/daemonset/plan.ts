@@ -123,7 +123,7 @@ function planReplacement(view: DaemonView, perNode: readonly Place[], mayMiss: n
 
 /**
  * Creates a new pod beside each old one. A node that no longer accepts new pods just loses its old pod. If that pod is
- * available, it goes only while more than `desired` nodes have an available pod.
+ * available, it is deleted only while more than `desired` nodes have an available pod.
  */
 function planSurge(view: DaemonView, perNode: readonly Place[], maxSurge: number, desired: number): DaemonPlan {
   const isUp = isUpIn(view);

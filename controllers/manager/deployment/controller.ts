@@ -104,7 +104,7 @@ class Rollouts {
     const { matchLabels = {}, matchExpressions = [] } = deployment.spec?.selector ?? {};
     if (Object.keys(matchLabels).length + matchExpressions.length === 0) return this.#refuseEmptySelector(deployment);
     const rollout = await this.#observe(deployment);
-    // The cache does not show our last write yet. When it does, that wakes the Deployment again.
+    // The cache does not show our last write yet. The watch event for that write will enqueue the Deployment again.
     if (all(rollout).some((set) => this.#written.isStale(set))) return undefined;
     if (deployment.metadata?.deletionTimestamp) return this.#writeCounts(rollout);
     const current = await this.#notePause(rollout);
@@ -129,7 +129,7 @@ class Rollouts {
       candidates: this.#sets.lister.list(deployment.metadata?.namespace),
       resource: this.#setClient,
     });
-    // If two have the current template, always take the older one.
+    // If two ReplicaSets have the current template, always take the older one.
     const newSet = [...sets]
       .sort(oldestFirst)
       .find((set) => sameTemplate(set.spec?.template, deployment.spec?.template));

@@ -35,7 +35,7 @@ export class OwnerScales {
 
   /**
    * Returns the scales by the uid of the pods' direct owner.
-   * Throws if one is unknown, because then no eviction is safe.
+   * Throws if a scale is unknown, because then no eviction is safe.
    */
   async of(pods: readonly Pod[]): Promise<ReadonlyMap<string, OwnerScale>> {
     const scales = new Map<string, OwnerScale>();

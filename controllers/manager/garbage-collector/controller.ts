@@ -31,8 +31,8 @@ const retryUnsynced = { requeueAfterMs: 200 };
  */
 const retryUnseen = { requeueAfterMs: 5_000 };
 /**
- * An unknown kind of owner starts a discovery, unless the last one ran within this time. kube-controller-manager
- * instead waits for its next periodic discovery.
+ * An owner reference with an unknown kind triggers API discovery, unless the last one ran within this time.
+ * kube-controller-manager instead waits for its next periodic discovery.
  */
 const discoveryPauseMs = 1_000;
 

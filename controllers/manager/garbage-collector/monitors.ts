@@ -56,8 +56,8 @@ export class Monitors {
     const { resources, failures } = await discoverResources(this.#client, signal);
     signal.throwIfAborted();
     const found = new Map<string, DiscoveredResource>();
-    // Start empty, because a 404 from a version that is no longer served would look like a missing owner. After a
-    // partial discovery, keep the old entries.
+    // Drop the old entries, because a 404 from a version that is no longer served would look like a missing owner. Keep
+    // them only if discovery failed for some groups.
     this.#refs = new Map(failures.length > 0 ? this.#refs : []);
     for (const resource of resources) {
       this.#refs.set(`${apiVersionOf(resource)}|${resource.kind}`, resource);

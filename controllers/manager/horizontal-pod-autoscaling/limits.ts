@@ -87,7 +87,7 @@ const changeDuring = (changes: readonly ScaleChange[], periodSeconds: number, no
   changes.filter(({ atMs }) => atMs > nowMs - periodSeconds * 1000).reduce((sum, { by }) => sum + by, 0);
 
 /**
- * Returns the furthest number of replicas that the policies allow in one direction.
+ * Returns the highest (with `isUp`) or the lowest number of replicas that the policies allow.
  * Each policy is relative to the replica count at the start of its period.
  */
 function furthest(rules: HPAScalingRules, isUp: boolean, current: number, { changes }: History, nowMs: number): number {

@@ -83,7 +83,7 @@ const canMeasureWithoutPods = ({ spec }: HorizontalPodAutoscaler): boolean =>
 
 /**
  * Zero replicas mean that a user has paused the target, unless the autoscaler scaled it to zero and can scale it up
- * again: by `minReplicas`, or by a metric that needs no pods.
+ * again. It can do so if `minReplicas` is above 0, or if it has a metric that needs no pods.
  */
 const isPaused = (autoscaler: HorizontalPodAutoscaler, scale: Scale): boolean =>
   currentOf(scale) === 0 &&
@@ -254,7 +254,7 @@ function withinLimits(
   return current === 0 ? Math.max(replicas, least) : replicas;
 }
 
-/** Completes a plan after its scale was written, or after that has failed with `error`. */
+/** Completes a plan after the write to the scale subresource. `error` is set if the write failed. */
 export function afterRescale(view: AutoscalerView, plan: Plan, error: string | undefined): Plan {
   if (plan.rescale === undefined) return plan;
   const { replicas, reason } = plan.rescale;

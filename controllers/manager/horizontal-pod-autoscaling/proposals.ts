@@ -122,8 +122,7 @@ export const proposeForAverage = (view: PodsView, samples: Samples, target: bigi
   });
 
 /**
- * Proposes replicas for a target on a single value, assuming that the pods that are ready now have caused `usage` in
- * equal parts.
+ * Proposes replicas for a target of type `Value`. It assumes that each ready pod contributes equally to `usage`.
  */
 export function proposeForValue({ pods, wanted, tolerances }: PodsView, usage: bigint, target: bigint): Proposal {
   const ratio = Number(usage) / Number(target);

@@ -100,7 +100,8 @@ class JobRuns {
       return undefined;
     }
     if ((job.spec?.managedBy ?? ownName) !== ownName) return undefined;
-    // Wait for our last status write, because the stale status lacks some counted pods, which we would run again.
+    // Wait until the cache shows our last status write. The older status lacks some finished pods, so we would run
+    // their work again.
     if (this.#written.isStale(job)) return undefined;
     const isCurrent = this.owned.isCurrent(key);
     const claimed = await this.owned.claim(job);

@@ -16,7 +16,9 @@ export class IndexSet {
     return new IndexSet(joined([...indexes].map((index) => [index, index])));
   }
 
-  /** Ignores invalid parts, and indexes from `completions` on, because a Job may have become smaller. */
+  /**
+   * Ignores invalid parts. Also ignores indexes of `completions` and above, because a Job may have been scaled down.
+   */
   static parse(text: string | undefined, completions: number): IndexSet {
     const intervals = (text ?? '').split(',').flatMap((part): Interval[] => {
       const match = /^(\d+)(?:-(\d+))?$/.exec(part);

@@ -47,7 +47,7 @@ function withIndexVariable(container: Container): Container {
   return { ...container, env: [...env, { name: indexVariable, valueFrom: { fieldRef } }] };
 }
 
-/** The failures of the index so far: those recorded on the replaced pod, plus its own. */
+/** The failures of the index so far: those recorded on the replaced pod, plus that pod's own failure. */
 function failureCounts(job: Job, replaces: Pod | undefined): Record<string, string> {
   if (job.spec?.backoffLimitPerIndex === undefined) return {};
   let { counted, ignored } = replaces ? failuresBefore(replaces) : { counted: 0, ignored: 0 };

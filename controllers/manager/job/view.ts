@@ -8,8 +8,8 @@ import { IndexSet } from './index-set.ts';
 import { isCounted, judgeFailure } from './policies.ts';
 
 /**
- * A pod has this finalizer from its creation until the Job's status has counted it. So a deleted pod stays visible
- * until then, and none is lost. A pod without it was already counted, so none is counted twice.
+ * A pod has this finalizer from its creation until the Job's status has counted it. A deleted pod stays visible until
+ * then, so no pod is missed. A pod without the finalizer was already counted, so no pod is counted twice.
  */
 export const trackingFinalizer = 'batch.kubernetes.io/job-tracking';
 export const indexAnnotation = 'batch.kubernetes.io/job-completion-index';

@@ -133,7 +133,7 @@ class NodeMonitor {
   async mark(node: Node, name: string): Promise<void> {
     const now = rfc3339(this.#context.clock.nowMs());
     // Keep the taints of an earlier leader until the first check, because removing and adding them again would restart
-    // the tolerations.
+    // the pods' `tolerationSeconds`.
     const taints = planTaints(node, this.#mayEvict?.has(name) ?? isEvicting(node), now);
     if (taints) {
       const { uid, resourceVersion } = node.metadata ?? {};

@@ -194,7 +194,7 @@ class PodClaims {
     );
   }
 
-  /** Asks the server about unknown pods, because the scheduler reserves a claim before our cache may show the pod. */
+  /** Asks the server about unknown pods, because the scheduler may reserve a claim before our cache shows the pod. */
   async #isRunning({ name, uid }: ResourceClaimConsumerReference, namespace: string): Promise<boolean> {
     if (this.#gone.has(uid)) return false;
     const pod = this.pods.lister.get(name, namespace) ?? (await ifFound(this.#podClient.get(name, namespace)));

@@ -52,7 +52,7 @@ export interface ClaimPlan {
   readonly release: boolean;
 }
 
-/** Plans the changes to a claim whose only remaining consumers are `remaining`; undefined if there are none to make. */
+/** Plans the changes to a claim whose only consumers are now `remaining`; undefined if it needs no change. */
 export function planClaim(
   claim: ResourceClaim,
   remaining: readonly ResourceClaimConsumerReference[],
@@ -70,7 +70,10 @@ export function planClaim(
   };
 }
 
-/** True if the claim was created for a pod that needs it no more. `pod` is the one that has the owner's name now. */
+/**
+ * True if the claim was created for a pod that no longer needs it. `pod` is the pod that now has the name of the
+ * claim's owner.
+ */
 export function isLeftOver(claim: ResourceClaim, pod: Pod | undefined): boolean {
   const owner = controllerOf(claim);
   // The garbage collector deletes the claims of pods that are gone.

@@ -7,8 +7,8 @@ import { plannedStatus } from './plan.ts';
 import { QuotaUsage, secondCheckMs } from './quota-usage.ts';
 
 /**
- * Recomputes the usage of quotas: when a quota is new or changed, when a counted object is deleted or needs less, and
- * periodically. Admission counts new objects.
+ * Recomputes the usage of quotas: when a quota is new or changed, when a counted object is deleted or uses less quota,
+ * and periodically. Admission counts new objects.
  */
 export function resourceQuotaController(context: ControllerContext): Controller {
   const usage = new QuotaUsage(context);

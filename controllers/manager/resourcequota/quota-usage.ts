@@ -18,7 +18,9 @@ import { countedResource } from './plan.ts';
 /** We count again after this time, because our caches may lag behind admission. */
 export const secondCheckMs = 2_000;
 
-/** Counts the objects that quotas limit. Wakes a namespace's quotas when such an object is deleted or needs less. */
+/**
+ * Counts the objects that quotas limit. Wakes a namespace's quotas when such an object is deleted or uses less quota.
+ */
 export class QuotaUsage implements Source {
   readonly #context: ControllerContext;
   readonly #quotas: Lister<ResourceQuota>;
@@ -58,7 +60,7 @@ export class QuotaUsage implements Source {
     });
   }
 
-  /** Enqueues the namespace's quotas that count this resource, after an object was deleted or needs less. */
+  /** Enqueues the namespace's quotas that count this resource, after an object was deleted or uses less quota. */
   #replenish(group: string, resource: string, namespace: string): void {
     const evaluator = evaluatorOf(group, resource);
     for (const quota of this.#quotas.list(namespace)) {

@@ -114,7 +114,7 @@ class Members {
       else waitMs = claimWaitMs;
     }
     const deleted = doomed.length > 0 ? await this.owned.delete(set, doomed) : undefined;
-    // One sync either deletes or creates, because we track only one kind of expected change in the cache.
+    // One sync either deletes or creates pods, because the expectations track only one of the two at a time.
     const created = wanted.length > 0 && !deleted ? await this.owned.create(set, wanted) : undefined;
     const error = deleted?.error ?? created?.error;
     if (error !== undefined) throw error;

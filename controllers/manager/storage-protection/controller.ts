@@ -10,7 +10,7 @@ import { claimsOf, isClassUsed, isVolumeUsed } from './usage.ts';
 
 /**
  * `kubernetes.io/pvc-protection` keeps a claim while a pod on a node uses it.
- * The claim's Unused condition shows since when no pod has referenced it.
+ * The claim's Unused condition shows when the last pod stopped referencing it.
  */
 export function claimProtectionController(context: ControllerContext): Controller {
   const running = context.informers.informer(pods).lister;

@@ -111,8 +111,8 @@ class Migrator {
   }
 
   /**
-   * Removes the old versions from the definition's `storedVersions`. `definition` was read before the migration. If it
-   * has changed since, this does nothing, because objects may be stored in another version.
+   * Removes the old versions from the definition's `storedVersions`. `definition` was read before the migration. If the
+   * definition has changed since then, this method does nothing, because objects may be stored in another version.
    */
   async #forgetOldVersions(definition: CustomResourceDefinition): Promise<void> {
     const stored = definition.spec.versions.filter(({ storage }) => storage).map(({ name }) => name);

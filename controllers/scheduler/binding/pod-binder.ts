@@ -33,7 +33,7 @@ export interface PodBinderOptions {
 export class PodBinder {
   readonly #options: PodBinderOptions;
   /**
-   * pods that wait for permission, volumes or devices.
+   * pods that wait for a plugin's `permit` step, for volumes or for devices.
    * They do not count toward the limit of concurrent requests, so they do not delay other pods
    */
   readonly #preparing = new BackgroundWork();

@@ -47,7 +47,7 @@ export class ClusterCache implements ClusterView {
     this.#index = new PodIndex((namespace) => this.namespaceLabels(namespace));
   }
 
-  /** changes with each change of a node, a scheduled pod or a namespace */
+  /** a number that changes whenever a node, a scheduled pod or a namespace changes */
   get version(): number {
     return this.#version;
   }

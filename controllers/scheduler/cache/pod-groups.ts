@@ -19,7 +19,7 @@ export const minCountOf = ({ spec }: PodGroup): number => spec.schedulingPolicy.
 
 /**
  * True if the scheduler must leave the pod alone, and not even report on it: it has a scheduling gate, or a claim that
- * the controller has yet to make from its template.
+ * the controller has not yet created from its template.
  */
 export const isGated = (pod: Pod): boolean =>
   (pod.spec?.schedulingGates?.length ?? 0) > 0 || entryWithoutClaim(pod) !== undefined;

@@ -20,7 +20,10 @@ export interface DevicePool {
   readonly state: 'usable' | 'updating' | 'invalid';
   /** slices of devices that the node can use */
   readonly slices: readonly ResourceSlice[];
-  /** the pool's slices of devices for all nodes, because allocations on any node consume the pool's counters */
+  /**
+   * the pool's slices of devices, whichever node they are for, because allocations on any node consume the pool's
+   * counters
+   */
   readonly allSlices: readonly ResourceSlice[];
   readonly counterSets: ReadonlyMap<string, CounterSet>;
 }

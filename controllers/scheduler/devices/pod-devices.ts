@@ -23,7 +23,7 @@ export interface DeviceGrant {
 /** A pod's demand for devices. */
 export interface PodDevices {
   readonly pod: Pod;
-  /** the reason why no node is possible */
+  /** a reason that rules out all nodes */
   readonly refusal?: string;
   readonly allocated: readonly ResourceClaim[];
   readonly open: readonly ResourceClaim[];

@@ -36,7 +36,7 @@ export class SpreadDomains {
     this.#counts.set(value, before + by);
     this.#countDomain(before, -1);
     this.#countDomain(before + by, 1);
-    // the lowest number follows this domain if the domain fell below it, or was the last one to have it
+    // this domain's count is the new minimum if it fell below the old minimum, or if no domain has the old one any more
     if (before + by < this.#least || !this.#domainsWith.has(this.#least)) this.#least = before + by;
   }
 

@@ -1,6 +1,6 @@
 import { logSpans } from '../../../diagnosis/model/log-colors.ts';
 
-/** A log line in its colours. */
+/** A log line, coloured according to its ANSI escape codes. */
 export const LogText = ({ text }: { text: string }) => (
   <>
     {logSpans(text).map(({ text: part, color, isBold }, i) =>

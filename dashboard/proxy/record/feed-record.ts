@@ -117,7 +117,8 @@ const quietMs = 10_000;
 
 /**
  * Collects garbage once, a little later.
- * The first lists of a large cluster leave tens of megabytes behind, which V8 keeps for as long as little else happens.
+ * The first lists of a large cluster leave tens of megabytes behind, which V8 does not free while the process is mostly
+ * idle.
  */
 function releaseMemoryLater(signal: AbortSignal): void {
   const cancel = systemClock.after(quietMs, collectGarbage);

@@ -211,8 +211,8 @@ function runningCause(own: PodContainer): Cause | undefined {
   const events = cluster.events(pod);
   if (last !== undefined && last.reason !== 'Unknown') {
     const livedMs = msBetween(last.startedAt, last.finishedAt);
-    // it was probably stopped with its node if it ran for 10 s or more, exited with 0 or 143 (SIGTERM), and no probe
-    // killed it. A run of `crashMsMax` or longer is no crash loop either
+    // the container was probably stopped with its node if it ran for 10 s or more, exited with 0 or 143 (SIGTERM), and
+    // no probe killed it. A run of `crashMsMax` or longer does not count as a crash either
     const wasStopped = [0, 143].includes(last.exitCode ?? 0) && livedMs >= 10_000 && !events.some(isProbeKill);
     const hasCrashed = (livedMs < crashMsMax && !wasStopped) || last.reason === 'OOMKilled';
     if (hasCrashed && runsMs < Math.min(stableMs, 2 * livedMs + 15_000)) return exitCause(own);

@@ -12,7 +12,8 @@ import { usersOf } from './volume-causes.ts';
 /** A deletion may take this long. For a pod, this time starts after its grace period. */
 export const deletionMsMax = 10_000;
 /**
- * Two limits: a deletion with more grace time left than this gets a note, and one overdue by this much is broken.
+ * A deletion gets a note if more than this much of its grace period remains. It counts as broken if it is overdue by
+ * this much.
  */
 const graceMsMax = 120_000;
 const effect = 'cannot be deleted';

@@ -196,7 +196,8 @@ function currentCause(pod: Pod, cluster: ClusterView): Cause | undefined {
 }
 
 /**
- * Blames a size that lacks its unit if the pod fails for lack of memory or disk.
+ * If the pod fails for lack of memory or disk, and a size in its spec seems to lack its unit, reports that size as the
+ * cause.
  * If the pod has no problem, the suspicious size is reported only as a note.
  */
 function withSizeCause(cause: Cause | undefined, { spec, status }: Pod): Cause | undefined {

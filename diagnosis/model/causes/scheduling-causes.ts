@@ -172,7 +172,7 @@ export function selectionCause(pod: Pod, nodes: readonly Node[]): Cause | undefi
   );
 }
 
-/** Returns the taint that keeps a pod off the nodes that it selects, as a cause. */
+/** Returns a cause if taints keep a pod off all the nodes that it selects. */
 export function taintCause(pod: Pod, nodes: readonly Node[]): Cause | undefined {
   const selected = nodes.filter(nodeSelectionOf(pod));
   const tainted = selected.flatMap((node) => {

@@ -56,7 +56,7 @@ const settingIn = (source: Source | undefined, key: string, name: string, field:
 export const originOf = ({ from }: Setting): string =>
   from === undefined ? '' : ` (key ${from.key} of the ${from.source.kind} ${from.source.name})`;
 
-/** Returns the variables that the pod sets. Of two with one name, the later one counts. */
+/** Returns the variables that the pod sets. If two have the same name, the later one wins. */
 export function variablesOf(suspect: Suspect): Setting[] {
   const { container, path } = suspect;
   const taken = (container.envFrom ?? []).flatMap(({ configMapRef, secretRef, prefix = '' }, i) => {
