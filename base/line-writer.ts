@@ -19,7 +19,7 @@ export class LineWriter {
   readonly #fd: number;
   #lines: string[] = [];
   #chars = 0;
-  /** the part of the lines that is being written */
+  /** the bytes that are being written now */
   #chunk: Uint8Array = new Uint8Array();
   #isWriting = false;
   /** true while a call of `fs.write` is pending. Unlike `#isWriting`, it is false during the pause before a retry */

@@ -1,3 +1,3 @@
 #!/usr/bin/env node
-// The command's earlier name, which scripts may call.
+// The entry point's earlier file name, which existing scripts may still call.
 import './kuorum.cjs';

@@ -28,7 +28,7 @@ import type { Scenario } from './scenario/scenario.ts';
 import { pause, unlessAborted } from './waits.ts';
 
 export interface ChaosOptions extends RunEnvironment {
-  /** reduced to the faults that the cluster supports */
+  /** the scenario, reduced to the faults that the cluster supports */
   readonly scenario: Scenario;
   readonly seed: number;
   /** the length of the run; Infinity to run until the command or the list of faults ends */

@@ -29,8 +29,8 @@ interface Candidate {
 /**
  * Assigns unanswered operations and lease expiries to the revisions that no response accounts for. A candidate fits a
  * revision if it produces the same events, and was called before any client saw that revision. Each candidate creates
- * at most one revision. This is bipartite matching by augmenting paths: if a revision's candidate is taken, the
- * revision that has it looks for another one.
+ * at most one revision. This is bipartite matching by augmenting paths: if a candidate is already assigned to another
+ * revision, the search tries to find a different candidate for that revision.
  */
 export function attribute(
   timeline: Timeline,

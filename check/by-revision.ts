@@ -1,8 +1,8 @@
 /**
- * Checks linearizability by the revisions, which give the order. Every answer carries its revision, so each
- * answered operation has its place: a write makes revision r, and reads of revision r come between it and r + 1. The
- * check then compares each answer with the state at its place, and the places with real time. Only unanswered writes
- * need a search for their place (`attribute`).
+ * Checks linearizability by using the revisions as the order of operations. Every answer carries its revision, so each
+ * answered operation has a known place in that order: a write makes revision r, and reads of revision r come between it
+ * and r + 1. The check then compares each answer with the state at its place, and the places with real time. Only
+ * unanswered writes need a search for their place (`attribute`).
  *
  *     revision      1 ──────── 2 ──────── 3 ──────── 4
  *                  reads     put a=1     ?        put b=2

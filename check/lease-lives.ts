@@ -7,7 +7,7 @@ import type { Timeline } from './timeline.ts';
 interface Life {
   /** the number of grants, including those of unknown outcome */
   grants: number;
-  /** when the first call that may have revoked the lease began */
+  /** the start time of the first call that may have revoked the lease */
   revokedFrom: Time;
   /** the revision in which the lease ended; absent if the lease had no keys */
   end?: RevisionRecord & { readonly time: Time };

@@ -26,8 +26,9 @@ export interface Model<S, O> {
   /** Returns an integer below 2^52, which is equal for equal states and almost always different for others. */
   hash(state: S): number;
   /**
-   * A position is a number that never decreases, such as etcd's revision; `at` returns that of a state. Returns the
-   * position right after `op`, if its outcome reveals it. The search prunes states that are past a remaining operation.
+   * Returns the position right after `op`, if its outcome reveals it. A position is a number that never decreases, such
+   * as etcd's revision, and `at` returns a state's position. The search prunes states whose position is higher than
+   * that of a remaining operation.
    */
   position?(op: O): number | undefined;
   at?(state: S): number;

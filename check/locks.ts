@@ -4,8 +4,8 @@ import type { Findings } from './report.ts';
 import type { Timeline } from './timeline.ts';
 
 /**
- * A client that holds a lock has the oldest key under the lock's name at the answer's revision. Nobody else can hold
- * the lock before that key is deleted, since no older key can appear later.
+ * Checks that each client that got a lock has the oldest key under the lock's name, at the answer's revision. Nobody
+ * else can hold the lock before that key is deleted, since no older key can appear later.
  */
 export function checkLocks(locks: readonly LockTaken[], timeline: Timeline, findings: Findings): void {
   for (const { name, key, revision, member, created } of locks) {

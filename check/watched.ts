@@ -47,7 +47,7 @@ export class Watched {
   readonly delivered: readonly Delivered[];
   /** The first revision that the watch requests. Undefined if the watch was never created. */
   readonly start: number | undefined;
-  /** The last revision that arrived completely, or the one before the start. */
+  /** The last revision whose events have all arrived, or the revision before `start` if there is none. */
   readonly lastComplete: number;
   /** The highest revision of an event. */
   readonly lastRevision: number;

@@ -4,8 +4,8 @@ const endQuietly = (): never => process.exit(0);
 
 /**
  * Prints help texts and versions from a small bundle (dist/help.cjs), which starts faster than the full program. Any
- * other command fails there at its first `import()`, before it has a side effect. After any error this returns false,
- * and the full program parses the same arguments again.
+ * other command fails in that bundle at its first `import()`, before it has a side effect. After any error this
+ * function returns false, and the full program parses the same arguments again.
  */
 export async function printHelp(argv: readonly string[]): Promise<boolean> {
   process.stdout.on('error', endQuietly); // `kuorum up --help | head -1` closes the pipe

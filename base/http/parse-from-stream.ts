@@ -5,7 +5,8 @@ import type { Duplex } from 'node:stream';
  * Call it after the server has accepted the connection.
  *
  * By default the parser reads directly from TLS. If a request arrives while a large response is being sent, the
- * server pauses the parser. TLS still passes on the records that it has, so the valid request fails with HPE_PAUSED.
+ * server pauses the parser. TLS still feeds its buffered records to the paused parser, so the valid request fails with
+ * HPE_PAUSED.
  * A stream buffers these records.
  */
 export function parseFromStream(socket: Duplex): void {

@@ -23,7 +23,7 @@ export function cgroupMountsIn(text: string): CgroupMounts {
 }
 
 /**
- * The child of a delegated cgroup that holds the processes of nodes.
+ * The name of the cgroup for the nodes' own processes. It is a child of the delegated cgroup.
  * In cgroups v2, limits work only if the parent cgroup has no processes of its own.
  * So the nodes move into this child, and the containers' cgroups become its siblings.
  */

@@ -9,8 +9,8 @@ import { devNull } from 'node:os';
 import { systemClock } from '../clock.ts';
 
 /**
- * The descriptors that each kind of client leaves free.
- * The store's clients may use more, so that an operator can reach it.
+ * How many descriptors must stay free, for each kind of client.
+ * The reserve is smaller for the store's clients, so that an administrator can still reach the store.
  */
 const reserves = { api: 256, store: 128 } as const;
 /** If the process may open fewer files than this, the reserves shrink in proportion. */

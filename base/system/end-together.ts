@@ -24,14 +24,14 @@ for signal in TERM CONT CONT KILL KILL KILL; do
 done`;
 
 export interface Guard {
-  /** the variable that marks the processes. A process that must outlive this one must not inherit it */
+  /** the environment variable that marks the processes to kill. Remove it for a child that must outlive this process */
   readonly variable: string;
   /** stops the guard, so that the remaining processes may outlive this one */
   release(): void;
 }
 
 /**
- * Makes all processes that this one starts from now on, and their descendants, end with it, even if it gets SIGKILL. If
+ * Kills the children that this process starts from now on, and their descendants, when it ends, even by SIGKILL. If
  * this process still runs `cleanUpMs` after a signal, it exits with `exitCode`. The caller must handle the signals, and
  * should exit sooner.
  */

@@ -29,7 +29,7 @@ export function collectGarbage(): void {
 
 /**
  * V8 collects old objects only when new allocations need space, so an idle process would keep the memory of its last
- * work. This collects them in the first idle minutes after the process has grown.
+ * work. This function collects garbage in the first idle minutes after the process has grown.
  */
 export function releaseMemoryWhenIdle(): void {
   const heldBytes = ({ heapTotal, external } = process.memoryUsage()): number => heapTotal + external;

@@ -1,6 +1,6 @@
-/** The unit of all periods. */
+/** The length of a beat, the unit of all periods. */
 const beatMs = 100;
-/** In beats. A task is aligned to the largest of these that divides its period, so that tasks run together. */
+/** Alignments, in beats. A task uses the largest one that divides its period, so that tasks run together. */
 const steps = [100, 50, 10, 5, 1];
 /** Node.js counts a timer from the start of the current turn, so it may fire this much too early. */
 const earlyMs = 15;

@@ -33,8 +33,8 @@ export class StoredTimes {
   }
 
   /**
-   * Returns the function that corrects times during one reconcile of `owner`. Only the times from the owner's latest
-   * reconcile that used this function are remembered.
+   * Returns the function that corrects times during one reconcile of `owner`. A reconcile that corrects any time
+   * replaces the times remembered from the owner's earlier reconciles.
    */
   of(owner: string): CorrectTime {
     const before = this.#owners.get(owner);

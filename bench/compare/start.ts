@@ -1,6 +1,7 @@
 /**
  * `npm run bench -- [NAME] [FLAGS]` runs a benchmark, by default that of the store.
- * The top of each file lists its flags. Those that `npm run figures` uses also take `--out FILE`, to save all rounds.
+ * Each benchmark lists its flags at the top of its file. The benchmarks that `npm run figures` uses also take `--out
+ * FILE`, to save all rounds.
  */
 import { measurements } from './figures/measurements.ts';
 

@@ -36,7 +36,7 @@ export interface Generated {
   /** from the start until the last response */
   readonly seconds: number;
   readonly latencies: Latencies;
-  /** the share of that time in which the generator's thread did not wait for answers */
+  /** the share of `seconds` in which the generator's thread was busy, not waiting for responses */
   readonly busyShare: number;
 }
 

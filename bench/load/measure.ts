@@ -43,7 +43,7 @@ export interface Measurable {
 /** The figures of one round. */
 export interface Measured {
   readonly perSecond: number;
-  /** the fixed rate at which the latency was measured. Absent for cold calls, whose latency is that at full speed */
+  /** the fixed rate at which the latency was measured. Absent for `isCold` workloads, which run at full speed */
   readonly latencyAtPerSecond?: number | undefined;
   readonly p50Ms?: number;
   readonly p99Ms?: number;
@@ -52,7 +52,7 @@ export interface Measured {
   /** CPU time for a call, of all servers together */
   readonly cpuUs?: number | undefined;
   readonly leaderCpuUs?: number | undefined;
-  /** of the leader's busiest thread */
+  /** CPU time for a call, of the leader's busiest thread alone */
   readonly leaderThreadCpuUs?: number | undefined;
   readonly generatorCpuUs: number;
   /** true if the generator hardly ever waited, so that the server may be faster than `perSecond` */

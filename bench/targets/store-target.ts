@@ -16,7 +16,7 @@ export interface StoreTarget extends Measurable {
   /** the connections go to these members in turn */
   readonly urls: readonly string[];
   readonly access: StoreAccess;
-  /** all keys begin with it, and it ends with `/` */
+  /** the prefix of all keys that the workloads use; it ends with `/` */
   readonly prefix: string;
 }
 

@@ -19,7 +19,7 @@ export interface Failover {
   /** acknowledged puts that a member lacks afterwards. The killed member is started again and counts too */
   readonly lost: number;
   readonly bucketMs: number;
-  /** acknowledged puts a second in each bucket */
+  /** acknowledged puts per second, for each time bucket */
   readonly rates: readonly number[];
 }
 

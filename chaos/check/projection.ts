@@ -13,8 +13,8 @@ import type {
 } from '../../check/history.ts';
 
 /**
- * The store as if it held only the keys of the load. It leaves out other writers (the API servers)
- * by counting only the revisions that touched the load's keys. A linearizable history stays linearizable.
+ * Presents the store as if it held only the keys that the load's clients use. It leaves out other writers (the API
+ * servers) by counting only the revisions that touched the load's keys. A linearizable history stays linearizable.
  *
  *     revision of the store      7    8    9    10   11         8 and 10 touched keys of the load
  *     revision of the history    1    2    2    3    3

@@ -255,7 +255,7 @@ export class ChaosCluster {
     this.#downByFault.delete(name);
   }
 
-  /** Heals a replica that has found damage, as `kuorum start` does. Throws the command's errors. */
+  /** Heals a replica whose data is damaged, as `kuorum start` does. Throws the command's errors. */
   async heal(name: string): Promise<void> {
     this.#starts.set(name, this.runOf(name) + 1);
     const quiet = (): void => {};

@@ -78,8 +78,8 @@ async function writePastSnapshots({ cluster, victims }: InjectionContext): Promi
 }
 
 /**
- * Leaves a snapshot file on a stopped member. A member deletes a snapshot once it has loaded it. So this cuts the
- * member off until it needs a snapshot, and kills it before it loads the snapshot.
+ * Stops a member while it has a snapshot file on disk. A member deletes that file after loading it. So this function
+ * cuts the member off until it needs a snapshot, and kills it between receiving and loading the snapshot.
  */
 async function killBeforeSnapshotLoad(strike: InjectionContext, victim: string): Promise<void> {
   const { cluster } = strike;

@@ -24,11 +24,11 @@ export interface FaultSettings extends Placed {
   readonly isExtra: boolean;
 }
 
-/** The seed's choices for a fault. Only the leader and the existing pods are found at run time. */
+/** The random choices for a fault, drawn from the seed. Only the leader and the pods are looked up at run time. */
 export interface FaultDraw {
   readonly number: number;
   readonly entry: FaultSettings;
-  /** true if the fault should hit the leader, in case it hits replicas and the scenario names no target */
+  /** true if the fault should hit the leader. Applies only to replica faults for which the scenario names no target */
   readonly prefersLeader: boolean;
   /** a number in [0, 1) that chooses among the possible targets */
   readonly pick: number;

@@ -21,8 +21,8 @@ const key = bytesOf('flood');
 const recoveryMs = 60_000;
 const probeWrites = 10;
 /**
- * A replica has recovered when the probe takes at most this many times as long as before the flood, or less than
- * `quickMs`.
+ * A replica has recovered when the probe (`probeMs`) takes at most this many times as long as before the flood, or less
+ * than `quickMs`.
  */
 const slowdownMax = 3;
 const quickMs = 1000;

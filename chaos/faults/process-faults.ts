@@ -42,7 +42,7 @@ export const changeVersion: Inject = async (strike) => {
 
 const startMsMax = 3000;
 
-/** Cuts the power of all victims at once, and for a third of the faults cuts it again while they start. */
+/** Cuts the power of all victims at once. One time in three, cuts it again while they are restarting. */
 export const cutReplicaPower: Inject = async ({ cluster, victims, planned }) => {
   const cut = (): Promise<unknown> => Promise.all(victims.map((name) => cluster.cutPower(name)));
   const start = (): void => victims.forEach((name) => cluster.start(name));

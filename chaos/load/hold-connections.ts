@@ -18,7 +18,7 @@ export function holdConnections(load: (name: string) => unknown, host: string): 
   const hold = (at: number): void => {
     waitsFrom[at] = now();
     // If a pod acknowledges a request at the TCP level and is cut off before it responds, the client has nothing to
-    // retransmit. Only TCP keep-alives can end such a connection, in any cluster.
+    // retransmit. Only TCP keep-alives can end such a connection. Real Kubernetes clusters behave the same.
     const socket = net.connect({ host, port: 80, keepAlive: true, keepAliveInitialDelay: 1000 });
     const ask = (): void => {
       if (socket.destroyed) return;

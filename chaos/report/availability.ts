@@ -72,7 +72,7 @@ export interface FaultSummary {
   readonly fault: string;
   readonly count: number;
   readonly leaderHits: number;
-  /** for each fault of this kind, take the longest gap between writes that it caused; this is their median */
+  /** the median, over all faults of this kind, of the longest gap between writes that each fault caused */
   readonly medianMs: number;
   readonly longestMs: number;
 }

@@ -8,7 +8,7 @@ import { verdictText } from './verdict.ts';
 const figure = (value: string, what: string, mark = ''): string =>
   `<div><b class="${mark}">${escapeText(value)}</b><span class="dim">${escapeText(what)}</span></div>`;
 
-/** Returns the picture, the figures and the violations of our own clients. */
+/** Returns the timeline chart, the figures and the violations, from the observations of our own clients. */
 function clientSections(result: RunResult): string {
   const { violations, faults, etcd, kubernetes } = result;
   const percent = (share: number): string => `${(share * 100).toFixed(2)} %`;

@@ -27,7 +27,7 @@ export const checkOf = (name: string, problems: readonly string[]): Check => ({
 });
 
 /**
- * The content of `report.json`, from which the summaries and the picture are made.
+ * The content of `report.json`, from which the summaries and the timeline chart are made.
  * Times are milliseconds since the start of the load.
  */
 export interface ChaosResult extends Partial<ClientFigures> {
@@ -38,7 +38,7 @@ export interface ChaosResult extends Partial<ClientFigures> {
   readonly version: string;
   readonly machine: string;
   readonly durationMs: number;
-  /** the user's command; with our own clients, the command that repeats the run */
+  /** the user's command or, if our own clients are the load, the command that repeats the run */
   readonly command: string;
   /** the exit code of the user's command */
   readonly exitCode?: number;

@@ -1,4 +1,4 @@
-/** Canned answers, which stand in for the programs in simulated pods. */
+/** Canned answers to the operator's calls into pods, because simulated pods run no programs. */
 import { YamlValue } from '../scenario/yaml-value.ts';
 
 interface Answer {

@@ -73,7 +73,7 @@ export interface Difference {
   readonly text: string;
   /** true if the difference is permanent, so that waiting longer would not help */
   readonly isFinal: boolean;
-  /** true if the run never created an object that the reference has; a late timer of the operator cannot be why */
+  /** true if the run never created an object that the reference has. A late timer in the operator cannot cause that */
   readonly isBehind?: boolean;
 }
 
@@ -97,7 +97,7 @@ export interface Run {
   readonly durationMs: number;
   /**
    * the first step that ended in a different state from the reference.
-   * A run without faults continues after a mismatch, so it has the last such step and the differences of all steps
+   * A run without faults continues after a mismatch, so there this holds the last such step and all differences
    */
   readonly mismatch?: { readonly step: number; readonly differences: readonly Difference[] };
 }

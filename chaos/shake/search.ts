@@ -49,8 +49,8 @@ const symptomOf = ({ differences }: Mismatch): string => differences[0]!.symptom
 const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 /**
- * Matches a whole id, or a prefix of at most three of its colon-separated parts. A full id must not match the ids of
- * later occurrences, which begin with it.
+ * Matches a whole id, or a prefix of at most three of its colon-separated parts. Longer prefixes do not match, because
+ * the id of a write's first occurrence is a prefix of the ids of its later occurrences.
  */
 const matchesId = ({ id }: Plan, wanted: string): boolean =>
   id === wanted || (id.startsWith(`${wanted}:`) && wanted.split(':').length < 4);

@@ -11,7 +11,7 @@ const errorCharactersMax = 2000;
 
 /**
  * Returns the command that runs a program in its own network namespace, so that its ports are free.
- * All addresses of `localRanges` belong to that network's loopback. Undefined if this machine does not support that.
+ * All addresses of `localRanges` belong to that network's loopback. Undefined if this machine cannot create one.
  */
 export function ownNetwork(localRanges: readonly string[] = []): string[] | undefined {
   const asUser = process.getuid?.() === 0 ? [] : ['--map-current-user', '--keep-caps'];

@@ -37,7 +37,7 @@ function parsed(path: string): unknown {
 
 type AdmissionOptions = NonNullable<ApiServerOptions['admission']>;
 
-/** The kinds of a plugin's own configuration that may name a folder with policies or webhooks. */
+/** For each plugin that can load policies or webhooks from a folder: the `kind` of its configuration. */
 const folderKinds: Readonly<Record<ManifestPlugin, string>> = {
   ValidatingAdmissionPolicy: 'ValidatingAdmissionPolicyConfiguration',
   MutatingAdmissionPolicy: 'MutatingAdmissionPolicyConfiguration',

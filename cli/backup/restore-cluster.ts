@@ -51,7 +51,7 @@ function refuseRunning(layout: Layout): void {
 /** Makes a new store for each replica beside the old one. The caller swaps them in once all are ready. */
 async function makeStores(layout: Layout, backup: string, options: RestoreClusterOptions): Promise<Restored[]> {
   const salt = randomBytes(16).toString('hex');
-  // clients have seen the revisions after an earlier restore, which are higher than those of an old backup
+  // an earlier restore has raised the revision. Clients have seen those revisions, so this restore must go above them
   const bumpFrom = restoredRevisionOf(layout.dataDir);
   const made: Restored[] = [];
   for (const replica of layout.replicas) {

@@ -37,8 +37,8 @@ export async function deleteCluster(folder: string, printsResult = true): Promis
   const projects = [folder, originOf(dataDir).links ?? folder].filter(
     (each) => linkTarget(each) !== undefined && isSameFile(resolveDataDir(each), dataDir),
   );
-  // a machine that the cluster has told to stay down may be a copy of another one. Do not advise removing its name,
-  // which would remove the original
+  // a machine that the cluster has told to stay down may be a copy of another one, with the same name. Do not advise
+  // removing that name from the cluster, which would remove the original
   const isHalted = haltOf(dataDir) !== undefined;
   const { config } = await withClusterLock(dataDir, async () => {
     const layout = loadStateOrDefaults(dataDir);

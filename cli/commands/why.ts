@@ -114,7 +114,7 @@ function failureText(error: unknown, replicas: Scope['more'] = []): string {
 function gapsText({ unread }: Reading, { namespace, uid }: Scope): string {
   const matters = ({ kind, reason }: Reading['unread'][number]): boolean => {
     if (mainKinds.has(kind)) return true;
-    // a group version is unread if its APIService is down, which is reported as a separate problem
+    // a `kind` with a slash is a group version whose APIService is down, which is reported as a separate problem
     if (uid !== undefined || kind.includes('/')) return false;
     return kind === 'nodes' ? namespace === '' : !/forbidden/i.test(reason);
   };

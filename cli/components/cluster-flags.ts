@@ -42,7 +42,10 @@ const argsOf = (flags: Flags): string[] =>
     (Array.isArray(value) ? (value as readonly string[]) : [value]).map((each) => `--${name}=${String(each)}`),
   );
 
-/** The cluster needs Node and RBAC. They precede the user's authorizers, unless the user places them or has a file. */
+/**
+ * Returns the authorizers to put before the user's. The cluster needs Node and RBAC, so they are added unless the user
+ * lists them or passes `--authorization-config`.
+ */
 function ownAuthorizers(flags: Flags = {}): string[] {
   const given = [flags['authorization-mode'] ?? []].flat().join(',').split(',');
   return 'authorization-config' in flags ? [] : ['Node', 'RBAC'].filter((mode) => !given.includes(mode));
@@ -87,8 +90,8 @@ function apiserverOptions(
   for (const { level, fields, text } of settings.notices) log[level](fields, text);
   const before: Readonly<Record<string, unknown>> = { ...serverSettings(readApiserverFlags(own), log) };
   const changed = Object.entries(serverSettings(settings, log, admitKeys)).filter(([name, value]) =>
-    // two Egress objects never compare equal, so check the flag. Without it, keep the cluster's own Egress, which can
-    // reach the nodes
+    // two Egress objects never compare equal, so check the flag. If it is unset, keep the cluster's own Egress, which
+    // can reach the nodes
     name === 'egress' ? settings.given.has('egress-selector-config-file') : !isDeepStrictEqual(value, before[name]),
   );
   return Object.fromEntries(changed);

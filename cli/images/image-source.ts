@@ -21,7 +21,7 @@ export interface ImageSource {
   readonly done?: Promise<void>;
 }
 
-/** True for an archive or an OCI layout. Other folders may share their name with an image. */
+/** True for an archive or an OCI layout. False for other folders, which may just have the same name as an image. */
 const isArchive = (path: string): boolean =>
   existsSync(path) &&
   (!statSync(path).isDirectory() || ['index.json', 'manifest.json'].some((name) => existsSync(join(path, name))));

@@ -14,7 +14,7 @@ async function outcomeOf({ folder, reference, auth }: PullRequest): Promise<Pull
   }
 }
 
-/** Pulls one image for a node. The node's own network cannot use this machine's proxies, logins and registries. */
+/** Pulls one image on behalf of a node, which cannot use this machine's proxies, logins and registries itself. */
 export async function servePull(): Promise<void> {
   const lines = createInterface({ input: process.stdin });
   const [line] = (await once(lines, 'line')) as [string];

@@ -24,7 +24,7 @@ const applies = (target: ApiTarget): Promise<Session> =>
 
 /**
  * Spreads the watchers evenly over the objects.
- * A call changes one, and ends when all its watchers have seen the change.
+ * Each call changes one object, and ends when all of that object's watchers have seen the change.
  */
 const watches =
   (objects: number) =>

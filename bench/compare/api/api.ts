@@ -1,5 +1,5 @@
 /**
- * Compares `kuorum apiserver` on three members of `kuorum etcd` with kube-apiserver on three of etcd. Both run with
+ * Compares `kuorum apiserver` on a three-member `kuorum etcd` with kube-apiserver on a three-member etcd. Both run with
  * default settings, and are measured in turn. It uses the load generator and the workloads of `kuorum bench`, and some
  * more workloads.
  *

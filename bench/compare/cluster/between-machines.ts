@@ -44,7 +44,7 @@ const client = (host: string): string => `const { connect } = require('net'), { 
   process.exit();
 })();`;
 
-/** Writes through its machine's balancer, and prints the longest time between two acknowledged writes. */
+/** A program that writes through its machine's balancer, and prints the longest gap between acknowledged writes. */
 const writer = `const { request, Agent } = require('https'), { readFileSync } = require('fs');
 const pki = (name) => readFileSync(require('path').join(require('fs').realpathSync('.kuorum/kubeconfig'), '../pki', name));
 const agent = new Agent({ keepAlive: true, ca: pki('ca.crt'), cert: pki('admin.crt'), key: pki('admin.key') });

@@ -6,8 +6,8 @@
  *   [--limited]
  *
  * With --whole, the real controllers and scheduler work on a real kube-apiserver and etcd, and CPU time and memory are
- * those of the whole control planes. The real ones send only 20 requests per second by default, which would take an
- * hour here, so they run without that limit unless you pass --limited. It needs kube-controller-manager and
+ * those of the whole control planes. The real controllers send only 20 requests per second by default, so a run would
+ * take an hour. They run without that limit unless you pass --limited. The benchmark needs kube-controller-manager and
  * kube-scheduler (npm run peers).
  */
 import { parseArgs } from 'node:util';

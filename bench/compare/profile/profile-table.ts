@@ -10,8 +10,8 @@ const functionsShown = 5;
 const row = (cells: readonly (string | number)[]): string => `| ${cells.join(' | ')} |`;
 
 /**
- * Returns Markdown: the leader's time for an operation with a line for each workload and a column for each subsystem,
- * then the most expensive functions.
+ * Returns Markdown. First comes a table of the leader's time per operation, with a row for each workload and a column
+ * for each subsystem. The most expensive functions follow.
  */
 export function profileTable(profiles: Readonly<Record<string, WorkloadProfile>>): string {
   const all = Object.entries(profiles);

@@ -3,7 +3,8 @@
  *
  *   npm run bench -- profile [--only PART-OF-NAME ...]
  *
- * Prints the shares, and writes them to bench/runs/profile.json and as a table to .md. Takes about two minutes.
+ * Prints where the CPU time goes, and writes that to bench/runs/profile.json and as a table to profile.md. Takes about
+ * two minutes.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';

@@ -1,15 +1,15 @@
 /**
  * Compares three members of `kuorum etcd` with three of etcd on this machine, taking turns, with default settings. It
- * uses the generator and the workloads of `kuorum bench` and some more, without TLS and with mutual TLS. Puts also run
- * on a minimal baseline program (floor-member.ts).
+ * uses the load generator and the workloads of `kuorum bench` and some more, without TLS and with mutual TLS. Puts also
+ * run on a minimal baseline program (floor-member.ts).
  *
  *   npm run bench -- [--rounds 5] [--minutes 18] [--only PART-OF-NAME ...] [--quick] [--etcd PATH] [--no-big]
  *                    [--tls both|on|off] [--seconds 2]
  *
  * It first measures stores with a million keys, and then the workloads. Each round has new processes. A later round of
  * the workloads is skipped if it would end after `--minutes`. `--seconds` is the length of each phase. `--quick` runs
- * one round of the main workloads with phases of 1.5 s. It skips the big stores unless `--only` names them, and then
- * fills them with only 100,000 keys.
+ * one round of the main workloads with phases of 1.5 s. It skips the million-key stores unless `--only` names them, and
+ * then fills them with only 100,000 keys.
  */
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../../base/clock.ts';

@@ -45,9 +45,9 @@ function dueOf(type: Fault['type'], turns: readonly Turn[]): number {
 }
 
 /**
- * Returns a plan's rank, adjusted for the symptoms of earlier plans with the same target (`subject`). If one had the
- * same fault type, this plan runs later, because it would likely repeat the symptom. If all had other types, it runs
- * sooner.
+ * Returns a plan's rank, adjusted for the symptoms of earlier plans with the same target (`subject`). If such a plan
+ * had the same fault type, this plan runs later, because it would likely repeat the symptom. If all of them had other
+ * types, this plan runs sooner.
  */
 function rankOf({ rank, subject, fault }: Plan, turns: readonly Turn[]): number {
   const suspects = turns.flatMap(({ suspect }) => (suspect?.plan.subject === subject ? [suspect.plan] : []));

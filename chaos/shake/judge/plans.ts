@@ -77,8 +77,8 @@ const turnsOf = (run: Run, step: number, { kind }: Watched): number | undefined 
 function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
   const changed = run.watched.filter((watched) => turnsOf(run, step, watched) !== undefined);
   return changed.flatMap(({ resource, kind }): Plan[] => {
-    // Lag from the step's start only if the step also has objects of another kind. Otherwise the operator would never
-    // see the step, so the lag begins at its first write.
+    // Lag from the step's start only if the step also has objects of another kind. If it has none, the operator would
+    // never see the step, so the lag begins at the operator's first write instead.
     const isFromStart = objects.some((object) => object.kind !== kind);
     const text = `after its cache of the kind ${kind} lags behind`;
     const plan = { id: `stale:${step}:${resource}`, text, rank: 0, subject: kind };

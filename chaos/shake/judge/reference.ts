@@ -7,7 +7,7 @@ import type { Ignored } from './ignored.ts';
 import { commonStart, idOf, namedOf, namingOf, stateOf } from './state.ts';
 import type { Naming, State } from './state.ts';
 
-/** The operator's behaviour without faults. */
+/** The operator's behaviour in clean runs, which are runs without faults. */
 export interface Reference {
   readonly naming: Naming;
   /** the kinds that the operator writes */

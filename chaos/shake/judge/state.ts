@@ -44,7 +44,7 @@ export function namedOf({ kind = '', metadata = {} }: KubeObject): Named {
   // check the name's form too, because the pods of a StatefulSet have a generateName but a fixed name
   const prefix = generateName?.slice(0, 58);
   const isGenerated = prefix !== undefined && (name === '' || name.slice(0, -5) === prefix);
-  // mask timestamps in names, because parallel clean runs may get the same one
+  // mask timestamps in names, because parallel clean runs may get the same one, so that the name would look stable
   return {
     kind,
     namespace,

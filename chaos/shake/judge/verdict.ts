@@ -1,10 +1,13 @@
 /** Derives the verdicts of plans from their runs. */
 import type { Fault, Run } from '../run.ts';
 
-/** `suspect`: a repetition must decide. `undecided`: the plan must run again. */
+/**
+ * `suspect`: the state was wrong after this plan's fault, so the plan is repeated alone to confirm that. `undecided`:
+ * another fault in the same run may have affected the result, so the plan must run again.
+ */
 export type FirstVerdict = 'passed' | 'not reached' | 'suspect' | 'undecided';
 
-/** Returns a verdict for each fault of a shared run. At least one of the verdicts is not `undecided`. */
+/** Returns a verdict for each of the faults that shared one run. At least one verdict is not `undecided`. */
 export function firstVerdicts(faults: readonly Fault[], run: Pick<Run, 'injected' | 'mismatch'>): FirstVerdict[] {
   const { injected, mismatch } = run;
   const earliest = injected[0] ?? Infinity;

@@ -20,7 +20,7 @@ export function warningsOf(
   steps: readonly Step[],
 ): string[] {
   const hasWrites = (step: number): boolean => runs.some(({ writes }) => writes.some((write) => write.step === step));
-  // the garbage collector may do all the work of a deletion
+  // a delete step without writes by the operator is normal, because the garbage collector may do all the work
   const idle = steps.filter(({ action }, index) => action !== 'delete' && !hasWrites(index + 1));
   return [
     ...listed(

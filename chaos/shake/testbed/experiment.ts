@@ -234,7 +234,7 @@ export class Experiment {
       ['', metadata.namespace ?? 'default'].some((namespace) =>
         history.named(metadata.name, namespace).some(([, object]) => object.kind === kind),
       );
-    // end a lasting fault first if it delays the last step's deletion, or the object that this step patches or deletes
+    // end a lasting fault first if the last step's deletion is unfinished, or this step's target does not exist yet
     const isHeldUp = this.#deleted.some(exists) || (step.action !== 'apply' && !step.objects.every(exists));
     if (isHeldUp && this.#injector.isLasting) await this.#endFault();
     this.#deleted = step.action === 'delete' ? step.objects : [];
@@ -252,7 +252,7 @@ export class Experiment {
     await this.#until(() => this.#isUp() && this.#quiet.quietMs >= startUpMs);
   }
 
-  /** True if the operator has all watches that it had before, or if it seems to need no more. */
+  /** True if the operator has reopened all its earlier watches, or has been quiet for `startUpMs`. */
   #isUp(): boolean {
     const open = this.#testbed.proxy.watchedResources;
     const hasAll = this.#traffic.step === 0 ? open.size > 0 : this.#watched.every((resource) => open.has(resource));
@@ -326,8 +326,8 @@ export class Experiment {
   }
 
   /**
-   * Waits for the end of a step of the reference.
-   * Throws if it is unhealthy, or if the last step leaves a goal unreached.
+   * Waits for the end of a step in a clean run that becomes the reference. Throws if the state is unhealthy, or if the
+   * last step leaves a goal unreached.
    */
   async #settleClean(): Promise<Difference[]> {
     const { history, scenario, proxy } = this.#testbed;

@@ -12,7 +12,7 @@ const requestMs = 25;
  * The fraction of busy time that counts as quiet time, so that a program that never stops computing cannot block a run.
  */
 const busyShare = 1 / 20;
-/** After this quiet time the cluster has done its part, and only collects garbage and sends heartbeats. */
+/** After this quiet time the cluster has finished reacting, and only collects garbage and sends heartbeats. */
 const clusterRestsMs = 400;
 /** A field that changes this often in a step is a counter or a heartbeat. */
 const restlessFrom = 5;

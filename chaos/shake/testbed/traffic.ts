@@ -172,7 +172,7 @@ export class Traffic {
     if (!writingVerbs.has(verb) || subresource === 'token' || url.searchParams.has('dryRun')) return undefined;
     if (this.#isBackground(request)) return undefined;
     const sent = objectIn(body) as KubeObject & { preconditions?: { resourceVersion?: string } };
-    // a Namespace is cluster-scoped, although the request info names it as its namespace
+    // a Namespace is cluster-scoped, although the request info repeats its name in `namespace`
     const namespace = info.resource === 'namespaces' ? '' : info.namespace;
     const [key, stored] = this.#history.named(info.name, namespace).find(([one]) => isKeyOf(one, info)) ?? [];
     const name = namedOf(stored ?? (info.name === '' ? sent : { metadata: { name: info.name } })).name;
