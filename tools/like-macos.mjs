@@ -11,8 +11,8 @@ const require = createRequire(import.meta.url);
  * The programs that macOS ships, and clients that its users install. `tar` is omitted, because macOS has no GNU tar.
  */
 const programs = `awk base64 basename bash cat chmod cp curl cut date dirname du echo env false find git grep head
-  hostname id kill ln ls lsof mkdir mkfifo mktemp mv openssl printf ps rm sed sh sleep sort tail touch tr true uname
-  wc xargs yes etcdctl kubectl node npm npx`.split(/\s+/);
+  hostname id kill ln ls lsof mkdir mkfifo mktemp mv openssl printf ps rm sed sh sleep sort sync tail touch tr true
+  uname wc xargs yes etcdctl kubectl node npm npx`.split(/\s+/);
 
 /** Returns the environment variables for tests. They point into a temporary folder, which is deleted at exit. */
 export function likeMacos() {

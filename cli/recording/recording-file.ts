@@ -79,7 +79,11 @@ async function* blocksOf(files: Iterable<RecordedFile>, mtime: number): AsyncGen
 export async function writeRecording(file: string, files: Iterable<RecordedFile>, nowMs: number): Promise<void> {
   const part = `${file}.${process.pid}.part`;
   try {
-    await pipeline(blocksOf(files, Math.floor(nowMs / 1000)), createGzip(), createWriteStream(part, { mode: 0o600 }));
+    await pipeline(
+      blocksOf(files, Math.floor(nowMs / 1000)),
+      createGzip(),
+      createWriteStream(part, { mode: 0o600, flush: true }),
+    );
     await rename(part, file);
   } catch (error) {
     await rm(part, { force: true });

@@ -12,7 +12,7 @@ import { pipeline } from 'node:stream/promises';
 import { systemClock } from '../../base/clock.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { writeWholeSync } from '../../base/files/write-whole.ts';
+import { syncToDisk, writeWholeSync } from '../../base/files/write-whole.ts';
 import { linkFileOf, otherMachines, readLinkFile } from '../state/config/machine-table.ts';
 import type { Machine } from '../state/config/machine-table.ts';
 import { namesIn } from '../state/folders/folder-content.ts';
@@ -88,6 +88,7 @@ export async function shareArchive(
   const archive = { id: newSecret(), names, alias, atMs };
   makeFolderSync(folderOf(layout), 0o700);
   await copyFile(file, fileOf(layout, archive.id, 'tar'));
+  syncToDisk(fileOf(layout, archive.id, 'tar'));
   noteLoaded(layout, archive);
   writeWholeSync(fileOf(layout, archive.id, 'json'), JSON.stringify(archive));
   const answering = answeringMachines(layout);

@@ -1,5 +1,5 @@
-import { constants, cpSync, existsSync, renameSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { constants, cpSync, existsSync, readdirSync, renameSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { syncToDisk } from '../../base/files/write-whole.ts';
 
@@ -30,5 +30,7 @@ export function keepCopy(dir: string, say: ReportProgress): void {
   const how = { recursive: true, dereference: true, preserveTimestamps: true, mode: constants.COPYFILE_FICLONE };
   // without a filter, Node.js 22.17 and later copy links inside the folder as links: nodejs/node 59168
   cpSync(dir, copy, { ...how, filter: () => true });
+  for (const name of readdirSync(copy, { recursive: true, encoding: 'utf8' })) syncToDisk(join(copy, name));
+  [copy, dirname(copy)].forEach(syncToDisk);
   say(`copied ${dir} to ${copy}`);
 }

@@ -25,6 +25,8 @@ async function runAsRoot(command: readonly string[]): Promise<void> {
 export const removeAsRoot = (paths: readonly string[]): Promise<void> =>
   runAsRoot(['rm', '-rf', '--', ...paths]).catch(() => {});
 
-/** Copies files and folders into a folder, with their owners and modes. */
-export const copyAsRoot = (paths: readonly string[], folder: string): Promise<void> =>
-  runAsRoot(['cp', '-a', '--', ...paths, folder]);
+/** Copies files and folders into a folder, with their owners and modes. Resolves when the copies are on the disk. */
+export async function copyAsRoot(paths: readonly string[], folder: string): Promise<void> {
+  await runAsRoot(['cp', '-a', '--', ...paths, folder]);
+  await runAsRoot(process.platform === 'linux' ? ['sync', '-f', folder] : ['sync']);
+}

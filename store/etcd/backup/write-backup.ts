@@ -27,6 +27,7 @@ export async function writeBackup(file: string, commands: readonly LooseCommand[
         await handle.writeFile(chunk);
       }
       await handle.writeFile(hash.digest());
+      await handle.sync();
     } finally {
       await handle.close();
     }
