@@ -11,6 +11,7 @@ import { localSettings } from '../configuration/fields.ts';
 import { startNode } from '../testing/node.ts';
 import { readManifests } from './manifest-files.ts';
 import { staticPod } from './manifest.ts';
+import { StaticPods } from './static-pods.ts';
 
 const manifest = (image: string, name = 'web'): string =>
   `apiVersion: v1\nkind: Pod\nmetadata:\n  name: ${name}\nspec:\n  containers:\n  - name: c\n    image: ${image}\n`;
@@ -128,4 +129,16 @@ void t.test('a static pod starts while no API server answers', async (t) => {
     const all = node.server.store.list(pods, 'default') as Pod[];
     return all.filter(({ status }) => status?.phase === 'Running').length === 2;
   });
+});
+
+void t.test('a recheck before the start is not lost', async (t) => {
+  let rounds = 0;
+  const statics = new StaticPods({ path: '', node: () => void rounds++ } as never);
+  statics.recheck();
+  await statics.start();
+  await eventually('a round', () => rounds === 1);
+  statics.recheck();
+  await eventually('another round', () => rounds === 2);
+  await statics.stop();
+  t.equal(rounds, 2);
 });

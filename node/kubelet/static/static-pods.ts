@@ -68,6 +68,7 @@ export class StaticPods {
     // Old mirror pods may still exist, and their events trigger a sync
     const options = { clock, log, what, periodMs: path === '' ? undefined : periodMs };
     this.#rounds = repeat(options, () => this.#sync());
+    if (this.#isRecheckPending) void this.#rounds.now();
   }
 
   async stop(): Promise<void> {
@@ -95,9 +96,10 @@ export class StaticPods {
     await this.#read();
     this.#run();
     if (this.#options.node() === undefined) return; // the node is not registered yet
-    for (const pod of this.#options.apiPods.list().filter(isMirror)) {
-      if (!this.#isCurrent(pod)) await this.#removeMirror(pod);
-    }
+    const mirrors = this.#options.apiPods.list().filter(isMirror);
+    for (const uid of this.#ownMirrors)
+      if (!mirrors.some((pod) => pod.metadata?.uid === uid)) this.#ownMirrors.delete(uid);
+    for (const pod of mirrors) if (!this.#isCurrent(pod)) await this.#removeMirror(pod);
     for (const pod of this.#running.values()) if (this.#mirrorOf(pod) === undefined) await this.#createMirror(pod);
   }
 
