@@ -17,6 +17,13 @@ void t.test('validation of ConfigMaps and Secrets checks keys, size and types', 
     ).length,
     1,
   );
+  const withDockerConfig = (json: string) =>
+    errorsOfNew(
+      secret,
+      completeObject(secret, { type: 'kubernetes.io/dockerconfigjson', data: { '.dockerconfigjson': btoa(json) } }),
+    );
+  t.strictSame(withDockerConfig('null'), []);
+  t.match(withDockerConfig('true').join(), /cannot unmarshal bool into/);
   t.strictSame(errorsOfNew(config, completeObject(config, { data: { '..a': '', b: '' }, binaryData: { b: '' } })), [
     'data[..a]: Invalid value: "..a": must not start with \'..\'',
     'data[b]: Invalid value: "b": duplicate of key present in binaryData',

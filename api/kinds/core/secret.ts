@@ -18,8 +18,8 @@ function validateJsonKey(secret: Secret, key: string): FieldError[] {
   if (!has(secret.data, key)) return [required(`data[${key}]`)];
   try {
     const value: unknown = parseJson(utf8.decode(base64ToBytes(secret.data?.[key] ?? '')));
-    if (value !== null && typeof value === 'object' && !Array.isArray(value)) return [];
-    const what = Array.isArray(value) ? 'array' : typeof value;
+    if (typeof value === 'object' && !Array.isArray(value)) return []; // Go accepts null, too
+    const what = Array.isArray(value) ? 'array' : (typeof value).replace('boolean', 'bool');
     const why = `json: cannot unmarshal ${what} into Go value of type map[string]interface {}`;
     return [invalid(`data[${key}]`, '<secret contents redacted>', why)];
   } catch (error) {
