@@ -46,7 +46,7 @@ const startRules: readonly Rule[] = [
   ],
   [
     /runAsNonRoot and image has non-numeric user/,
-    'it must not run as root, and its image names its user only by name',
+    'it must not run as root, and its image gives a user name instead of a number, so the node cannot check that',
     'Set securityContext.runAsUser to the number of that user.',
     'securityContext',
   ],
@@ -125,7 +125,8 @@ const exitMeanings: Readonly<Record<number, string>> = {
 };
 
 function hookCause({ container, path }: PodContainer, why: string): Cause {
-  const advice = "Correct the hook's command. The container is killed if it fails, and does not start until it ends.";
+  const advice =
+    "Correct the hook's command. The container waits for the hook to end, and is killed if the hook fails.";
   return bad('cannot start: its postStart hook does not succeed', why, advice, {
     id: `hook ${container.name}`,
     field: `${path}.lifecycle.postStart`,
@@ -160,7 +161,7 @@ function lastExitCause(own: PodContainer): Cause {
   const subject = `The ${path.includes('init') ? 'init ' : ''}container "${name}"`;
   if (reason === 'OOMKilled') {
     const limit = container.resources?.limits?.['memory'];
-    const why = `${subject} used more than ${limit === undefined ? 'its pod or its node had left' : `its limit of ${limit}`}, so it was killed.${restarts}`;
+    const why = `${subject} used more ${limit === undefined ? 'memory than was free in its pod or on its node' : `than its limit of ${limit}`}, so it was killed.${restarts}`;
     const cure =
       limit === undefined ? 'It has no limit of its own. Request the memory that it needs' : 'Raise the limit';
     const field = limit === undefined ? path : `${path}.resources.limits.memory`;
