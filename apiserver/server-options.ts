@@ -16,7 +16,7 @@ import type { AuthSettings } from './authorization/auth-settings.ts';
 export interface ApiServerOptions extends AuthSettings, ServedApi {
   /** the URLs of the store, beginning with this server's own member */
   readonly etcdServers: readonly string[];
-  /** returns the store's URLs if members can be added. Called when the member in use fails */
+  /** returns the store's current URLs when the member in use fails. Set it if the store's members can change */
   readonly currentEtcdServers?: () => readonly string[];
   readonly etcdTls?: ClientPem;
   /**
@@ -27,7 +27,7 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   readonly etcdPrefix?: string;
   /** replaces etcdServers in tests */
   readonly etcdClient?: EtcdClient;
-  /** returns the encryption for each resource, and is called for each value; absent for no encryption */
+  /** returns the current encryption settings, which can change while the server runs; absent for no encryption */
   readonly encryption?: () => Transformers;
   /** default 127.0.0.1 */
   readonly bindAddress?: string;
@@ -48,7 +48,7 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   readonly proxyClient?: ClientPem;
   /** one range, or one for each family with a comma between them; default 10.96.0.0/16 */
   readonly serviceClusterIpRange?: string;
-  /** the range of all pods; by default only the ranges of the nodes are known */
+  /** the cluster's range of pod addresses; by default the server uses each Node's `spec.podCIDRs` */
   readonly podCidr?: string;
   /** an existing Egress, if other code has to open connections before the server is created */
   readonly egress?: Egress;

@@ -203,7 +203,7 @@ export class EtcdModel implements Model<EtcdState, ModelOperation> {
     const truth = this.#revisions.get(next.revision);
     if (truth === undefined) return `there is no revision ${next.revision}`;
     const text = eventsDifference(truth, events);
-    return text === undefined ? next : `revision ${next.revision} is another one: ${text}`;
+    return text === undefined ? next : `revision ${next.revision} has other events: ${text}`;
   }
 
   /** A member may report an expired lease as gone, even before the expiry is in the log. */

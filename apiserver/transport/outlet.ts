@@ -6,7 +6,7 @@ export type AnswerHeaders = Readonly<Record<string, string | readonly string[]>>
 
 /** The destination of a response, for any protocol. */
 export interface Outlet {
-  /** true if the client has disconnected or already has its response */
+  /** true if the client has disconnected or the response has begun */
   readonly isClosed: boolean;
   writeHead(code: number, headers: AnswerHeaders): void;
   /** Sends the headers now, before there is a body. */

@@ -13,7 +13,7 @@ import type { BenchRun } from './bench-run.ts';
 
 /** An upper bound for the size of one revision of our keys in etcd's database file. */
 const writeBytes = 512;
-/** The workloads prepare about 3,000 keys, and the deletion adds a small revision for each key. */
+/** An upper bound for the writes outside the measured phases: about 3,000 prepared keys, and their deletion. */
 const fixedWrites = 5000;
 const phaseWritesMin = 200;
 /** Revisions stay until a compaction, so the run writes no more than this, however large the quota is. */

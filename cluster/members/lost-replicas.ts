@@ -64,12 +64,12 @@ const recoveryAdvice =
 /** Throws if the remaining replicas are not a majority. */
 export function checkMajorityLeft(layout: Layout, lost: readonly string[], voters: readonly string[]): void {
   if (!costsMajority(lost, voters)) return;
-  // other machines may still serve: an interrupted removal may have removed a member from the store but left it in the
-  // table of machines
+  // `voters` comes from the table of machines. After an interrupted removal it lists one member too many, so the other
+  // machines may still have a majority
   const ifServing =
     '. If another machine still serves, remove this one there with `kuorum machine remove`, and join again';
   throw new UserError(
-    `${lost.join(', ')} of ${voters.length} replicas in ${layout.dataDir} lost their data. The others are no ` +
+    `${lost.join(', ')} of ${voters.length} replicas in ${layout.dataDir} lost their data. The others do not form a ` +
       `majority, so nothing was started. ${recoveryAdvice}${votersElsewhere(layout).length > 0 ? ifServing : ''}`,
   );
 }
@@ -99,7 +99,7 @@ export function checkDamage(layout: Layout): void {
   );
 }
 
-/** For each stopped replica that needs a new member, returns the cause. */
+/** For each stopped replica that must rejoin the store with empty data, returns the cause. */
 export function damagedReplicas(layout: Layout): Record<string, string> {
   const damaged = new Map(canHeal(layout) ? lostReplicas(layout).map(({ name }) => [name, 'its data was lost']) : []);
   for (const { name } of layout.replicas) {

@@ -24,8 +24,8 @@ export function replicaRoles(layout: Layout): ReplicaRoles {
 }
 
 /**
- * True on a machine whose replica is a learner until the link promotes it.
- * The link does that only if the number of voters stays odd.
+ * True if this machine's replica stays a learner for now. The process that connects the machines (the link) promotes
+ * it only if the number of voters stays odd.
  */
 export const staysLearner = ({ config: { machines } }: Layout): boolean =>
   machines !== undefined && ownMachine(machines)?.isLearner === true;

@@ -88,7 +88,7 @@ export class InitProcess {
   }
 
   /**
-   * Returns the PID of a program that `run` started, in this process' namespace. Undefined if it has ended.
+   * Returns the PID of a program that `run` started, as the caller sees it. Undefined if it has ended.
    */
   runningOf(name: string): number | undefined {
     const { pid } = this;

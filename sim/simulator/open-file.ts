@@ -115,8 +115,8 @@ export class OpenFile implements DiskFile {
 }
 
 /**
- * Ends a short write at a sector boundary, because the system copies whole pages. (After a power failure, half a sector
- * would look like a damaged record, which the log rightly refuses.)
+ * Ends a short write at a sector boundary, as real systems do. The write-ahead log relies on that: it refuses a
+ * half-written sector as damaged.
  */
 function wholeSectors(position: number, written: number, asked: number): number {
   if (written === asked) return asked;

@@ -50,7 +50,7 @@ const repeatAfterMs = 1500;
 /**
  * Proposes commands and returns their outcomes. Commands of the same turn of the event loop share an
  * entry. An entry that may be lost with a leader is proposed again with the same sequence number, and applied once
- * (see Sessions). So clients of other members notice a change of leader only as a delay.
+ * (see Sessions). So when the leader fails, the clients of the remaining members notice only a delay.
  *
  * Proposals reach the log in order. So a proposal is lost if a later one is applied first. We retry it then, or after a
  * change of leader. On a timer we retry only the oldest entry, because duplicates of proposals that are merely slow
