@@ -1,8 +1,9 @@
 import { randomUUID } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import { beatTimeMs, rfc3339, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { Service } from '../../api/types/core-v1.ts';
-import { deepEqual, semanticEqual } from '../../api/meta/deep-equal.ts';
+import { semanticEqual } from '../../api/meta/deep-equal.ts';
 import { StatusError } from '../../api/meta/status.ts';
 import type { Storage } from '../storage/storage.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
@@ -143,7 +144,7 @@ export class ServerPresence {
    */
   async #publish(): Promise<void> {
     let written: ServerAddress[] | undefined;
-    for (let servers = await this.#live(); !deepEqual(servers, written); servers = await this.#live()) {
+    for (let servers = await this.#live(); !isDeepStrictEqual(servers, written); servers = await this.#live()) {
       await this.#write(servers);
       written = servers;
     }
