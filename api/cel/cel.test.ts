@@ -1,5 +1,5 @@
 import t from 'tap';
-import { hangs } from '../../base/testing/effort.ts';
+import { cpuMs } from '../../base/testing/effort.ts';
 import { compile, evaluate, type Program } from './cel.ts';
 import { escapeProperty } from './escaping.ts';
 import { CostExceeded } from './errors.ts';
@@ -283,12 +283,12 @@ void t.test('escapeProperty returns names that expressions can use', async (t) =
 });
 
 void t.test('long strings are processed in linear time', (t) => {
-  const hung = hangs(() => {
+  const ms = cpuMs(() => {
     t.equal(parseDuration('1'.repeat(500_000)), undefined);
     const spaces = `a${' '.repeat(500_000)}a`;
     const outcome = evaluate(compiled('object.trim() == object'), { object: fromJson(spaces) });
     t.equal('value' in outcome && outcome.value, true);
   });
-  t.notOk(hung);
+  t.ok(ms < 10_000);
   t.end();
 });

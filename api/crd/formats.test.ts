@@ -1,5 +1,5 @@
 import t from 'tap';
-import { hangs } from '../../base/testing/effort.ts';
+import { cpuMs } from '../../base/testing/effort.ts';
 import { effectiveFormat, matchesFormat } from './formats.ts';
 
 /** format → valid strings, invalid strings */
@@ -39,7 +39,7 @@ const rows: Readonly<Record<string, readonly [good: string[], bad: string[]]>> =
 };
 
 void t.test('a long string of digits is quickly refused as a duration', (t) => {
-  t.notOk(hangs(() => t.notOk(matchesFormat('duration', '1'.repeat(500_000)))));
+  t.ok(cpuMs(() => t.notOk(matchesFormat('duration', '1'.repeat(500_000)))) < 10_000);
   t.end();
 });
 

@@ -1,4 +1,4 @@
-/** Checks of how much work an algorithm does. Their results must not depend on the speed of the machine. */
+/** Checks of how much work an algorithm does. */
 
 /** Returns how often `work` calls a method of `object`. */
 export function countCalls<K extends string>(
@@ -21,12 +21,12 @@ export function countCalls<K extends string>(
 }
 
 /**
- * True if `work` takes more than 20 s of CPU time. For work whose steps cannot be counted, such as a regular
- * expression. Choose an input that takes milliseconds in linear time, and minutes otherwise.
+ * Measures the CPU time of `work`, if its steps cannot be counted, as in a regular expression. CPU time varies between
+ * machines, so choose an input that stays far below the test's limit in linear time.
  */
-export function hangs(work: () => void): boolean {
+export function cpuMs(work: () => void): number {
   const before = process.cpuUsage();
   work();
   const { user, system } = process.cpuUsage(before);
-  return user + system > 20_000_000;
+  return (user + system) / 1000;
 }

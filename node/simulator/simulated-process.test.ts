@@ -1,5 +1,5 @@
 import t from 'tap';
-import { hangs } from '../../base/testing/effort.ts';
+import { cpuMs } from '../../base/testing/effort.ts';
 import { parseDurationMs, simulationOf } from '../../api/pods/simulation.ts';
 import { ownCommandOf, simulatedProcess } from './simulated-process.ts';
 
@@ -56,8 +56,8 @@ for (const [name, argv, exit] of completing) {
 
 void t.test('simulatedProcess reads long scripts quickly', (t) => {
   for (const piece of [' ', '>', '> ', '"', '""', `"'`, '| ', '& ', '1', '\r', 'a ', '$', ';', `'\r"`]) {
-    const hung = hangs(() => simulatedProcess(['sh', '-c', `echo a${piece.repeat(400_000)}b`]));
-    t.notOk(hung, JSON.stringify(piece));
+    const tookMs = cpuMs(() => simulatedProcess(['sh', '-c', `echo a${piece.repeat(100_000)}b`]));
+    t.ok(tookMs < 1000, `${JSON.stringify(piece)}: ${Math.round(tookMs)} ms`);
   }
   t.end();
 });

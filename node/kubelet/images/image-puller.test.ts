@@ -1,5 +1,5 @@
 import t from 'tap';
-import { hangs } from '../../../base/testing/effort.ts';
+import { cpuMs } from '../../../base/testing/effort.ts';
 import { referencePattern } from './image-puller.ts';
 
 void t.test('referencePattern accepts valid image names, and rejects invalid ones quickly', (t) => {
@@ -16,7 +16,7 @@ void t.test('referencePattern accepts valid image names, and rejects invalid one
   for (const image of ['Nginx', 'a//b', 'a/', '/a', 'a:', 'a b', 'a@sha256:0', '-a', 'x/-a']) {
     t.notOk(referencePattern.test(image), image);
   }
-  const hung = hangs(() => t.notOk(referencePattern.test(`ghcr.io/${'paymentbackend'.repeat(1000)}Server`)));
-  t.notOk(hung, 'a long name with a late invalid character is rejected quickly');
+  const ms = cpuMs(() => t.notOk(referencePattern.test(`ghcr.io/${'paymentbackend'.repeat(1000)}Server`)));
+  t.ok(ms < 1000, 'a long name with a late invalid character is rejected quickly');
   t.end();
 });

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { hangs } from '../../../base/testing/effort.ts';
+import { cpuMs } from '../../../base/testing/effort.ts';
 import { Sessions, sessionWindow } from './sessions.ts';
 
 void t.test('admit accepts each entry once, in any order', (t) => {
@@ -21,7 +21,7 @@ void t.test('an entry that is older than the session window is never applied', (
 
 void t.test('an unknown session can start at a huge sequence number without a delay', (t) => {
   const sessions = new Sessions();
-  t.notOk(hangs(() => t.ok(sessions.admit('a', 1e12, 1))));
+  t.ok(cpuMs(() => t.ok(sessions.admit('a', 1e12, 1))) < 1000);
   t.ok(sessions.admit('a', 1e12 - sessionWindow + 1, 2));
   t.notOk(sessions.admit('a', 1e12 - sessionWindow, 3));
   t.strictSame(sessions.record('a'), { low: 1e12 - sessionWindow + 1, above: [1e12], last: 2 });
