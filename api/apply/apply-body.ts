@@ -2,6 +2,7 @@ import { yamlText } from '../../base/text/yaml-text.ts';
 import { isObject } from '../meta/clone.ts';
 import { newBadRequest } from '../meta/status.ts';
 import { JsonSyntaxError } from '../codec/json-scanner.ts';
+import { goJsonType } from '../codec/strict.ts';
 import { parseYaml } from '../codec/yaml.ts';
 
 export interface ApplyPatch {
@@ -16,8 +17,7 @@ export function readApplyPatch(body: Uint8Array): ApplyPatch {
   const { value, duplicates } = parsed(yamlText(body));
   if (value === null || value === undefined) return { config: {}, duplicates };
   if (!isObject(value)) {
-    const what = Array.isArray(value) ? 'array' : typeof value === 'boolean' ? 'bool' : typeof value;
-    const why = `json: cannot unmarshal ${what} into Go value of type map[string]interface {}`;
+    const why = `json: cannot unmarshal ${goJsonType(value)} into Go value of type map[string]interface {}`;
     throw newBadRequest(`error decoding patch: error unmarshaling JSON: while decoding JSON: ${why}`);
   }
   if (duplicates.length === 0) return { config: value, duplicates };

@@ -14,7 +14,7 @@ import { apiVersionOf, parseGroupVersion, schemaOf } from '../schema/schema.ts';
 import type { GroupVersionKind } from '../schema/schema.ts';
 import { JsonSyntaxError, scanJson } from './json-scanner.ts';
 import { decodeEnvelope, decodeRaw, ProtobufError } from './protobuf.ts';
-import { DecodeError, decodeStruct } from './strict.ts';
+import { DecodeError, decodeStruct, goJsonType } from './strict.ts';
 import { parseYaml } from './yaml.ts';
 
 /** `?fieldValidation=` controls how unknown and duplicate fields are handled. A server's default is Warn. */
@@ -158,9 +158,8 @@ const cannotHandle = (gvk: GroupVersionKind, expected: GroupVersionKind, why: st
 function kindOf(value: unknown, expected: GroupVersionKind): GroupVersionKind {
   const found = value === null ? {} : value;
   if (!isObject(found)) {
-    const what = Array.isArray(found) ? 'array' : typeof found === 'boolean' ? 'bool' : typeof found;
     throw new DecodeError(
-      `json: cannot unmarshal ${what} into Go value of type struct { APIVersion string "json:\\"apiVersion,omitempty\\""; ` +
+      `json: cannot unmarshal ${goJsonType(found)} into Go value of type struct { APIVersion string "json:\\"apiVersion,omitempty\\""; ` +
         'Kind string "json:\\"kind,omitempty\\"" }',
     );
   }

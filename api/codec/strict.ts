@@ -59,7 +59,8 @@ function strict(context: Context, what: 'unknown' | 'duplicate', path: string, k
   context.strictErrors.add(`${what} field ${goQuote(path === '' ? key : `${path}.${key}`)}`);
 }
 
-function describe(value: unknown): string {
+/** Names the type of a JSON value, as the errors of Go's decoder do. */
+export function goJsonType(value: unknown): string {
   if (typeof value === 'number') return 'number';
   if (value instanceof JsonNumber) return 'number';
   if (typeof value === 'boolean') return 'bool';
@@ -67,7 +68,7 @@ function describe(value: unknown): string {
   return typeof value === 'string' ? 'string' : 'object';
 }
 
-function wrongType(value: unknown, node: TypeNode, place: Place, what = describe(value)): DecodeError {
+function wrongType(value: unknown, node: TypeNode, place: Place, what = goJsonType(value)): DecodeError {
   const into = place.struct === '' ? 'Go value' : `Go struct field ${place.struct}.${place.field}`;
   return new DecodeError(`json: cannot unmarshal ${what} into ${into} of type ${node.go}`);
 }

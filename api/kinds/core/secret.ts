@@ -1,4 +1,5 @@
 import { JsonSyntaxError, parseJson } from '../../codec/json-scanner.ts';
+import { goJsonType } from '../../codec/strict.ts';
 import { age, nameOf } from '../../columns/cell-text.ts';
 import { base64Length, base64ToBytes, utf8ToBase64 } from '../../meta/base64.ts';
 import { setOwn } from '../../meta/clone.ts';
@@ -19,8 +20,7 @@ function validateJsonKey(secret: Secret, key: string): FieldError[] {
   try {
     const value: unknown = parseJson(utf8.decode(base64ToBytes(secret.data?.[key] ?? '')));
     if (typeof value === 'object' && !Array.isArray(value)) return []; // Go accepts null, too
-    const what = Array.isArray(value) ? 'array' : (typeof value).replace('boolean', 'bool');
-    const why = `json: cannot unmarshal ${what} into Go value of type map[string]interface {}`;
+    const why = `json: cannot unmarshal ${goJsonType(value)} into Go value of type map[string]interface {}`;
     return [invalid(`data[${key}]`, '<secret contents redacted>', why)];
   } catch (error) {
     const why = error instanceof JsonSyntaxError ? error.message : 'invalid JSON';
