@@ -96,14 +96,10 @@ export const lastEvent = (events: readonly EventNote[], ...reasons: readonly str
  */
 export type Rule = readonly [pattern: RegExp, what: string, advice: string, field?: string];
 
-/** Where runc and crun quote a container's program. Its name, such as `mount-helper`, says nothing about the cause. */
-const programName = /(?<=exec: )"[^"]*"(: stat [^:]*)?|(?<=executable file )`[^`]*`/;
-
 /** Returns the cause of the first rule that matches. `prefix` comes before its description. */
 export function causeByRules(rules: readonly Rule[], prefix: string, message: string): Cause | undefined {
-  const words = message.replace(programName, '');
   for (const [pattern, what, advice, field] of rules) {
-    const groups = pattern.exec(words);
+    const groups = pattern.exec(message);
     if (groups === null) continue;
     const filled = (text: string): string => text.replaceAll(/\$(\d)/g, (_, n: string) => groups[Number(n)] ?? '');
     return bad(prefix + filled(what), message, filled(advice), { field });

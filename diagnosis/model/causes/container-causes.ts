@@ -102,16 +102,19 @@ const startRules: readonly Rule[] = [
   ],
 ];
 
+/** Where runc and crun quote a container's program. Its name, such as `mount-helper`, says nothing about the cause. */
+const programName = /(?<=exec: )"[^"]*"(: stat [^:]*)?|(?<=executable file )`[^`]*`/;
+
 function startCause({ pod, path, cluster }: PodContainer, message: string): Cause {
   const cause =
-    causeByRules(startRules, 'cannot start: ', message) ??
+    causeByRules(startRules, 'cannot start: ', message.replace(programName, '')) ??
     bad('cannot start: the node could not create its container', message, 'Correct what the message names.');
   const source = /find key \S+ in \w+ (?:\S+\/)?(\S+)/.exec(message)?.[1];
   const reference = requiredBy(pod.spec, namespaceOf(pod)).find(
     ({ name, field }) => name === source && field?.startsWith(path),
   );
   const field = reference?.field ?? (cause.field === undefined ? path : `${path}.${cause.field}`);
-  return rechecked({ ...cause, field }, namespaceOf(pod), cluster);
+  return rechecked({ ...cause, why: message, field }, namespaceOf(pod), cluster);
 }
 
 const exitMeanings: Readonly<Record<number, string>> = {
