@@ -53,3 +53,16 @@ void t.test('a server that has written an outdated list corrects it at once', as
   t.teardown(() => server.stop());
   t.equal(await subsetsOf(server), '10.95.0.1:6443,10.95.0.2:6443');
 });
+
+void t.test('a server gets ready beside a kube-apiserver, whose key has no port', async (t) => {
+  const etcd = new MemoryEtcd();
+  const other = { key: '/registry/masterleases/10.95.0.2', value: new Uint8Array() };
+  await etcd.client().write({ guards: [], operations: [{ put: other }] });
+  const server = await startTestServer({
+    etcdClient: etcd.client(),
+    advertiseAddress: '10.95.0.1',
+    advertisePort: 6443,
+  });
+  t.teardown(() => server.stop());
+  t.match(await subsetsOf(server), /10\.95\.0\.1:6443/);
+});
