@@ -3,9 +3,15 @@ import type { Endpoints } from '../../api/types/core-v1.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
 import { startTestServer, type TestServer } from '../testing/test-server.ts';
+import { announcementOf } from './announced-servers.ts';
 
 const address = '/api/v1/namespaces/default/endpoints/kubernetes';
 const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
+
+function recordOf(host: string, port: number) {
+  const { name, value } = announcementOf({ host, port });
+  return { key: `/registry/masterleases/${name}`, value };
+}
 
 async function subsetsOf({ admin }: TestServer): Promise<string> {
   const { subsets = [] } = (await admin.request('GET', address)).json as Endpoints;
@@ -20,7 +26,7 @@ void t.test('servers behind one address share an endpoint, until the last one le
     return server;
   };
   // left by a server that was killed before the cluster's nodes got a network
-  const left = { key: '/registry/masterleases/127.0.0.1:7443', value: new Uint8Array() };
+  const left = recordOf('127.0.0.1', 7443);
   await etcd.client().write({ guards: [], operations: [{ put: left }] });
   const alone = await start({});
   t.match(await subsetsOf(alone), /127\.0\.0\.1:7443/, 'servers on loopback see each other');
@@ -43,7 +49,7 @@ void t.test('a server that has written an outdated list corrects it at once', as
   const etcd = new MemoryEtcd();
   const client = etcd.client();
   const range = client.range.bind(client);
-  const other = { key: '/registry/masterleases/10.95.0.2:6443', value: new Uint8Array() };
+  const other = recordOf('10.95.0.2', 6443);
   client.range = async (request) => {
     const answer = await range(request);
     if (request.key === '/registry/masterleases/') await client.write({ guards: [], operations: [{ put: other }] });
@@ -54,7 +60,7 @@ void t.test('a server that has written an outdated list corrects it at once', as
   t.equal(await subsetsOf(server), '10.95.0.1:6443,10.95.0.2:6443');
 });
 
-void t.test('a server gets ready beside a kube-apiserver, whose key has no port', async (t) => {
+void t.test('the Endpoints include a kube-apiserver, whose key has no port', async (t) => {
   const etcd = new MemoryEtcd();
   const other = { key: '/registry/masterleases/10.95.0.2', value: new Uint8Array() };
   await etcd.client().write({ guards: [], operations: [{ put: other }] });
@@ -64,5 +70,5 @@ void t.test('a server gets ready beside a kube-apiserver, whose key has no port'
     advertisePort: 6443,
   });
   t.teardown(() => server.stop());
-  t.match(await subsetsOf(server), /10\.95\.0\.1:6443/);
+  t.equal(await subsetsOf(server), '10.95.0.1:6443,10.95.0.2:6443');
 });

@@ -9,6 +9,7 @@ import type { Storage } from '../storage/storage.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import { prefixEnd, type EtcdClient } from '../storage/etcd-client.ts';
+import { announcedServers, announcementOf } from './announced-servers.ts';
 import {
   kubernetesEndpoints,
   kubernetesService,
@@ -119,24 +120,20 @@ export class ServerPresence {
       return;
     }
     const lease = await client.leaseGrant(leaseSeconds);
-    const key = `${this.#leases}${self.host}:${self.port}${id === undefined ? '' : `/${id}`}`;
-    const value = new TextEncoder().encode(JSON.stringify(kubernetesEndpoints([self])));
-    await client.write({ guards: [], operations: [{ put: { key, value, lease } }] });
+    const { name, value } = announcementOf(self, id);
+    await client.write({ guards: [], operations: [{ put: { key: this.#leases + name, value, lease } }] });
     this.#lease = lease;
     this.#renewal = renewal;
   }
 
   async #live(): Promise<ServerAddress[]> {
     const prefix = this.#leases;
-    const keys = { key: prefix, rangeEnd: prefixEnd(prefix), keysOnly: true };
-    const { kvs } = await this.#options.client.range({ ...keys, serializable: true });
-    const servers = kvs.map(({ key }) => {
-      const [address = ''] = key.slice(prefix.length).split('/');
-      const colon = address.lastIndexOf(':');
-      return { host: address.slice(0, colon), port: Number(address.slice(colon + 1)) };
-    });
+    const { client, self } = this.#options;
+    const { kvs } = await client.range({ key: prefix, rangeEnd: prefixEnd(prefix), serializable: true });
+    const announcements = kvs.map(({ key, value }) => ({ name: key.slice(prefix.length), value }));
+    const servers = announcedServers(announcements, self.port);
     // Pods cannot reach loopback addresses, so omit them unless this server has one too.
-    return isLoopback(this.#options.self.host) ? servers : servers.filter(({ host }) => !isLoopback(host));
+    return isLoopback(self.host) ? servers : servers.filter(({ host }) => !isLoopback(host));
   }
 
   /**
