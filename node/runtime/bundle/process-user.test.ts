@@ -1,4 +1,5 @@
 import t from 'tap';
+import { seededRandom } from '../../../base/random.ts';
 import { supplementalGroupsPolicy } from '../../cri/types.ts';
 import { processUser } from './process-user.ts';
 
@@ -31,5 +32,19 @@ void t.test('the user comes from the pod or else from the image, with its groups
   t.throws(() => processUser({}, 'ghost', files), { message: 'the image has no user "ghost"' });
   t.throws(() => processUser({}, 'app:ghosts', files), { message: 'the image has no group "ghosts"' });
   t.throws(() => processUser({}, '99999999999', files), { message: /out of range/ });
+  t.end();
+});
+
+void t.test('no /etc/passwd or /etc/group changes a numeric user or group', (t) => {
+  const random = seededRandom(1);
+  const number = (): string => ['0', '1', '01', '1000'][random.below(4)]!;
+  const table = (): string => Array.from({ length: 4 }, () => `${number()}:x:${number()}:${number()}`).join('\n');
+  for (let round = 0; round < 100; round++) {
+    const tables = { passwd: table(), group: table() };
+    const uid = number();
+    const gid = number();
+    t.hasStrict(processUser({}, `${uid}:${gid}`, tables), { uid: Number(uid), gid: Number(gid) });
+    t.equal(processUser({ runAsUser: { value: Number(uid) } }, number(), tables).uid, Number(uid));
+  }
   t.end();
 });

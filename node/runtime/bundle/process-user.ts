@@ -24,10 +24,9 @@ function numbered(text: string): number | undefined {
 }
 
 function groupNumber(name: string, groups: readonly string[][]): number {
-  const found = groups.find(([each]) => each === name)?.[2];
-  const number = found === undefined ? numbered(name) : Number(found);
-  if (number === undefined) throw new Error(`the image has no group "${name}"`);
-  return number;
+  const id = numbered(name) ?? groups.find(([each]) => each === name)?.[2];
+  if (id === undefined) throw new Error(`the image has no group "${name}"`);
+  return Number(id);
 }
 
 type Wanted = Pick<
@@ -42,8 +41,10 @@ export function processUser(wanted: Wanted, imageUser: string, files: UserFiles)
   const ownChoice = wanted.runAsUser?.value.toString() ?? (wanted.runAsUsername || undefined);
   const [name = '', groupName = ''] = ownChoice === undefined ? imageUser.split(':') : [ownChoice];
   const asked = name === '' ? '0' : name;
-  const entry = users.find(([each]) => each === asked) ?? users.find((user) => user[2] === asked);
-  const uid = entry === undefined ? numbered(asked) : Number(entry[2]);
+  // a number is never a name. Otherwise an image could give the name "1000" to root, and so bypass `runAsNonRoot`
+  const id = numbered(asked);
+  const entry = users.find((user) => (id === undefined ? user[0] === asked : user[2] === String(id)));
+  const uid = id ?? (entry && Number(entry[2]));
   if (uid === undefined) throw new Error(`the image has no user "${asked}"`);
   const primary = Number(entry?.[3] ?? 0);
   const gid = wanted.runAsGroup?.value ?? (groupName === '' ? primary : groupNumber(groupName, groups));
