@@ -30,6 +30,7 @@ export interface FileSinkOptions {
 }
 
 const standardOutput = 1;
+const newline = 0x0a;
 
 /** Appends lines to a file. A full file is rotated to a name such as `audit-2026-01-02T03-04-05.678.log`. */
 export class FileSink implements AuditSink {
@@ -37,6 +38,8 @@ export class FileSink implements AuditSink {
   readonly #clock: Clock;
   #fd: number;
   #bytes = 0;
+  /** true if a failed write has left part of a line */
+  #isInsideLine = false;
   #compressing: Promise<void> = Promise.resolve();
 
   /** Throws if the file cannot be opened. */
@@ -55,12 +58,17 @@ export class FileSink implements AuditSink {
 
   /** Writes synchronously, so the event is in the file when this returns true. */
   write(event: string): boolean {
-    const line = Buffer.from(`${event}\n`);
+    const line = Buffer.from(`${this.#isInsideLine ? '\n' : ''}${event}\n`);
     const { bytesMax, path } = this.#options;
     try {
       if (bytesMax > 0 && path !== '-' && this.#bytes > 0 && this.#bytes + line.length > bytesMax) this.#rotate();
-      writeSync(this.#fd, line);
-      this.#bytes += line.length;
+      // a full disk or pipe may take only a part
+      for (let at = 0; at < line.length;) {
+        const written = writeSync(this.#fd, line, at);
+        at += written;
+        this.#bytes += written;
+        this.#isInsideLine = line[at - 1] !== newline;
+      }
       return true;
     } catch {
       return false; // `auditStage` refuses a request whose RequestReceived event is lost
@@ -88,7 +96,9 @@ export class FileSink implements AuditSink {
     const folder = dirname(path);
     const begin = `${basename(path, extension)}-`;
     const stamped = /^(\d{4}-\d\d-\d\dT)(\d\d)-(\d\d)-(\d\d\.\d{3})/;
-    const old = readdirSync(folder)
+    // during its compression, a backup has two files
+    const backups = new Set(readdirSync(folder).map((name) => name.replace(/\.gz$/, '')));
+    const old = [...backups]
       .filter((name) => name.startsWith(begin) && stamped.test(name.slice(begin.length)))
       .sort()
       .reverse();
@@ -96,7 +106,9 @@ export class FileSink implements AuditSink {
     for (const [index, name] of old.entries()) {
       const atMs = Date.parse(name.slice(begin.length).replace(stamped, '$1$2:$3:$4Z').slice(0, 24));
       const isTooOld = ageMsMax > 0 && atMs < oldest;
-      if ((backupsMax > 0 && index >= backupsMax) || isTooOld) rmSync(join(folder, name), { force: true });
+      if ((backupsMax > 0 && index >= backupsMax) || isTooOld) {
+        for (const file of [name, `${name}.gz`]) rmSync(join(folder, file), { force: true });
+      }
     }
   }
 

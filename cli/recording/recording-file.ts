@@ -1,4 +1,4 @@
-import { createReadStream, createWriteStream, mkdirSync, openSync, closeSync, writeSync } from 'node:fs';
+import { createReadStream, createWriteStream, mkdirSync, openSync, closeSync, writeFileSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -118,7 +118,7 @@ class Unpacker {
   content(part: Buffer): void {
     const own = part.subarray(0, this.#left);
     this.#left -= own.length;
-    if (this.#target !== undefined && own.length > 0) writeSync(this.#target, own);
+    if (this.#target !== undefined && own.length > 0) writeFileSync(this.#target, own);
   }
 
   close(): void {

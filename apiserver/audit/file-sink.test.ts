@@ -1,0 +1,50 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import { seededRandom } from '../../base/random.ts';
+import { FileSink } from './file-sink.ts';
+
+const unlimited = { bytesMax: 0, backupsMax: 0, ageMsMax: 0, compress: false };
+const skip = spawnSync('prlimit', ['--version']).status !== 0 && 'prlimit not installed';
+
+void t.test(
+  'each event that FileSink reports as written is a whole line, wherever the disk fills',
+  { skip },
+  async (t) => {
+    process.on('SIGXFSZ', () => {}); // otherwise tap ends the process
+    const limitFiles = (bytes: number | string) =>
+      execFileSync('prlimit', [`--pid=${process.pid}`, `--fsize=${bytes}:`]);
+    const path = join(t.testdir(), 'audit.log');
+    const sink = new FileSink({ ...unlimited, path });
+    const random = seededRandom(1);
+    const events = Array.from({ length: 40 }, (_, number) => JSON.stringify({ number }));
+    const written = events.filter((event) => {
+      limitFiles(statSync(path).size + random.below(2 * event.length));
+      return sink.write(event);
+    });
+    limitFiles('unlimited');
+    await sink.close();
+    t.ok(written.length > 0 && written.length < events.length);
+    t.strictSame(
+      readFileSync(path, 'utf8')
+        .split('\n')
+        .filter((line) => written.includes(line)),
+      written,
+    );
+  },
+);
+
+void t.test('FileSink counts a backup once while it is being compressed', async (t) => {
+  const names = ['01.000.log.gz', '02.000.log.gz', '03.000.log', '03.000.log.gz'].map(
+    (end) => `audit-2020-01-01T00-00-${end}`,
+  );
+  const folder = t.testdir(Object.fromEntries([...names, 'audit.log'].map((name) => [name, 'old\n'])));
+  const sink = new FileSink({ ...unlimited, path: join(folder, 'audit.log'), bytesMax: 5, backupsMax: 3 });
+  sink.write('new');
+  await sink.close();
+  t.strictSame(
+    readdirSync(folder).filter((name) => names.includes(name)),
+    names.slice(1),
+  );
+});
