@@ -45,9 +45,10 @@ export class ServedKinds {
   async #group(group: string, maxAgeMs: number): Promise<Group> {
     const known = this.#groups.get(group);
     if (known !== undefined && this.#clock.monotonicMs() - known.readMs < maxAgeMs) return known;
-    const versions = await Promise.all(
-      (await this.#versionsOf(group)).map((version) => this.#resources(group, version)),
-    );
+    const requests = (await this.#versionsOf(group)).map((version) => this.#resources(group, version));
+    // an unavailable version must not hide the others, so this fails only if all fail
+    const answered = (await Promise.allSettled(requests)).filter((each) => each.status === 'fulfilled');
+    const versions = answered.length > 0 ? answered.map(({ value }) => value) : await Promise.all(requests);
     const read = { readMs: this.#clock.monotonicMs(), versions };
     if (this.#groups.size >= groupsMax) this.#groups.clear();
     this.#groups.set(group, read);
