@@ -3,7 +3,9 @@ import { csiMethod } from './csi-proto.ts';
 import type { CsiCalls } from './csi-proto.ts';
 
 /** Long enough for drivers to format and mount a disk. */
-const timeoutMs = 120_000;
+const driverTimeoutMs = 120_000;
+/** Drivers register one after another, so one that hangs delays the others by this time. */
+const registrationTimeoutMs = 10_000;
 
 /** Calls a driver at a unix socket once. Rejects with a GrpcError. */
 export async function csiCall<M extends keyof CsiCalls>(
@@ -13,6 +15,7 @@ export async function csiCall<M extends keyof CsiCalls>(
 ): Promise<CsiCalls[M][1]> {
   const method = csiMethod(path);
   if (method === undefined) throw new Error(`${path} is not defined`);
+  const timeoutMs = path.startsWith('/pluginregistration.') ? registrationTimeoutMs : driverTimeoutMs;
   const client = new GrpcJsClient(`unix://${socket}`);
   try {
     return method.response.decode(

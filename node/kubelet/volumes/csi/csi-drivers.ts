@@ -74,8 +74,8 @@ export class CsiDrivers {
   readonly #drivers = new Map<string, Driver>();
   #rounds: Repeated | undefined;
   #watchers: FSWatcher[] = [];
-  /** true until the current drivers are published to the API server */
-  #isUnpublished = false;
+  /** true if the API server may list a driver that is gone; undefined until the kubelet knows its Node */
+  #isUnpublished: boolean | undefined;
 
   constructor(options: CsiDriversOptions) {
     this.#options = options;
@@ -126,7 +126,10 @@ export class CsiDrivers {
       this.#drivers.delete(path);
       this.#isUnpublished = true;
     }
-    if (this.#options.node() === undefined) return;
+    const node = this.#options.node();
+    if (node === undefined) return;
+    // a driver may have been removed while the kubelet was down
+    this.#isUnpublished ??= node.metadata?.annotations?.[nodeIdAnnotation] !== undefined;
     for (const [path, stamp] of sockets) if (!this.#drivers.has(path)) await this.#register(path, stamp);
     if (this.#isUnpublished) await this.#publish();
     this.#isUnpublished = false;

@@ -1,0 +1,37 @@
+import t from 'tap';
+import { systemClock } from '../../../../base/clock.ts';
+import { silentLog } from '../../../../base/log.ts';
+import { createKubeClient } from '../../../../client/kube-client.ts';
+import { csiNodes, nodes } from '../../../../client/resources.ts';
+import { FakeApiServer } from '../../../../client/testing/fake-api-server.ts';
+import { eventually } from '../../../../testing/eventually.ts';
+import { CsiDrivers } from './csi-drivers.ts';
+
+void t.test('a kubelet unregisters a driver that was removed while it was down', async (t) => {
+  const server = new FakeApiServer([nodes, csiNodes]);
+  const client = createKubeClient({ servers: [await server.listen()] });
+  const annotations = { 'csi.volume.kubernetes.io/nodeid': '{"gone":"1"}' };
+  const node = await client.resource(nodes).create({ metadata: { name: 'n1', annotations } });
+  await client
+    .resource(csiNodes)
+    .create({ metadata: { name: 'n1' }, spec: { drivers: [{ name: 'gone', nodeID: '1' }] } });
+  const drivers = new CsiDrivers({
+    client,
+    clock: systemClock,
+    log: silentLog,
+    nodeName: 'n1',
+    dataDir: t.testdir(),
+    node: () => node,
+  });
+  t.teardown(async () => {
+    await drivers.stop();
+    await client.close();
+    await server.close();
+  });
+  await drivers.start();
+  await eventually(
+    'no driver is listed',
+    async () => (await client.resource(csiNodes).get('n1')).spec.drivers.length === 0,
+  );
+  t.strictSame((await client.resource(nodes).get('n1')).metadata?.annotations, {});
+});
