@@ -33,13 +33,14 @@ const unsupportedSuites =
   /^(block_ext|dynamic|enums|proto2|proto3|proto2_ext|encoders_ext|wrappers|type_deduction|network_ext|math_ext|bindings_ext|unknowns)\b/;
 const messages = /TestAllTypes|google\.protobuf|cel\.bind|math\.|proto\./;
 
-/** Kubernetes requires homogeneous lists and maps, and gives different results in these tests. */
+/** These tests are skipped, because Kubernetes gives different results. */
 const knownDifferences: readonly RegExp[] = [
   /string_ext\/value_errors\/(last)?index_?of_out_of_range/i,
   /string_ext\/format\/(.*infinity|NaN|.*halfway|.*support|dyntype|.*scientific.*)/,
   /optionals\/(map_null_entry_no_such_key|map_present_key_invalid_field|optional_chaining_13)/,
   /comparisons\/.*(lossy_double|big_double)/,
 ];
+/** These compile errors skip a test, because Kubernetes forbids mixed types in list and map literals. */
 const mixedTypes =
   /expected type '.*' but found '|found no matching overload for '@in' applied to '\(string, list\(int\)\)'/;
 

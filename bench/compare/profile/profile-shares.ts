@@ -2,7 +2,7 @@ import type { CpuProfile } from './cpu-profiler.ts';
 
 export interface Share {
   readonly name: string;
-  /** the share of the time in which the process was not idle */
+  /** its self time, as a percentage of the process's busy time */
   readonly percent: number;
 }
 

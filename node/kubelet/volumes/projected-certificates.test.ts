@@ -34,7 +34,7 @@ void t.test('trustBundleText selects by name, or by signer and labels', async (t
     'an empty selector selects all',
   );
   t.strictSame(await selected({ signerName, labelSelector: { matchLabels: { live: 'yes' } } }), ['one', 'two']);
-  t.strictSame(await selected({ signerName, optional: true }), [], 'no selector selects nothing');
+  t.strictSame(await selected({ signerName, optional: true }), [], 'without a labelSelector, no bundle is selected');
   await t.rejects(selected({ signerName }), /matched zero ClusterTrustBundles/);
   t.strictSame(await selected({ name: 'c', optional: true }), []);
   await t.rejects(selected({ name: 'c' }), /clustertrustbundle "c" not found/);

@@ -297,7 +297,7 @@ export class StoreMachine implements StateMachine {
     // restart the writer first, because loading stages deletions that must reach the backend
     this.#writer.restart(meta.index);
     const state = await loadState(this.#backend, this.#sink);
-    assert(state.appliedIndex === meta.index, 'an image is of the index that it is said to be of');
+    assert(state.appliedIndex === meta.index, 'the restored state has the index of its snapshot');
     this.#state = state;
     this.#sessionsChanged.clear();
     this.#log.info({ index: meta.index, revision: state.mvcc.revision }, 'restored the store from a snapshot');
@@ -353,8 +353,8 @@ export class StoreMachine implements StateMachine {
 
   /**
    * Returns the records that end a batch: the changed sessions and the store's position, with the applied index last.
-   * We write them once per batch, because they change with every entry, and a session's record can list thousands of
-   * entries that overtook a missing one.
+   * We write them once per batch, because they change with every entry, and a session's record can be large: while
+   * one of its proposals is missing, it lists each later one that was applied.
    */
   #closing(index: number): WriteOp[] {
     const { mvcc, sessions } = this.#state;
