@@ -13,11 +13,10 @@ import { changeVersion, cutReplicaPower, jumpClock, kill, pause, replace, stop }
  * - `own-cluster`: chaos has started the cluster itself, with proxies between the replicas and with fault points, and
  *   may damage its data
  * - `loop-disks`: the replicas' folders are on loop devices
- * - `movable-folders`: the replicas' folders are not on loop devices, so that a new member can move one aside
  * - `other-version`: `--mix-with`
  * - `containers`: pods are not simulated
  */
-export type Need = 'own-cluster' | 'loop-disks' | 'movable-folders' | 'other-version' | 'containers';
+export type Need = 'own-cluster' | 'loop-disks' | 'other-version' | 'containers';
 
 export interface FaultKind {
   readonly inject: Inject;
@@ -39,7 +38,6 @@ export interface FaultKind {
 
 const own = { hits: 'one', needs: ['own-cluster'] } as const;
 const ownOfThree = { ...own, replicasMin: 3 } as const;
-const newMember = { ...ownOfThree, needs: ['own-cluster', 'movable-folders'] } as const;
 const onLoopDisks = { inject: cutReplicaPower, needs: ['own-cluster', 'loop-disks'] } as const;
 
 const faultKinds = {
@@ -73,8 +71,8 @@ const faultKinds = {
   'flipped-log': { ...own, inject: flippedLog, durationMs: [500, 3000] },
   'flipped-snapshot': { ...own, inject: flippedSnapshot, durationMs: [500, 3000] },
   'torn-snapshot': { ...own, inject: tornSnapshot, durationMs: [500, 3000] },
-  damage: { ...newMember, inject: lastingDamage, durationMs: [300, 2000], alone: true },
-  replace: { ...newMember, inject: replace, durationMs: [300, 3000] },
+  damage: { ...ownOfThree, inject: lastingDamage, durationMs: [300, 2000], alone: true },
+  replace: { ...ownOfThree, inject: replace, durationMs: [300, 3000] },
   'power-cut': { ...onLoopDisks, hits: 'one', durationMs: [300, 3000] },
   'power-cut-all': { ...onLoopDisks, hits: 'all', durationMs: [300, 1500] },
 

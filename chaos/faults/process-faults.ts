@@ -1,4 +1,4 @@
-import { rmSync } from 'node:fs';
+import { deleteFolder } from '../../base/files/data-folder.ts';
 import { sleep } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { NotNowError, victimOf } from './injector.ts';
@@ -70,7 +70,7 @@ export const replace: Inject = async (strike) => {
   const { cluster } = strike;
   const victim = victimOf(strike);
   await cluster.kill(victim);
-  rmSync(cluster.place(victim).dir, { recursive: true, force: true });
+  deleteFolder(cluster.place(victim).dir);
   return {
     detail: 'SIGKILL, disk lost, a new member',
     heal: async () => {

@@ -89,9 +89,7 @@ function lackOf({ fault, target }: FaultEntry, { replicas, nodes, lacks }: Clust
  * Throws a UserError if an unsupported fault is part of an ordered list or names a target, or if only extra faults
  * remain.
  */
-export function fitScenario(scenario: Scenario, cluster: ClusterCapabilities, tell: (text: string) => void): Scenario {
-  const mounted = hasNeed(scenario, 'loop-disks') && { 'movable-folders': 'a scenario without power cuts' };
-  const offer = { ...cluster, lacks: { ...cluster.lacks, ...mounted } };
+export function fitScenario(scenario: Scenario, offer: ClusterCapabilities, tell: (text: string) => void): Scenario {
   const faults = scenario.faults.filter((entry) => lackOf(entry, offer) === undefined);
   const unfit = scenario.faults.filter((entry) => !faults.includes(entry));
   const isPointless = faults.every(({ isExtra }) => isExtra);

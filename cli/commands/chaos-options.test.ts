@@ -38,11 +38,3 @@ void t.test('settingsOf reads the cluster settings from the scenario file, and f
   t.throws(() => settings({ replicas: '3' }), { message: 'my.yaml:3: slow-disk needs replica-5' });
   t.throws(() => settings({ runtime: 'simulated' }), { message: 'my.yaml:4: pod-cut needs real containers' });
 });
-
-void t.test('settingsOf refuses to replace a replica in a scenario with power cuts', async (t) => {
-  const file = 'faults:\n- {fault: power-cut}\n- {fault: replace}';
-  const scenario = join(t.testdir({ 'my.yaml': file }), 'my.yaml');
-  t.throws(() => settingsOf([], { scenario }, () => {}), {
-    message: 'my.yaml:3: replace needs a scenario without power cuts',
-  });
-});

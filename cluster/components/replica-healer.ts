@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { hasContent } from '../../base/files/data-folder.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/user-error.ts';
@@ -18,7 +18,7 @@ const periodMs = 3000;
 const hasWork = (layout: Layout): boolean =>
   layout.replicas.some(({ name, dir }) =>
     isRejoining(layout, name)
-      ? !existsSync(dir) || stateOf(layout, name).state === 'running'
+      ? !hasContent(dir) || stateOf(layout, name).state === 'running'
       : notedDamageOf(layout, name) !== undefined && damageToHeal(layout, name) !== undefined,
   );
 

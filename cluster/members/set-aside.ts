@@ -1,7 +1,6 @@
-import { constants, cpSync, existsSync, readdirSync, renameSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync } from 'node:fs';
 import { rfc3339, systemClock } from '../../base/clock.ts';
-import { syncToDisk } from '../../base/files/write-whole.ts';
+import { copyFolder, hasContent, moveFolder } from '../../base/files/data-folder.ts';
 
 /** Tells the user about the current step. */
 export type ReportProgress = (line: string) => void;
@@ -14,23 +13,17 @@ function pathBeside(dir: string, why: string): string {
   return path;
 }
 
-/** Renames a folder, and returns the new path. */
+/** Moves a member's data to a new folder, and returns its path. Returns undefined if there is no data. */
 export function setAside(dir: string, why: string): string | undefined {
-  if (!existsSync(dir)) return undefined;
+  if (!hasContent(dir)) return undefined;
   const aside = pathBeside(dir, why);
-  renameSync(dir, aside);
-  syncToDisk(dirname(dir));
+  moveFolder(dir, aside);
   return aside;
 }
 
 /** Copies a member's data before a recovery changes it, so that no failure can lose it. */
 export function keepCopy(dir: string, say: ReportProgress): void {
   const copy = pathBeside(dir, 'before-recover');
-  // the log may be a link to another folder: see --wal-dir
-  const how = { recursive: true, dereference: true, preserveTimestamps: true, mode: constants.COPYFILE_FICLONE };
-  // without a filter, Node.js 22.17 and later copy links inside the folder as links: nodejs/node 59168
-  cpSync(dir, copy, { ...how, filter: () => true });
-  for (const name of readdirSync(copy, { recursive: true, encoding: 'utf8' })) syncToDisk(join(copy, name));
-  [copy, dirname(copy)].forEach(syncToDisk);
+  copyFolder(dir, copy);
   say(`copied ${dir} to ${copy}`);
 }

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { hasContent } from '../../base/files/data-folder.ts';
 import { unfinishedWork } from '../members/changes/unfinished-work.ts';
 import type { Work } from '../members/changes/unfinished-work.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
@@ -59,7 +59,7 @@ export function observe(layout: Layout, existing: Layout | undefined): Observed 
   const members: Record<string, Membership> = { ...roles };
   for (const name of Object.keys(members)) if (isRejoining(layout, name)) members[name] = 'heals';
   for (const { name, dir } of layout.replicas)
-    if (members[name] === 'leaves' && !existsSync(dir)) members[name] = 'left';
+    if (members[name] === 'leaves' && !hasContent(dir)) members[name] = 'left';
   for (const { name } of lostReplicas(existing ?? layout, started)) members[name] = 'lost';
   const running = runningComponents(layout);
   return {

@@ -1,4 +1,5 @@
-import { existsSync, renameSync } from 'node:fs';
+import { existsSync } from 'node:fs';
+import { moveFolder } from '../../../base/files/data-folder.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { noteRestored } from '../../state/layout/state.ts';
 import { setReplicaRole } from '../replica-roles.ts';
@@ -14,7 +15,7 @@ export function swapInRestoredStores(layout: Layout, say: ReportProgress): void 
     if (existsSync(restoredDirOf(layout, name))) {
       const aside = setAside(dir, 'before-restore');
       if (aside !== undefined) say(`moved ${dir} to ${aside}`);
-      renameSync(restoredDirOf(layout, name), dir);
+      moveFolder(restoredDirOf(layout, name), dir);
     }
     setReplicaRole(layout, name, undefined);
   }

@@ -6,6 +6,7 @@
  */
 import { readdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { deleteFolder } from '../../../base/files/data-folder.ts';
 import type { Event } from '../../../api/types/core-v1.ts';
 import { rfc3339, systemClock } from '../../../base/clock.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
@@ -192,7 +193,7 @@ export const remove: StepKind<Removal> = {
       damage === undefined ? undefined : { state: 'joining', at: now(), cause: damage, oldData: kept ?? null },
     );
     await stopComponents(layout, [replica]);
-    if (data === 'delete') rmSync(place.dir, { recursive: true, force: true });
+    if (data === 'delete') deleteFolder(place.dir);
     const aside = setAside(place.dir, 'removed');
     if (aside !== undefined) oldData.set(replica, aside);
     setReplicaRole(layout, replica, next === 'gone' ? 'leaves' : next);

@@ -182,6 +182,6 @@ export const isOfCluster = (name: string): boolean =>
   /^((cluster|membership|healed|unfinished|merged|origin)\.json|kubeconfig|scheduler-config\.yaml)(\.\d+\.tmp)?$/.test(
     name,
   ) ||
-  /^(pki|link|logs|run|node-volumes|(replica|node)-\d+(\.restored|\.(removed|damaged|before-\w+)-\d{8}T\d{6}Z(-\d+)?)?)$/.test(
+  /^(pki|link|logs|run|node-volumes|(replica|node)-\d+((\.restored)?\.deleted|\.restored|\.(removed|damaged|before-\w+)-\d{8}T\d{6}Z(-\d+)?)?)$/.test(
     name,
   );

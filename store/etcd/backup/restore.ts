@@ -1,9 +1,8 @@
 import { makeFolder } from '../../../base/files/make-folder.ts';
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { readdir, rename, rm, rmdir } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
-import { syncDirectory } from '../../../base/files/sync-directory.ts';
+import { rm } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { hasContent, moveFolder } from '../../../base/files/data-folder.ts';
 import type { AuthMeta } from '../../auth/auth-store.ts';
 import type { BackendEntry } from '../../backend/backend.ts';
 import { LevelBackend } from '../../backend/level-backend.ts';
@@ -132,11 +131,6 @@ function metaOf(backup: BackupFile, { bumpRevision = 0, bumpFrom = 0 }: RestoreO
   return { revision, compactRevision: revision };
 }
 
-async function requireEmptyDir(dataDir: string): Promise<void> {
-  const found = existsSync(dataDir) ? await readdir(dataDir) : [];
-  if (found.length > 0) throw new Error(`data-dir ${JSON.stringify(dataDir)} exists, and is not empty`);
-}
-
 /** Mixes the changes from etcd's log into the backup's hash, so that different changes give another cluster ID. */
 function hashWith(sha256: string, changes: readonly LooseCommand[]): string {
   const hash = createHash('sha256').update(sha256);
@@ -178,11 +172,11 @@ async function fill(directory: string, options: RestoreOptions, backup: BackupFi
 /**
  * Creates the data directory of a new cluster's member from a backup. All members must use the same file. The cluster
  * ID depends on the file, so members of the old cluster, or of a cluster restored from another file, cannot join by
- * mistake. The directory appears only when it is complete.
+ * mistake. The store appears only when it is complete.
  */
 export async function restoreBackup(options: RestoreOptions): Promise<Restored> {
   const dataDir = resolve(options.dataDir);
-  await requireEmptyDir(dataDir);
+  if (hasContent(dataDir)) throw new Error(`data-dir ${JSON.stringify(dataDir)} exists, and is not empty`);
   const checkHash = options.skipHashCheck !== true;
   const backup = await BackupFile.open(options.file, { checkHash });
   const temporary = `${dataDir}.restoring`;
@@ -190,9 +184,7 @@ export async function restoreBackup(options: RestoreOptions): Promise<Restored> 
     await rm(temporary, { recursive: true, force: true });
     await makeFolder(temporary, 0o700);
     const restored = await fill(temporary, options, backup);
-    if (existsSync(dataDir)) await rmdir(dataDir);
-    await rename(temporary, dataDir);
-    await syncDirectory(dirname(dataDir));
+    moveFolder(temporary, dataDir);
     return restored;
   } catch (error) {
     await rm(temporary, { recursive: true, force: true });

@@ -1,0 +1,83 @@
+/**
+ * Moves and deletes folders that may be mount points, such as the data of a member with its own disk. A mount point
+ * cannot be renamed or removed, so these functions move or delete its content instead.
+ */
+import { chmodSync, constants, cpSync, existsSync, lstatSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { syncToDisk } from './write-whole.ts';
+
+/** belongs to the file system, and only root may read it */
+const lostAndFound = 'lost+found';
+
+const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
+
+/** The order is descending, so that a member's version.json arrives before its store, and its log is deleted last. */
+const contentOf = (dir: string): string[] =>
+  readdirSync(dir)
+    .filter((name) => name !== lostAndFound)
+    .sort()
+    .reverse();
+
+/** False if the folder is missing or empty, or is a new file system. */
+export function hasContent(dir: string): boolean {
+  try {
+    return contentOf(dir).length > 0;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false;
+    throw error;
+  }
+}
+
+/** Returns false if one of the two is a mount point. */
+function maybeRename(from: string, to: string): boolean {
+  try {
+    renameSync(from, to);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EBUSY') return false;
+    throw error;
+  }
+  syncToDisk(dirname(to));
+  return true;
+}
+
+/**
+ * Makes a durable copy that only its owner can read. It follows links, because `--wal-dir` makes the log a link. After
+ * an error, it leaves no copy.
+ */
+export function copyFolder(from: string, to: string): void {
+  const how = { recursive: true, dereference: true, preserveTimestamps: true, mode: constants.COPYFILE_FICLONE };
+  try {
+    // without any filter, Node.js 22.17 and later copy links inside the folder as links: nodejs/node 59168
+    cpSync(from, to, { ...how, filter: (path) => path !== join(from, lostAndFound) });
+    chmodSync(to, 0o700);
+    for (const name of readdirSync(to, { recursive: true, encoding: 'utf8' })) syncToDisk(join(to, name));
+  } catch (error) {
+    remove(to);
+    throw error;
+  }
+  [to, dirname(to)].forEach(syncToDisk);
+}
+
+/** Deletes a folder, so that a crash leaves no part of it under its name. A mount point is only emptied. */
+export function deleteFolder(dir: string): void {
+  const deleted = `${dir}.deleted`;
+  remove(deleted);
+  if (!existsSync(dir)) return;
+  if (maybeRename(dir, deleted)) return remove(deleted);
+  for (const name of contentOf(dir)) remove(join(dir, name));
+  syncToDisk(dir);
+}
+
+/** Moves a folder to a sibling path without content. After a crash, at least one of the two has all the data. */
+export function moveFolder(from: string, to: string): void {
+  const isLink = lstatSync(to, { throwIfNoEntry: false })?.isSymbolicLink() === true;
+  if (!isLink && maybeRename(from, to)) return;
+  if (existsSync(to)) {
+    const incoming = join(to, 'incoming');
+    copyFolder(from, incoming);
+    for (const name of contentOf(incoming)) renameSync(join(incoming, name), join(to, name));
+    remove(incoming);
+    syncToDisk(to);
+  } else copyFolder(from, to);
+  deleteFolder(from);
+}
