@@ -146,7 +146,7 @@ void t.test('a running pod’s volume is updated with its source, and keeps its 
   const podDir = await mkdtemp(join(tmpdir(), 'kuorum-volumes-'));
   t.teardown(() => rm(podDir, { recursive: true }));
   let settings: Record<string, string> | undefined = { a: '1', b: '2' };
-  let token = 'first';
+  let token: string | undefined = 'first';
   const volumes: Volume[] = [
     { name: 'settings', configMap: { name: 'settings' } },
     { name: 'token', projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } },
@@ -182,6 +182,12 @@ void t.test('a running pod’s volume is updated with its source, and keeps its 
   t.strictSame(warnings, ['configmap "settings" not found']);
   t.equal(await readFile(join(folder, 'a'), 'utf8'), 'one');
   t.equal(await readFile(join(tokens, 'token'), 'utf8'), 'second');
+  token = undefined;
+  await refreshVolumes(context);
+  t.equal(await readFile(join(tokens, 'token'), 'utf8'), 'second');
+  await t.rejects(prepareVolume(context, { ...volumes[1], name: 'new' }), {
+    message: 'failed to fetch token: serviceaccounts "default" not found',
+  });
 });
 
 void t.test('the default pull policy depends on the image tag', (t) => {

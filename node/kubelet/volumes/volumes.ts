@@ -103,9 +103,9 @@ async function projected(context: VolumeContext, source: VolumeProjection, place
     const account = pod.spec?.serviceAccountName || 'default';
     const identity = { name: pod.metadata?.name ?? '', uid: pod.metadata?.uid ?? '' };
     const token = await sources.token(namespace, account, { audience, expirationSeconds, pod: identity });
-    if (token !== undefined) return new Map([[path, { data: Buffer.from(token), ...secretAccess(pod) }]]);
-    context.warn(`the API server issues no token for service account ${account}; the volume goes without`);
-    return new Map();
+    if (token === undefined)
+      throw new MissingSourceError(`failed to fetch token: serviceaccounts "${account}" not found`);
+    return new Map([[path, { data: Buffer.from(token), ...secretAccess(pod) }]]);
   }
   if (source.clusterTrustBundle) {
     const { path } = source.clusterTrustBundle;
