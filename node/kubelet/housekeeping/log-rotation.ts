@@ -79,8 +79,11 @@ export class LogRotation {
     const { cri, settings } = this.#options;
     const { status } = await cri.call('ContainerStatus', { containerId });
     const { logPath } = status;
-    const size = logPath === '' ? 0 : ((await stat(logPath).catch(() => undefined))?.size ?? 0);
-    if (size <= settings.containerLogMaxSize) return;
+    if (logPath === '') return;
+    const file = await stat(logPath).catch(() => undefined);
+    // the runtime would keep writing into a deleted or moved file, which nobody reads or rotates
+    if (file === undefined) await cri.call('ReopenContainerLog', { containerId });
+    if (file === undefined || file.size <= settings.containerLogMaxSize) return;
     await this.#makeRoom(logPath);
     await this.#startNewFile(containerId, logPath);
   }
