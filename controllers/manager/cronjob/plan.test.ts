@@ -44,6 +44,15 @@ void t.test('planStart starts a Job for the last due time, unless its deadline h
       'TooManyMissedTimes',
     ],
     ['@every counts from the last start', cronJob({ schedule: '@every 7m' }), '10:28:00', 270],
+    [
+      'within the deadline of an irregular schedule',
+      cronJob(
+        { schedule: '0 1,2,8 * * *', startingDeadlineSeconds: 14_400 },
+        { lastScheduleTime: '2026-01-01T08:00:00Z' },
+      ),
+      '08:00:00',
+      52_170,
+    ],
     ['suspended', cronJob({ schedule: '* * * * *', suspend: true }), undefined, undefined],
     [
       'Forbid',

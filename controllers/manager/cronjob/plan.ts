@@ -115,7 +115,10 @@ export function planStart(cronJob: CronJob, status: CronJobStatus, nowMs: number
     const message = `invalid schedule: ${text} : time difference between two schedules is less than 1 second`;
     return { notes: [warning('InvalidSchedule', message)] };
   }
-  const { dueMs, count } = lastDue(schedule, fromMs, nowMs, zone);
+  const { dueMs: foundMs, count } = lastDue(schedule, fromMs, nowMs, zone);
+  // `lastDue` may skip over the last time of an irregular schedule. Kubernetes searches from the deadline on
+  const deadlineMs = Math.max(fromMs, nowMs - startingDeadlineSeconds * 1000);
+  const dueMs = foundMs ?? (count > 0 ? lastDue(schedule, deadlineMs, nowMs, zone).dueMs : undefined);
   const nextMs = nextTimeMs(schedule, dueMs ?? (count > 0 ? nowMs : fromMs), zone);
   const waitMs = nextMs === undefined ? undefined : nextMs + clockSkewMs - nowMs;
   if (dueMs === undefined || dueMs + startingDeadlineSeconds * 1000 < nowMs) return { notes: [], waitMs };
