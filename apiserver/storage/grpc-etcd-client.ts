@@ -79,9 +79,10 @@ const wentBack = (revision: number): string =>
   'Restart all API servers, controllers and nodes, because they remember the lost objects';
 
 /** Completes a URL, because `--etcd-servers` may omit `http://` and the port. */
-function memberUrl(text: string): string {
+export function memberUrl(text: string): string {
   const url = new URL(text.includes('://') ? text : `http://${text}`);
-  if (url.port === '') url.port = etcdPort;
+  // `url.port` is also empty for the scheme's default port, such as 443
+  if (url.port === '' && !/:\d+\/?$/.test(text)) url.port = etcdPort;
   return url.origin;
 }
 
