@@ -73,10 +73,10 @@ function overlapErrors(names: readonly string[], at: string): FieldError[] {
   return errors;
 }
 
-/** Decodes base64 like Go, with padding and no other characters. */
+/** Decodes base64 like Go, with padding and no other characters except line ends. */
 function secretBytes(text: string): Uint8Array | undefined {
   const bytes = Buffer.from(text, 'base64');
-  return bytes.toString('base64') === text ? bytes : undefined;
+  return bytes.toString('base64') === text.replace(/[\r\n]/g, '') ? bytes : undefined;
 }
 
 function keyErrors(key: unknown, at: string, sizes: readonly number[]): FieldError[] {

@@ -25,6 +25,7 @@ void t.test('values are encrypted and decrypted', (t) => {
     ['aesgcm', key(16, 1)],
     ['aesgcm', key(32, 1)],
     ['aescbc', key(24, 1)],
+    ['aescbc', `${key(32, 1)}\r\n`],
     ['secretbox', key(32, 1)],
   ] as const) {
     const read = readEncryptionConfiguration(configuration([['secrets'], { [kind]: keys(['k1', secret]) }, identity]));
