@@ -15,6 +15,8 @@ void t.test('proxySettings reads flags', (t) => {
   const read = settings({ kubeconfig: 'k', 'hostname-override': 'Node-1', 'cluster-cidr': ['10.0.0.0/8', 'fd00::/8'] });
   t.hasStrict(read, { kubeconfig: 'k', nodeName: 'node-1', podCidrs: ['10.0.0.0/8', 'fd00::/8'] });
   t.equal(read.healthAddress, '0.0.0.0:10256');
+  const bare = settings({ kubeconfig: 'k', 'healthz-bind-address': '::1', 'metrics-bind-address': '0.0.0.0' });
+  t.hasStrict(bare, { healthAddress: '[::1]:10256', metricsAddress: '0.0.0.0:10249' });
   t.throws(() => settings({}), /--kubeconfig or --config is required/);
   t.throws(
     () => settings({ kubeconfig: 'k', 'proxy-mode': 'ipvs' }),

@@ -1,12 +1,20 @@
 import { readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { readYamlFile } from '../../api/codec/yaml.ts';
 import { parseCidr } from '../../api/meta/ip.ts';
 import { isObject } from '../../api/meta/clone.ts';
+import { hostPort } from '../../base/net/host-port.ts';
 import { yamlText } from '../../base/text/yaml-text.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { ProxyMode } from '../../node/proxy/choose-backend.ts';
 import type { FlagValues } from '../flags/flags.ts';
+
+const healthPort = 10_256;
+const metricsPort = 10_249;
+
+/** Adds the default port to a bare IP address, as kube-proxy does. */
+const withPort = (address: string, port: number): string => (isIP(address) === 0 ? address : hostPort(address, port));
 
 export interface ProxySettings {
   readonly kubeconfig: string;
@@ -86,8 +94,8 @@ function fromFile(path: string, nodeName: string): ProxySettings {
     nodePortAddresses: checkRanges(`${path}: nodePortAddresses`, addresses),
     mode,
     masqueradesAll: isObject(ofMode) && ofMode['masqueradeAll'] === true,
-    healthAddress: textOf(config['healthzBindAddress']) || '0.0.0.0:10256',
-    metricsAddress: textOf(config['metricsBindAddress']) || '127.0.0.1:10249',
+    healthAddress: withPort(textOf(config['healthzBindAddress']) || '0.0.0.0', healthPort),
+    metricsAddress: withPort(textOf(config['metricsBindAddress']) || '127.0.0.1', metricsPort),
     ignored: Object.keys(config).filter((field) => !used.has(field) && !isEmpty(config[field])),
   };
 }
@@ -110,8 +118,8 @@ export function proxySettings(values: FlagValues): ProxySettings {
     nodePortAddresses: checkRanges('--nodeport-addresses', values.list('nodeport-addresses')),
     mode: modeOf('--proxy-mode', values.text('proxy-mode')),
     masqueradesAll: values.boolean('masquerade-all'),
-    healthAddress: values.text('healthz-bind-address'),
-    metricsAddress: values.text('metrics-bind-address'),
+    healthAddress: withPort(values.text('healthz-bind-address'), healthPort),
+    metricsAddress: withPort(values.text('metrics-bind-address'), metricsPort),
     ignored: [],
   };
 }

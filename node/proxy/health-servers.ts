@@ -59,7 +59,8 @@ export class HealthServers {
     }
     for (const [port, health] of wanted) {
       const open = this.#open.get(port);
-      if (open === undefined) this.#open.set(port, listen(port, health, this.#log));
+      // a port that was in use gets another try
+      if (open?.server.listening !== true) this.#open.set(port, listen(port, health, this.#log));
       else open.health = health;
     }
   }
@@ -86,7 +87,8 @@ export async function serveHealth(address: string, started: Promise<void>): Prom
 
 /** Listens on an address such as `0.0.0.0:10256`. Returns a function that closes the port. */
 export async function listenAt(server: Server, address: string): Promise<() => void> {
-  const [, host = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
+  const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
+  if (port === undefined) throw new Error(`cannot listen on ${address}: it has no port`);
   await new Promise<void>((resolve, reject) => {
     server.once('error', (error) => reject(new Error(`cannot listen on ${address}: ${error.message}`)));
     server.listen({ host, port: Number(port) }, resolve);
