@@ -15,6 +15,18 @@ const cases: [name: string, argv: string[], exit: { code: number; afterMs: numbe
   ['and', ['sh', '-ec', 'false && sleep 10'], { code: 1, afterMs: 0 }],
   ['or', ['sh', '-c', 'false || echo no'], { code: 0, afterMs: 0 }, ['no']],
   ['redirection', ['sh', '-c', 'echo hi > /tmp/x && exit 4'], { code: 4, afterMs: 0 }],
+  [
+    'a keyword in a message',
+    ['sh', '-c', 'echo "waiting for db"; exit 1'],
+    { code: 1, afterMs: 0 },
+    ['waiting for db'],
+  ],
+  [
+    'redirections that keep the output',
+    ['sh', '-c', 'echo a >&2; echo b 2>>/x; echo c >/dev/stderr; echo d >>/x 2>&1'],
+    { code: 0, afterMs: 0 },
+    ['a', 'b', 'c'],
+  ],
   ['a loop', ['sh', '-c', 'while true; do sleep 1; done'], undefined],
   ['exec of a server', ['sh', '-c', 'touch x; exec httpd -f'], undefined],
   ['a pipe is not understood', ['sh', '-c', 'yes | head'], undefined],

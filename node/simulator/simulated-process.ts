@@ -126,7 +126,9 @@ const isEndless = (script: string): boolean =>
 
 /** Reads `a; b && c || d`. A script with loops, functions or substitutions counts as one unknown program. */
 function runScript(script: string, walk: Walk): void {
-  if (/\b(while|until|for|if|case|function)\b|[|`&]\s*$|\$\(|[^|]\|[^|]|[^&>]&[^&>1-9]/.test(script)) {
+  // a keyword counts only at the start of a command, which includes the script of an inner `sh -c`
+  const hasKeyword = /(^|[;&|({\n]|c ["'])[ \t]*(while|until|for|if|case|function)\b/.test(script);
+  if (hasKeyword || /[|`&]\s*$|\$\(|[^|]\|[^|]|[^&>]&[^&>1-9]/.test(script)) {
     if (isEndless(script)) walk.forever = true;
     else runUnknown(walk);
     return;
@@ -140,7 +142,7 @@ function runScript(script: string, walk: Walk): void {
     if (skip || words.length === 0 || words[0]?.startsWith('#')) continue;
     const printed = walk.lines.length;
     runCommand(words, walk);
-    if (parts[i]?.includes('>')) walk.lines.length = printed; // the output went to a file
+    if (/(?<![2>])>(?!&[12]|\s*\/dev\/std)/.test(parts[i] ?? '')) walk.lines.length = printed; // the output went to a file
   }
 }
 
