@@ -10,6 +10,8 @@ import { planUplink, routesOutward, uplinkMissing } from './uplink-program.ts';
 
 const checkMs = 2000;
 const failuresMax = 3;
+/** A program that has run for this long works on this machine, so its exit does not count toward `failuresMax`. */
+const provenMs = 60_000;
 
 /** A wrapper that kills the program when stdin closes, which happens no matter how the balancer exits. */
 const untilInputEnds = `exec 3<&0
@@ -74,6 +76,7 @@ export class Uplink {
   #start(words: readonly string[], pid: number): void {
     const child = spawn('sh', ['-c', untilInputEnds, 'sh', ...words], { stdio: ['pipe', 'ignore', 'pipe'] });
     this.#child = child;
+    const startedMs = systemClock.monotonicMs();
     let stderrTail = '';
     child.stderr.on('data', (chunk: Buffer) => (stderrTail = (stderrTail + chunk.toString()).slice(-1000)));
     child.stdin.on('error', () => {});
@@ -81,11 +84,10 @@ export class Uplink {
     child.once('close', (code) => {
       if (this.#child !== child) return;
       this.#child = undefined;
-      // if the namespaces have ended, this is not a failure. Otherwise count one, and the next check restarts the
-      // program
+      // if the namespaces have ended, this is not a failure. Otherwise the next check restarts the program
       if (this.#pid !== pid || namespacesOf(this.#layout).initOf('outer').pid !== pid) return;
       this.#pid = undefined;
-      this.#failures++;
+      if (systemClock.monotonicMs() - startedMs < provenMs) this.#failures++;
       const last = stderrTail.trim().split('\n').at(-1) ?? '';
       this.#log.warn({ code }, `${words[0]} ended, so pods cannot send UDP or ICMP outside the cluster: ${last}`);
     });
