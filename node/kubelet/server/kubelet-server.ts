@@ -58,6 +58,8 @@ export class KubeletServer {
   readonly #authentication: Authentication;
   readonly #reviews: AccessReviews;
   readonly #server: Server;
+  /** the connections of exec, attach and port-forward, which `closeAllConnections` leaves open */
+  readonly #upgraded = new Set<Socket>();
   #port = 0;
   #stopRenewalChecks = (): void => {};
 
@@ -81,6 +83,7 @@ export class KubeletServer {
     );
     setTrustingContext(this.#server, { cert, key, ...(clientCa !== undefined && { ca: clientCa }) });
     this.#server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
+      this.#upgraded.add(socket.once('close', () => this.#upgraded.delete(socket)));
       void this.#answer(request, responseOn(request, socket), { socket, head });
     });
     this.#server.on('secureConnection', parseFromStream);
@@ -130,6 +133,7 @@ export class KubeletServer {
     this.#stopRenewalChecks();
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.#server.closeAllConnections();
+    for (const socket of this.#upgraded) socket.destroy();
     await closed;
   }
 
