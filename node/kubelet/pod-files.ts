@@ -80,6 +80,7 @@ export class PodFiles {
     if (mountsHosts || podIps.length === 0) return mounts;
     const hosts = join(this.podDir(uid), 'etc-hosts');
     await writeFile(hosts, await hostsFile(pod, podIps, this.#clusterDomain));
+    await chmod(hosts, 0o644); // every user of the container must read it, whatever our umask is
     return [...mounts, { containerPath: '/etc/hosts', hostPath: hosts }];
   }
 
