@@ -3,6 +3,7 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { countText } from '../../model/count-text.ts';
 import { plainText } from '../../../diagnosis/model/log-colors.ts';
 import type { LogLine } from '../../model/log-lines.ts';
+import { clockText } from '../clock-text.ts';
 import { subscribe } from '../live.ts';
 import { LogText } from '../parts/log-text.tsx';
 
@@ -28,8 +29,6 @@ function useLog(kind: string, namespace: string, name: string, previous: boolean
   }, [kind, namespace, name, previous]);
   return { lines, state };
 }
-
-const timeText = (at: string): string => at.slice(11, 19);
 
 /** The merged logs of a pod, or of all pods of a workload. New pods are added as they appear. */
 export function LogsView({ kind, namespace, name }: { kind: string; namespace: string; name: string }) {
@@ -82,7 +81,7 @@ export function LogsView({ kind, namespace, name }: { kind: string; namespace: s
       >
         {shown.map((line) => (
           <div key={`${line.pod}${line.container}${line.at}`}>
-            <time dateTime={line.at}>{timeText(line.at)}</time>
+            <time dateTime={line.at}>{clockText(line.at)}</time>
             {pods.size > 1 && (
               <b style={{ '--hue': hueOf(line.pod) }} title={line.pod}>
                 {shortName(line.pod)}
