@@ -76,10 +76,10 @@ class LogReader {
   /** Reads a container's log until its pod is deleted. */
   async #read(id: string, podUid: string, source: Source): Promise<void> {
     const { previous } = this.#request;
-    let since = '';
+    const cursor = { at: '' };
     while (!this.#signal.aborted && this.#pods.has(podUid)) {
       try {
-        since = await this.#follow(source, since);
+        await this.#follow(source, cursor);
         this.#failures.delete(source.pod);
       } catch (error) {
         if (this.#signal.aborted) return;
@@ -93,8 +93,9 @@ class LogReader {
     this.#failures.delete(source.pod);
   }
 
-  /** Reads a container's log until the stream ends. Resolves with the last line's time, for the next call's `since`. */
-  async #follow(source: Source, since: string): Promise<string> {
+  /** Reads a container's log until the stream ends or breaks. `cursor` keeps the last line's time for the next call. */
+  async #follow(source: Source, cursor: { at: string }): Promise<void> {
+    const since = cursor.at;
     const { namespace, previous } = this.#request;
     const query = new URLSearchParams({
       container: source.container,
@@ -106,7 +107,6 @@ class LogReader {
     const bytes = await this.#api.transport.stream({ method: 'GET', path, accept: '*/*', signals: [this.#signal] });
     const decoder = new TextDecoder();
     let rest = '';
-    let last = since;
     for await (const chunk of bytes) {
       const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
       rest = (lines.pop() ?? '').slice(0, lineCharactersMax);
@@ -115,13 +115,12 @@ class LogReader {
         const at = line.slice(0, space);
         // `sinceTime` has a resolution of one second, so some lines arrive twice
         if (at <= since) continue;
-        last = at;
+        cursor.at = at;
         this.#waiting.push({ ...source, at, text: line.slice(space + 1, space + lineCharactersMax) });
       }
       this.#bell.ring();
       while (this.#waiting.length > waitingLinesMax && !this.#signal.aborted) await sleep(quietMs);
     }
-    return last;
   }
 }
 

@@ -4,7 +4,7 @@ import { countText } from '../../model/count-text.ts';
 import { plainText } from '../../../diagnosis/model/log-colors.ts';
 import type { LogLine } from '../../model/log-lines.ts';
 import { clockText } from '../clock-text.ts';
-import { subscribe } from '../live.ts';
+import { subscribe, welcome } from '../live.ts';
 import { LogText } from '../parts/log-text.tsx';
 
 /** The number of lines that the page keeps; it drops older ones. */
@@ -19,6 +19,7 @@ const hueOf = (pod: string): number =>
 function useLog(kind: string, namespace: string, name: string, previous: boolean) {
   const lines = useSignal<readonly LogLine[]>([]);
   const state = useSignal({ sources: 0, failures: [] as readonly string[] });
+  // each connection has its own `welcome`. Start again with it, because the proxy sends the last lines again
   useEffect(() => {
     lines.value = [];
     const subscription = subscribe('logs', { kind, namespace, name, container: '', previous }, (batch) => {
@@ -26,7 +27,7 @@ function useLog(kind: string, namespace: string, name: string, previous: boolean
       if (batch.lines.length > 0) lines.value = [...lines.value, ...batch.lines].slice(-linesMax);
     });
     return () => subscription.end();
-  }, [kind, namespace, name, previous]);
+  }, [kind, namespace, name, previous, welcome.value]);
   return { lines, state };
 }
 
