@@ -6,7 +6,7 @@ const objectsMax = 5000;
 const messageMax = 2000;
 
 interface ApiEvent extends AnyObject {
-  readonly involvedObject?: { readonly uid?: string };
+  readonly involvedObject?: { readonly uid?: string; readonly fieldPath?: string };
   readonly reason?: string;
   readonly message?: string;
   readonly type?: string;
@@ -31,6 +31,7 @@ export class EventNotes {
     const uid = involvedObject?.uid ?? '';
     const notes = this.#byObject.get(uid) ?? new Map<string, EventNote>();
     const id = metadata?.uid ?? '';
+    const container = /\{(.+)\}$/.exec(involvedObject?.fieldPath ?? '')?.[1];
     // move the object to the end, because the map is in the order of the newest events
     this.#byObject.delete(uid);
     this.#byObject.set(uid, notes);
@@ -42,6 +43,7 @@ export class EventNotes {
       count: series?.count ?? count,
       lastAt: series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata?.creationTimestamp ?? '',
       source: source?.component || reportingComponent,
+      container,
     });
     this.#versions.set(notes, ++this.#lastVersion);
     if (notes.size > notesMaxEach) notes.delete(notes.keys().next().value ?? '');

@@ -81,10 +81,11 @@ export class RecordView implements ClusterView {
     return recorded === undefined ? unknown : this.#record.rootOf(recorded).link;
   }
 
-  events(object: WithMetadata): EventNote[] {
+  events(object: WithMetadata, container?: string): EventNote[] {
     const uid = uidOf(object);
     this.read.add(uid);
-    return this.#record.events.about(uid, this.#atMs);
+    const notes = this.#record.events.about(uid, this.#atMs);
+    return container === undefined ? notes : notes.filter((note) => (note.container ?? container) === container);
   }
 
   #ofKind(kind: string, namespace: string): Recorded[] {

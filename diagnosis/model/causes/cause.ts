@@ -85,6 +85,8 @@ export interface EventNote {
   readonly count: number;
   readonly lastAt: string;
   readonly source: string;
+  /** set if the event is about one container of a pod */
+  readonly container?: string;
 }
 
 export const lastEvent = (events: readonly EventNote[], ...reasons: readonly string[]): EventNote | undefined =>

@@ -28,8 +28,8 @@ export interface ClusterView {
   pods(namespace: string, selector: LabelMatcher): readonly Pod[];
   /** Returns the top owner of an object, or the object itself. */
   rootOf(object: WithMetadata): ObjectLink;
-  /** the oldest first */
-  events(object: WithMetadata): readonly EventNote[];
+  /** Returns the events, the oldest first. `container` omits those about the pod's other containers. */
+  events(object: WithMetadata, container?: string): readonly EventNote[];
 }
 
 export const namespaceOf = ({ metadata }: WithMetadata): string => metadata?.namespace ?? '';

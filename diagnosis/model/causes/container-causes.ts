@@ -158,7 +158,7 @@ function lastExitCause(own: PodContainer): Cause {
   const { pod, container, path, status, cluster } = own;
   const { exitCode = 0, reason = '', message = '' } = status.state?.terminated ?? status.lastState?.terminated ?? {};
   const { name } = container;
-  const events = cluster.events(pod);
+  const events = cluster.events(pod, container.name);
   const log = { container: name, previous: status.state?.terminated === undefined };
   const restarts = status.restartCount > 0 ? ` It was restarted ${counted(status.restartCount, 'time')}.` : '';
   const subject = `The ${path.includes('init') ? 'init ' : ''}container "${name}"`;
@@ -212,7 +212,7 @@ function runningCause(own: PodContainer): Cause | undefined {
   const level = runsMs < startMsMax ? 'wait' : 'bad';
   const log = { container: container.name, previous: false };
   const last = status.lastState?.terminated;
-  const events = cluster.events(pod);
+  const events = cluster.events(pod, container.name);
   if (last !== undefined && last.reason !== 'Unknown') {
     const livedMs = msBetween(last.startedAt, last.finishedAt);
     // the container was probably stopped with its node if it ran for 10 s or more, exited with 0 or 143 (SIGTERM), and
@@ -254,7 +254,7 @@ export function containerCause(own: PodContainer): Cause | undefined {
   if (reason === 'PostStartHookError') return hookCause(own, message);
   if (reason.endsWith('Error')) return startCause(own, message || reason);
   if (terminated === undefined) {
-    const started = container.lifecycle?.postStart && lastEvent(cluster.events(pod), 'Started');
+    const started = container.lifecycle?.postStart && lastEvent(cluster.events(pod, container.name), 'Started');
     return started && msSince(started.lastAt, cluster) > 10_000 ? hookCause(own, 'The hook has not ended.') : undefined;
   }
   const mayEnd = path.includes('init')

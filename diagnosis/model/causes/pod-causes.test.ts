@@ -244,3 +244,37 @@ void t.test('podCause finds why a pod does not work', async (t) => {
     if (each.field !== undefined) t.equal(cause?.field, each.field, `${each.name}: the field`);
   }
 });
+
+void t.test('the events of another container do not change the cause of a container', async (t) => {
+  const container = { readinessProbe: {}, livenessProbe: {}, lifecycle: { postStart: {} } };
+  const eventsOf = (name: string, messages: readonly (readonly [string, string])[]): AnyObject[] =>
+    messages.map(([reason, message]) => {
+      const involvedObject = { uid: 'Pod/web-1', fieldPath: `spec.containers{${name}}` };
+      return objectOf('v1/Event', message, { involvedObject, reason, message, lastTimestamp: ago(30) });
+    });
+  const probeEvents = (name: string): AnyObject[] =>
+    eventsOf(name, [
+      ['Unhealthy', `Readiness probe failed: ${name} is busy`],
+      ['Unhealthy', `Liveness probe failed: ${name} hangs`],
+      ['Killing', `Container ${name} failed liveness probe`],
+    ]);
+  const hookEvents = eventsOf('sidecar', [
+    ['Started', 'Container started'],
+    ['FailedPostStartHook', 'PostStartHook failed'],
+  ]);
+  const stopped = { terminated: { exitCode: 143, startedAt: ago(40), finishedAt: ago(10) } };
+  const states = {
+    crashing: { ...crashing, last: ended(1) },
+    unready: { state: { running: { startedAt: longAgo } } },
+    restarted: { state: { running: { startedAt: ago(5) } }, last: stopped, restarts: 1 },
+    starting: { state: waiting('ContainerCreating') },
+  };
+  for (const [name, state] of Object.entries(states)) {
+    const pod = objectOf('v1/Pod', 'web-1', { ...podWith({ name, what: undefined, container, ...state }) });
+    for (const own of [[], probeEvents('app')]) {
+      const alone = await problemsIn([pod, ...own]);
+      t.strictSame(await problemsIn([pod, ...own, ...probeEvents('sidecar'), ...hookEvents]), alone, name);
+      if (name === 'unready' && own.length > 0) t.match(JSON.stringify(alone), /app is busy/);
+    }
+  }
+});

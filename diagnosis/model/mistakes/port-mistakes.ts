@@ -10,7 +10,7 @@ export function portMistakes({ pod, container, path, lines, cluster }: Suspect):
     const [, host = '', port] = announcement.exec(line) ?? [];
     return port === undefined || /^\d+$/.test(host) ? [] : { host, port: Number(port) };
   });
-  const failure = cluster.events(pod).findLast(({ reason }) => reason === 'Unhealthy')?.message ?? '';
+  const failure = cluster.events(pod, container.name).findLast(({ reason }) => reason === 'Unhealthy')?.message ?? '';
   const kind = (['startup', 'liveness', 'readiness'] as const).find((each) => failure.toLowerCase().startsWith(each));
   const { httpGet, tcpSocket, grpc } = (kind && container[`${kind}Probe`]) ?? {};
   const asked = (httpGet ?? tcpSocket ?? grpc)?.port;
