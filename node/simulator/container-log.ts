@@ -1,4 +1,4 @@
-import { appendFile, mkdir } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { SimulatedProcess } from './simulated-process.ts';
 
@@ -25,8 +25,8 @@ export function loggedLines(
   return [{ atMs: 0, text: `${simulationNotice}: ${program}` }];
 }
 
-/** Appends to a log, and creates the file and its folder if necessary. */
-export async function appendLog(path: string, lines: string): Promise<void> {
+/** Appends to a log (`a`) or replaces it (`w`). Creates the file and its folder if necessary. */
+export async function writeLog(path: string, lines: string, flag: 'a' | 'w'): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
-  await appendFile(path, lines, { mode: 0o640 });
+  await writeFile(path, lines, { flag, mode: 0o640 });
 }

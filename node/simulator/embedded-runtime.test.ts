@@ -43,3 +43,25 @@ void t.test('a container prints its last line, however the clock ticks around it
     t.match(readFileSync(join(folder, `${sleepMs}.log`), 'utf8'), /last\n$/, `after ${sleepMs} ms`);
   }
 });
+
+void t.test('a resumed container has each log line once, even if its old log still exists', async (t) => {
+  const metadata = { name: 'p', uid: 'p', namespace: 'default', attempt: 0 };
+  const common = { metadata, labels: {}, annotations: {} };
+  const folder = t.testdir();
+  for (const [name, end] of Object.entries({ running: undefined, exited: { atMs: 2000, exitCode: 0 } })) {
+    const command = ['sh', '-c', 'echo hello; sleep 3600'];
+    const config = { ...common, image: { image: 'busybox' }, command, logPath: `${name}.log` };
+    for (const run of [1, 2]) {
+      const statePath = join(folder, `${name}-${run}.json`);
+      const runtime = await EmbeddedRuntime.open({ statePath, clock: systemClock, log: silentLog });
+      runtime.resume({
+        config: { ...common, hostname: 'p', logDirectory: folder },
+        runtimeHandler: '',
+        ips: [],
+        containers: [{ id: name, config, startedAtMs: 1000, end }],
+      });
+      await runtime.close();
+    }
+    t.match(readFileSync(join(folder, config.logPath), 'utf8'), /^\S+ stdout F hello\n$/, name);
+  }
+});

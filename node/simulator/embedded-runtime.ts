@@ -7,7 +7,7 @@ import { simulationOf } from '../../api/pods/simulation.ts';
 import { addressesOf } from '../cri/messages.ts';
 import { containerEventType, containerState, namespaceMode, sandboxState } from '../cri/types.ts';
 import type { ContainerConfig, PodSandboxConfig } from '../cri/types.ts';
-import { appendLog, criLogLine, loggedLines } from './container-log.ts';
+import { criLogLine, loggedLines, writeLog } from './container-log.ts';
 import { ContainerTimes } from './container-times.ts';
 import { foundByPrefix } from './found-by-prefix.ts';
 import { keptConfig, newId, recordsOf } from './earlier-pod.ts';
@@ -167,9 +167,10 @@ export class EmbeddedRuntime {
     for (const container of containers) {
       this.containers.set(container.id, container);
       const { exit, lines } = this.#process(container);
-      // the log of an exited container was lost with its record, so write it again
-      if (container.state === containerState.exited) this.#print(container, lines);
-      else if (exit) container.ending = { atMs: this.nowMs + exit.afterMs, code: exit.code };
+      const hasExited = container.state === containerState.exited;
+      // the container prints all its lines again, so replace its old log if that still exists
+      this.#print(container, hasExited ? lines : [], 'w');
+      if (exit && !hasExited) container.ending = { atMs: this.nowMs + exit.afterMs, code: exit.code };
       this.#schedule(container);
     }
     this.#file.changed();
@@ -359,7 +360,7 @@ export class EmbeddedRuntime {
     this.#exitWaiters.delete(container.id);
   }
 
-  #print(container: ContainerRecord, lines: readonly { atMs: number; text: string }[]): void {
+  #print(container: ContainerRecord, lines: SimulatedProcess['lines'], flag: 'a' | 'w' = 'a'): void {
     const folder = this.sandboxes.get(container.sandboxId)?.config.logDirectory;
     if (!folder || !container.config.logPath) return;
     const text = lines
@@ -367,7 +368,7 @@ export class EmbeddedRuntime {
       .join('');
     const path = join(folder, container.config.logPath);
     this.#logging = this.#logging.then(() =>
-      appendLog(path, text).catch((error: unknown) =>
+      writeLog(path, text, flag).catch((error: unknown) =>
         this.#log.warn({ err: error, path }, 'cannot write a container log'),
       ),
     );
