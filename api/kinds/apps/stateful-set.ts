@@ -1,9 +1,10 @@
 import { age, containerCells, nameOf } from '../../columns/cell-text.ts';
+import { specEqual } from '../../meta/deep-equal.ts';
 import { invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { fieldPaths, metadataLabels } from '../../meta/fields.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
 import { nameIsDnsLabel } from '../../meta/names.ts';
-import { validateImmutable, validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
+import { fieldImmutable, validateImmutable, validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
 import { templateSpecOf } from '../../pods/template-spec.ts';
 import type { StatefulSet, StatefulSetSpec } from '../../types/apps-v1.ts';
 import type { PodTemplateSpec, Volume } from '../../types/core-v1.ts';
@@ -112,7 +113,11 @@ const validateStatefulSet = (set: StatefulSet): FieldError[] => [
   ...validateSpec(specOf(set), true),
 ];
 
-const fixed = ['volumeClaimTemplates', 'serviceName', 'podManagementPolicy'] as const;
+const fixed = ['serviceName', 'podManagementPolicy'] as const;
+
+/** Returns the claim templates without `kind` and `apiVersion`, which protobuf does not store. */
+const claimsOf = ({ volumeClaimTemplates = [] }: StatefulSetSpec): object[] =>
+  volumeClaimTemplates.map(({ metadata, spec, status }) => ({ metadata, spec, status }));
 
 function validateStatefulSetUpdate(set: StatefulSet, oldSet: StatefulSet): FieldError[] {
   const spec = specOf(set);
@@ -120,6 +125,9 @@ function validateStatefulSetUpdate(set: StatefulSet, oldSet: StatefulSet): Field
   return [
     ...validateSpec(spec, false),
     ...validateImmutable(spec.selector, old.selector, 'spec.selector'),
+    ...(specEqual(claimsOf(spec), claimsOf(old))
+      ? []
+      : [invalid('spec.volumeClaimTemplates', spec.volumeClaimTemplates ?? '', fieldImmutable)]),
     ...fixed.flatMap((key) => validateImmutable(spec[key], old[key], `spec.${key}`)),
   ];
 }

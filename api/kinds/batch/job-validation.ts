@@ -1,5 +1,5 @@
 import { clone } from '../../meta/clone.ts';
-import { semanticEqual } from '../../meta/deep-equal.ts';
+import { specEqual } from '../../meta/deep-equal.ts';
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { matcherOfSelector, validateLabelSelector } from '../../meta/labels.ts';
 import { isDns1123Label, nameIsDnsSubdomain } from '../../meta/names.ts';
@@ -99,7 +99,7 @@ function validateTemplateUpdate(job: Job, old: Job): FieldError[] {
   const now = specOf(job).template ?? {};
   const before = specOf(old).template ?? {};
   if (!isTemplateMutable(old)) {
-    return semanticEqual(now, before) ? [] : [invalid('spec.template', now, fieldImmutable)];
+    return specEqual(now, before) ? [] : [invalid('spec.template', now, fieldImmutable)];
   }
   const same = withPlacementOf(before, now);
   for (const key of ['containers', 'initContainers'] as const) {
@@ -110,7 +110,7 @@ function validateTemplateUpdate(job: Job, old: Job): FieldError[] {
       if (container.name === list[i]?.name) container.resources = list[i]?.resources;
     }
   }
-  return semanticEqual(now.spec, same.spec) ? [] : [invalid('spec.template.spec', now.spec, fieldImmutable)];
+  return specEqual(now.spec, same.spec) ? [] : [invalid('spec.template.spec', now.spec, fieldImmutable)];
 }
 
 function validateCompletionsUpdate(spec: JobSpec, old: JobSpec): FieldError[] {

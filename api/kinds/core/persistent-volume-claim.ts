@@ -1,7 +1,7 @@
 import { accessModesText, age, nameOf, unset } from '../../columns/cell-text.ts';
 import { oldClassAnnotation, phaseOf } from '../../columns/volume-text.ts';
 import { clone } from '../../meta/clone.ts';
-import { semanticEqual } from '../../meta/deep-equal.ts';
+import { specEqual } from '../../meta/deep-equal.ts';
 import { forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { isQualifiedName, nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
@@ -78,7 +78,7 @@ function validateClaimUpdate(claim: PersistentVolumeClaim, old: PersistentVolume
   if (annotation(claim) !== annotation(old) && !(moved && annotation(claim) === '')) {
     errors.push(...validateImmutable(annotation(claim), annotation(old), `metadata.annotations[${classAnnotation}]`));
   }
-  if (!semanticEqual(now, before)) {
+  if (!specEqual(now, before)) {
     const why =
       'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims';
     errors.push(forbidden('spec', why));

@@ -1,5 +1,5 @@
 import { clone } from '../../meta/clone.ts';
-import { semanticEqual } from '../../meta/deep-equal.ts';
+import { specEqual } from '../../meta/deep-equal.ts';
 import { forbidden, invalid, type FieldError } from '../../meta/field-error.ts';
 import { ipFamily, validateIp } from '../../meta/ip.ts';
 import { isInRange, nameIsDnsSubdomain } from '../../meta/names.ts';
@@ -90,7 +90,7 @@ function validateDeadline(spec: PodSpec, old: PodSpec): FieldError[] {
 function validateAddedTolerations(spec: PodSpec, old: PodSpec): FieldError[] {
   const at = 'spec.tolerations';
   const kept = (old.tolerations ?? []).every((before) =>
-    spec.tolerations?.some((now) => semanticEqual({ ...before, tolerationSeconds: now.tolerationSeconds }, now)),
+    spec.tolerations?.some((now) => specEqual({ ...before, tolerationSeconds: now.tolerationSeconds }, now)),
   );
   return kept
     ? validateTolerations(spec.tolerations, at)
@@ -112,7 +112,7 @@ function onlyAdds(now: NodeSelectorTerm | undefined, before: NodeSelectorTerm): 
   if (lists.every((key) => !before[key]?.length)) return lists.every((key) => !now?.[key]?.length);
   return lists.every((key) => {
     const old = before[key] ?? [];
-    return old.length === 0 || semanticEqual((now?.[key] ?? []).slice(0, old.length), old);
+    return old.length === 0 || specEqual((now?.[key] ?? []).slice(0, old.length), old);
   });
 }
 
@@ -168,9 +168,7 @@ function firstDifference(a: unknown, b: unknown, path = 'spec'): string {
   if (a === null || b === null || typeof a !== 'object' || typeof b !== 'object') return path;
   const left = a as Record<string, unknown>;
   const right = b as Record<string, unknown>;
-  const key = [...new Set([...Object.keys(left), ...Object.keys(right)])].find(
-    (k) => !semanticEqual(left[k], right[k]),
-  );
+  const key = [...new Set([...Object.keys(left), ...Object.keys(right)])].find((k) => !specEqual(left[k], right[k]));
   if (key === undefined) return path;
   return firstDifference(left[key], right[key], Array.isArray(a) ? `${path}[${key}]` : `${path}.${key}`);
 }
@@ -194,7 +192,7 @@ export function validatePodUpdate(pod: Pod, oldPod: Pod): FieldError[] {
     ...(old.schedulingGates?.length ? validateNarrowing(spec, old) : []),
   );
   const same = withoutAllowedChanges(spec, old);
-  if (!semanticEqual(same, old)) {
+  if (!specEqual(same, old)) {
     const where = firstDifference(same, old);
     errors.push(forbidden('spec', `pod updates may not change fields other than ${updatable}\n${where} was changed`));
   }
@@ -213,7 +211,7 @@ export function validateEphemeralContainersUpdate(pod: Pod, oldPod: Pod): FieldE
     const same = now.get(before.name);
     if (same === undefined)
       errors.push(forbidden(at, `existing ephemeral containers "${before.name}" may not be removed\n`));
-    else if (!semanticEqual(same, before)) {
+    else if (!specEqual(same, before)) {
       errors.push(forbidden(at, `existing ephemeral containers "${before.name}" may not be changed\n`));
     }
   }
