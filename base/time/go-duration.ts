@@ -32,3 +32,16 @@ export function goDurationText(ms: number): string {
   const seconds = `${(whole % 60_000) / 1000}s`;
   return hours > 0 ? `${hours}h${minutes}m${seconds}` : minutes > 0 ? `${minutes}m${seconds}` : seconds;
 }
+
+/**
+ * Returns the milliseconds of a duration in Kuorum's own flags and keys; undefined if the text is invalid.
+ * It accepts Go's durations and leading days (`1d12h`), and ignores spaces and letter case.
+ */
+export function ownDurationMs(text: string): number | undefined {
+  if (text.length > durationCharactersMax) return undefined;
+  const plain = text.replaceAll(' ', '').toLowerCase();
+  const [, days, rest] = /^(\d+\.?\d*|\.\d+)d(.*)$/.exec(plain) ?? [];
+  if (days === undefined) return goDurationMs(plain);
+  const restMs = goDurationMs(`0s${rest}`);
+  return restMs === undefined ? undefined : Number(days) * 86_400_000 + restMs;
+}

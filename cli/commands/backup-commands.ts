@@ -5,7 +5,7 @@ import type { StoreAddress, StoreOptions } from '../backup/store-connection.ts';
 import { UserError } from '../../base/user-error.ts';
 import { dataDirOf, defaultRevisionBump, homePath } from '../../cluster/files.ts';
 import { dataDirText } from '../choice/data-dir.ts';
-import { readDuration } from '../flags/flags.ts';
+import { durationMsOf } from './describe-command.ts';
 
 const wholeNumber =
   (flag: string) =>
@@ -116,7 +116,7 @@ function registerBackup(program: Command): void {
     .addOption(
       new Option('--every <duration>', 'time between backups')
         .default(3_600_000, '1h')
-        .argParser((text) => readDuration('every', text)),
+        .argParser((text) => durationMsOf('--every', text)),
     )
     .option('--keep <n>', 'number of backups to keep', wholeNumber('--keep'), 24)
     .option('--once', 'save one backup now and exit; the exit code is 1 if it fails')

@@ -14,7 +14,7 @@ import type { BenchOptions } from '../../bench/run/run-bench.ts';
 import { storeAddress, urlOf } from '../backup/store-connection.ts';
 import type { StoreOptions } from '../backup/store-connection.ts';
 import { clusterOf } from '../choice/kube-access.ts';
-import { readDuration } from '../flags/flags.ts';
+import { durationMsOf } from './describe-command.ts';
 
 export interface BenchFlags extends StoreOptions {
   readonly replicas?: string;
@@ -97,7 +97,7 @@ export function benchOptionsOf(flags: BenchFlags): Omit<BenchOptions, 'signal' |
   const isExternal = hasCluster || flags.endpoints !== undefined;
   checkCombination(flags, isExternal);
   const sizes = isExternal ? [] : sizesOf(flags);
-  const durationMs = readDuration('duration', flags.duration);
+  const durationMs = durationMsOf('--duration', flags.duration);
   if (durationMs < durationMsMin || durationMs > durationMsMax) {
     throw new UserError(
       `--duration must be from ${durationMsMin}ms to ${durationMsMax / 1000}s, not "${flags.duration}"`,

@@ -3,7 +3,7 @@ import { dataDirOf } from '../../cluster/files.ts';
 import type { ClusterPlace } from '../../cluster/files.ts';
 import { withCluster } from '../choice/data-dir.ts';
 import type { ServiceOptions } from '../service/service-actions.ts';
-import { examples, wholeNumber } from './describe-command.ts';
+import { durationMsOf, examples, wholeNumber } from './describe-command.ts';
 import type { ScaleOptions } from './scale.ts';
 import type { UpgradeOptions } from './upgrade.ts';
 
@@ -13,9 +13,9 @@ function registerScale(program: Command): void {
     .option('--replicas <n>', 'number of control plane replicas: 1, 3, 5 or 7', wholeNumber('--replicas'))
     .option('--nodes <n>', 'number of worker nodes', wholeNumber('--nodes'))
     .option(
-      '--drain-timeout <seconds>',
-      'how long disruption budgets may hold up the removal of a node (default: 120)',
-      wholeNumber('--drain-timeout'),
+      '--drain-timeout <duration>',
+      'how long disruption budgets may hold up the removal of a node; a number means seconds (default: 2m)',
+      (text) => durationMsOf('--drain-timeout', /^\d+$/.test(text) ? `${text}s` : text),
     )
     .option('--dry-run', 'print the steps, and change nothing')
     .action(async (options: ScaleOptions & ClusterPlace) => {

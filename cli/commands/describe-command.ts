@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { ownDurationMs } from '../../base/time/go-duration.ts';
 import { UserError } from '../../base/user-error.ts';
 
 /** Parses the value of the flag `name`. */
@@ -6,6 +7,13 @@ export const wholeNumber = (name: string) => (value: string) => {
   if (!/^\d+$/.test(value)) throw new UserError(`${name} must be a whole number, not "${value}"`);
   return Number(value);
 };
+
+/** Returns the milliseconds in the value of the flag `name`. */
+export function durationMsOf(name: string, value: string): number {
+  const ms = ownDurationMs(value);
+  if (ms === undefined) throw new UserError(`${name} must be a duration such as 30s, 1h30m or 1d, not "${value}"`);
+  return ms;
+}
 
 /** Adds examples to a command's help, one on each line. */
 export const examples = (command: Command, lines: string): Command =>

@@ -1,5 +1,5 @@
 /** Flags of `kuorum chaos` and `kuorum shake`. */
-import { goDurationMs } from '../../base/time/go-duration.ts';
+import { ownDurationMs } from '../../base/time/go-duration.ts';
 import { UserError } from '../../base/user-error.ts';
 
 /** The exit code if the test could not run. 1 means violations or findings. */
@@ -18,7 +18,7 @@ function limitText(ms: number): string {
 }
 
 export function timeOf(flag: string, text: string, minMs: number, maxMs: number): number {
-  const ms = Math.round(goDurationMs(text) ?? NaN);
+  const ms = Math.round(ownDurationMs(text) ?? NaN);
   if (ms >= minMs && ms <= maxMs) return ms;
   return refuse(
     `${flag} must be a duration from ${limitText(minMs)} to ${limitText(maxMs)}, such as 30s, not "${text}"`,

@@ -1,5 +1,5 @@
 import { sleep, systemClock } from '../../base/clock.ts';
-import { goDurationMs } from '../../base/time/go-duration.ts';
+import { ownDurationMs } from '../../base/time/go-duration.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { print } from '../../base/print.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
@@ -58,7 +58,7 @@ const settleMs = 120_000;
 
 /** Prints only the command to standard output, so that `ssh b "$(kuorum invite)"` works. */
 export async function invite(dataDir: string, flags: InviteFlags): Promise<void> {
-  const lifeMs = goDurationMs(flags.ttl.toLowerCase()) ?? 0;
+  const lifeMs = ownDurationMs(flags.ttl) ?? 0;
   if (lifeMs < 1000 || lifeMs > lifeMsMax) {
     throw new UserError(`--ttl must be a duration from 1s to 168h, such as 10m, not "${flags.ttl}"`);
   }

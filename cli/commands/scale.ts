@@ -10,7 +10,7 @@ import { printProgress, printSteps, sizeText } from './plan-text.ts';
 export interface ScaleOptions {
   readonly replicas?: number;
   readonly nodes?: number;
-  /** in seconds */
+  /** in milliseconds */
   readonly drainTimeout?: number;
   readonly dryRun?: boolean;
 }
@@ -26,7 +26,7 @@ export async function scale(dataDir: string, { replicas, nodes, drainTimeout, dr
     const plan = await planFor(layout);
     const wasStopped = runningComponents(layout).length === 0;
     if (wasStopped) print('The cluster is stopped. It runs for the change, and then stops again');
-    const options = { progress: printProgress, say: print, drainTimeoutMs: drainTimeout && drainTimeout * 1000 };
+    const options = { progress: printProgress, say: print, drainTimeoutMs: drainTimeout };
     process.once('SIGINT', () => {
       print('Interrupted: the change may be incomplete. The same command completes it');
       process.kill(process.pid, 'SIGINT');

@@ -1,4 +1,4 @@
-import { goDurationMs } from '../../base/time/go-duration.ts';
+import { ownDurationMs } from '../../base/time/go-duration.ts';
 import { messageOf, UserError } from '../../base/user-error.ts';
 
 export interface LineFilter {
@@ -29,8 +29,7 @@ export function textFilter({ include = [], exclude = [] }: LineFilter): (text: s
 /** Returns the seconds in a duration such as `10m`; undefined without one. */
 export function sinceSecondsOf(since: string | undefined): number | undefined {
   if (since === undefined) return undefined;
-  const days = /^(\d+)d$/.exec(since)?.[1];
-  const ms = days === undefined ? goDurationMs(since) : Number(days) * 86_400_000;
+  const ms = ownDurationMs(since);
   if (ms === undefined || ms <= 0)
     throw new UserError(`--since must be a duration such as 30s, 10m or 2h, not "${since}"`);
   return Math.ceil(ms / 1000);

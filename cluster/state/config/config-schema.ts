@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import { gatePattern } from '../../../api/schema/features.ts';
 import { IpBlock } from '../../../base/net/ip-block.ts';
-import { goDurationMs } from '../../../base/time/go-duration.ts';
+import { ownDurationMs } from '../../../base/time/go-duration.ts';
 import { flagMap } from './component-flags.ts';
 import type { Machines } from './machine-table.ts';
 import { nodeGroups } from './node-groups.ts';
@@ -81,7 +81,7 @@ export function duration(fallbackMs: number, minMs: number, maxMs: number): Rule
   return {
     fallback: fallbackMs,
     read(value) {
-      const ms = typeof value === 'string' ? goDurationMs(value.replaceAll(' ', '').toLowerCase()) : undefined;
+      const ms = typeof value === 'string' ? ownDurationMs(value) : undefined;
       if (ms === undefined) return { problem: `must be a duration such as 100ms, 5s or 2m, not ${show(value)}` };
       return ms >= minMs && ms <= maxMs
         ? { value: ms }
