@@ -69,6 +69,9 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
         'which have no kubelets',
     );
   }
+  if (existing?.config.machines !== undefined && !isDeepStrictEqual(existing.config.tls, config.tls)) {
+    say('A change of tls applies only to the certificates that this machine signs. Workers keep theirs until renewal');
+  }
   checkMachinePaths(config);
   await checkApiAddress(config);
   if (config.network.vxlan && process.getuid?.() !== 0) {

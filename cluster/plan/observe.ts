@@ -77,6 +77,6 @@ export function observe(layout: Layout, existing: Layout | undefined): Observed 
     isRestored: isRestored(layout.dataDir),
     needsRouter: hasRouter(layout),
     mayNeedRouter: hasNodeNetwork(layout),
-    dueCertificates: dueCertificates(layout),
+    dueCertificates: dueCertificates(layout, existing),
   };
 }

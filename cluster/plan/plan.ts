@@ -30,7 +30,14 @@ export interface Plan {
 }
 
 /** The keys of cluster.yaml that take effect without a restart. Processes read all other keys only at their start. */
-const keysWithoutRestart = ['replicas', 'nodes.count', 'nodes.groups', 'restartComponents'];
+const keysWithoutRestart = [
+  'replicas',
+  'nodes.count',
+  'nodes.groups',
+  'restartComponents',
+  'tls.certificateDays',
+  'tls.extraNames',
+];
 
 const stateIn = ({ processes }: Observed, component: string): RunState => processes[component] ?? 'stopped';
 const runningIn = (observed: Observed): string[] =>

@@ -1,6 +1,7 @@
 import { X509Certificate, createPrivateKey, createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { UserError } from '../../../base/user-error.ts';
 import { dayMs, machineTimeMs, systemClock } from '../../../base/clock.ts';
 import { makeFolderSync } from '../../../base/files/make-folder.ts';
@@ -196,11 +197,13 @@ export function dueLeafCertificates(layout: Layout): string[] {
 /**
  * Returns the names of the certificates that this machine must create, and `sa` if the service account signing keys are
  * missing. Returns none on a worker, whose link renews its certificates. Writes nothing.
+ * If the `tls` settings differ from those of `before`, all certificates but the CAs are due.
  */
-export function dueCertificates(layout: Layout): string[] {
+export function dueCertificates(layout: Layout, before = layout): string[] {
   if (layout.replicas.length === 0) return [];
   const dir = layout.pkiDir;
-  const leaves = dueLeafCertificates(layout);
+  const hasSameSettings = isDeepStrictEqual(before.config.tls, layout.config.tls);
+  const leaves = hasSameSettings ? dueLeafCertificates(layout) : Object.keys(leafCertificatesOf(layout));
   // a full disk or a power failure may have left sa.pub empty
   const hasTokenKeys =
     existsSync(join(dir, 'sa.key')) && statSync(join(dir, 'sa.pub'), { throwIfNoEntry: false })?.size;

@@ -1,0 +1,27 @@
+import { X509Certificate } from 'node:crypto';
+import t from 'tap';
+import { dayMs } from '../../base/clock.ts';
+import { parseClusterConfig } from '../state/config/cluster-config.ts';
+import { layoutOf } from '../state/layout/layout.ts';
+import { findState, saveState } from '../state/layout/state.ts';
+import { ensurePki, readPair } from '../state/pki/cluster-pki.ts';
+import { observe } from './observe.ts';
+
+void t.test('the certificates follow each change of tls, once', async (t) => {
+  const dataDir = t.testdir();
+  for (const [days, name] of [
+    [365, 'a.test'],
+    [30, 'a.test'],
+    [700, 'a.test'],
+    [700, ''],
+  ] as const) {
+    const text = `{replicas: 1, nodes: {count: 0}, tls: {certificateDays: ${days}, extraNames: [${name}]}}`;
+    const layout = layoutOf({ ...parseClusterConfig(text, 'c'), dataDir });
+    await ensurePki(layout, false, observe(layout, findState(dataDir)).dueCertificates);
+    saveState(layout.config);
+    const certificate = new X509Certificate(readPair(layout.pkiDir, 'apiserver').cert);
+    t.equal(Math.round((Date.parse(certificate.validTo) - Date.now()) / dayMs), days, text);
+    t.equal(certificate.checkHost('a.test') ?? '', name);
+    t.strictSame(observe(layout, findState(dataDir)).dueCertificates, []);
+  }
+});
