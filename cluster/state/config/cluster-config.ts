@@ -10,7 +10,7 @@ import { valuesOf } from './config-keys.ts';
 import type { KeyValues } from './config-keys.ts';
 import { configSchema } from './config-schema.ts';
 import type { ClusterConfig } from './config-schema.ts';
-import { didYouMean } from '../../../base/text/suggest.ts';
+import { closest, didYouMean } from '../../../base/text/suggest.ts';
 import { homePath } from './home-path.ts';
 import { completeNetwork } from './network-ranges.ts';
 import { adviceForOtherTool } from './other-tools.ts';
@@ -194,4 +194,32 @@ export function loadDescription(file: string | undefined, folder = '.'): Descrip
   const config = withPaths(parseClusterConfig(readText(path, mebibyte), file, keys), dirname(path));
   if (config.nodes.writablePaths.includes('/')) throw new UserError(`${file}: nodes.writablePaths must not name /`);
   return { config, given: valuesOf(config, keys) };
+}
+
+/** Returns the `dataDir` of an invalid file. Undefined if the mistake may concern that key. */
+export function certainDataDir(file: string): string | undefined {
+  const path = homePath(file);
+  const reading: Reading = { path, lines: new LineCounter(), targets: new Map(), given: [], values: 0 };
+  const known = Object.keys(configSchema);
+  try {
+    const document = documentOf(readText(path, mebibyte), reading);
+    resolve(document, reading);
+    const root = document.contents;
+    if (!isMap(root)) return undefined;
+    const own = root.items.filter(({ key }) => nameOf(key, known) === 'dataDir');
+    // a key that resembles no known one may be the user's word for dataDir
+    let isCertain = own.length > 0 || root.items.every(({ key }) => closest(String(key), known) !== undefined);
+    visit(document, {
+      Scalar(_, node) {
+        const [word = ''] = String(node.value).split(/[\s:=]/, 1);
+        const isOwn = node === own[0]?.key || node === own[0]?.value;
+        if (!isOwn && closest(word, ['dataDir']) !== undefined) isCertain = false;
+      },
+    });
+    root.items = own;
+    const { dataDir } = readLevel(root, configSchema, '', reading) as ClusterConfig;
+    return isCertain ? homePath(dataDir, dirname(path)) : undefined;
+  } catch {
+    return undefined; // the caller reports the file's first mistake
+  }
 }

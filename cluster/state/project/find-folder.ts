@@ -1,7 +1,7 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { delimiter, dirname, join, relative, resolve } from 'node:path';
-import { UserError } from '../../../base/user-error.ts';
-import { loadDescription } from '../config/cluster-config.ts';
+import { UserError, messageOf } from '../../../base/user-error.ts';
+import { certainDataDir, loadDescription } from '../config/cluster-config.ts';
 import type { Description } from '../config/cluster-config.ts';
 import { homePath } from '../config/home-path.ts';
 import { resolveDataDir, hasCluster } from '../folders/linked-folder.ts';
@@ -39,12 +39,29 @@ function folderOfFile(file: string | undefined, project: string): FoundFolder {
   return { folder, file, description, isDefault: folder === join(project, '.kuorum') };
 }
 
+/** Some commands look for their cluster twice, and should warn once. */
+let lastWarning = '';
+
+/** Like `folderOfFile`, but only warns about a mistake if the file still names an existing cluster beyond doubt. */
+function folderDespiteMistakes(file: string | undefined, project: string): FoundFolder {
+  try {
+    return folderOfFile(file, project);
+  } catch (error) {
+    const folder = file === undefined ? undefined : certainDataDir(file);
+    if (folder === undefined || !hasCluster(folder)) throw error;
+    const warning = `kuorum: ${messageOf(error)}\nUsing the cluster in ${folder} with the settings of its last \`kuorum up\`\n`;
+    if (warning !== lastWarning) process.stderr.write(warning);
+    lastWarning = warning;
+    return { folder, file, isDefault: folder === join(project, '.kuorum') };
+  }
+}
+
 /**
  * Returns the cluster of a parent folder.
  * The search ends at the top of a Git repository, before the home folder, and at folders that are world-writable or
  * belong to another user.
  */
-function folderAbove(): FoundFolder | undefined {
+function folderAbove(read: typeof folderOfFile): FoundFolder | undefined {
   for (let below = resolve('.'); !existsSync(join(below, '.git')); below = dirname(below)) {
     const project = dirname(below);
     const isHome = [below, project].includes(homePath('~'));
@@ -52,7 +69,7 @@ function folderAbove(): FoundFolder | undefined {
     const { uid, mode } = statSync(project);
     if (uid !== process.getuid?.() || (mode & 0o002) !== 0) return undefined;
     try {
-      const found = folderOfFile(fileIn(project), project);
+      const found = read(fileIn(project), project);
       if (found.file !== undefined || hasCluster(found.folder)) return found;
     } catch (error) {
       // ignore an invalid file unless the folder has a cluster, because other tools also use files named cluster.yaml
@@ -79,20 +96,20 @@ export type Search = 'here' | 'project' | 'anywhere';
  * Returns the folder that the flags name.
  * Without flags, it tries the current folder's cluster, then KUBECONFIG, then the parent folders.
  */
-export function findFolder({ dataDir, file }: ClusterPlace, search: Search): FoundFolder {
+export function findFolder({ dataDir, file }: ClusterPlace, search: Search, read = folderOfFile): FoundFolder {
   if (dataDir !== undefined) return { folder: homePath(dataDir), isDefault: false };
-  if (file !== undefined) return folderOfFile(file, dirname(homePath(file)));
-  const here = folderOfFile(fileIn(resolve('.')), resolve('.'));
+  if (file !== undefined) return read(file, dirname(homePath(file)));
+  const here = read(fileIn(resolve('.')), resolve('.'));
   if (search === 'here' || hasCluster(here.folder)) return here;
   const named = search === 'anywhere' ? folderOfKubeconfig() : undefined;
-  return named ?? (here.file === undefined && !existsSync(here.folder) ? folderAbove() : undefined) ?? here;
+  return named ?? (here.file === undefined && !existsSync(here.folder) ? folderAbove(read) : undefined) ?? here;
 }
 
 /** Returns the data folder of the cluster that a command is about. */
 export function dataDirOf(place: ClusterPlace, search: Search = 'anywhere'): string {
   let folder: string;
   try {
-    ({ folder } = findFolder(place, search));
+    ({ folder } = findFolder(place, search, folderDespiteMistakes));
   } catch (error) {
     if (!(error instanceof UserError) || place.file !== undefined || !hasCluster('.kuorum')) throw error;
     const advice = 'To use the cluster without reading this file, add --data-dir .kuorum';

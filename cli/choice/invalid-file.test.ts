@@ -1,0 +1,47 @@
+import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
+import t from 'tap';
+import { seededRandom } from '../../base/random.ts';
+import { dataDirOf, findFolder } from '../../cluster/state/project/find-folder.ts';
+
+const cluster = { 'cluster.json': '{}' };
+const dir = t.testdir({ '.kuorum': cluster, other: { ...cluster } });
+const file = join(dir, 'cluster.yaml');
+const warnings = t.capture(process.stderr, 'write', () => true);
+
+function folderFor(text: string): string {
+  writeFileSync(file, text);
+  return dataDirOf({ file });
+}
+
+void t.test('a mistake in another key than dataDir is a warning, except for up, reset and restore', (t) => {
+  for (const mistake of ['replcas: 1', 'replicas: 2', 'nodes: {number: 1}', 'timeouts: {election: 50ms}']) {
+    t.equal(folderFor(mistake), join(dir, '.kuorum'), mistake);
+    t.equal(folderFor(`${mistake}\ndatadir: other`), join(dir, 'other'));
+    t.match(warnings.args().join(), /^kuorum: .*cluster\.yaml:1: /);
+    t.throws(() => findFolder({ file }, 'project'), /cluster\.yaml:1: /);
+  }
+  t.end();
+});
+
+void t.test('a mistake that may concern dataDir selects no cluster', (t) => {
+  const random = seededRandom(1);
+  const typos = Array.from({ length: 40 }, () => {
+    const letters = 'dataDir'.split('');
+    for (let left = random.below(3); left >= 0; left--) letters.splice(random.below(7), random.below(2), 'x');
+    return `${letters.join('')}: other`;
+  });
+  const others = [
+    'folder: other',
+    'data-dir: other\ndataDir: .kuorum',
+    'nodes:\n  dataDir: other',
+    'nodes:\n  dataDir:other',
+    'dataDir:other',
+    'dataDir: [other]',
+    'dataDir: other\ndataDir: .kuorum',
+    'dataDir: none',
+  ];
+  for (const text of [...typos, ...others])
+    t.throws(() => folderFor(`replicas: 2\n${text}`), /cluster\.yaml:\d: /, JSON.stringify(text));
+  t.end();
+});
