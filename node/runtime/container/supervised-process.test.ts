@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -181,4 +181,10 @@ void t.test('a container’s usage is measured', { skip }, async (t) => {
   await start();
   await eventually('it has used 10 ms', () => cgroups.read(`/kuorum-test/${id}`, 'cpuNs').cpuNs > 1e7);
   t.ok(cgroups.read(`/kuorum-test/${id}`, 'memoryBytes').memoryBytes > 0);
+});
+
+void t.test('a container ends even if the disk has no room for its exit code', { skip }, async (t) => {
+  const { start, folder } = await container(t, 'sleep 1');
+  await symlink('/dev/full', join(folder, 'exit.new'));
+  t.hasStrict(await (await start()).ended, { code: 137, isLost: true });
 });
