@@ -86,12 +86,14 @@ async function openUdp({ hostPort, containerPort }: PortMapping, { host, podIp }
     const key = `${address} ${port}`;
     let flow = flows.get(key);
     if (flow === undefined) {
-      if (flows.size >= flowsMax) return;
+      // DNS clients use a new port for each query, so the least recently used flow makes room
+      if (flows.size >= flowsMax) drop(flows.keys().next().value!);
       const pod = createSocket(datagramType(podIp));
       pod.on('error', () => drop(key)).on('message', (answer) => server.send(answer, port, address));
       flow = { pod, end: setTimeout(() => drop(key), idleMs).unref() };
-      flows.set(key, flow);
     }
+    flows.delete(key);
+    flows.set(key, flow);
     flow.end.refresh();
     flow.pod.send(message, containerPort, podIp);
   });
