@@ -88,7 +88,11 @@ export class ExecTranslator {
   #ended(): void {
     if (--this.#open > 0) return;
     const status = Buffer.concat(this.#errorChunks);
-    const text = status.length > 0 ? status : Buffer.from('{"metadata":{},"status":"Success"}');
+    // if the connection broke, the output may be incomplete
+    const assumed = this.#upstream.destroyed
+      ? { status: 'Failure', message: 'lost the connection to the node before the command ended' }
+      : { status: 'Success' };
+    const text = status.length > 0 ? status : Buffer.from(JSON.stringify({ metadata: {}, ...assumed }));
     this.#channels.send(channel.error, text, () => this.#channels.close());
   }
 }
