@@ -249,3 +249,14 @@ void t.test('a Secret’s token is valid while the Secret contains it', async (t
   store.objects.set('/secrets', [secretWith(token, { 'kubernetes.io/legacy-token-invalid-since': '2026-01-01' })]);
   t.equal(await tokens.authenticateToken(token), undefined, 'it was declared invalid');
 });
+
+void t.test(
+  'tokens stay valid after a change of issuer and key, also with a key file of openssl ecparam',
+  async (t) => {
+    const common = { store: (await setup(ec)).store, nowMs: () => start };
+    const before = new ServiceAccountTokens({ ...common, signingKey: ec, issuers: ['old'] });
+    const verifyKeys = [`-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END EC PARAMETERS-----\n${ec}`];
+    const after = new ServiceAccountTokens({ ...common, signingKey: rsa, verifyKeys, issuers: ['new', 'old'] });
+    t.hasStrict(await after.authenticateToken(tokenOf(await before.mint({}, 'n', 's'))), { uid: 'u1' });
+  },
+);

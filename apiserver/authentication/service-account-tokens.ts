@@ -48,7 +48,7 @@ export interface ServiceAccountKeys {
 export interface ServiceAccountTokenOptions extends ServiceAccountKeys {
   readonly store: ObjectStore;
   readonly nowMs: () => number;
-  /** the audiences of this server; default: the issuer */
+  /** the audiences of this server; default: the issuers */
   readonly audiences?: readonly string[];
 }
 
@@ -68,7 +68,8 @@ const extendedSeconds = 365 * 24 * 3600;
 const cachedTokensMax = 4_096;
 const keysMaxAgeSeconds = 3600;
 
-const pemBlock = /-----BEGIN [^-]+-----[^]*?-----END [^-]+-----/g;
+/** `openssl ecparam -genkey` writes the curve's parameters before the key. */
+const pemBlock = /-----BEGIN (?!EC PARAMETERS)[^-]+-----[^]*?-----END [^-]+-----/g;
 
 /** Returns the public keys in a PEM string, which can contain several public keys, private keys or certificates. */
 const publicKeysOf = (pem: string): KeyObject[] =>
@@ -105,7 +106,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     const all = [...own, ...verifyKeys.flatMap(publicKeysOf)].map(verifyingKey);
     this.#keys = [...new Map(all.map((key) => [key.id, key])).values()];
     this.#issuers = issuers.length > 0 ? issuers : [defaultIssuer];
-    this.#audiences = options.audiences?.length ? options.audiences : [this.#issuer];
+    this.#audiences = options.audiences?.length ? options.audiences : this.#issuers;
   }
 
   /** The audiences of this server. */

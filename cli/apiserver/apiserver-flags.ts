@@ -162,7 +162,7 @@ const authentication: readonly TableFlag[] = [
     true,
   ),
   file('client-ca-file', 'CA for client certificates, whose common name is the user name'),
-  list('api-audiences', 'accepted audiences of service account tokens (default the issuer)'),
+  list('api-audiences', 'accepted audiences of service account tokens (default the issuers)'),
   file(
     'authentication-config',
     'AuthenticationConfiguration file with token issuers and the rules for anonymous requests; reloaded when it changes',
