@@ -6,7 +6,7 @@ import { InformerFactory } from '../../../client/informer.ts';
 import { namespaces, networkPolicies, pods } from '../../../client/resources.ts';
 import type { Informer, KubeClient } from '../../../client/types.ts';
 import type { Family } from '../endpoint-places.ts';
-import { IptablesTables } from '../iptables/iptables-tables.ts';
+import { IptablesTables, removeIptablesRules } from '../iptables/iptables-tables.ts';
 import { hasNft, runNft, type RunNft } from '../nftables/nft.ts';
 import type { Nameserver, PolicyView } from './policy-allowances.ts';
 import { policyFrame } from './policy-frame.ts';
@@ -109,6 +109,8 @@ export class NetworkPolicies {
     };
     if (this.#options.run === undefined && !hasNft()) {
       if (policies.length > 0 || this.#hasIptablesRules) await this.#writeIptables(policies, view);
+      // the last policy may have been deleted while no process ran here
+      else await removeIptablesRules(policiesFrame);
       return;
     }
     for (const [family, table] of this.#tables) {
