@@ -65,94 +65,103 @@ async function startReceiver(t: Test) {
 
 const line = (text: string, tag = 'F'): string => `2026-01-02T03:04:05.678901234Z stdout ${tag} ${text}\n`;
 
-void t.test('each line is exported once, across rotations, restarts and an absent collector', async (t) => {
-  const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-logs-'));
-  t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));
-  const receiver = await startReceiver(t);
-  const layout = layoutOf({ ...parseClusterConfig('nodes: {count: 1}', 'c'), dataDir });
-  const otlp = { ...layout.config.otlp, endpoint: receiver.url };
-  const folder = join(dataDir, 'node-1', 'logs', 'pods', 'shop_web-1_uid-1', 'app');
-  const own = join(layout.logDir, 'front.log');
-  const log = join(folder, '0.log');
-  mkdirSync(folder, { recursive: true });
-  mkdirSync(layout.logDir);
-  let progress: Progress = { logs: {}, events: 0 };
+void t.test(
+  'each line is exported once, across rotations, restarts, a full disk and an absent collector',
+  async (t) => {
+    const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-logs-'));
+    t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));
+    const receiver = await startReceiver(t);
+    const layout = layoutOf({ ...parseClusterConfig('nodes: {count: 1}', 'c'), dataDir });
+    const otlp = { ...layout.config.otlp, endpoint: receiver.url };
+    const folder = join(dataDir, 'node-1', 'logs', 'pods', 'shop_web-1_uid-1', 'app');
+    const own = join(layout.logDir, 'front.log');
+    const log = join(folder, '0.log');
+    mkdirSync(folder, { recursive: true });
+    mkdirSync(layout.logDir);
+    let progress: Progress = { logs: {}, events: 0 };
+    let saves = 0;
 
-  const start = (environment = {}): (() => Promise<void>) => {
-    const settings = exportSettingsOf(otlp, environment);
-    if (settings === undefined) throw new Error('no settings');
-    const collector = new Collector(settings, systemClock, systemRandom);
-    const abort = new AbortController();
-    const exporter = new LogExporter({
-      finder: new LogFinder(layout, settings.kinds),
-      facts: { resourceOf: (run) => Promise.resolve(resourceOf(run, { labels: { 'app.kubernetes.io/name': 'web' } })) },
-      collector,
-      attributes: {},
-      progress,
-      save: (next) => (progress = next),
-      log: silentLog,
-      clock: systemClock,
-    });
-    const running = exporter.run(abort.signal);
-    return async () => {
-      abort.abort();
-      await running;
-      collector.close();
+    const start = (environment = {}): (() => Promise<void>) => {
+      const settings = exportSettingsOf(otlp, environment);
+      if (settings === undefined) throw new Error('no settings');
+      const collector = new Collector(settings, systemClock, systemRandom);
+      const abort = new AbortController();
+      const exporter = new LogExporter({
+        finder: new LogFinder(layout, settings.kinds),
+        facts: {
+          resourceOf: (run) => Promise.resolve(resourceOf(run, { labels: { 'app.kubernetes.io/name': 'web' } })),
+        },
+        collector,
+        attributes: {},
+        progress,
+        save(next) {
+          if (saves++ === 0) throw new Error('the disk is full');
+          progress = next;
+        },
+        log: silentLog,
+        clock: systemClock,
+      });
+      const running = exporter.run(abort.signal);
+      return async () => {
+        abort.abort();
+        await running;
+        collector.close();
+      };
     };
-  };
 
-  const expected = ['one', 'two'];
-  const arrived = (): Promise<void> =>
-    eventually(`${expected.length} lines`, () => Promise.resolve(receiver.texts.length >= expected.length));
-  appendFileSync(log, line('one'));
-  appendFileSync(own, `${JSON.stringify({ level: 30, time: '2026-01-02T03:04:05.678Z', msg: 'two' })}\n`);
-  receiver.first.push((response) => response.writeHead(503, { 'retry-after': '0' }).end());
-  let stop = start();
-  await arrived();
+    const expected = ['one', 'two'];
+    const arrived = (): Promise<void> =>
+      eventually(`${expected.length} lines`, () => Promise.resolve(receiver.texts.length >= expected.length));
+    appendFileSync(log, line('one'));
+    appendFileSync(own, `${JSON.stringify({ level: 30, time: '2026-01-02T03:04:05.678Z', msg: 'two' })}\n`);
+    receiver.first.push((response) => response.writeHead(503, { 'retry-after': '0' }).end());
+    let stop = start();
+    await arrived();
 
-  renameSync(log, `${log}.20260102-030406`);
-  appendFileSync(`${log}.20260102-030406`, line('three'));
-  appendFileSync(log, line('fo', 'P'));
-  appendFileSync(own, '{"msg":"five"}\n');
-  copyFileSync(own, `${own}.1`);
-  truncateSync(own);
-  await stop();
-  appendFileSync(log, line('ur'));
-  appendFileSync(own, 'six\n');
-  expected.push('three', 'four', 'five', 'six');
-  stop = start({ OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json' });
-  await arrived();
+    renameSync(log, `${log}.20260102-030406`);
+    appendFileSync(`${log}.20260102-030406`, line('three'));
+    appendFileSync(log, line('fo', 'P'));
+    appendFileSync(own, '{"msg":"five"}\n');
+    copyFileSync(own, `${own}.1`);
+    truncateSync(own);
+    await stop();
+    appendFileSync(log, line('ur'));
+    appendFileSync(own, 'six\n');
+    expected.push('three', 'four', 'five', 'six');
+    stop = start({ OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json' });
+    await arrived();
 
-  receiver.first.push((response) => response.writeHead(400).end('not now'));
-  appendFileSync(log, line('refused'));
-  await eventually('the collector has refused the line', () => Promise.resolve(receiver.first.length === 0));
-  appendFileSync(log, line('seven'));
-  expected.push('seven');
-  await arrived();
-  await stop();
+    receiver.first.push((response) => response.writeHead(400).end('not now'));
+    appendFileSync(log, line('refused'));
+    await eventually('the collector has refused the line', () => Promise.resolve(receiver.first.length === 0));
+    appendFileSync(log, line('seven'));
+    expected.push('seven');
+    await arrived();
+    await stop();
 
-  // a backlog of several chunks, in which lines and their parts cross the chunks' ends
-  const random = seededRandom(1);
-  for (let i = 0; i < 400; i++) {
-    const text = `${i} `.padEnd(10 + random.below(8000), 'x');
-    const cut = random.below(text.length);
-    appendFileSync(log, i % 2 === 0 ? line(text) : line(text.slice(0, cut), 'P') + line(text.slice(cut)));
-    appendFileSync(own, `own ${text}\n`);
-    expected.push(text, `own ${text}`);
-  }
-  stop = start();
-  await arrived();
-  const part = 'y'.repeat(16_384);
-  appendFileSync(log, line(part, 'P').repeat(40) + line(part) + line('last'));
-  expected.push('last');
-  await eventually('the last line', () => Promise.resolve(receiver.texts.includes('last')));
-  await stop();
-  const pieces = receiver.texts.filter((text) => text.startsWith('y'));
-  t.equal(pieces.join('').length, 41 * part.length, 'a record that is larger than a chunk is split, but complete');
-  expected.push(...pieces);
-  t.strictSame(receiver.texts.toSorted(), expected.toSorted());
-  t.match(
-    [...receiver.resources].find((each) => each.includes('k8s.pod.name=web-1')),
-    /service\.name=web .*k8s\.container\.name=app/,
-  );
-});
+    // a backlog of several chunks, in which lines and their parts cross the chunks' ends
+    const random = seededRandom(1);
+    for (let i = 0; i < 400; i++) {
+      const text = `${i} `.padEnd(10 + random.below(8000), 'x');
+      const cut = random.below(text.length);
+      appendFileSync(log, i % 2 === 0 ? line(text) : line(text.slice(0, cut), 'P') + line(text.slice(cut)));
+      appendFileSync(own, `own ${text}\n`);
+      expected.push(text, `own ${text}`);
+    }
+    stop = start();
+    await arrived();
+    const part = 'y'.repeat(16_384);
+    appendFileSync(log, line(part, 'P').repeat(40) + line(part) + line('last'));
+    expected.push('last');
+    await eventually('the last line', () => Promise.resolve(receiver.texts.includes('last')));
+    await stop();
+    const pieces = receiver.texts.filter((text) => text.startsWith('y'));
+    t.equal(pieces.join('').length, 41 * part.length, 'a record that is larger than a chunk is split, but complete');
+    expected.push(...pieces);
+    t.strictSame(receiver.texts.toSorted(), expected.toSorted());
+    t.match(
+      [...receiver.resources].find((each) => each.includes('k8s.pod.name=web-1')),
+      /service\.name=web .*k8s\.container\.name=app/,
+    );
+  },
+);

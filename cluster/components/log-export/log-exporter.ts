@@ -2,6 +2,7 @@ import { statSync } from 'node:fs';
 import { nextRound } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
+import { messageOf } from '../../../base/message-of.ts';
 import type { Collector } from './collector.ts';
 import type { EventFeed } from './event-feed.ts';
 import type { FoundLog, LogFinder } from './find-logs.ts';
@@ -110,7 +111,13 @@ export class LogExporter {
   }
 
   #save(): void {
-    this.#options.save({ logs: Object.fromEntries(this.#positions), events: this.#events });
+    try {
+      this.#options.save({ logs: Object.fromEntries(this.#positions), events: this.#events });
+    } catch (error) {
+      // continue from the positions in memory, because a restart would send the same batch again. A warning would be
+      // exported, and so cause the next one
+      this.#options.log.debug({ error: messageOf(error) }, 'could not save the progress of the log export');
+    }
   }
 
   /** Finds the logs, and counts the bytes that were deleted before they were read. */
