@@ -200,6 +200,12 @@ void t.test('planVolume derives a volume’s phase from its claim and its reclai
     ['its claim is gone: Retain', held(), [], 'Released'],
     ['its claim is gone: Delete, for its provisioner', held(dynamic), [], 'Released'],
     [
+      'its claim is gone: Delete, for its CSI driver',
+      held({ persistentVolumeReclaimPolicy: 'Delete', csi: { driver: 'd', volumeHandle: 'h' } }),
+      [],
+      'Released',
+    ],
+    [
       'its claim is gone: Delete, without a provisioner',
       held({ persistentVolumeReclaimPolicy: 'Delete' }),
       [],

@@ -176,8 +176,9 @@ function release(volume: PersistentVolume): Binding {
   const { phase } = volume.status ?? {};
   const policy = volume.spec?.persistentVolumeReclaimPolicy;
   if (phase === 'Failed') return {};
-  const isOthers = volume.metadata?.annotations?.[provisionedBy] !== undefined;
-  if (policy === 'Retain' || (policy === 'Delete' && isOthers)) return { volume: volumeInPhase(volume, 'Released') };
+  const hasProvisioner = volume.spec?.csi !== undefined || volume.metadata?.annotations?.[provisionedBy] !== undefined;
+  if (policy === 'Retain' || (policy === 'Delete' && hasProvisioner))
+    return { volume: volumeInPhase(volume, 'Released') };
   const name = volume.metadata?.name ?? '';
   const [reason, message] =
     policy === 'Delete'
