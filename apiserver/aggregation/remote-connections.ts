@@ -14,7 +14,8 @@ interface CachedAgent {
   readonly agent: HttpAgent;
 }
 
-const connectionsMax = 32;
+/** The maximum number of connections to one server. Each watch holds one, and further requests wait for a free one. */
+const connectionsMax = 10_000;
 const connectTimeoutMs = 5_000;
 
 /** Escapes keys for header names like client-go: all characters that HTTP forbids there, and `%`. */

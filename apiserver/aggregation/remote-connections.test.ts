@@ -1,0 +1,25 @@
+import { once } from 'node:events';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import t from 'tap';
+import { TestCa } from '../../testing/certificates.ts';
+import { Egress } from '../egress/egress.ts';
+import { RemoteConnections } from './remote-connections.ts';
+import type { RemoteService } from './remote-services.ts';
+
+void t.test('open watches of an extension server do not block other requests', { timeout: 60_000 }, async (t) => {
+  const server = createServer(await (await TestCa.make()).issue('CN=a'), (_, response) => void response.write('x'));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const connections = new RemoteConnections({}, new Egress());
+  t.teardown(() => {
+    server.close().closeAllConnections();
+    return connections.close();
+  });
+  const service = { name: 'a', service: 'a', namespace: 'b', insecure: true } as RemoteService;
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  for (let i = 0; i < 50; i++) {
+    const answer = await connections.ask(service, url, { method: 'GET', headers: {}, timeoutMs: 30_000 });
+    answer.body.on('error', () => {});
+    t.equal(answer.statusCode, 200);
+  }
+});
