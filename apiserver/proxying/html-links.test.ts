@@ -8,6 +8,7 @@ void t.test('rewriteLinks changes only URLs in elements', (t) => {
   const cases: [html: string, rewritten: string][] = [
     ['<a href="/x">test</a>', '<a href="/proxy/x">test</a>'],
     ["<IMG alt='>' SRC = '/a.png' />", "<IMG alt='>' SRC = '/proxy/a.png' />"],
+    [`<img alt=Bob's src=/a><a href="/x">`, `<img alt=Bob's src=/proxy/a><a href="/proxy/x">`],
     ['<form action=/go method=post>', '<form action=/proxy/go method=post>'],
     ['<a href="y">, <a>, <p href="/x">', '<a href="y">, <a>, <p href="/x">'],
     ['<!-- <a href="/x"> --><a href="/y">', '<!-- <a href="/x"> --><a href="/proxy/y">'],

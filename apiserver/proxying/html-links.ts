@@ -43,12 +43,13 @@ const rawText: ReadonlySet<string> = new Set(['script', 'style', 'textarea', 'ti
 
 /** Returns the end of the tag at `from`, ignoring `>` in quotes; -1 if it has no end. */
 function tagEnd(html: string, from: number): number {
-  for (let at = from; at < html.length; at++) {
-    const letter = html[at];
-    if (letter === '>') return at + 1;
-    if (letter !== '"' && letter !== "'") continue;
-    at = html.indexOf(letter, at + 1);
-    if (at < 0) return -1;
+  // a quote starts a value only after `=`
+  const next = />|=\s*(["'])/g;
+  next.lastIndex = from;
+  for (let found = next.exec(html); found !== null; found = next.exec(html)) {
+    if (found[1] === undefined) return next.lastIndex;
+    next.lastIndex = html.indexOf(found[1], next.lastIndex) + 1;
+    if (next.lastIndex === 0) return -1;
   }
   return -1;
 }
