@@ -17,6 +17,7 @@ export const proxyFlags: readonly Flag[] = [
   },
   {
     name: 'nodeport-addresses',
+    accumulates: true,
     type: 'list',
     text: "IP ranges of the node's addresses on which NodePorts open (default all but loopback)",
   },

@@ -212,7 +212,12 @@ export const kubeletFlags: readonly Flag[] = [
     type: 'text',
     text: 'CA for client certificates; without it the server refuses all clients',
   },
-  { name: 'node-labels', type: 'list', text: 'labels to set when the node registers: key=value,...' },
+  {
+    name: 'node-labels',
+    accumulates: true,
+    type: 'list',
+    text: 'labels to set when the node registers: key=value,...',
+  },
   {
     name: 'cloud-provider',
     type: 'text',
@@ -225,10 +230,16 @@ export const kubeletFlags: readonly Flag[] = [
     fallback: 'embedded',
     text: 'socket of a CRI runtime (unix:///…), oci to run containers by runc or crun, or embedded to simulate them',
   },
-  { name: 'cluster-dns', type: 'list', text: "IP addresses of the DNS servers for pods (default the host's servers)" },
+  {
+    name: 'cluster-dns',
+    accumulates: true,
+    type: 'list',
+    text: "IP addresses of the DNS servers for pods (default the host's servers)",
+  },
   { name: 'cluster-domain', type: 'text', fallback: 'cluster.local', text: 'DNS domain of Services' },
   {
     name: 'allowed-unsafe-sysctls',
+    accumulates: true,
     type: 'list',
     text: 'unsafe kernel settings that pods may change, such as kernel.msg*',
   },

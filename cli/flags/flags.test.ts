@@ -5,7 +5,7 @@ import type { Flag, FlagValues } from './flags.ts';
 
 const flags: readonly Flag[] = [
   { name: 'name', type: 'text', fallback: 'default', text: '' },
-  { name: 'urls', type: 'list', text: '' },
+  { name: 'urls', accumulates: true, type: 'list', text: '' },
   { name: 'count', type: 'number', text: '' },
   { name: 'wait', type: 'duration', fallback: '15s', text: '' },
   { name: 'elect', type: 'boolean', fallback: 'true', text: '' },
@@ -23,6 +23,7 @@ void t.test('flags are read by their type, in both spellings', (t) => {
   const values = read('--name=m1', '--urls', 'a,b', '--count=3', '--wait', '1m30s', '--elect=false');
   t.equal(values.text('name'), 'm1');
   t.strictSame(values.list('urls'), ['a', 'b']);
+  t.strictSame(read('--name=m1', '--urls=a,b', '--urls=c').list('urls'), ['a', 'b', 'c']);
   t.equal(values.number('count'), 3);
   t.equal(values.number('wait'), 90_000);
   t.equal(values.boolean('elect'), false);

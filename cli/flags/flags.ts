@@ -15,6 +15,8 @@ export interface Flag {
   readonly text: string;
   readonly fallback?: string | undefined;
   readonly required?: boolean;
+  /** true if repeating the flag extends its list, as for most lists of Kubernetes. Otherwise the last value counts */
+  readonly accumulates?: boolean;
 }
 
 export type FlagValue = string | number | boolean | readonly string[] | undefined;
@@ -139,7 +141,9 @@ export function addFlags(
     const placeholder = flag.type === 'boolean' ? '[true|false]' : `<${flag.type}>`;
     const fallback = flag.fallback === undefined ? '' : ` (default ${flag.fallback})`;
     const option = new Option(`--${flag.name} ${placeholder}`, `${flag.text}${fallback}`);
-    option.argParser((value: string) => given.set(flag.name, value));
+    option.argParser((value: string) =>
+      given.set(flag.name, flag.accumulates && given.has(flag.name) ? `${given.get(flag.name)},${value}` : value),
+    );
     if (flag.type === 'boolean') option.preset('true');
     command.addOption(option);
   }
