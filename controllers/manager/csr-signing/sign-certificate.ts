@@ -113,6 +113,8 @@ export async function signCertificate(authority: SigningAuthority, order: Signin
   if (!(await request.verify())) throw new Error('unable to verify certificate request signature');
   const issuer = new x509.X509Certificate(authority.cert);
   const { key, algorithm } = await importKey(authority.key);
+  // CAs derive their key identifier in different ways, and OpenSSL refuses a certificate that names another one
+  const keyId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
   const names = request.getExtension(san);
   const certificate = await x509.X509CertificateGenerator.create({
     serialNumber: serialNumber(),
@@ -125,7 +127,7 @@ export async function signCertificate(authority: SigningAuthority, order: Signin
     extensions: [
       ...usageExtensions(usages),
       new x509.BasicConstraintsExtension(false, undefined, true),
-      await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey),
+      ...(keyId === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(keyId)]),
       ...(names instanceof x509.SubjectAlternativeNameExtension ? [names] : []),
     ],
   });

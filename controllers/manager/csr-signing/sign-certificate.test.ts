@@ -1,0 +1,27 @@
+import 'reflect-metadata';
+import * as x509 from '@peculiar/x509';
+import { KeyObject, X509Certificate, webcrypto } from 'node:crypto';
+import t from 'tap';
+import { signCertificate } from './sign-certificate.ts';
+
+void t.test('OpenSSL finds the issuer of a certificate, whatever key identifier the CA has', async (t) => {
+  const signingAlgorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
+  const keys = await webcrypto.subtle.generateKey(signingAlgorithm, true, ['sign', 'verify']);
+  const key = String(KeyObject.from(keys.privateKey).export({ type: 'pkcs8', format: 'pem' }));
+  const request = await x509.Pkcs10CertificateRequestGenerator.create({ name: 'CN=u', keys, signingAlgorithm });
+  const usual = await x509.SubjectKeyIdentifierExtension.create(keys.publicKey);
+  for (const extensions of [[], [usual], [new x509.SubjectKeyIdentifierExtension('01020304')]]) {
+    const ca = await x509.X509CertificateGenerator.createSelfSigned({
+      name: 'CN=ca',
+      keys,
+      signingAlgorithm,
+      extensions,
+    });
+    const cert = ca.toString('pem');
+    const pem = await signCertificate(
+      { cert, key },
+      { request, usages: ['client auth'], seconds: 600, nowMs: Date.now() },
+    );
+    t.ok(new X509Certificate(pem).checkIssued(new X509Certificate(cert)));
+  }
+});
