@@ -42,7 +42,7 @@ function isSettled(pod: Pod): boolean {
 }
 
 /**
- * Keeps only the identity, node and addresses of a settled pod, so that ten thousand pods need little memory.
+ * Keeps only the identity, node, phase and addresses of a settled pod, so that ten thousand pods need little memory.
  * Other pods lose only managedFields, the largest unused field.
  */
 function slimmed(pod: Pod): Pod {
@@ -53,7 +53,7 @@ function slimmed(pod: Pod): Pod {
     kind,
     metadata: { name, namespace, uid, resourceVersion },
     spec: { nodeName: spec?.nodeName, containers: [] },
-    status: { podIP: status?.podIP, podIPs: status?.podIPs },
+    status: { phase: status?.phase, podIP: status?.podIP, podIPs: status?.podIPs },
   };
 }
 const isSlim = ({ spec }: Pod): boolean => spec?.containers.length === 0;
@@ -66,7 +66,7 @@ export class FleetPods {
   /** corrects the timestamps of unsettled pods for wall clock jumps, by the pod's uid */
   readonly #times: StoredTimes;
   readonly #addresses = new Map<string, PodAddresses>();
-  /** addresses that we gave to pods, which the API server may not show yet */
+  /** the addresses of unfinished pods by uid, including those that the API server does not show yet */
   readonly #given = new Map<string, readonly string[]>();
 
   constructor(options: FleetPodsOptions) {
@@ -108,7 +108,11 @@ export class FleetPods {
   #onPod(pod: Pod): void {
     if (isSlim(pod)) this.#times.forget(pod.metadata?.uid ?? '');
     const ips = reportedIps(pod);
-    if (!ips.some((ip) => this.#options.hostIps.includes(ip))) this.#addressesOf(pod)?.reserve(ips);
+    if (isFinal(pod)) this.#release(pod);
+    else if (ips.length > 0 && !ips.some((ip) => this.#options.hostIps.includes(ip))) {
+      this.#addressesOf(pod)?.reserve(ips);
+      this.#given.set(pod.metadata?.uid ?? '', ips);
+    }
     if (!isSlim(pod)) this.#queue.add(`${pod.metadata?.namespace}/${pod.metadata?.name}`);
   }
 
@@ -123,7 +127,7 @@ export class FleetPods {
 
   #release(pod: Pod): void {
     const uid = pod.metadata?.uid ?? '';
-    const ips = this.#given.get(uid) ?? reportedIps(pod);
+    const ips = this.#given.get(uid) ?? [];
     this.#given.delete(uid);
     this.#addresses.get(pod.spec?.nodeName ?? '')?.release(ips);
   }
@@ -132,7 +136,8 @@ export class FleetPods {
     if (pod.spec?.hostNetwork === true) return addresses.gateways;
     const uid = pod.metadata?.uid ?? '';
     const known = reportedIps(pod);
-    const ips = known.length > 0 ? known : (this.#given.get(uid) ?? addresses.take());
+    if (known.length > 0) return known;
+    const ips = this.#given.get(uid) ?? addresses.take();
     if (ips === undefined) throw new Error(`${addresses.cidr} has no free address`);
     this.#given.set(uid, ips);
     return ips;

@@ -61,4 +61,12 @@ void t.test('a fleet runs the pods of its nodes, but not of one that is halted',
 
   await client.resource(pods).delete('a', 'x');
   await eventually('a deleted pod is removed', () => get('a') === undefined);
+
+  const many = Array.from({ length: 253 }, (_, i) => `job-${i}`);
+  for (const name of many) create(name, 'node-5');
+  await eventually('the node has no free address', () => many.every((name) => get(name)?.status?.phase === 'Running'));
+  await client.resource(pods).patch('job-0', 'merge', { status: { phase: 'Succeeded' } }, 'x', 'status');
+  create('next', 'node-5');
+  await eventually('a finished pod frees its address', () => get('next')?.status?.phase === 'Running');
+  t.equal(get('next')?.status?.podIP, get('job-0')?.status?.podIP);
 });
