@@ -164,9 +164,9 @@ export class Containers {
     const folder = this.folderOf(record.id);
     record.state = containerState.running;
     record.startedAtMs = clock.nowMs();
-    await saveRecord(folder, record);
     const supervision = this.#supervision(record);
     try {
+      await saveRecord(folder, record);
       await supervision.log.open();
       const process = await SupervisedProcess.start({
         ...supervision,
@@ -181,8 +181,7 @@ export class Containers {
       const message = messageOf(error);
       const failure = { exitCode: notStartedCode, finishedAtMs: clock.nowMs(), reason: 'StartError', message };
       Object.assign(record, failure, { state: containerState.exited });
-      await saveRecord(folder, record);
-      await commands.remove(record.id);
+      await saveRecord(folder, record).finally(() => commands.remove(record.id));
       throw new Error(`failed to start the container: ${message}`, { cause: error });
     }
   }
