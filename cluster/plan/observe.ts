@@ -1,6 +1,7 @@
 import { hasContent } from '../../base/files/data-folder.ts';
 import { unfinishedWork } from '../members/changes/unfinished-work.ts';
 import type { Work } from '../members/changes/unfinished-work.ts';
+import type { KeyValues } from '../state/config/config-keys.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { hasOwnStore } from '../state/config/external-store.ts';
 import type { Layout } from '../state/layout/layout.ts';
@@ -13,7 +14,14 @@ import { replicaRoles } from '../members/replica-roles.ts';
 import type { ReplicaRole } from '../members/replica-roles.ts';
 import { dueCertificates } from '../state/pki/cluster-pki.ts';
 import { hasRouter } from '../processes/own-components.ts';
-import { buildOf, everyComponent, notedDamageOf, runningComponents, stateOf } from '../processes/processes.ts';
+import {
+  buildOf,
+  everyComponent,
+  notedDamageOf,
+  oldSettingsOf,
+  runningComponents,
+  stateOf,
+} from '../processes/processes.ts';
 import type { RunState } from '../processes/processes.ts';
 
 /**
@@ -35,6 +43,8 @@ export interface Observed {
   readonly older: readonly string[];
   /** the running components that were started from a different installation of Kuorum */
   readonly outdated: readonly string[];
+  /** for each running component, the values that it uses instead of the stored ones */
+  readonly oldSettings?: readonly KeyValues[];
   /** the membership of each replica. Replicas without an entry are ordinary voters */
   readonly members: Readonly<Record<string, Membership>>;
   /** the replicas whose join was interrupted after they got a log. They may vote already */
@@ -69,6 +79,7 @@ export function observe(layout: Layout, existing: Layout | undefined): Observed 
     processes: Object.fromEntries(everyComponent(layout).map((name) => [name, stateOf(layout, name).state])),
     outdated: running.filter((name) => buildOf(layout, name) !== ownBuild()),
     older: running.filter((name) => buildOf(layout, name) === undefined),
+    oldSettings: running.map((name) => oldSettingsOf(layout, name)),
     members: hasOwnStore(layout.config) ? members : {},
     halfJoined: layout.replicas
       .filter((each) => roles[each.name] === 'joins' && hasLog(each) && !notedDamageOf(layout, each.name))

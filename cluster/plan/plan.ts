@@ -108,7 +108,11 @@ function hasMajority(layout: Layout, observed: Observed): boolean {
   return voters.filter((name) => stateIn(observed, name) === 'running').length >= quorumOf(layout.config, voters);
 }
 
-function notesOn(observed: Observed, changed: readonly string[], undrained: readonly string[]): string[] {
+function notesOn(observed: Observed, config: ClusterConfig, undrained: readonly string[]): string[] {
+  const { stored = config, oldSettings = [{}] } = observed;
+  const changed = [
+    ...new Set(oldSettings.flatMap((old) => changedKeys({ ...valuesOf(stored), ...old }, valuesOf(config)))),
+  ];
   const unapplied = runningIn(observed).length === 0 ? [] : changed.filter((key) => !keysWithoutRestart.includes(key));
   const settings = `Running components keep their old settings (${unapplied.join(', ')}). To apply the new ones, run \`kuorum down\` and \`kuorum up\``;
   const drain = `${nodesText(undrained)} will stop without a drain, because too few replicas are running`;
@@ -148,7 +152,7 @@ export function plan(wanted: Wanted, found: Observed): Plan {
   const isServing = hasMajority(layout, observed);
   const facts = {
     wanted,
-    notes: notesOn(found, changed ?? [], isServing ? [] : drained),
+    notes: notesOn(found, config, isServing ? [] : drained),
     stopped,
     ranBefore: stored !== undefined && !componentsOf(layoutOf(stored)).some((name) => stopped.includes(name)),
     voters: [

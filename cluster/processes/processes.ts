@@ -6,6 +6,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
 import { exitMessage } from './exit-message.ts';
 import { routerName, componentsOf, fleetName } from '../state/layout/layout.ts';
+import type { KeyValues } from '../state/config/config-keys.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { childrenOf, processStartOf, processStateOf } from '../../base/system/process-table.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
@@ -34,6 +35,8 @@ interface RunFile {
   readonly build?: string | undefined;
   /** true if a replica runs only its member of the store */
   readonly hasNoClients?: boolean;
+  /** the values at the start of the process, for the keys of cluster.yaml that have changed since */
+  readonly oldSettings?: KeyValues;
 }
 
 export type RunState = 'running' | 'paused' | 'stopped';
@@ -200,6 +203,18 @@ export function noteEnd(
     });
   } catch {
     // on a full disk, the process still ends, but `status` shows less
+  }
+}
+
+export const oldSettingsOf = (layout: Layout, component: string): KeyValues =>
+  readRun(layout, component)?.oldSettings ?? {};
+
+/** Records the values that a change replaces, because running components keep them until their next start. */
+export function noteOldSettings(layout: Layout, replaced: KeyValues): void {
+  for (const component of runningComponents(layout)) {
+    const run = readRun(layout, component);
+    const text = JSON.stringify({ ...run, oldSettings: { ...replaced, ...run?.oldSettings } });
+    writeWholeSync(runFileOf(layout, component), text, { isDurable: false });
   }
 }
 

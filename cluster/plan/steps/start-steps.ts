@@ -2,6 +2,7 @@
 import { counted } from '../../../base/text/counted.ts';
 import { removeLeftoverCgroups } from '../../../node/namespaces/left-cgroups.ts';
 import { type Work, finishWork } from '../../members/changes/unfinished-work.ts';
+import { valuesOf } from '../../state/config/config-keys.ts';
 import { renewKubeconfigs } from '../../state/kubeconfig/merged-contexts.ts';
 import { replicaNamed, routerName } from '../../state/layout/layout.ts';
 import { keepSchedulerFile } from '../../state/layout/scheduler-configuration.ts';
@@ -14,7 +15,7 @@ import { ensureWantedNodes } from '../objects/wanted-nodes.ts';
 import { ensurePki } from '../../state/pki/cluster-pki.ts';
 import { endClients } from '../../processes/component-signals.ts';
 import { haltsOf } from '../../processes/fleet.ts';
-import type { RunState } from '../../processes/processes.ts';
+import { type RunState, noteOldSettings } from '../../processes/processes.ts';
 import { endUnusedNamespaces, stopComponents } from '../../processes/stop-components.ts';
 import { type Origin, noteOrigin } from '../../state/project/origin.ts';
 import { readinessChecks } from '../start/readiness.ts';
@@ -53,8 +54,10 @@ export const save: StepKind<{ changed: readonly string[] | undefined; origin: Or
     if (changed === undefined) return 'save the settings of a new cluster';
     return changed.length === 0 ? 'keep the settings' : `save the changed settings: ${list(changed)}`;
   },
-  perform({ origin }, { layout }) {
-    saveState(layout.config, everStarted(findState(layout.dataDir) ?? layout));
+  perform({ changed = [], origin }, { layout }) {
+    const before = findState(layout.dataDir) ?? layout;
+    if (changed.length > 0) noteOldSettings(before, valuesOf(before.config, changed));
+    saveState(layout.config, everStarted(before));
     keepSchedulerFile(layout);
     if (origin !== undefined) noteOrigin(layout.dataDir, origin);
     removeLeftoverCgroups();
