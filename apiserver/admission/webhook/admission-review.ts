@@ -62,8 +62,8 @@ const decodePatch = (patch: unknown): unknown => {
     throw new UndecodablePatch(messageOf(error));
   }
   if (Array.isArray(decoded)) return decoded;
-  const type = decoded === null ? 'null' : typeof decoded;
-  throw new UndecodablePatch(`json: cannot unmarshal ${type} into Go value of type jsonpatch.Patch`);
+  if (decoded === null) return undefined; // Go encodes a nil slice as null
+  throw new UndecodablePatch(`json: cannot unmarshal ${typeof decoded} into Go value of type jsonpatch.Patch`);
 };
 
 /** `response.patch` does not decode to a JSON array. */

@@ -1,5 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import t from 'tap';
+import { readReview } from './admission-review.ts';
 import { sleep } from '../../../base/clock.ts';
 import { cronTabs, definitionsPath, waitServed } from '../../testing/custom-definitions.ts';
 import { install, patch, configMapCreator, removeAll, setUp, until } from '../testing/webhook-server.ts';
@@ -309,4 +310,11 @@ void t.test('mutating webhooks', async (t) => {
       await removeAll(setup);
     }
   });
+});
+
+void t.test('a patch of null changes nothing', (t) => {
+  const response = { uid: 'u', allowed: true, patchType: 'JSONPatch', patch: btoa('null') };
+  const answer = { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', response };
+  t.equal(readReview({ uid: 'u', version: 'v1', body: {} }, answer, true).patch, undefined);
+  t.end();
 });
