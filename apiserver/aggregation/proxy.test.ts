@@ -1,6 +1,6 @@
 import t from 'tap';
 import { fakeContext } from '../testing/fake-context.ts';
-import { requestHeaders } from './proxy.ts';
+import { forwardResponse, requestHeaders } from './proxy.ts';
 
 void t.test('requestHeaders drops hop-by-hop, credential and identity headers, and forwards the rest', (t) => {
   const headers = {
@@ -19,4 +19,16 @@ void t.test('requestHeaders drops hop-by-hop, credential and identity headers, a
   t.strictSame(Object.keys(handedOn).sort(), ['accept', 'audit-id', 'x-forwarded-for']);
   t.match(handedOn['x-forwarded-for'], /^10\.0\.0\.1, /);
   t.end();
+});
+
+void t.test('forwardResponse keeps cookies apart, and cuts the response if the other server does', async (t) => {
+  const seen: unknown[] = [];
+  const stream = () => ({ write: (chunk: Buffer) => seen.push(String(chunk)), end: () => seen.push('end') });
+  const reply = { header: (_: string, value: unknown) => seen.push(value), stream, cut: () => seen.push('cut') };
+  async function* body() {
+    yield Buffer.from('x');
+    throw new Error('reset');
+  }
+  await t.rejects(forwardResponse({ reply } as never, 200, { 'set-cookie': ['a=1', 'b=2'] }, body()), /reset/);
+  t.strictSame(seen, [['a=1', 'b=2'], 'x', 'cut']);
 });

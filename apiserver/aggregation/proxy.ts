@@ -119,13 +119,19 @@ export async function forwardResponse(
   for (const [name, value] of Object.entries(headers)) {
     if (value === undefined || ownHeaders.has(name) || name === 'audit-id') continue;
     if (name === 'content-type') contentType = [value].flat().join(', ');
-    else ctx.reply.header(name, [value].flat().join(', '));
+    // cookies cannot be joined, because they may contain commas
+    else ctx.reply.header(name, name === 'set-cookie' ? value : [value].flat().join(', '));
   }
   // Node.js refuses status codes outside this range
   const stream = ctx.reply.stream(code >= 200 && code <= 599 ? code : 502, headerText(contentType));
-  for await (const chunk of body) {
-    stream.write(chunk);
-    if (stream.pendingBytes > unreadBytesMax) await stream.drained();
+  try {
+    for await (const chunk of body) {
+      stream.write(chunk);
+      if (stream.pendingBytes > unreadBytesMax) await stream.drained();
+    }
+  } catch (error) {
+    ctx.reply.cut(); // otherwise the client would wait forever, and a watch would never reconnect
+    throw error;
   }
   stream.end();
 }

@@ -17,7 +17,7 @@ export interface Reply {
   /** the HTTP status after sending; 0 before */
   readonly code: number;
   /** sets a response header; names must be lower case */
-  header(name: string, value: string): void;
+  header(name: string, value: string | readonly string[]): void;
   /** adds a `Warning: 299 - "text"` header (each text once) */
   warn(text: string): void;
   /** Sends a body, compressed if it is large and the client accepts that. Do not change the parts afterwards. */

@@ -20,8 +20,8 @@ export class FakeReply implements Reply {
   get sent(): boolean {
     return this.code !== 0;
   }
-  header(name: string, value: string): void {
-    this.headers[name] = value;
+  header(name: string, value: string | readonly string[]): void {
+    this.headers[name] = String(value);
   }
   warn(text: string): void {
     this.warnings.push(text);

@@ -74,8 +74,8 @@ export class HttpReply implements Reply, OpenAnswer {
     this.code = 101;
   }
 
-  header(name: string, value: string): void {
-    this.#headers[name] = headerText(value);
+  header(name: string, value: string | readonly string[]): void {
+    this.#headers[name] = typeof value === 'string' ? headerText(value) : value.map((each) => headerText(each));
   }
 
   warn(text: string): void {
