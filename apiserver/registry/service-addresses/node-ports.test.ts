@@ -33,3 +33,13 @@ void t.test('node ports are allocated as by kube-apiserver', async (t) => {
   changed.spec!.ports![2]!.nodePort = 29999;
   t.equal((await narrow.admin.request('PUT', `${services}/requested`, { body: changed })).status, 422);
 });
+
+void t.test('the lowest node ports stay free for Services that name them', async (t) => {
+  const etcdClient = new MemoryEtcd().client();
+  const server = await startTestServer({ etcdClient, serviceNodePorts: { first: 31000, last: 31031 } });
+  t.teardown(() => server.stop());
+  const ports = Array.from({ length: 16 }, (_, i) => ({ name: `p${i}`, port: 80 + i }));
+  const body = { metadata: { name: 'many' }, spec: { type: 'NodePort', ports } };
+  const { spec } = (await server.admin.request('POST', services, { body })).json as Service;
+  t.equal(Math.min(...spec!.ports!.map(({ nodePort }) => nodePort!)), 31016);
+});

@@ -241,11 +241,13 @@ export class ServiceAddresses implements Allocator {
   #freePort(used: ReadonlySet<number>): number {
     const { first, last } = this.#nodePorts;
     const count = last - first + 1;
+    // as in Kubernetes, the lowest ports are used last, so that they stay free for Services that name their port
+    const reserved = count <= 16 ? 0 : Math.min(128, Math.max(16, Math.floor(count / 32)));
     for (let i = 0; i < randomPicksMax; i++) {
-      const port = first + this.#random.below(count);
+      const port = first + reserved + this.#random.below(count - reserved);
       if (!used.has(port)) return port;
     }
-    for (let port = first; port <= last; port++) if (!used.has(port)) return port;
+    for (let port = last; port >= first; port--) if (!used.has(port)) return port;
     throw newInternalError('failed to allocate a nodePort: range is full');
   }
 
