@@ -129,3 +129,8 @@ void t.test('daemonPod selects one node, and tolerates the taints of failing nod
   test.equal(made.spec?.tolerations?.length, 6);
   test.end();
 });
+
+void t.test('a failed pod is deleted from a node that is no longer selected', async (t) => {
+  const spec = { template: { spec: { containers: [], nodeSelector: { disk: 'ssd' } } } };
+  t.equal(planDaemons(view('af', three, spec)).delete.length, 1);
+});

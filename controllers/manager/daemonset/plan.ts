@@ -98,14 +98,15 @@ export function planDaemons(view: DaemonView): DaemonPlan {
 /** Returns pods that must be deleted regardless of the strategy. */
 function podsToDeleteOn(view: DaemonView, { mayRun, mayStay, pods, old, current }: Place, isSurging: boolean): Pod[] {
   const live = [...old, ...current];
-  if (!mayStay) return live;
+  const finished = pods.filter((pod) => isPodFinished(pod) && !pod.metadata?.deletionTimestamp);
+  if (!mayStay) return [...live, ...finished];
   const isUp = isUpIn(view);
   const allButBest = (several: readonly Pod[]): Pod[] => {
     const best = several.find(isUp) ?? several.find(({ spec }) => spec?.nodeName) ?? several[0];
     return several.filter((pod) => pod !== best);
   };
   return [
-    ...pods.filter((pod) => isPodFinished(pod) && !pod.metadata?.deletionTimestamp),
+    ...finished,
     ...(isSurging ? [...allButBest(old), ...allButBest(current)] : allButBest(live)),
     // The scheduler will never place these pods, and an update would wait for them.
     ...(mayRun ? [] : live.filter(({ spec }) => !spec?.nodeName)),
