@@ -54,3 +54,16 @@ for (const seed of [1, 2, 3, 4]) {
     await eventually('the grace period ends', () => get('stubborn') === undefined);
   });
 }
+
+void t.test('a pod that succeeded in time stays Succeeded after its deadline', async (t) => {
+  const time = jumpingClock();
+  const node = await startNode(t, { clock: time.clock });
+  const spec = { restartPolicy: 'Never', activeDeadlineSeconds: 3600 };
+  node.create('quick', spec, simulate('exit=0 after=0s'));
+  node.create('slow', spec, simulate('exit=0 after=600m'));
+  await eventually('one pod has ended', () => node.phase('quick') === 'Succeeded' && node.phase('slow') === 'Running');
+  await node.restart(async () => time.pass(120 * minuteMs));
+  await eventually('the other pod has failed', () => node.phase('slow') === 'Failed');
+  await node.restart();
+  t.equal(node.phase('quick'), 'Succeeded');
+});

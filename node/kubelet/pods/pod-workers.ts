@@ -260,7 +260,7 @@ export class PodWorkers {
   }
 
   #failForDeadline(record: PodRecord, pod: Pod): void {
-    if (record.failure) return;
+    if (record.failure || isFinal(pod.status)) return;
     const message = 'Pod was active on the node longer than the specified deadline';
     record.failure = { reason: 'DeadlineExceeded', message };
     this.#options.recorder.event(pods, pod, 'Normal', 'DeadlineExceeded', message);
