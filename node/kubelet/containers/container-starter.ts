@@ -177,7 +177,7 @@ export async function startContainer(options: StarterOptions, input: StartInput)
       round,
       targetId,
       userNamespace: sandboxConfig.linux?.securityContext?.namespaceOptions?.usernsOptions,
-      handler: handlerFeatures(options.features(), pod.spec?.runtimeClassName),
+      handler: handlerFeatures(options.features(), await options.sources.runtimeHandler(pod)),
       seccompFolder: files.seccompFolder,
     });
     const ofObjects = (pod.spec?.volumes ?? []).filter(isMadeOfObjects).map(({ name }) => name);

@@ -32,6 +32,7 @@ const sources: PodSources = {
     Promise.resolve(name === 'keys' ? { data: { key: Buffer.from('secret').toString('base64') } } : undefined),
   claim: () => Promise.resolve(undefined),
   volume: () => Promise.resolve(undefined),
+  runtimeHandler: () => Promise.resolve(''),
   services: () => [],
   trustBundles: () => Promise.resolve([]),
   certificate: () => Promise.reject(new Error('none')),

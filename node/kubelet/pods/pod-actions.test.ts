@@ -6,6 +6,7 @@ import { PodActions } from './pod-actions.ts';
 import type { PodActionsOptions } from './pod-actions.ts';
 import type { ObservedPod } from '../plan/observed-pod.ts';
 import { newRecord } from '../plan/pod-record.ts';
+import { apiPodSources } from '../sources/pod-sources.ts';
 import { featuresOf } from '../runtime/runtime-features.ts';
 
 void t.test('a failed stop is repeated after a pause, and reported once', async (t) => {
@@ -54,6 +55,7 @@ void t.test('a pod with hostUsers: false gets no sandbox from a runtime without 
     files: { logDir: () => '/l' },
     dns: { servers: ['192.0.2.1'], domain: 'cluster.local' },
     features: () => featuresOf({}),
+    sources: { runtimeHandler: async () => '' },
     userNamespaces: { missing: async () => 'add the line ann:165536:65536' },
     simulates: () => false,
   } as unknown as PodActionsOptions);
@@ -64,4 +66,24 @@ void t.test('a pod with hostUsers: false gets no sandbox from a runtime without 
   t.match(events, [
     /FailedCreatePodSandBox: .*`spec.hostUsers: false`, runtime does not support user namespaces.*add the line/,
   ]);
+});
+
+void t.test('a sandbox gets the handler of its RuntimeClass, not its name', async (t) => {
+  const handlers: string[] = [];
+  const client = { resource: () => ({ get: async (name: string) => ({ handler: `handler of ${name}` }) }) };
+  const actions = new PodActions({
+    cri: { call: async (_: string, request: { runtimeHandler: string }) => handlers.push(request.runtimeHandler) },
+    clock: systemClock,
+    log: silentLog,
+    files: { logDir: () => '/l' },
+    dns: { servers: ['192.0.2.1'], domain: 'cluster.local' },
+    sources: apiPodSources(client as never, {} as never, systemClock),
+    simulates: () => false,
+  } as unknown as PodActionsOptions);
+  const observed = { sandboxes: [], containers: [] } as unknown as ObservedPod;
+  for (const runtimeClassName of ['gvisor', undefined]) {
+    const pod = { metadata: { uid: 'u' }, spec: { runtimeClassName, containers: [] } };
+    await actions.perform({ ...newRecord('u'), pod }, observed, { type: 'create-sandbox', attempt: 0 });
+  }
+  t.strictSame(handlers, ['handler of gvisor', '']);
 });

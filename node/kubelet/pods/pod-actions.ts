@@ -123,7 +123,7 @@ export class PodActions {
     const { resume, simulates, features, machineMemory } = this.#options;
     const earlier = resume && simulates(pod) ? earlierContainers(pod) : [];
     if (resume === undefined || earlier.length === 0) return [];
-    const handler = handlerFeatures(features(), pod.spec?.runtimeClassName);
+    const handler = handlerFeatures(features());
     const common = { pod, environment: new Map(), hostPaths: [], extraMounts: [], machineMemory, round: 0, handler };
     const containers = earlier.map(({ container, attempt, id, startedAtMs, end }) => {
       record.resources.set(id, container.resources ?? {});
@@ -132,7 +132,7 @@ export class PodActions {
     });
     resume({
       config: await this.#sandboxConfig(pod, 0, undefined),
-      runtimeHandler: pod.spec?.runtimeClassName ?? '',
+      runtimeHandler: '',
       ips: pod.spec?.hostNetwork ? [] : reportedIps(pod),
       containers,
     });
@@ -203,12 +203,12 @@ export class PodActions {
   }
 
   /** Returns the pod's user namespace. Throws if the pod requests one and none is available. */
-  async #userNamespaceOf({ metadata, spec }: Pod): Promise<UserNamespace | undefined> {
-    if (spec?.hostUsers !== false) return undefined;
-    const { features, userNamespaces } = this.#options;
-    if (handlerFeatures(features(), spec.runtimeClassName).userNamespaces)
-      return userNamespaces.of(metadata?.uid ?? '');
-    const who = spec.runtimeClassName ? `RuntimeClass handler "${spec.runtimeClassName}"` : 'runtime';
+  async #userNamespaceOf(pod: Pod): Promise<UserNamespace | undefined> {
+    if (pod.spec?.hostUsers !== false) return undefined;
+    const { features, sources, userNamespaces } = this.#options;
+    const handler = await sources.runtimeHandler(pod);
+    if (handlerFeatures(features(), handler).userNamespaces) return userNamespaces.of(pod.metadata?.uid ?? '');
+    const who = handler === '' ? 'runtime' : `RuntimeClass handler "${handler}"`;
     const missing = await userNamespaces.missing();
     const advice = missing === '' ? '' : `. This user has too few subordinate ids: ${missing}`;
     throw new Error(`can't set \`spec.hostUsers: false\`, ${who} does not support user namespaces${advice}`);
@@ -265,7 +265,7 @@ export class PodActions {
     try {
       await cri.call('RunPodSandbox', {
         config: await this.#sandboxConfig(pod, attempt, await this.#simulatedBecause(pod, event), event),
-        runtimeHandler: pod.spec?.runtimeClassName ?? '',
+        runtimeHandler: await this.#options.sources.runtimeHandler(pod),
       });
       record.sandboxFailedMs = undefined;
     } catch (error) {

@@ -17,6 +17,7 @@ import {
   configMaps,
   persistentVolumeClaims,
   persistentVolumes,
+  runtimeClasses,
   secrets,
 } from '../../../client/resources.ts';
 import { atMost } from '../at-most.ts';
@@ -33,6 +34,8 @@ export interface PodSources {
   secret(namespace: string, name: string): Promise<Secret | undefined>;
   claim(namespace: string, name: string): Promise<PersistentVolumeClaim | undefined>;
   volume(name: string): Promise<PersistentVolume | undefined>;
+  /** returns the handler of the pod's RuntimeClass, or '' if it names none. Rejects if the class does not exist */
+  runtimeHandler(pod: Pod): Promise<string>;
   services(namespace: string): Service[];
   /** resolves when the Services have been read, or after a timeout */
   servicesKnown?(): Promise<void>;
@@ -60,6 +63,8 @@ export function apiPodSources(client: KubeClient, services: Informer<Service>, c
     secret: (namespace, name) => ifFound(client.resource(secrets).get(name, namespace)),
     claim: (namespace, name) => ifFound(client.resource(persistentVolumeClaims).get(name, namespace)),
     volume: (name) => ifFound(client.resource(persistentVolumes).get(name)),
+    runtimeHandler: async ({ spec }) =>
+      spec?.runtimeClassName ? (await client.resource(runtimeClasses).get(spec.runtimeClassName)).handler : '',
     services: (namespace) => services.lister.list(namespace),
     servicesKnown: () => atMost(firstListMsMax, services.synced(), clock),
     token: tokens.get,
