@@ -38,11 +38,17 @@ const retryMsFirst = 200;
 const retryMsMax = 7000;
 const retryMsAfterFailure = 1000;
 
+const resourceTexts = (resources: NodeStatus['capacity'] = {}): string[] =>
+  Object.entries(resources)
+    .map(([name, amount]) => `${name}=${amount}`)
+    .toSorted();
+
 /** Returns the parts of a status that matter to other components, without the times of heartbeats. */
 const comparableStatus = (status: NodeStatus | undefined): string =>
   JSON.stringify([
-    status?.capacity,
-    status?.allocatable,
+    // administrators own the extended resources in the capacity
+    resourceTexts(status?.capacity).filter((text) => !text.includes('/')),
+    resourceTexts(status?.allocatable),
     status?.addresses,
     status?.daemonEndpoints,
     status?.nodeInfo,

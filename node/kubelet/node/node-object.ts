@@ -82,6 +82,10 @@ function conditionsOf(input: NodeInput, before: readonly NodeCondition[]): NodeC
 /** Schedulers place pods that need one of these features only on nodes that declare it. */
 const declaredFeatures = ['RestartAllContainersOnContainerExits'];
 
+/** Returns resources such as `example.com/dongle`, which administrators add to a node's capacity. */
+const extendedIn = (resources: NodeStatus['capacity'] = {}): [string, string][] =>
+  Object.entries(resources).filter(([name]) => name.includes('/'));
+
 export function nodeStatus(input: NodeInput, before: NodeStatus = {}): NodeStatus {
   const { machine, ips, port = 0, name, capacity, runtimeVersion } = input;
   const addresses: NodeAddress[] = [
@@ -92,7 +96,7 @@ export function nodeStatus(input: NodeInput, before: NodeStatus = {}): NodeStatu
   const given = (before.addresses ?? []).filter(({ type }) => !addresses.some((own) => own.type === type));
   return {
     capacity: { ...capacity },
-    allocatable: { ...input.allocatable },
+    allocatable: { ...Object.fromEntries(extendedIn(before.capacity)), ...input.allocatable },
     conditions: conditionsOf(input, before.conditions ?? []),
     addresses: [...addresses, ...given],
     ...(port > 0 && { daemonEndpoints: { kubeletEndpoint: { Port: port } } }),
@@ -122,11 +126,14 @@ const addressTexts = ({ addresses = [] }: NodeStatus): string[] =>
  * If the addresses equal those in `before`, the patch omits them, so that it cannot remove one that a cloud provider
  * has just added.
  */
-export function nodeStatusPatch(status: NodeStatus, before: NodeStatus = {}): object {
+export function nodeStatusPatch(wanted: NodeStatus, before: NodeStatus = {}): object {
+  // null removes an extended resource that has left the capacity
+  const removed = Object.fromEntries(extendedIn(before.allocatable).map(([name]) => [name, null]));
+  const status = { ...wanted, ...(wanted.allocatable && { allocatable: { ...removed, ...wanted.allocatable } }) };
   const { addresses = [], ...others } = status;
   const isSingle = new Set(addresses.map(({ type }) => type)).size === addresses.length;
   if (isSingle) return { status };
-  if (addressTexts(status).join() === addressTexts(before).join()) return { status: others };
+  if (addressTexts(wanted).join() === addressTexts(before).join()) return { status: others };
   return { status: { ...others, addresses: [...addresses, { $patch: 'replace' }] } };
 }
 
