@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { chmod, lstat, mkdir, readdir, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, readdir, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, normalize } from 'node:path';
 import { OnePerKey } from '../../../base/one-per-key.ts';
 import { MissingSourceError } from '../sources/missing-source.ts';
@@ -63,8 +63,18 @@ export const hasFiles = async (folder: string): Promise<boolean> =>
 
 async function write(folder: string, files: VolumeFiles, access: Access): Promise<void> {
   const version = versionOf(files, access);
+  const current = await readlink(join(folder, '..data')).catch(() => '');
+  if (current !== version) await writeVersion(folder, files, access, version);
+  // check the links of an unchanged version too, because a full disk or a kill may have interrupted the last write
+  const tops = new Set([...files.keys()].map(topOf));
+  const present = new Set(await readdir(folder));
+  for (const top of tops) if (!present.has(top)) await symlink(`..data/${top}`, join(folder, top));
+  await removeOthers(folder, new Set([...tops, '..data', version]));
+}
+
+/** Writes the files into the folder `version`, and points `..data` at it. */
+async function writeVersion(folder: string, files: VolumeFiles, access: Access, version: string): Promise<void> {
   const link = join(folder, '..data');
-  if ((await readlink(link).catch(() => '')) === version) return;
   const data = join(folder, version);
   await rm(data, { recursive: true, force: true });
   await mkdir(data, { recursive: true, mode: 0o755 });
@@ -81,12 +91,6 @@ async function write(folder: string, files: VolumeFiles, access: Access): Promis
   await rm(`${link}_tmp`, { force: true });
   await symlink(version, `${link}_tmp`);
   await rename(`${link}_tmp`, link);
-  const tops = new Set([...files.keys()].map(topOf));
-  for (const top of tops) {
-    const name = join(folder, top);
-    if ((await lstat(name).catch(() => undefined)) === undefined) await symlink(`..data/${top}`, name);
-  }
-  await removeOthers(folder, new Set([...tops, '..data', version]));
 }
 
 /**

@@ -155,3 +155,12 @@ void t.test('env files are parsed, and a symlink cannot lead to a file outside t
   await symlink(join(outside, 'file'), join(volume, 'link'));
   await t.rejects(readEnvFile(volume, 'link'), { code: 'ENOENT' });
 });
+
+void t.test('writeAtomically completes a write that was interrupted before its links', async (t) => {
+  const folder = await folderOf(t);
+  const files = new Map([['key', { data: Buffer.from('a'), mode: undefined }]]);
+  await writeAtomically(folder, files, { mode: 0o644 });
+  await rm(join(folder, 'key'));
+  await writeAtomically(folder, files, { mode: 0o644 });
+  t.equal((await stat(join(folder, 'key'))).size, 1);
+});
