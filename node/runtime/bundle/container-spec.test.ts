@@ -42,6 +42,7 @@ void t.test('the podâ€™s command, arguments and environment override the imageâ€
   t.strictSame(argsOf({ args: ['test'] }), ['/entry', 'test']);
   t.strictSame(argsOf({ command: ['sh'] }), ['sh']);
   t.strictSame(argsOf({ command: ['sh'], args: ['-c'] }), ['sh', '-c']);
+  t.strictSame(containerSpec(input({}, { image: { Entrypoint: [''], Cmd: ['sh'] } })).process.args, ['sh']);
   t.throws(() => containerSpec(input({}, { image: {} })), { message: /^no command specified/ });
   const { env, cwd } = containerSpec(input({ tty: true, envs: [{ key: 'A', value: Buffer.from('x=y') }] })).process;
   t.strictSame(env, ['PATH=/bin', 'TERM=xterm', 'HOSTNAME=pod-1', 'A=x=y']);

@@ -62,8 +62,9 @@ const defaultPath = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbi
  * not apply.
  */
 function argumentsOf({ command = [], args = [], image }: ContainerConfig, { Entrypoint, Cmd }: ImageConfig): string[] {
-  const all =
-    command.length > 0 ? [...command, ...args] : [...(Entrypoint ?? []), ...(args.length > 0 ? args : (Cmd ?? []))];
+  // `ENTRYPOINT [""]` clears the entry point of a base image
+  const entrypoint = Entrypoint?.length === 1 && Entrypoint[0] === '' ? [] : (Entrypoint ?? []);
+  const all = command.length > 0 ? [...command, ...args] : [...entrypoint, ...(args.length > 0 ? args : (Cmd ?? []))];
   if (all.length > 0) return all;
   throw new Error(
     `no command specified: neither the pod nor the image "${image.userSpecifiedImage || image.image}" has one`,
