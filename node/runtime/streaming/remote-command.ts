@@ -20,7 +20,8 @@ export async function followSizes(stream: Readable, resize: (size: TerminalSize)
   for await (const chunk of stream as AsyncIterable<Buffer>) {
     text += chunk.toString('latin1');
     for (let end = text.indexOf('}'); end !== -1; end = text.indexOf('}')) {
-      const { Width: width = 0, Height: height = 0 } = JSON.parse(text.slice(0, end + 1)) as Record<string, number>;
+      // kubectl sends `Width`, and the JavaScript client `width`
+      const { width = 0, height = 0 } = JSON.parse(text.slice(0, end + 1).toLowerCase()) as Record<string, number>;
       text = text.slice(end + 1);
       await resize({ width, height });
     }

@@ -1,0 +1,10 @@
+import { Readable } from 'node:stream';
+import t from 'tap';
+import { followSizes } from './remote-command.ts';
+
+void t.test('the keys of a terminal size may have any letter case, as in Go', async (t) => {
+  const sizes: string[] = [];
+  const stream = Readable.from([Buffer.from('{"height":24,"width":80}{"Width":90,"Height":30}')]);
+  await followSizes(stream, async ({ width, height }) => void sizes.push(`${width}x${height}`));
+  t.strictSame(sizes, ['80x24', '90x30']);
+});
