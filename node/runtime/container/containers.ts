@@ -181,7 +181,7 @@ export class Containers {
       const message = messageOf(error);
       const failure = { exitCode: notStartedCode, finishedAtMs: clock.nowMs(), reason: 'StartError', message };
       Object.assign(record, failure, { state: containerState.exited });
-      await saveRecord(folder, record).finally(() => commands.remove(record.id));
+      await Promise.all([saveRecord(folder, record), commands.remove(record.id)]);
       throw new Error(`failed to start the container: ${message}`, { cause: error });
     }
   }
