@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { advanceWallClock, sleep, systemClock } from '../base/clock.ts';
-import { goDurationMs } from '../base/time/go-duration.ts';
+import { ownDurationMs } from '../base/time/go-duration.ts';
 import { createLog } from '../base/log.ts';
 import { UserError } from '../base/user-error.ts';
 import { ApiError } from '../client/types.ts';
@@ -125,7 +125,7 @@ class HostedCluster implements HostCalls {
 
   advanceClock(duration: string): Promise<void> {
     if (this.#processes !== undefined) throw new UserError('only a cluster in a single process has a clock of its own');
-    const ms = goDurationMs(duration);
+    const ms = ownDurationMs(duration);
     if (ms === undefined) throw new UserError(`"${duration}" is not a duration such as 90s, 1h30m or 720h`);
     advanceWallClock(ms);
     return Promise.resolve();

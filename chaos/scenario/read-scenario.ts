@@ -4,7 +4,7 @@ import { dayMs } from '../../base/clock.ts';
 import { parseLabelSelector } from '../../api/meta/labels.ts';
 import { mebibyte, readText } from '../../base/files/read-text.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
-import { goDurationMs } from '../../base/time/go-duration.ts';
+import { ownDurationMs } from '../../base/time/go-duration.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { faultKindOf, faultNames } from '../faults/fault-table.ts';
 import type { FaultName } from '../faults/fault-table.ts';
@@ -19,7 +19,7 @@ const optional = <T>(value: YamlValue | undefined, read: (value: YamlValue) => T
   value && read(value);
 
 function timeOf(value: YamlValue, text = value.text()): number {
-  const ms = goDurationMs(text.replaceAll(/\s/g, ''));
+  const ms = ownDurationMs(text.trim());
   if (ms !== undefined && ms <= dayMs) return Math.round(ms);
   return value.refuse(`must be a time of at most 24h with its unit, such as 500ms, 5s or 2m, not "${value.text()}"`);
 }
