@@ -43,6 +43,7 @@ export interface StartInput {
   readonly attempt: number;
   readonly sandboxId: string;
   readonly sandboxConfig: PodSandboxConfig;
+  readonly runtimeHandler: string;
   readonly podIps: readonly string[];
   /** the path on the host for each mounted volume */
   readonly volumes: ReadonlyMap<string, string>;
@@ -177,7 +178,7 @@ export async function startContainer(options: StarterOptions, input: StartInput)
       round,
       targetId,
       userNamespace: sandboxConfig.linux?.securityContext?.namespaceOptions?.usernsOptions,
-      handler: handlerFeatures(options.features(), await options.sources.runtimeHandler(pod)),
+      handler: handlerFeatures(options.features(), input.runtimeHandler),
       seccompFolder: files.seccompFolder,
     });
     const ofObjects = (pod.spec?.volumes ?? []).filter(isMadeOfObjects).map(({ name }) => name);

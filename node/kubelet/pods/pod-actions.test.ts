@@ -87,3 +87,28 @@ void t.test('a sandbox gets the handler of its RuntimeClass, not its name', asyn
   }
   t.strictSame(handlers, ['handler of gvisor', '']);
 });
+
+void t.test('a container starts with the handler of its sandbox, even if the RuntimeClass is gone', async (t) => {
+  const calls: string[] = [];
+  const features = { userNamespaces: true, recursiveReadOnlyMounts: true };
+  const actions = new PodActions({
+    cri: { call: async (method: string) => calls.push(method) && { image: { id: 'i' }, containerId: 'c' } },
+    clock: systemClock,
+    recorder: { event: () => {} },
+    files: { logDir: () => '/l', containerMounts: async () => [] },
+    dns: { servers: ['192.0.2.1'], domain: 'cluster.local' },
+    features: () => featuresOf({ runtimeHandlers: [{ name: 'crun', features }] }),
+    sources: { runtimeHandler: () => Promise.reject(new Error('not found')), services: () => [] },
+    userNamespaces: { of: async () => ({}) },
+    node: () => ({}),
+    hostIps: [],
+    simulates: () => false,
+    isSimulated: () => false,
+  } as unknown as PodActionsOptions);
+  const container = { name: 'c', image: 'i:1' };
+  const pod = { spec: { runtimeClassName: 'gone', hostUsers: false, containers: [container] } };
+  const sandboxes = [{ id: 's', runtimeHandler: 'crun', metadata: {}, annotations: {} }];
+  const start = { type: 'start-container', container, attempt: 0, sandboxId: 's', round: 0, backsOff: false } as const;
+  await actions.perform({ ...newRecord('u'), pod }, { sandboxes, containers: [] } as unknown as ObservedPod, start);
+  t.strictSame(calls, ['ImageStatus', 'CreateContainer', 'StartContainer']);
+});

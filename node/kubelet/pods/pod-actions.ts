@@ -131,7 +131,7 @@ export class PodActions {
       return { id, config, startedAtMs, end };
     });
     resume({
-      config: await this.#sandboxConfig(pod, 0, undefined),
+      config: await this.#sandboxConfig(pod, 0, '', undefined),
       runtimeHandler: '',
       ips: pod.spec?.hostNetwork ? [] : reportedIps(pod),
       containers,
@@ -183,6 +183,7 @@ export class PodActions {
   async #sandboxConfig(
     pod: Pod,
     attempt: number,
+    runtimeHandler: string,
     simulatedBecause: string | undefined,
     event: EventSink = () => {},
   ): Promise<PodSandboxConfig> {
@@ -196,17 +197,16 @@ export class PodActions {
       logDirectory: files.logDir(pod),
       dnsConfig: config,
       clusterDomain: dns.domain,
-      userNamespace: isSimulated ? undefined : await this.#userNamespaceOf(pod),
+      userNamespace: isSimulated ? undefined : await this.#userNamespaceOf(pod, runtimeHandler),
       simulatedBecause,
       cgroupParent: isSimulated ? '' : await cgroups?.prepare(pod),
     });
   }
 
   /** Returns the pod's user namespace. Throws if the pod requests one and none is available. */
-  async #userNamespaceOf(pod: Pod): Promise<UserNamespace | undefined> {
+  async #userNamespaceOf(pod: Pod, handler: string): Promise<UserNamespace | undefined> {
     if (pod.spec?.hostUsers !== false) return undefined;
-    const { features, sources, userNamespaces } = this.#options;
-    const handler = await sources.runtimeHandler(pod);
+    const { features, userNamespaces } = this.#options;
     if (handlerFeatures(features(), handler).userNamespaces) return userNamespaces.of(pod.metadata?.uid ?? '');
     const who = handler === '' ? 'runtime' : `RuntimeClass handler "${handler}"`;
     const missing = await userNamespaces.missing();
@@ -263,10 +263,10 @@ export class PodActions {
       event('Normal', 'SandboxChanged', 'Pod sandbox changed, it will be killed and re-created.');
     }
     try {
-      await cri.call('RunPodSandbox', {
-        config: await this.#sandboxConfig(pod, attempt, await this.#simulatedBecause(pod, event), event),
-        runtimeHandler: await this.#options.sources.runtimeHandler(pod),
-      });
+      const runtimeHandler = await this.#options.sources.runtimeHandler(pod);
+      const because = await this.#simulatedBecause(pod, event);
+      const config = await this.#sandboxConfig(pod, attempt, runtimeHandler, because, event);
+      await cri.call('RunPodSandbox', { config, runtimeHandler });
       record.sandboxFailedMs = undefined;
     } catch (error) {
       record.sandboxFailedMs = elapsedMs(clock);
@@ -292,10 +292,11 @@ export class PodActions {
     try {
       if (attempt > 0) await atMost(refreshMsMax, this.refreshVolumes(pod), clock);
       const because = sandbox?.annotations[simulatedBecauseAnnotation];
-      const sandboxConfig = await this.#sandboxConfig(pod, sandbox?.metadata.attempt ?? 0, because);
+      const runtimeHandler = sandbox?.runtimeHandler ?? '';
+      const sandboxConfig = await this.#sandboxConfig(pod, sandbox?.metadata.attempt ?? 0, runtimeHandler, because);
       const targetId = targetIdOf(container, observed, sandboxId);
       const { volumes, volumeGroups } = record;
-      const at = { attempt, sandboxId, sandboxConfig, podIps, volumes, volumeGroups, round };
+      const at = { attempt, sandboxId, sandboxConfig, runtimeHandler, podIps, volumes, volumeGroups, round };
       const input = { pod, container, ...at, targetId, event, signal };
       const id = await startContainer(this.#options, input);
       if (id === undefined) return;
