@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import type { Dirent } from 'node:fs';
 import { chmod, mkdir, readdir, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, normalize } from 'node:path';
 import { OnePerKey } from '../../../base/one-per-key.ts';
@@ -67,9 +68,10 @@ async function write(folder: string, files: VolumeFiles, access: Access): Promis
   if (current !== version) await writeVersion(folder, files, access, version);
   // check the links of an unchanged version too, because a full disk or a kill may have interrupted the last write
   const tops = new Set([...files.keys()].map(topOf));
-  const present = new Set(await readdir(folder));
+  const entries = await readdir(folder, { withFileTypes: true });
+  const present = new Set(entries.map(({ name }) => name));
   for (const top of tops) if (!present.has(top)) await symlink(`..data/${top}`, join(folder, top));
-  await removeOthers(folder, new Set([...tops, '..data', version]));
+  await removeOthers(folder, entries, new Set([...tops, '..data', version]));
 }
 
 /** Writes the files into the folder `version`, and points `..data` at it. */
@@ -97,8 +99,8 @@ async function writeVersion(folder: string, files: VolumeFiles, access: Access, 
  * Removes earlier data folders, and the symlinks of files that no longer exist.
  * All other entries stay: they are mount points, and removing them would detach their mounts.
  */
-async function removeOthers(folder: string, kept: ReadonlySet<string>): Promise<void> {
-  for (const entry of await readdir(folder, { withFileTypes: true })) {
+async function removeOthers(folder: string, entries: readonly Dirent[], kept: ReadonlySet<string>): Promise<void> {
+  for (const entry of entries) {
     const isOurs = entry.isSymbolicLink() || entry.name.startsWith('..');
     if (isOurs && !kept.has(entry.name)) await rm(join(folder, entry.name), { recursive: true, force: true });
   }
