@@ -6,7 +6,15 @@ import type { Log } from '../../../base/log.ts';
 import { isAlreadyExists, isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
 import { leases, nodes, resourcePath } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
-import { cidrsOf, nodeAnnotations, nodeLabels, nodeObject, nodeStatus, nodeStatusPatch } from './node-object.ts';
+import {
+  cidrsOf,
+  isExtended,
+  nodeAnnotations,
+  nodeLabels,
+  nodeObject,
+  nodeStatus,
+  nodeStatusPatch,
+} from './node-object.ts';
 import type { NodeInput } from './node-input.ts';
 
 export interface NodeAgentOptions {
@@ -47,7 +55,7 @@ const resourceTexts = (resources: NodeStatus['capacity'] = {}): string[] =>
 const comparableStatus = (status: NodeStatus | undefined): string =>
   JSON.stringify([
     // administrators own the extended resources in the capacity
-    resourceTexts(status?.capacity).filter((text) => !text.includes('/')),
+    resourceTexts(status?.capacity).filter((text) => !isExtended(text)),
     resourceTexts(status?.allocatable),
     status?.addresses,
     status?.daemonEndpoints,

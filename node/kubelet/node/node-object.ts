@@ -82,9 +82,11 @@ function conditionsOf(input: NodeInput, before: readonly NodeCondition[]): NodeC
 /** Schedulers place pods that need one of these features only on nodes that declare it. */
 const declaredFeatures = ['RestartAllContainersOnContainerExits'];
 
-/** Returns resources such as `example.com/dongle`, which administrators add to a node's capacity. */
+/** True for resources such as `example.com/dongle`, which administrators add to a node's capacity. */
+export const isExtended = (name: string): boolean => name.includes('/');
+
 const extendedIn = (resources: NodeStatus['capacity'] = {}): [string, string][] =>
-  Object.entries(resources).filter(([name]) => name.includes('/'));
+  Object.entries(resources).filter(([name]) => isExtended(name));
 
 export function nodeStatus(input: NodeInput, before: NodeStatus = {}): NodeStatus {
   const { machine, ips, port = 0, name, capacity, runtimeVersion } = input;
