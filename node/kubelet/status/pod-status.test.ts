@@ -150,3 +150,14 @@ void t.test('a pod without pod-level resources reports the sums of its container
   t.strictSame([status.allocatedResources, status.resources], [requests, { requests, limits: { memory: '2Gi' } }]);
   t.end();
 });
+
+void t.test('a final phase never changes, whatever the containers and the node report', async (t) => {
+  const common = { probes: () => passingProbes, runtimeName: 'test', hostIps: ['127.0.0.1'], nowMs };
+  const evicted = record({ failure: { reason: 'Evicted', message: 'm', disruption: { graceMs: 0 } } });
+  for (const [name, spec, state, ending] of phases) {
+    const statusOf = (phase: string, own = record()) =>
+      podStatus({ ...common, pod: { ...pod(spec), status: { phase } }, observed: state, record: own, ending });
+    for (const phase of ['Succeeded', 'Failed']) t.equal(statusOf(phase).phase, phase, name);
+    t.strictSame(statusOf('Succeeded', evicted), statusOf('Succeeded'), name);
+  }
+});

@@ -187,10 +187,12 @@ function withoutWaiting({ init, containers }: ContainerStatuses): Pick<Container
 
 /** Derives the pod's status from its state in the runtime. */
 export function podStatus(input: StatusInput): PodStatus {
-  const { pod, observed, record, hostIps, nowMs, ending } = input;
+  const { pod, observed, hostIps, nowMs, ending } = input;
   const statuses = containerStatuses(input);
   const before = pod.status?.phase;
   const isFinal = before === 'Succeeded' || before === 'Failed';
+  // a final phase never changes, even if the node has failed the pod while its success was being reported
+  const record = before === 'Succeeded' ? { ...input.record, failure: undefined } : input.record;
   // a pod that the node terminates becomes Failed only after its containers exit, because controllers then replace it
   const failure = observed.containers.some(isRunning) ? undefined : record.failure;
   const phase = failure ? 'Failed' : isFinal ? before : phaseOf(pod, statuses, ending);
@@ -209,7 +211,7 @@ export function podStatus(input: StatusInput): PodStatus {
   const { init, containers } = isGivenUp ? withoutWaiting(statuses) : statuses;
   return {
     phase,
-    conditions: conditionsOf(input, statuses, record.failure ? 'Failed' : phase),
+    conditions: conditionsOf({ ...input, record }, statuses, record.failure ? 'Failed' : phase),
     ...(reason ? { reason } : {}),
     ...(message ? { message } : {}),
     hostIP: hostIps[0],
