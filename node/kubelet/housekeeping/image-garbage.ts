@@ -5,6 +5,7 @@ import { messageOf } from '../../../client/api-errors.ts';
 import type { CriClient } from '../../cri/client.ts';
 import type { Image } from '../../cri/types.ts';
 import type { KubeletSettings } from '../configuration/fields.ts';
+import { unlessGone } from '../plan/observed-pod.ts';
 import { fileSystemOf } from '../stats/folder-usage.ts';
 import { bytesToFree, isImageUsed, removableImages } from './plan-image-removal.ts';
 import type { KnownImage } from './plan-image-removal.ts';
@@ -34,6 +35,10 @@ export class ImageGarbage {
       cri.call('ListContainers', {}),
     ]);
     const inUse = new Set(containers.flatMap(({ imageRef, imageId = '', image }) => [imageRef, imageId, image.image]));
+    for (const { id } of containers) {
+      const answer = await unlessGone(cri.call('ContainerStatus', { containerId: id }));
+      for (const { image } of answer?.status.mounts ?? []) if (image) inUse.add(image.image);
+    }
     const ids = new Set(images.map(({ id }) => id));
     for (const id of this.#known.keys()) if (!ids.has(id)) this.#known.delete(id);
     for (const image of images) {

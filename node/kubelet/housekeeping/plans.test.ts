@@ -1,5 +1,8 @@
 import t from 'tap';
+import { systemClock } from '../../../base/clock.ts';
+import { silentLog } from '../../../base/log.ts';
 import type { Image } from '../../cri/types.ts';
+import { ImageGarbage } from './image-garbage.ts';
 import { nextPartName, partsOf, rotatedName } from './log-rotation.ts';
 import { bytesToFree, removableImages } from './plan-image-removal.ts';
 
@@ -51,4 +54,16 @@ void t.test('partsOf finds the older parts of a log, and the remains of an inter
     leftovers: [`${c}.tmp`, b],
   });
   t.end();
+});
+
+void t.test('image collection keeps an image that a container mounts as a volume', async (t) => {
+  const removed: unknown[] = [];
+  const answers: Record<string, unknown> = {
+    ListImages: { images: ['app', 'data', 'unused'].map((id) => image(id)) },
+    ListContainers: { containers: [{ id: 'c', imageRef: 'app', image: { image: 'app' } }] },
+    ContainerStatus: { status: { mounts: [{}, { image: { image: 'data' } }] } },
+  };
+  const call = async (method: string, request: unknown) => answers[method] ?? removed.push(request);
+  await new ImageGarbage({ cri: { call }, clock: systemClock, log: silentLog } as never).removeAllUnused();
+  t.strictSame(removed, [{ image: { image: 'unused' } }]);
 });

@@ -53,7 +53,7 @@ export const newestOf = (observed: ObservedPod, name: string, sandboxId?: string
 const isGone = (error: unknown): boolean => error instanceof GrpcError && error.code === grpcCode.notFound;
 
 /** Resolves with undefined if the object was removed since it was listed. */
-async function maybe<T>(promise: Promise<T>): Promise<T | undefined> {
+export async function unlessGone<T>(promise: Promise<T>): Promise<T | undefined> {
   try {
     return await promise;
   } catch (error) {
@@ -66,7 +66,7 @@ async function containersOf(cri: CriClient, uid: string): Promise<ObservedContai
   const { containers } = await cri.call('ListContainers', { filter: { labelSelector: { [podLabels.uid]: uid } } });
   const found = await Promise.all(
     containers.map(async ({ id, podSandboxId }) => {
-      const answer = await maybe(cri.call('ContainerStatus', { containerId: id }));
+      const answer = await unlessGone(cri.call('ContainerStatus', { containerId: id }));
       return answer && { ...answer.status, sandboxId: podSandboxId };
     }),
   );
@@ -92,7 +92,7 @@ export const withEndTimes = (observed: ObservedPod, correct: CorrectTime, clock:
 export async function observePod(cri: CriClient, uid: string): Promise<ObservedPod> {
   const listed = await cri.call('ListPodSandbox', { filter: { labelSelector: { [podLabels.uid]: uid } } });
   const answers = await Promise.all(
-    listed.items.map(({ id }) => maybe(cri.call('PodSandboxStatus', { podSandboxId: id }))),
+    listed.items.map(({ id }) => unlessGone(cri.call('PodSandboxStatus', { podSandboxId: id }))),
   );
   const sandboxes = answers.filter((answer) => answer !== undefined);
   // Runtimes that set `timestamp` in PodSandboxStatus also list the containers there.
