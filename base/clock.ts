@@ -117,8 +117,15 @@ const delayMsMax = 2 ** 31 - 1;
  */
 export function startTimer(delayMs: number, action: () => void, holds = true): () => void {
   let due: NodeJS.Immediate | undefined;
-  const timer = setTimeout(() => (due = setImmediate(action)), Math.min(delayMs, delayMsMax));
-  if (!holds) timer.unref();
+  let timer: NodeJS.Timeout;
+  const wait = (leftMs: number): void => {
+    timer =
+      leftMs > delayMsMax
+        ? setTimeout(() => wait(leftMs - delayMsMax), delayMsMax)
+        : setTimeout(() => (due = setImmediate(action)), leftMs);
+    if (!holds) timer.unref();
+  };
+  wait(delayMs);
   return () => {
     clearTimeout(timer);
     clearImmediate(due);
@@ -143,7 +150,7 @@ export const systemClock: Clock = {
   after: startTimer,
   every(periodMs, action) {
     if (Beat.suits(periodMs)) return beat.every(periodMs, action);
-    const timer = setInterval(action, periodMs);
+    const timer = setInterval(action, Math.min(periodMs, delayMsMax));
     return () => clearInterval(timer);
   },
   soon: (action) => void setImmediate(action),

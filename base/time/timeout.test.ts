@@ -3,6 +3,7 @@ import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import t from 'tap';
 import { systemClock } from '../clock.ts';
+import { seededRandom } from '../random.ts';
 import { startTimeout, timeoutSignal } from './timeout.ts';
 
 const stall = (ms: number) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
@@ -73,4 +74,26 @@ void t.test('timeoutSignal aborts with a TimeoutError', async (t) => {
   await once(signal, 'abort');
   stopHolding();
   t.equal(signal.reason.name, 'TimeoutError');
+});
+
+void t.test('a timer waits for its whole delay, also beyond the limit of setTimeout', (t) => {
+  const random = seededRandom(1);
+  const real = globalThis.setTimeout;
+  for (const delayMs of [
+    1,
+    2 ** 31 - 1,
+    2 ** 31,
+    ...Array.from({ length: 20 }, () => random.below(400) * 86_400_000),
+  ]) {
+    const waits: number[] = [];
+    globalThis.setTimeout = (action, ms) => [waits.push(ms), action()];
+    systemClock.after(delayMs, () => {})();
+    globalThis.setTimeout = real;
+    t.equal(
+      waits.reduce((sum, ms) => sum + ms),
+      delayMs,
+    );
+    t.ok(Math.max(...waits) < 2 ** 31);
+  }
+  t.end();
 });
