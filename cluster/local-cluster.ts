@@ -1,6 +1,8 @@
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../base/clock.ts';
+import { removeOrEmpty } from '../base/files/data-folder.ts';
+import { namesIn } from './state/folders/folder-content.ts';
 import { UserError, messageOf } from '../base/user-error.ts';
 import { unmountBelow } from '../node/kubelet/volumes/memory-volume.ts';
 import { hasOwnStore, requireOwnStore } from './state/config/external-store.ts';
@@ -194,16 +196,19 @@ export class Cluster {
   /** Deletes the files of a stopped cluster. Other files in its folder stay. */
   async delete(): Promise<void> {
     const { dataDir, stateFile } = this.layout;
-    await unmountBelow(dataDir); // real pods may have tmpfs volumes mounted there
     const own = readdirSync(dataDir).filter((name) => isOfCluster(name) && join(dataDir, name) !== stateFile);
     const nodes = own.filter((name) => name.startsWith('node-')).map((name) => join(dataDir, name));
+    // real pods may have volumes mounted there. A replica's own disk stays mounted, so that its data is deleted
+    for (const name of own) {
+      const inside = /^replica-\d+$/.test(name) ? namesIn(join(dataDir, name)) : [''];
+      for (const each of inside) await unmountBelow(join(dataDir, name, each));
+    }
     if (process.getuid?.() !== 0 && nodes.some((node) => existsSync(join(node, 'kubelet')))) {
       const { removeAsRoot } = await import('../node/namespaces/container-files.ts');
       await removeAsRoot(nodes);
     }
     // delete the state file last, so that an interrupted deletion can be repeated
-    for (const path of [...own.map((name) => join(dataDir, name)), stateFile])
-      rmSync(path, { recursive: true, force: true });
+    for (const path of [...own.map((name) => join(dataDir, name)), stateFile]) removeOrEmpty(path);
   }
 
   /**

@@ -2,7 +2,17 @@
  * Moves and deletes folders that may be mount points, such as the data of a member with its own disk. A mount point
  * cannot be renamed or removed, so these functions move or delete its content instead.
  */
-import { chmodSync, constants, cpSync, existsSync, lstatSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import {
+  chmodSync,
+  constants,
+  cpSync,
+  existsSync,
+  lstatSync,
+  readdirSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { syncToDisk } from './write-whole.ts';
 
@@ -58,13 +68,24 @@ export function copyFolder(from: string, to: string): void {
   [to, dirname(to)].forEach(syncToDisk);
 }
 
+/** Deletes a file, link or folder. A mount point is only emptied. */
+export function removeOrEmpty(path: string): void {
+  if (lstatSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return remove(path);
+  for (const name of contentOf(path)) remove(join(path, name));
+  try {
+    rmdirSync(path);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EBUSY') remove(path);
+  }
+}
+
 /** Deletes a folder, so that a crash leaves no part of it under its name. A mount point is only emptied. */
 export function deleteFolder(dir: string): void {
   const deleted = `${dir}.deleted`;
   remove(deleted);
   if (!existsSync(dir)) return;
   if (maybeRename(dir, deleted)) return remove(deleted);
-  for (const name of contentOf(dir)) remove(join(dir, name));
+  removeOrEmpty(dir);
   syncToDisk(dir);
 }
 
