@@ -4,7 +4,6 @@ import type { ClusterStatus, ReplicaStatus } from '../../cluster/cluster.ts';
 import { replicaActions } from '../../diagnosis/model/replicas.ts';
 import type { Election, ReplicaAction, ReplicasView, ReplicaView } from '../../diagnosis/model/replicas.ts';
 import type { ReplicaSource } from '../../dashboard/proxy/show-replicas.ts';
-import { problemText } from '../status/status-text.ts';
 
 const electionsMax = 20;
 
@@ -20,7 +19,7 @@ function viewOf(replica: ReplicaStatus, newest: number, isCutOff: boolean): Repl
     memoryBytes: residentBytes,
     storeBytes: dbSizeBytes,
     isCutOff,
-    notes: stopReason === null ? problems.map(problemText) : [stopReason],
+    notes: stopReason === null ? problems : [stopReason],
   };
 }
 

@@ -32,14 +32,6 @@ function replicaRow(replica: ReplicaStatus): string[] {
   ];
 }
 
-/** Summarizes a problem that quotes /readyz. The quote may end before the failed checks. */
-export function problemText(problem: string): string {
-  if (!/^API server: \[[+-]\]/.test(problem)) return problem;
-  const failed = [...problem.matchAll(/\[-\](\S+) /g)].map(([, name]) => name);
-  if (failed.includes('etcd')) return 'API server: not ready, because it cannot read from the store';
-  return `API server: not ready${failed.length > 0 ? ` (failed checks: ${failed.join(', ')})` : ''}`;
-}
-
 function changeText({ at, leader, term, reason, withoutLeaderMs }: LeaderChange): string {
   if (leader === '') return `${at}, no leader since term ${term}: ${reason}`;
   const gap = withoutLeaderMs > 0 ? ` after ${withoutLeaderMs} ms without a leader` : '';
@@ -168,7 +160,7 @@ export function statusText(status: ClusterStatus): string {
     '',
     ...machineLines(status),
     ...replicaLines,
-    ...status.replicas.flatMap((r) => r.problems.map((problem) => pc.yellow(`  ${r.name}: ${problemText(problem)}`))),
+    ...status.replicas.flatMap((r) => r.problems.map((problem) => pc.yellow(`  ${r.name}: ${problem}`))),
     ...damageLines(status.replicas),
     '',
     ...nodeLines,

@@ -15,7 +15,7 @@ import type { MemberRequest } from '../plan/plan-members.ts';
 import { changeMembers, performSteps, planMemberRequest, withRun } from '../plan/run.ts';
 import { everyComponent, forgetRun } from '../processes/processes.ts';
 import { stopComponents } from '../processes/stop-components.ts';
-import { apiReadiness } from '../members/status/cluster-status.ts';
+import { apiReadiness } from '../members/status/api-readiness.ts';
 import type { Host } from './admission.ts';
 import { deleteInvitation, invitationsIn, saveInvitation } from './invitations.ts';
 import { revertToSingleMachine } from './invite.ts';

@@ -87,7 +87,7 @@ export const openTerminal =
       socket.once('unexpected-response', (_request, response) => {
         let body = '';
         response.on('data', (chunk: Buffer) => (body += String(chunk)));
-        response.on('end', () => reject(new Error(messageIn(body) ?? `HTTP ${response.statusCode ?? ''}`)));
+        response.on('close', () => reject(new Error(messageIn(body) ?? `HTTP ${response.statusCode ?? ''}`)));
       });
       socket.on('error', reject);
     });

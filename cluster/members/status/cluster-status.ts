@@ -1,16 +1,14 @@
-import { Agent, request } from 'node:https';
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { createSecureContext } from 'node:tls';
+import { existsSync } from 'node:fs';
 import type { Node } from '../../../api/types/core-v1.ts';
 import type { Lease } from '../../../api/types/coordination-v1.ts';
-import { limitTime, timeoutSignal } from '../../../base/time/timeout.ts';
+import { timeoutSignal } from '../../../base/time/timeout.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
 import { loadKubeconfig } from '../../../client/kubeconfig.ts';
 import { leases, nodes } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import type { MemberDescription } from '../../../store/etcd/services/describe.ts';
 import { serviceUrlOf } from '../../balancer/names/names-port.ts';
+import { apiReadiness, askTimeoutMs } from './api-readiness.ts';
 import { describeMember } from './describe.ts';
 import { fleetNodeState } from '../../processes/fleet.ts';
 import { routerName, fleetName } from '../../state/layout/layout.ts';
@@ -145,42 +143,6 @@ export interface NodeStatus extends ProcessStatus {
    * applies
    */
   readonly runtimeNote: string | null;
-}
-
-/** Long enough for a busy machine, on which a TLS handshake alone may take a second. */
-const askTimeoutMs = 3000;
-/**
- * HTTP agents shared by repeated readiness checks. Without them, each check would cost a TLS handshake and read the CA
- * certificate, which slows down the start that we wait for.
- */
-const agents = new Map<string, Agent>();
-
-function agentFor(ca: string): Agent {
-  const known = agents.get(ca);
-  if (known !== undefined) return known;
-  const agent = new Agent({ keepAlive: true, secureContext: createSecureContext({ ca }) });
-  agents.set(ca, agent);
-  return agent;
-}
-
-/**
- * Asks /readyz of the API server at `port`, which may be the balancer's.
- * Resolves with undefined if it is ready, and otherwise with the response body or the connection error.
- */
-export function apiReadiness(layout: Layout, port: number, timeoutMs = askTimeoutMs): Promise<string | undefined> {
-  const agent = agentFor(readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8'));
-  return new Promise((resolve) => {
-    const probe = request({ host: '127.0.0.1', port, path: '/readyz', agent }, (answer) => {
-      let body = '';
-      answer.on('data', (chunk: Buffer) => (body += chunk.toString()));
-      answer.on('end', () =>
-        resolve(answer.statusCode === 200 ? undefined : `API server: ${body.trim().slice(0, 300)}`),
-      );
-    });
-    limitTime(probe, timeoutMs);
-    probe.on('error', (error) => resolve(`API server: ${error.message}`));
-    probe.end();
-  });
 }
 
 export function processStatus(layout: Layout, name: string): ProcessStatus {

@@ -17,7 +17,8 @@ import { dialMachine } from '../../link/port.ts';
 import { refusedCopies } from '../../link/twins.ts';
 import type { RefusedCopy } from '../../link/twins.ts';
 import { answeringMachines } from '../../processes/other-machines.ts';
-import { apiReadiness, nodeStatus, replicaStatus } from './cluster-status.ts';
+import { apiReadiness } from './api-readiness.ts';
+import { nodeStatus, replicaStatus } from './cluster-status.ts';
 import type { NodeStatus, ReplicaStatus } from './cluster-status.ts';
 import { type KeyHashes, hasWaitingKeys, keysInUse, sharedSettingsOf } from './shared-settings.ts';
 

@@ -9,7 +9,7 @@ import type { Layout } from '../../state/layout/layout.ts';
 import { hasLog, noteStarted } from '../../members/lost-replicas.ts';
 import { haltsOf } from '../../processes/fleet.ts';
 import { linkReadiness } from '../../processes/other-machines.ts';
-import { apiReadiness } from '../../members/status/cluster-status.ts';
+import { apiReadiness } from '../../members/status/api-readiness.ts';
 
 /**
  * Returns why the node is not ready, or undefined.

@@ -14,7 +14,7 @@ import { endClients, killComponent } from '../../processes/component-signals.ts'
 import { mayAnswer } from '../../processes/other-machines.ts';
 import { stopProcesses } from '../../processes/processes.ts';
 import { namespacesOf } from '../../processes/real-nodes.ts';
-import { apiReadiness } from '../../members/status/cluster-status.ts';
+import { apiReadiness } from '../../members/status/api-readiness.ts';
 import { describeMember } from '../../members/status/describe.ts';
 import { endStart, runningStart, startOne } from './start-one.ts';
 

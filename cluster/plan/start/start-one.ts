@@ -8,7 +8,7 @@ import { adminClient } from '../../state/pki/admin-client.ts';
 import { nodeReadiness } from './readiness.ts';
 import { ensurePki } from '../../state/pki/cluster-pki.ts';
 import { renewKubeconfigs } from '../../state/kubeconfig/merged-contexts.ts';
-import { apiReadiness } from '../../members/status/cluster-status.ts';
+import { apiReadiness } from '../../members/status/api-readiness.ts';
 import { balancerReadiness } from './balancer-readiness.ts';
 import { exitMessage } from '../../processes/exit-message.ts';
 import { linkName, refuseRemoved } from '../../state/config/machine-table.ts';

@@ -1,0 +1,51 @@
+import { readFileSync } from 'node:fs';
+import { Agent, request } from 'node:https';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { createSecureContext } from 'node:tls';
+import { limitTime } from '../../../base/time/timeout.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+
+/** Long enough for a busy machine, on which a TLS handshake alone may take a second. */
+export const askTimeoutMs = 3000;
+
+/**
+ * HTTP agents shared by repeated readiness checks. Without them, each check would cost a TLS handshake and read the CA
+ * certificate, which slows down the start that we wait for.
+ */
+const agents = new Map<string, Agent>();
+
+function agentFor(ca: string): Agent {
+  const known = agents.get(ca);
+  if (known !== undefined) return known;
+  const agent = new Agent({ keepAlive: true, secureContext: createSecureContext({ ca }) });
+  agents.set(ca, agent);
+  return agent;
+}
+
+/** Summarizes the body of a failed /readyz, which has a line for each check. */
+function summaryOf(body: string): string {
+  const failed = [...body.matchAll(/^\[-\](\S+) /gm)].map(([, name]) => name);
+  if (failed.includes('etcd')) return 'not ready, because it cannot read from the store';
+  return failed.length > 0 ? `not ready (failed checks: ${failed.join(', ')})` : body.trim().slice(0, 300);
+}
+
+/**
+ * Asks /readyz of the API server at `port`, which may be the balancer's.
+ * Resolves with undefined if it is ready, and otherwise with the reason.
+ */
+export function apiReadiness(layout: Layout, port: number, timeoutMs = askTimeoutMs): Promise<string | undefined> {
+  const agent = agentFor(readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8'));
+  return new Promise((resolve) => {
+    const fail = (error: Error): void => resolve(`API server: ${error.message}`);
+    const probe = request({ host: '127.0.0.1', port, path: '/readyz', agent }, (answer) => {
+      text(answer).then(
+        (body) => resolve(answer.statusCode === 200 ? undefined : `API server: ${summaryOf(body)}`),
+        fail,
+      );
+    });
+    limitTime(probe, timeoutMs);
+    probe.on('error', fail);
+    probe.end();
+  });
+}
