@@ -1,5 +1,6 @@
 import t from 'tap';
 import type { Pod } from '../../api/types/core-v1.ts';
+import { bindCompleted, selectedNode } from '../../api/volumes/binding.ts';
 import { systemClock } from '../../base/clock.ts';
 import * as refs from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
@@ -223,4 +224,34 @@ void t.test('a pod does not inherit the refusal of a similar pod that needs a fe
   create('plain', '1');
   await eventually('a decision', () => isBound('plain') || get('plain').status?.conditions !== undefined);
   t.strictSame([isBound('special'), isBound('plain')], [false, true]);
+});
+
+/** Starts a cluster where the pod `db`, which requests 2 CPUs, waits on n1 for a provisioner. */
+async function provisioningCluster(test: Parameters<typeof cluster>[0], status: Pod['status'] = {}) {
+  const started = await cluster(test, ['n1']);
+  const { store } = started.server;
+  const late = { metadata: { name: 'late' }, provisioner: 'test', volumeBindingMode: 'WaitForFirstConsumer' };
+  store.create(refs.storageClasses, '', late);
+  const claim = { metadata: { name: 'data' }, spec: { storageClassName: 'late' } };
+  store.create(refs.persistentVolumeClaims, 'default', claim);
+  const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }];
+  const containers = [{ name: 'c', resources: { requests: { cpu: '2' } } }];
+  store.create(pods, 'default', { metadata: { name: 'db' }, spec: { containers, volumes }, status } as Pod);
+  await eventually(
+    'the claim names the node',
+    () => store.get(refs.persistentVolumeClaims, 'default', 'data').metadata?.annotations?.[selectedNode] === 'n1',
+  );
+  return started;
+}
+
+void t.test('a pod follows a volume that was provisioned for another node', async (t) => {
+  const { server, get, isBound } = await provisioningCluster(t);
+  server.store.create(nodes, '', node('n2'));
+  const bound = { metadata: { annotations: { [bindCompleted]: 'yes' } }, spec: { volumeName: 'pv' } };
+  server.store.patch(refs.persistentVolumeClaims, 'default', 'data', bound, '');
+  const nodeSelectorTerms = [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['n2'] }] }];
+  const volume = { metadata: { name: 'pv' }, spec: { nodeAffinity: { required: { nodeSelectorTerms } } } };
+  server.store.create(refs.persistentVolumes, '', volume);
+  await eventually('the pod is bound', () => isBound('db'));
+  t.equal(get('db').spec?.nodeName, 'n2');
 });

@@ -1,5 +1,5 @@
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
-import { boundByController, isClaimBound, selectedNode } from '../../../api/volumes/binding.ts';
+import { boundByController, isClaimBound, isVolumeReachable, selectedNode } from '../../../api/volumes/binding.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { persistentVolumeClaims, persistentVolumes } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
@@ -35,9 +35,9 @@ export class VolumeBinder implements ReservePlugin {
     this.#bindMsOf = bindMsOf;
   }
 
-  reserve({ pod }: PodInfo, { node, name }: NodeInfo): Reservation | undefined {
+  reserve({ pod }: PodInfo, { node }: NodeInfo): Reservation | undefined {
     const decisions = this.decide(pod, node);
-    return decisions.length === 0 ? undefined : { preBind: () => this.bind(pod, name, decisions) };
+    return decisions.length === 0 ? undefined : { preBind: () => this.bind(pod, node, decisions) };
   }
 
   /** Returns the writes that bind the pod's claims for the node; empty if all are bound. */
@@ -49,9 +49,9 @@ export class VolumeBinder implements ReservePlugin {
     return decisions;
   }
 
-  /** Resolves when all claims of the pod are bound. Rejects if a provisioner refuses the node. */
-  async bind(pod: Pod, node: string, decisions: readonly ClaimDecision[]): Promise<void> {
-    for (const decision of decisions) await this.#write(decision, node);
+  /** Resolves when all claims of the pod are bound. Rejects if the node gets no volume that it can use. */
+  async bind(pod: Pod, node: Node, decisions: readonly ClaimDecision[]): Promise<void> {
+    for (const decision of decisions) await this.#write(decision, node.metadata?.name ?? '');
     const untilMs = this.#clock.monotonicMs() + (this.#bindMsOf(pod) ?? bindMsDefault);
     const asked = new Set<string>();
     while (!this.#areBound(pod, node, asked)) {
@@ -92,15 +92,22 @@ export class VolumeBinder implements ReservePlugin {
    * True if all claims of the pod are bound. `asked` collects the claims whose selected-node annotation has named the
    * node. If such a claim loses the annotation, its provisioner has refused the node, and this throws.
    */
-  #areBound(pod: Pod, node: string, asked: Set<string>): boolean {
+  #areBound(pod: Pod, node: Node, asked: Set<string>): boolean {
+    const nodeName = node.metadata?.name;
     let areAll = true;
     for (const name of claimNamesOf(pod)) {
       const claim = this.#storage.claims.get(name, pod.metadata?.namespace);
       if (claim === undefined) throw new Error(`persistentvolumeclaim "${name}" was deleted`);
-      if (isClaimBound(claim)) continue;
+      if (isClaimBound(claim)) {
+        const volume = this.#storage.volumes.get(claim.spec?.volumeName ?? '');
+        if (volume === undefined) areAll = false;
+        else if (!isVolumeReachable(volume, node))
+          throw new Error(`the node affinity of the volume for "${name}" excludes node ${nodeName}`);
+        continue;
+      }
       areAll = false;
-      if (claim.metadata?.annotations?.[selectedNode] === node) asked.add(name);
-      else if (asked.has(name)) throw new Error(`no volume could be provisioned for "${name}" on node ${node}`);
+      if (claim.metadata?.annotations?.[selectedNode] === nodeName) asked.add(name);
+      else if (asked.has(name)) throw new Error(`no volume could be provisioned for "${name}" on node ${nodeName}`);
     }
     return areAll;
   }
