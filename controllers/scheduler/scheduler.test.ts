@@ -255,3 +255,10 @@ void t.test('a pod follows a volume that was provisioned for another node', asyn
   await eventually('the pod is bound', () => isBound('db'));
   t.equal(get('db').spec?.nodeName, 'n2');
 });
+
+void t.test('a nominated pod counts only once while it is being bound', async (t) => {
+  const { create, get, isBound } = await provisioningCluster(t, { nominatedNodeName: 'n1' });
+  create('next', '2');
+  await eventually('a decision', () => isBound('next') || get('next').status?.conditions !== undefined);
+  t.ok(isBound('next'));
+});

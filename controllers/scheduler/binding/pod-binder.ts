@@ -9,6 +9,7 @@ import type { KubeClient } from '../../../client/types.ts';
 import { BackgroundWork } from '../background-work.ts';
 import type { ClusterCache } from '../cache/cluster-cache.ts';
 import type { Extender } from '../extender.ts';
+import type { Nominations } from '../nominations.ts';
 import type { PodInfo } from '../framework.ts';
 import type { Reservations, ReservePlugin } from '../reservations.ts';
 import type { WaitingPods } from './waiting-pods.ts';
@@ -16,6 +17,7 @@ import type { WaitingPods } from './waiting-pods.ts';
 export interface PodBinderOptions {
   readonly client: KubeClient;
   readonly cache: ClusterCache;
+  readonly nominations: Nominations;
   readonly waiting: WaitingPods;
   readonly extenders: readonly Extender[];
   readonly reservePlugins: readonly ReservePlugin[];
@@ -45,7 +47,9 @@ export class PodBinder {
   }
 
   bind(pod: Pod, node: string, reserved: Reservations | undefined): void {
-    const { requests } = this.#options;
+    const { requests, nominations } = this.#options;
+    // the cache counts the pod now, so its nomination would count it twice
+    nominations.delete(pod.metadata?.uid ?? '');
     if (reserved === undefined) {
       requests.add(this.#bind(pod, node));
       return;
