@@ -1,8 +1,8 @@
 import type { LabelMatcher } from '../../api/meta/labels.ts';
-import { semanticEqual } from '../../api/meta/deep-equal.ts';
+import { semanticEqual, specEqual } from '../../api/meta/deep-equal.ts';
 import type { ControllerRevision } from '../../api/types/apps-v1.ts';
 import type { PodTemplateSpec } from '../../api/types/core-v1.ts';
-import { isAlreadyExists } from '../../client/api-errors.ts';
+import { ifFound, isAlreadyExists } from '../../client/api-errors.ts';
 import { controllerRevisions } from '../../client/resources.ts';
 import type { Informer, KubeObject, ResourceClient, ResourceRef } from '../../client/types.ts';
 import { claimObjects, controllerRef } from './claim.ts';
@@ -20,7 +20,7 @@ const nameMax = 223;
 /** The fields of StatefulSets and DaemonSets that their history needs. */
 export interface RevisionedOwner extends KubeObject {
   readonly spec?: { readonly template: PodTemplateSpec; readonly revisionHistoryLimit?: number };
-  readonly status?: { readonly collisionCount?: number };
+  readonly status?: { readonly collisionCount?: number; readonly observedGeneration?: number };
 }
 
 function withSortedKeys(value: unknown): unknown {
@@ -45,6 +45,8 @@ export function templateOf(revision: ControllerRevision): PodTemplateSpec {
 }
 
 export const nameOf = (object: KubeObject): string => object.metadata?.name ?? '';
+
+const revisionName = (owner: KubeObject, hash: string): string => `${nameOf(owner).slice(0, nameMax)}-${hash}`;
 
 /** Oldest first. */
 const byRevision = (a: ControllerRevision, b: ControllerRevision): number =>
@@ -99,10 +101,25 @@ export class RevisionHistory<O extends RevisionedOwner> {
     const data = patchOf(owner.spec?.template ?? {});
     const newest = revisions.at(-1);
     const next = (newest?.revision ?? 0) + 1;
-    const equal = revisions.findLast((revision) => semanticEqual(revision.data, data));
+    const equal = revisions.findLast((revision) => specEqual(revision.data, data));
+    if (!equal && newest && (await this.#wasAccepted(owner, newest))) return { revision: newest, collisionCount };
     if (!equal) return this.#create(owner, data, next, collisionCount);
     const revision = equal === newest ? equal : await this.#client.update({ ...equal, revision: next });
     return { revision, collisionCount };
+  }
+
+  /**
+   * True if an earlier release, which ignored empty objects, used the revision for this generation of the owner.
+   * The owner keeps it until its spec changes, so that an upgrade starts no rollout.
+   */
+  async #wasAccepted(owner: O, revision: ControllerRevision): Promise<boolean> {
+    const { metadata, spec, status } = owner;
+    const template = spec?.template ?? {};
+    if (status?.observedGeneration !== metadata?.generation) return false;
+    if (!semanticEqual(revision.data, patchOf(template))) return false;
+    // the cache may lack an exact revision that we have just created
+    const name = revisionName(owner, templateHash(template, status?.collisionCount));
+    return (await ifFound(this.#client.get(name, metadata?.namespace))) === undefined;
   }
 
   async #create(
@@ -114,7 +131,7 @@ export class RevisionHistory<O extends RevisionedOwner> {
     const { namespace, annotations } = owner.metadata ?? {};
     const template = owner.spec?.template ?? {};
     const hash = templateHash(template, collisionCount);
-    const name = `${nameOf(owner).slice(0, nameMax)}-${hash}`;
+    const name = revisionName(owner, hash);
     const labels = { ...template.metadata?.labels, [revisionLabel]: hash };
     const metadata = { name, namespace, labels, annotations, ownerReferences: [controllerRef(this.#ref, owner)] };
     try {
@@ -124,7 +141,7 @@ export class RevisionHistory<O extends RevisionedOwner> {
       const existing = await this.#client.get(name, namespace);
       // If the data is equal, we created this revision, and the cache does not show it yet. Otherwise another template
       // has the same hash.
-      if (semanticEqual(existing.data, data)) return { revision: existing, collisionCount };
+      if (specEqual(existing.data, data)) return { revision: existing, collisionCount };
       return this.#create(owner, data, number, collisionCount + 1);
     }
   }

@@ -38,3 +38,19 @@ void t.test('a DaemonSet has a pod on every node, including new ones, and rolls 
   patch(daemonSets, 'agent', { spec: { template: template('web:2') } });
   await eventually('rolled', rolledOut('web:2', 3));
 });
+
+void t.test('an added empty object is a new revision, unless an earlier release has accepted it', async (test) => {
+  const controllers = ['daemonset-controller'];
+  const { store, create, patch, list } = await startCluster(test, { controllers, leaderElect: false });
+  const selector = { matchLabels: { app: 'web' } };
+  create(daemonSets, { metadata: { name: 'agent' }, spec: { selector, template: template('web:1') } });
+  const status = () => (store.get(daemonSets, 'default', 'agent') as DaemonSet).status;
+  await eventually('observed', () => status()?.observedGeneration === 1);
+  patch(daemonSets, 'agent', { spec: { template: { spec: { affinity: {} } } } });
+  await eventually('observed', () => status()?.observedGeneration === 2);
+  test.equal(list(controllerRevisions).length, 2);
+  const spec = { template: { spec: { dnsConfig: {} } } };
+  patch(daemonSets, 'agent', { spec, status: { observedGeneration: 3, numberReady: 9 } });
+  await eventually('synced', () => status()?.observedGeneration === 3 && status()?.numberReady === 0);
+  test.equal(list(controllerRevisions).length, 2);
+});
