@@ -52,7 +52,7 @@ async function startCluster(t: Test, provider: ProviderFactory, more: Partial<Cl
   const { store } = server;
   const reasons = (): (string | undefined)[] =>
     store.list(events, 'default').map((event) => (event as { reason?: string }).reason);
-  return { store, client, reasons };
+  return { store, client, reasons, manager, factories };
 }
 
 const condition = (status: string) => ({ conditions: [{ type: 'Ready', status }] });
@@ -167,4 +167,19 @@ void t.test('a Service has a load balancer while it needs one, and failures are 
     () => store.list(services, 'default').length === 2,
   );
   t.equal(await provider.loadBalancers?.get({ metadata: { name: 'b', namespace: 'default' } }), undefined);
+});
+
+void t.test('a provider sees current Services in a later term of leadership', async (t) => {
+  let given = context;
+  const { store, client, manager, factories } = await startCluster(t, (own) => {
+    given = own;
+    return { name: 'test' };
+  });
+  store.create(services, 'default', { metadata: { name: 'a' } });
+  await eventually('the first Service', () => given.services().length === 1);
+  await manager.stop();
+  store.create(services, 'default', { metadata: { name: 'b' } });
+  const next = startControllerManager({ client, identity: 'm', leaderElect: false, factories, log: silentLog });
+  await t.resolves(eventually('both Services', () => given.services().length === 2));
+  await next.stop();
 });

@@ -66,7 +66,8 @@ export async function startCloud({ provider: make, client, clusterName, settings
   const factories = Object.entries(makers).map(([name, maker]) => [
     name,
     (context: ControllerContext): Controller => {
-      known ??= context.informers.informer(services);
+      // each term of leadership has its own informers
+      known = context.informers.informer(services);
       return maker(context, provider, { ...defaultCloudSettings, ...settings }) ?? idleController;
     },
   ]);
