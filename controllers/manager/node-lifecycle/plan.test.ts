@@ -89,6 +89,13 @@ void t.test('planEvictions starts on one node at a time, and on none if all node
     'nodes that already have the eviction taint keep it',
   );
   test.strictSame(names([a, b]), [], 'no evictions if all nodes are down');
+  const excluded = (each: Node): Node => ({
+    ...each,
+    metadata: { ...each.metadata, labels: { ...each.metadata?.labels, 'node.kubernetes.io/exclude-disruption': '' } },
+  });
+  test.strictSame(names([a, b, excluded(ok)]), [], 'an excluded node does not count as healthy');
+  test.strictSame(names([a, b, excluded(node('ok', 'True', { zone: 'b' }))]), [], 'nor does its zone');
+  test.strictSame(names([excluded(a), excluded(b), node('c', 'Unknown'), ok]), ['a'], 'or as broken');
   test.strictSame(
     names([node('a', 'Unknown', { taints: unreachable })]),
     [],

@@ -36,6 +36,9 @@ function zoneOf(node: Node): string {
   return `${labels['topology.kubernetes.io/region'] ?? ''}:${labels['topology.kubernetes.io/zone'] ?? ''}`;
 }
 
+const countsForHealth = ({ metadata }: Node): boolean =>
+  metadata?.labels?.['node.kubernetes.io/exclude-disruption'] === undefined;
+
 type ZoneState = 'normal' | 'partial' | 'full';
 
 export function zoneState(nodes: readonly Node[]): ZoneState {
@@ -54,9 +57,10 @@ const rateOf = (state: ZoneState, nodes: number, rate: number): number =>
 export function planEvictions(input: EvictionInput): EvictionPlan {
   const zones = grouped(input.nodes, zoneOf);
   const plan: EvictionPlan = { mayEvict: new Set(), budgets: new Map() };
-  const isBlackout = zones.size > 0 && [...zones.values()].every((nodes) => zoneState(nodes) === 'full');
+  const isBlackout = zoneState(input.nodes.filter(countsForHealth)) === 'full';
   for (const [zone, nodes] of zones) {
-    const rate = rateOf(zoneState(nodes), nodes.length, input.rate);
+    const counted = nodes.filter(countsForHealth);
+    const rate = rateOf(zoneState(counted), counted.length, input.rate);
     const before = input.budgets.get(zone) ?? { tokens: 1, atMs: input.nowMs };
     let tokens = Math.min(1, before.tokens + ((input.nowMs - before.atMs) / 1000) * rate);
     for (const node of isBlackout ? [] : nodes) {
