@@ -51,6 +51,7 @@ void t.test('kubeconfig: credentials become request headers', async (t) => {
       'impersonate-group': ['a', 'b'],
       'impersonate-extra-example.com%2Fteam': ['x', 'z'],
     });
+    t.strictSame(headersOf('token: x, as-user-extra: {}')(), { authorization: 'Bearer x' });
     t.throws(() => headersOf('as-groups: [a]'), { message: /user "u": .* need "as"/ });
   });
 });

@@ -200,7 +200,11 @@ function tokenOf({ token, tokenFile }: User, path: string): Pick<ClientConfig, '
 
 function impersonationOf(user: User, fail: (what: string) => never): Pick<ClientConfig, 'impersonate'> {
   const { as, 'as-uid': uid, 'as-groups': groups, 'as-user-extra': extra } = user;
-  const more = { ...(uid && { uid }), ...(groups?.length && { groups }), ...(extra && { extra }) };
+  const more = {
+    ...(uid && { uid }),
+    ...(groups?.length && { groups }),
+    ...(extra && Object.keys(extra).length > 0 && { extra }),
+  };
   if (as) return { impersonate: { user: as, ...more } };
   return Object.keys(more).length > 0
     ? fail('as-uid, as-groups and as-user-extra need "as", a user to impersonate')
