@@ -15,6 +15,7 @@ import type { LogLine, LogSource } from './types.ts';
 const retryMs = 1000;
 
 const keyOf = ({ podUid, container, containerId }: LogSource): string => `${podUid}/${container}/${containerId}`;
+const nameOf = ({ namespace, pod, container }: LogSource): string => `${namespace}/${pod}/${container}`;
 
 export interface NewSource {
   readonly source: LogSource;
@@ -39,6 +40,8 @@ class Follower {
   readonly #options: PodLogsOptions;
   /** each log that we have started to read, and whether its container still runs, as far as we know */
   readonly #known = new Map<string, boolean>();
+  /** the newest run of each container, by `nameOf`. A request names only the container, so it gets this run's log */
+  readonly #newest = new Map<string, LogSource>();
   #open = 0;
   #isFull = false;
 
@@ -50,6 +53,7 @@ class Follower {
   /** Starts to follow a log. If the log was already read in part, `position` says where to continue. */
   begin(source: LogSource, previous: boolean, position?: Position): void {
     this.#known.set(keyOf(source), source.isRunning);
+    if (!previous) this.#newest.set(nameOf(source), source);
     if (position !== undefined && !source.isRunning) return; // the log has no further lines
     const { onSource, onProblem, sourcesMax = sourcesMaxDefault } = this.#options;
     if (this.#open >= sourcesMax) {
@@ -73,23 +77,32 @@ class Follower {
 
   forget({ metadata }: Pod): void {
     for (const key of this.#known.keys()) if (key.startsWith(`${metadata?.uid}/`)) this.#known.delete(key);
+    for (const [name, { podUid }] of this.#newest) if (podUid === metadata?.uid) this.#newest.delete(name);
   }
 
   async #read(source: LogSource, previous: boolean, from: Position | undefined): Promise<void> {
     const { client, signal, range = {}, onProblem, clock } = this.#options;
     const position = from ?? new Position();
     const request = { client, source, range: from ? range : {}, position, follow: !previous, previous, signal };
+    const isReplaced = (): boolean => this.#newest.get(nameOf(source)) !== source;
+    let isReopened = false;
     // A stream ends when the container exits, but also if the connection breaks or the log file is replaced. The server
     // does not say which happened. So keep reconnecting, and read one last time after the container has exited.
     for (let wasRunning = true; wasRunning && !signal.aborted;) {
       wasRunning = !previous && this.#known.get(keyOf(source)) === true;
       try {
-        for await (const lines of containerLog(request)) await this.order.push(lines);
+        for await (const lines of containerLog(request)) {
+          // we may have reconnected to the next run before the pod's status showed it
+          if (isReopened && isReplaced()) return;
+          await this.order.push(lines);
+        }
       } catch (error) {
         if (signal.aborted || isNotFound(error)) return;
         onProblem?.(messageOf(error), source);
       }
       if (wasRunning) await sleep(retryMs, clock, signal).catch(() => {});
+      if (isReplaced()) return;
+      isReopened = true;
     }
   }
 }

@@ -96,3 +96,24 @@ void t.test('podLogs reports a log that cannot be read, and refuses to read too 
   t.strictSame([texts, problems], [['b1'], ['the node is gone']]);
   await t.rejects(podLogs({ ...options, sourcesMax: 1 }).next(), TooManyLogsError);
 });
+
+void t.test('podLogs follows a restarted container only once', async (t) => {
+  const server = new FakeApiServer([pods]);
+  const client = createKubeClient({ servers: [await server.listen()] });
+  t.teardown(async () => {
+    await client.close();
+    await server.close();
+  });
+  await client.resource(pods).create(pod('a', 'a1'));
+  const again = `${line(3, 'new')}…`;
+  const logs = withLogs(client, { a: [line(1, 'old'), line(2, 'exit'), again, again] });
+  const abort = new AbortController();
+  const onSource = (_: unknown, change: string): void => void (change === 'ends' && abort.abort());
+  let copies = 0;
+  for await (const lines of podLogs({ client: logs, scope: {}, follow: true, signal: abort.signal, onSource })) {
+    if (lines.at(-1)?.text === 'old') server.store.patch(pods, 'default', 'a', pod('a', 'a2'), '');
+    copies += lines.filter(({ text }) => text === 'new').length;
+    if (copies > 1) abort.abort();
+  }
+  t.equal(copies, 1);
+});
