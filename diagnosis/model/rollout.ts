@@ -134,6 +134,7 @@ export function rolloutOf(
   }
   const frames: RolloutFrame[] = [{ afterMs: 0, event: begin.event, groups: groupsOf(shown.values()) }];
   for (const { life, version } of steps.sort((a, b) => a.version.atMs - b.version.atMs)) {
+    if (frames.length === framesMax) break;
     const { uid } = life.link;
     const before = shown.get(uid);
     const after = shownOf(life, version);
@@ -146,5 +147,5 @@ export function rolloutOf(
       groups: groupsOf(shown.values()),
     });
   }
-  return { since: new Date(begin.atMs).toISOString(), frames: frames.slice(0, framesMax) };
+  return { since: new Date(begin.atMs).toISOString(), frames };
 }
