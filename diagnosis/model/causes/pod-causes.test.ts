@@ -162,6 +162,17 @@ const cases: readonly Case[] = [
     field: 'spec.volumes.1',
   },
   {
+    name: 'a pull after a mount that failed at first',
+    pod: { spec: { containers: [], nodeName: 'n1' } },
+    state: waiting('ContainerCreating'),
+    events: [
+      objectOf('v1/Node', 'n1', { status: { conditions: [{ type: 'Ready', status: 'True' }] } }),
+      event('FailedMount', 'timed out'),
+      event('Pulling', 'Pulling image "shop/web:1"'),
+    ],
+    what: 'waits for its image',
+  },
+  {
     name: 'a failed readiness check',
     state: { running: {} },
     events: [event('Unhealthy', 'Readiness probe failed: connection refused')],

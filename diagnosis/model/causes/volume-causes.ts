@@ -197,8 +197,10 @@ const mountRules: readonly Rule[] = [
 ];
 
 export function mountCause(pod: Pod, cluster: ClusterView): Cause | undefined {
-  const event = lastEvent(cluster.events(pod), 'FailedMount', 'FailedAttachVolume', 'FailedMapVolume', 'Started');
-  if (event === undefined || event.reason === 'Started') return undefined;
+  // the kubelet reports these only after it has mounted all volumes
+  const later = ['Pulling', 'Started'];
+  const event = lastEvent(cluster.events(pod), 'FailedMount', 'FailedAttachVolume', 'FailedMapVolume', ...later);
+  if (event === undefined || later.includes(event.reason)) return undefined;
   const volume = /volume "([^"]+)"/.exec(event.message)?.[1];
   const index = pod.spec?.volumes?.findIndex(({ name }) => name === volume) ?? -1;
   const cause =
