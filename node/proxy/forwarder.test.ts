@@ -1,4 +1,10 @@
+import { once } from 'node:events';
+import { connect, createServer, type AddressInfo, type Server } from 'node:net';
+import { text } from 'node:stream/consumers';
 import t from 'tap';
+import { silentLog } from '../../base/log.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { Forwarder } from './forwarder.ts';
 import { play, namespacesMissing as skip } from './testing/play-in-namespaces.ts';
 
 const expected = {
@@ -17,4 +23,27 @@ const expected = {
 void t.test('Services answer without nftables', { skip, timeout: 300_000 }, async (t) => {
   const seen = (await play('play-forwarder.ts')) as Record<string, string>;
   for (const [name, wanted] of Object.entries(expected)) t.equal(seen[name], wanted, name);
+});
+
+void t.test('a node port that was busy opens once it is free', async (t) => {
+  const listen = async (server: Server): Promise<number> => {
+    t.teardown(() => void server.close());
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    return (server.address() as AddressInfo).port;
+  };
+  const other = createServer();
+  const nodePort = await listen(other);
+  const port = await listen(createServer((socket) => socket.end('a')));
+  const service = { spec: { type: 'NodePort', clusterIP: 'fd00::1', ports: [{ port: 80, nodePort }] } };
+  const slice = { addressType: 'IPv4', ports: [{ port }], endpoints: [{ addresses: ['127.0.0.1'] }] };
+  const forwarder = new Forwarder(['IPv4'], silentLog);
+  t.teardown(() => forwarder.stop());
+  await forwarder.write([], {
+    services: [service],
+    slicesOf: () => [slice],
+    view: { isSimulated: () => false },
+  } as never);
+  other.close();
+  const answer = (): Promise<string> => text(connect(nodePort, '127.0.0.1')).catch(() => '');
+  await t.resolves(eventually('the endpoint answers', async () => (await answer()) === 'a'));
 });

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
-import { connect, createServer, isIPv6, type Socket } from 'node:net';
+import { connect, createServer, isIPv6 } from 'node:net';
 import { joinSockets } from '../../base/net/join-sockets.ts';
 import type { Log } from '../../base/log.ts';
 import { searchPath } from '../../base/system/programs.ts';
@@ -15,6 +15,7 @@ const routeProtocol = 77;
 const connectionsMax = 4_000;
 const flowsMax = 4_096;
 const flowIdleMs = 60_000;
+const listenRetryMs = 2000;
 
 const keyOf = ({ protocol, host, port }: ForwardedPort): string => `${protocol} ${host} ${port}`;
 
@@ -35,7 +36,7 @@ const route = (verb: 'replace' | 'delete', host: string): string =>
   `route ${verb} local ${host}/${isIPv6(host) ? 128 : 32} dev lo proto ${routeProtocol}`;
 
 interface Listener {
-  /** resolves when it listens, or has failed */
+  /** resolves when it listens, or with the error if it cannot */
   readonly settled: Promise<unknown>;
   wanted: ForwardedPort;
   /** ends UDP flows to endpoints that are gone */
@@ -50,10 +51,7 @@ function pick({ targets, isAffine }: ForwardedPort, client = ''): Target {
 }
 
 function listenTcp(first: ForwardedPort, failed: (error: Error) => void): Listener {
-  const open = new Set<Socket>();
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
-    open.add(client);
-    client.once('close', () => open.delete(client));
     joinSockets(
       client,
       connect({ ...pick(listener.wanted, client.remoteAddress), allowHalfOpen: true, noDelay: true }),
@@ -128,8 +126,8 @@ function listenUdp(first: ForwardedPort, failed: (error: Error) => void): Listen
 
 /**
  * Forwards Services' traffic in this process, for machines without nftables or iptables. This is slower than kernel
- * rules, and endpoints see this node as their client. A port that another program on this node already uses is not
- * forwarded.
+ * rules, and endpoints see this node as their client. A port that another program on this node already uses is
+ * forwarded once it is free.
  */
 export class Forwarder implements ServiceBackend {
   readonly #families: readonly Family[];
@@ -178,7 +176,14 @@ export class Forwarder implements ServiceBackend {
   #listen(key: string, port: ForwardedPort): Listener {
     const failed = (error: Error): void =>
       this.#log.debug({ port: key, error: error.message }, 'cannot serve a Service');
-    return port.protocol === 'tcp' ? listenTcp(port, failed) : listenUdp(port, failed);
+    const listener = port.protocol === 'tcp' ? listenTcp(port, failed) : listenUdp(port, failed);
+    const retry = (): void => {
+      if (this.#listeners.get(key) !== listener) return;
+      listener.close();
+      this.#listeners.set(key, this.#listen(key, listener.wanted));
+    };
+    void listener.settled.then((error) => error !== undefined && setTimeout(retry, listenRetryMs).unref());
+    return listener;
   }
 
   /** Stops serving Services. */
