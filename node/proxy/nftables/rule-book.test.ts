@@ -1,6 +1,8 @@
 import t from 'tap';
+import { silentLog } from '../../../base/log.ts';
 import { RuleBook, transactions } from './rule-book.ts';
 import type { RulePart } from './rule-part.ts';
+import { RuleTable } from './rule-table.ts';
 
 const part = (chains: RulePart['chains'], elements: RulePart['elements'] = []): RulePart => ({
   chains,
@@ -56,4 +58,25 @@ void t.test('transactions splits a script only between steps', (t) => {
   t.strictSame(transactions(steps, 1000), ['aaaa\nbbbb\ncccc\ndddd\n']);
   t.strictSame(transactions([], 10), []);
   t.end();
+});
+
+void t.test('RuleTable keeps the table in effect, however often its replacement fails', async (t) => {
+  for (const live of ['t-a', 't-b']) {
+    const tables = new Map([[live, 'type nat hook output priority -100;']]);
+    const run = async (script: string): Promise<string> => {
+      if (script.includes('add map')) throw new Error('no memory');
+      if (script === 'list tables\n') return [...tables.keys()].map((name) => `table ip ${name}\n`).join('');
+      const [, verb, name = ''] = /(list|delete) table ip (\S+)/.exec(script) ?? [];
+      if (verb === 'delete') tables.set(name, '');
+      return tables.get(name) ?? '';
+    };
+    const frame = { name: 't', base: () => ['add map'], hooks: () => [] };
+    const table = new RuleTable({ family: 'IPv4', frame, run, log: silentLog });
+    for (let i = 0; i < 3; i++)
+      await t.rejects(
+        table.apply(new Map(), () => new Map()),
+        /no memory/,
+      );
+    t.match(tables.get(live), /hook/, live);
+  }
 });

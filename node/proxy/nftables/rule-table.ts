@@ -82,8 +82,11 @@ export class RuleTable {
     const names = this.#names;
     const listed = await run('list tables\n');
     const old = names.filter((name) => listed.includes(`table ${this.#ip} ${name}\n`));
-    const table = old.length === 1 && old[0] === names[0] ? names[1] : names[0];
     const of = (name: string): string => `${this.#ip} ${name}`;
+    // a failed attempt leaves two tables, and only the one with hooks is in effect
+    const keepsFirst =
+      old.length === 2 ? (await run(`list table ${of(names[0])}\n`)).includes(' hook ') : old[0] === names[0];
+    const table = keepsFirst ? names[1] : names[0];
     for (;;) {
       const book = new RuleBook(of(table));
       try {
