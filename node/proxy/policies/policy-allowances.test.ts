@@ -1,6 +1,7 @@
 import t from 'tap';
 import type { NetworkPolicyEgressRule } from '../../../api/types/networking-v1.ts';
 import { allowancesOf } from './policy-allowances.ts';
+import { policyRulesOfIptables } from './policy-iptables.ts';
 
 const system = { namespaceSelector: { matchLabels: { name: 'kube-system' } } };
 const view = {
@@ -44,4 +45,16 @@ void t.test('policies treat the built-in nameserver like the pods of CoreDNS, at
       name,
     );
   }
+});
+
+void t.test('an egress rule allows the named ports of the pods in its ipBlock, and of no others', async (t) => {
+  const containers = [{ name: 'c', ports: [{ name: 'web', containerPort: 80 }] }];
+  const pods = view.pods.map((pod) => ({ ...pod, spec: { ...pod.spec, containers } }));
+  const allows = (cidr: string): boolean => {
+    const egress = [{ to: [{ ipBlock: { cidr } }], ports: [{ port: 'web' }] }];
+    const policy = { metadata: { namespace: 'shop' }, spec: { podSelector: {}, egress } };
+    const rules = [...policyRulesOfIptables([policy], { ...view, pods }).filter.values()].flat();
+    return rules.some((rule) => rule.startsWith('-d 10.244.1.2 -p tcp --dport 80 '));
+  };
+  t.strictSame(['0.0.0.0/0', '10.244.1.2/32', '10.245.0.0/16'].map(allows), [true, true, false]);
 });

@@ -134,7 +134,8 @@ class PolicyReader {
 
   #allowance({ peers, ports }: Rule, direction: Direction): Allowance {
     const peerPods = this.#view.pods.filter((pod) => peers.some((peer) => this.#matches(peer, pod)));
-    const targets = direction === 'ingress' ? this.#own : peers.length === 0 ? this.#view.pods : peerPods;
+    const mayBeAnyPod = peers.length === 0 || peers.some(({ ipBlock }) => ipBlock !== undefined);
+    const targets = direction === 'ingress' ? this.#own : mayBeAnyPod ? this.#view.pods : peerPods;
     return {
       peers: peers.length === 0 ? undefined : this.#peers(peers, peerPods),
       ports: ports.length === 0 ? undefined : ports.map((port) => this.#port(port, targets)),

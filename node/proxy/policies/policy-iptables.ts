@@ -1,5 +1,6 @@
 /** Turns NetworkPolicies into iptables rules, for machines without nft. */
 import type { NetworkPolicy } from '../../../api/types/networking-v1.ts';
+import { IpBlock } from '../../../base/net/ip-block.ts';
 import { noRules, shortChain, type IptablesFrame, type IptablesRules } from '../iptables/iptables-script.ts';
 import { allowancesOf, type Allowance, type Direction, type PolicyView } from './policy-allowances.ts';
 
@@ -16,6 +17,9 @@ interface Match {
   readonly except: readonly string[];
 }
 
+const contains = (peer: string, ip: string): boolean =>
+  peer.includes('/') ? IpBlock.parse(peer)?.offsetOf(ip) !== undefined : peer === ip;
+
 /** Returns a match for each peer with each port. */
 function matchesOf({ peers, ports }: Allowance, direction: Direction): Match[] {
   const side = direction === 'ingress' ? '-s' : '-d';
@@ -31,9 +35,9 @@ function matchesOf({ peers, ports }: Allowance, direction: Direction): Match[] {
   });
   return from.flatMap((peer) =>
     to.flatMap(({ ip, match }): Match[] => {
-      // a named port belongs to one pod, `ip`. For egress, the peer is the destination too, so it must be that pod
+      // a named port belongs to one pod, `ip`. For egress, the peer is the destination too, so it must include that pod
       const isBoth = direction === 'egress' && ip !== undefined;
-      if (isBoth && peer !== undefined && peer.cidr !== ip) return [];
+      if (isBoth && peer !== undefined && !contains(peer.cidr, ip)) return [];
       const sides = [isBoth || peer === undefined ? '' : `${side} ${peer.cidr}`, ip === undefined ? '' : `-d ${ip}`];
       const except = (peer?.except ?? []).map((each) => `${side} ${each}`);
       return [{ match: [...sides, match].filter((each) => each !== '').join(' '), except }];
