@@ -1,7 +1,11 @@
+import { unitsOf } from '../../../api/meta/quantity.ts';
+import { podQuantities } from '../../../api/pods/pod-quantities.ts';
 import { amountOf } from '../../../api/pods/pod-resources.ts';
+import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { ContainerStats } from '../stats/summary-types.ts';
 import type { Observations } from './observations.ts';
+import { isCritical } from './rank-pods.ts';
 import type { Candidate } from './rank-pods.ts';
 import { amountIn, signals } from './thresholds.ts';
 import type { Threshold } from './thresholds.ts';
@@ -51,9 +55,15 @@ export function evictionMessage(
 
 const storage = 'ephemeral-storage';
 
-/** Returns the disk limit that a pod exceeds, as a message; undefined if there is none. */
+/** Returns the disk limit of a whole pod in bytes; 0 if it has none. */
+function storageLimitOf(pod: Pod): number {
+  const limit = podQuantities(pod, 'limits', { overhead: true }).get(storage);
+  return limit === undefined ? 0 : Number(unitsOf(limit));
+}
+
+/** Returns the disk limit that a pod exceeds, as a message; undefined if there is none, or if the pod is critical. */
 export function storageExcess({ pod, stats }: Candidate): string | undefined {
-  if (stats === undefined) return undefined;
+  if (stats === undefined || isCritical(pod)) return undefined;
   for (const { name, emptyDir } of pod.spec?.volumes ?? []) {
     const limit = emptyDir?.sizeLimit;
     const used = stats.volume?.find((volume) => volume.name === name)?.usedBytes ?? 0;
@@ -61,13 +71,13 @@ export function storageExcess({ pod, stats }: Candidate): string | undefined {
       return `Usage of EmptyDir volume ${JSON.stringify(name)} exceeds the limit ${JSON.stringify(limit)}. `;
     }
   }
-  const limits = (pod.spec?.containers ?? []).map(({ resources }) => resources?.limits?.[storage]);
-  const total = limits.reduce((sum, limit) => sum + amountOf(storage, limit ?? '0'), 0);
+  const total = storageLimitOf(pod);
   if (total > 0 && (stats[storage]?.usedBytes ?? 0) > total) {
     return `Pod ephemeral local storage usage exceeds the total limit of containers ${binaryQuantity(total)}. `;
   }
+  const specs = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? []).filter(isSidecar)];
   for (const container of stats.containers) {
-    const limit = pod.spec?.containers.find(({ name }) => name === container.name)?.resources?.limits?.[storage];
+    const limit = specs.find(({ name }) => name === container.name)?.resources?.limits?.[storage];
     if (limit && (usedBy(container, storage) ?? 0) > amountOf(storage, limit)) {
       return `Container ${container.name} exceeded its local ephemeral storage limit ${JSON.stringify(limit)}. `;
     }
@@ -80,5 +90,4 @@ export function storageExcess({ pod, stats }: Candidate): string | undefined {
  * runs.
  */
 export const limitsStorage = ({ spec }: Pod): boolean =>
-  (spec?.volumes ?? []).some(({ emptyDir }) => emptyDir?.sizeLimit !== undefined) ||
-  (spec?.containers ?? []).some(({ resources }) => resources?.limits?.[storage] !== undefined);
+  (spec?.volumes ?? []).some(({ emptyDir }) => emptyDir?.sizeLimit !== undefined) || storageLimitOf({ spec }) > 0;

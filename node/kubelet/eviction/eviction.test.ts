@@ -3,7 +3,7 @@ import type { Container, Pod, PodSpec } from '../../../api/types/core-v1.ts';
 import { defaultSettings } from '../configuration/fields.ts';
 import type { KubeletSettings } from '../configuration/fields.ts';
 import type { PodStats } from '../stats/summary-types.ts';
-import { evictionMessage, storageExcess } from './eviction-messages.ts';
+import { evictionMessage, limitsStorage, storageExcess } from './eviction-messages.ts';
 import type { Observations } from './observations.ts';
 import { noEviction, planEviction } from './plan-eviction.ts';
 import { rankPods } from './rank-pods.ts';
@@ -126,4 +126,18 @@ void t.test('storageExcess names the exceeded storage limit', (t) => {
     t.equal(storageExcess({ pod: pod('p', spec), stats: using(0, stats) }), expected, name);
   }
   t.end();
+});
+
+void t.test('disk limits count init containers and sidecars, and spare critical pods', async (t) => {
+  const limited = (name: string, limit: string) => ({ name, resources: { limits: { 'ephemeral-storage': limit } } });
+  const sidecar = (limit: string) => [{ ...limited('s', limit), restartPolicy: 'Always' }];
+  const disk = { time, usedBytes: 3 * Mi };
+  const stats = using(0, { 'ephemeral-storage': disk, containers: [{ name: 's', startTime: time, rootfs: disk }] });
+  const excess = (more: Partial<PodSpec>) =>
+    storageExcess({ pod: { spec: { containers: [limited('c', '2Mi')], ...more } }, stats });
+  t.equal(excess({ initContainers: sidecar('4Mi') }), undefined);
+  t.equal(excess({ initContainers: [limited('i', '4Mi')] }), undefined);
+  t.match(excess({ initContainers: sidecar('2Mi') }), /^Container s exceeded/);
+  t.equal(excess({ priority: 2_000_000_000 }), undefined);
+  t.ok(limitsStorage({ spec: { containers: [], initContainers: sidecar('2Mi') } }));
 });
