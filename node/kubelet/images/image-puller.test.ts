@@ -1,6 +1,6 @@
 import t from 'tap';
 import { cpuMs } from '../../../base/testing/effort.ts';
-import { referencePattern } from './image-puller.ts';
+import { ensureImage, referencePattern } from './image-puller.ts';
 
 void t.test('referencePattern accepts valid image names, and rejects invalid ones quickly', (t) => {
   const digest = `sha256:${'0'.repeat(64)}`;
@@ -19,4 +19,17 @@ void t.test('referencePattern accepts valid image names, and rejects invalid one
   const ms = cpuMs(() => t.notOk(referencePattern.test(`ghcr.io/${'paymentbackend'.repeat(1000)}Server`)));
   t.ok(ms < 1000, 'a long name with a late invalid character is rejected quickly');
   t.end();
+});
+
+void t.test('a pull continues without a pull secret that cannot be read', async (t) => {
+  const events: string[] = [];
+  await ensureImage({
+    cri: { call: async () => ({}) },
+    pod: { spec: { imagePullSecrets: [{ name: 's' }] } },
+    container: { image: 'app' },
+    sources: { secret: () => Promise.reject(new Error('the API server is down')) },
+    nowMs: () => 0,
+    event: (_type: string, reason: string) => events.push(reason),
+  } as never);
+  t.strictSame(events, ['Pulling', 'FailedToRetrieveImagePullSecret', 'Pulled']);
 });

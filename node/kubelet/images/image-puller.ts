@@ -33,11 +33,13 @@ export function pullPolicyOf(container: Container): string {
   return tag === 'latest' ? 'Always' : 'IfNotPresent';
 }
 
-/** Reads the pod's pull secrets. A missing one causes only a warning, because the pull may succeed without it. */
+/** Reads the pod's pull secrets. An unreadable one causes only a warning, because the pull may not need it. */
 async function pullSecrets({ pod, sources, event }: PullContext): Promise<Secret[]> {
   const { imagePullSecrets = [] } = pod.spec ?? {};
   const names = imagePullSecrets.flatMap(({ name }) => (name ? [name] : []));
-  const found = await Promise.all(names.map((name) => sources.secret(pod.metadata?.namespace ?? '', name)));
+  const found = await Promise.all(
+    names.map((name) => sources.secret(pod.metadata?.namespace ?? '', name).catch(() => undefined)),
+  );
   const missing = names.filter((_, i) => found[i] === undefined);
   if (missing.length > 0) {
     const what = `Unable to retrieve some image pull secrets (${missing.join(', ')})`;
