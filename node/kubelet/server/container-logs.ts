@@ -41,7 +41,11 @@ export async function containerLogs({ options, request, response, parts, query }
       open: openLog && (() => openLog(id)),
       clock: options.clock,
       signal: abort.signal,
-      isRunning: () => isRunning(options.cri, id),
+      isRunning: () => {
+        // the reader now waits for more lines, and clients must not wait that long for the headers
+        if (!response.headersSent) response.writeHead(200, { 'content-type': 'text/plain' }).flushHeaders();
+        return isRunning(options.cri, id);
+      },
     };
     for await (const text of readLog(source, asked)) await write(response, text);
     if (!response.headersSent) response.writeHead(200, { 'content-type': 'text/plain' });

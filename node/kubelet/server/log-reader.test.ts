@@ -1,9 +1,14 @@
+import { once } from 'node:events';
 import { appendFile, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
 import { systemClock } from '../../../base/clock.ts';
+import { containerState } from '../../cri/types.ts';
+import { containerLogs } from './container-logs.ts';
 import type { LogOptions } from './log-options.ts';
 import { readLog } from './log-reader.ts';
 
@@ -63,4 +68,19 @@ void t.test('readLog follows a file until its container has ended', async (t) =>
 
 void t.test('readLog reports a missing file', async (t) => {
   await t.rejects(read('/nowhere/0.log', {}), /failed to try resolving symlinks in path "\/nowhere\/0.log"/);
+});
+
+void t.test('a client that follows a silent container gets the response headers', async (t) => {
+  const status = { logPath: await fileWith(t, ''), state: containerState.running };
+  const containerStatuses = [{ name: 'c', containerID: 'x://1', state: { running: {} } }];
+  const pod = { spec: { containers: [{ name: 'c' }] }, status: { containerStatuses } };
+  const options = { podNamed: () => pod, clock: systemClock, cri: { call: async () => ({ status }) } };
+  const asked = { options, parts: ['', 'default', 'p', 'c'], query: new URLSearchParams('follow=true') };
+  const server = createServer((request, response) => void containerLogs({ ...asked, request, response } as never));
+  t.teardown(() => server.close().closeAllConnections());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const answer = await fetch(url, { signal: AbortSignal.timeout(20_000) });
+  t.equal(answer.status, 200);
+  await answer.body?.cancel();
 });
