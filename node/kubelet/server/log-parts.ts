@@ -1,6 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { compressed, partsOf } from '../housekeeping/log-rotation.ts';
 import { LineSplitter } from './log-file.ts';
@@ -48,8 +49,7 @@ export async function* linesOfPart(part: string): AsyncGenerator<Buffer[], void,
   const splitter = new LineSplitter();
   const read = async function* (path: string): AsyncGenerator<Buffer[], void, void> {
     const bytes = createReadStream(path);
-    const stream = path.endsWith(compressed) ? bytes.pipe(createGunzip()) : bytes;
-    bytes.once('error', (error) => stream.destroy(error));
+    const stream = path.endsWith(compressed) ? pipeline(bytes, createGunzip(), () => {}) : bytes;
     for await (const chunk of stream) yield splitter.split(chunk as Buffer);
     yield splitter.rest();
   };

@@ -1,10 +1,11 @@
-import { appendFile, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
+import { appendFile, mkdtemp, readdir, readlink, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import type { Test } from 'tap';
 import { systemClock } from '../../../base/clock.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import type { LogOptions } from './log-options.ts';
 import { readLog } from './log-reader.ts';
 
@@ -69,4 +70,15 @@ void t.test('readLog follows a log across rotations, even if the reader missed o
     return checks < 5;
   };
   t.equal(await read(path, { follow: true, tailLines: 1 }, isRunning), '5 last words 7 last words 8 9');
+});
+
+const skip = process.platform !== 'linux' && 'needs /proc';
+void t.test('readLog closes a compressed file that it reads only in part', { skip }, async (t) => {
+  const path = await rotatedLog(t);
+  await writeFile(`${path}.20260102-030402.gz`, gzipSync(line(1, '1').repeat(50_000), { level: 0 }));
+  t.equal(await read(path, { limitBytes: 1 }), '1');
+  await eventually('no part is open', async () => {
+    const links = (await readdir('/proc/self/fd')).map((fd) => readlink(`/proc/self/fd/${fd}`).catch(() => ''));
+    return !(await Promise.all(links)).some((file) => file.startsWith(path));
+  });
 });
