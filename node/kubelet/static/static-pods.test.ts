@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Pod } from '../../../api/types/core-v1.ts';
+import { systemClock } from '../../../base/clock.ts';
 import { nodes, pods } from '../../../client/resources.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
 import { eventually } from '../../../testing/eventually.ts';
@@ -141,4 +142,30 @@ void t.test('a recheck before the start is not lost', async (t) => {
   await eventually('another round', () => rounds === 2);
   await statics.stop();
   t.equal(rounds, 2);
+});
+
+void t.test('a mirror pod that the API server refuses does not block the others', async (t) => {
+  const path = await mkdtemp(join(tmpdir(), 'kuorum-manifests-'));
+  t.teardown(() => rm(path, { recursive: true }));
+  for (const name of ['a', 'b']) await writeFile(join(path, `${name}.yaml`), manifest('app', name));
+  const tried: unknown[] = [];
+  let warnings = 0;
+  const create = async ({ metadata }: Pod): Promise<void> => {
+    if (tried.push(metadata?.name) === 1) throw new Error('namespace not found');
+  };
+  const statics = new StaticPods({
+    path,
+    nodeName: 'n1',
+    node: () => ({}),
+    clock: systemClock,
+    log: { warn: () => warnings++ },
+    client: { resource: () => ({ create }) },
+    apiPods: { list: () => [], get: () => {} },
+    runner: { set: () => {} },
+  } as never);
+  await statics.start();
+  statics.recheck();
+  await eventually('the log names the refusal', () => warnings === 1);
+  await statics.stop();
+  t.strictSame(tried, ['a-n1', 'b-n1']);
 });

@@ -1,7 +1,7 @@
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
-import { isAlreadyExists, isConflict, isNotFound } from '../../../client/api-errors.ts';
+import { isAlreadyExists, isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
 import { pods } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
 import type { KubeClient, Lister } from '../../../client/types.ts';
@@ -162,7 +162,7 @@ export class StaticPods {
   }
 
   async #createMirror({ metadata, spec }: Pod): Promise<void> {
-    const { client, node } = this.#options;
+    const { client, node, log } = this.#options;
     const { uid, resourceVersion: _version, ...rest } = metadata ?? {};
     const owner = node()?.metadata;
     const reference = {
@@ -177,7 +177,8 @@ export class StaticPods {
     try {
       await client.resource(pods).create(mirror, rest.namespace);
     } catch (error) {
-      if (!isAlreadyExists(error)) throw error; // the watch will report the existing mirror
+      if (isAlreadyExists(error)) return; // the watch will report the existing mirror
+      log.warn({ pod: keyOf(mirror), error: messageOf(error) }, 'could not create a mirror pod; trying again');
     }
   }
 
