@@ -161,3 +161,15 @@ void t.test('a final phase never changes, whatever the containers and the node r
     t.strictSame(statusOf('Succeeded', evicted), statusOf('Succeeded'), name);
   }
 });
+
+void t.test('the condition Initialized names the init container that still runs', async (t) => {
+  const common = { probes: () => passingProbes, runtimeName: 'test', hostIps: [], nowMs, ending: false };
+  const status = podStatus({
+    ...common,
+    pod: pod(inits),
+    observed: observed([found('i1', running)]),
+    record: record(),
+  });
+  const condition = status.conditions?.find(({ type }) => type === 'Initialized');
+  t.equal(condition?.message, 'containers with incomplete status: [i1 i2]');
+});

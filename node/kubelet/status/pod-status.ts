@@ -58,18 +58,21 @@ const yes: Verdict = { status: 'True' };
 const no = (reason: string, message: string): Verdict => ({ status: 'False', reason, message });
 const names = (statuses: readonly ContainerStatus[]): string => `[${statuses.map(({ name }) => name).join(' ')}]`;
 
+const hasSidecar = ({ spec }: Pod, name: string): boolean =>
+  (spec?.initContainers ?? []).some((each) => each.name === name && isSidecar(each));
+
 function containersReady(pod: Pod, { containers, init }: ContainerStatuses, phase: string): Verdict {
   if (phase === 'Succeeded') return { status: 'False', reason: 'PodCompleted' };
   if (phase === 'Failed') return { status: 'False', reason: 'PodFailed' };
-  const sidecars = init.filter(({ name }) => pod.spec?.initContainers?.some((c) => c.name === name && isSidecar(c)));
+  const sidecars = init.filter(({ name }) => hasSidecar(pod, name));
   const unready = [...containers, ...sidecars].filter(({ ready }) => !ready);
   return unready.length === 0 ? yes : no('ContainersNotReady', `containers with unready status: ${names(unready)}`);
 }
 
-function initialized(statuses: ContainerStatuses, phase: string): Verdict {
+function initialized(pod: Pod, statuses: ContainerStatuses, phase: string): Verdict {
   if (phase === 'Succeeded') return { status: 'True', reason: 'PodCompleted' };
   if (statuses.initialized) return yes;
-  const incomplete = statuses.init.filter(({ ready, started }) => !ready && !started);
+  const incomplete = statuses.init.filter(({ name, ready, started }) => !(hasSidecar(pod, name) ? started : ready));
   return no('ContainersNotInitialized', `containers with incomplete status: ${names(incomplete)}`);
 }
 
@@ -123,7 +126,7 @@ function conditionsOf(input: StatusInput, statuses: ContainerStatuses, phase: st
   const hasSandbox = readySandbox(input.observed) !== undefined;
   const verdicts: Record<string, Verdict> = {
     PodReadyToStartContainers: { status: hasSandbox ? 'True' : 'False' },
-    Initialized: initialized(statuses, phase),
+    Initialized: initialized(input.pod, statuses, phase),
     Ready: podReady(input.pod, ready),
     ContainersReady: ready,
     PodScheduled: yes,
