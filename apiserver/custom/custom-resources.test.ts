@@ -3,6 +3,7 @@ import { eventually } from '../../testing/eventually.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { EtcdClient } from '../storage/etcd-client.ts';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
+import { encodeForStore } from '../storage/stored-json.ts';
 import { startTestServer } from '../testing/test-server.ts';
 import { cronTabs, definitionsPath, waitServed } from '../testing/custom-definitions.ts';
 import type { RestAnswer } from '../../client/rest-client.ts';
@@ -398,4 +399,45 @@ void t.test('responses for custom resources', async (t) => {
       ],
     );
   });
+});
+
+const definitionOf = (group: string, plural: string, kind: string): KubeObject => ({
+  metadata: { name: `${plural}.${group}`, annotations: { 'api-approved.kubernetes.io': 'unapproved' } },
+  spec: {
+    group,
+    scope: 'Cluster',
+    names: { plural, kind },
+    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }],
+  },
+});
+
+void t.test('deleting a definition with the name of a built-in resource keeps the built-in objects', async (t) => {
+  const server = await startTestServer();
+  t.teardown(() => server.stop());
+  const { admin } = server;
+  const classes = '/apis/node.k8s.io/v1/runtimeclasses';
+  const name = 'runtimeclasses.node.k8s.io';
+  t.equal((await admin.request('POST', classes, { body: { metadata: { name: 'a' }, handler: 'runc' } })).status, 201);
+  await admin.request('POST', definitionsPath, { body: definitionOf('node.k8s.io', 'runtimeclasses', 'RuntimeClass') });
+  await waitServed(admin, name);
+  await admin.request('DELETE', `${definitionsPath}/${name}`);
+  await eventually('it is gone', async () => (await admin.request('GET', `${definitionsPath}/${name}`)).status === 404);
+  t.equal((await admin.request('GET', `${classes}/a`)).status, 200);
+});
+
+void t.test('of two definitions that arrive together with the same kind, only one gets it', async (t) => {
+  const etcd = new MemoryEtcd();
+  const server = await startTestServer({ etcdClient: etcd.client() });
+  t.teardown(() => server.stop());
+  const { admin } = server;
+  const operations = [];
+  for (const plural of ['as', 'bs']) {
+    const body = definitionOf('example.com', plural, 'Same');
+    const { json } = await admin.request('POST', `${definitionsPath}?dryRun=All`, { body });
+    const key = `/registry/apiextensions.k8s.io/customresourcedefinitions/${plural}.example.com`;
+    operations.push({ put: { key, value: encodeForStore(json) } });
+  }
+  await etcd.client().write({ guards: [], operations });
+  await waitServed(admin, 'as.example.com');
+  t.match((await admin.request('GET', `${definitionsPath}/bs.example.com`)).text, /KindConflict/);
 });

@@ -16,6 +16,7 @@ import {
   withNames,
 } from '../../api/crd/definition-status.ts';
 import type { CustomResourceDefinition, CustomResourceDefinitionStatus } from '../../api/types/apiextensions-v1.ts';
+import { entryOfGroup } from '../registry/registry.ts';
 import type { Storage } from '../storage/storage.ts';
 import type { InternalObjectStore } from '../objects/internal-object-store.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
@@ -116,10 +117,12 @@ export class DefinitionController {
   }
 
   /** Returns true if the definition needs another check. */
-  async #sync(definition: CustomResourceDefinition, all: readonly CustomResourceDefinition[]): Promise<boolean> {
+  async #sync(definition: CustomResourceDefinition, all: CustomResourceDefinition[]): Promise<boolean> {
     const now = rfc3339(this.#options.clock.nowMs());
     const named = areNamesAccepted(definition) ? undefined : withNames(definition, othersOfGroup(definition, all), now);
     if (named !== undefined) {
+      // Later definitions of this pass must see these names as taken, even if another server writes them first.
+      all[all.indexOf(definition)] = { ...definition, status: named };
       await this.#writeStatus(definition, named);
       return false;
     }
@@ -170,6 +173,8 @@ export class DefinitionController {
   async #deleteInstances({ spec, status }: CustomResourceDefinition): Promise<number> {
     const { objects } = this.#options;
     const plural = status?.acceptedNames?.plural ?? spec.names.plural;
+    // With the name of a built-in resource, `objects` would list and delete the built-in objects.
+    if (entryOfGroup(spec.group, plural) !== undefined) return 0;
     const left = [...(await objects.listNow(spec.group, plural))];
     const worker = async (): Promise<void> => {
       for (let object = left.shift(); object !== undefined; object = left.shift()) {
