@@ -1,5 +1,6 @@
 import t from 'tap';
 import type { PodSpec } from '../../api/types/core-v1.ts';
+import { enablement } from './enablement.ts';
 import { startTestServer } from '../testing/test-server.ts';
 
 const beta = '/apis/resource.k8s.io/v1beta2/deviceclasses';
@@ -102,4 +103,15 @@ void t.test('beta versions are not served unless enabled', async (t) => {
   t.equal((await server.admin.request('GET', beta)).status, 404);
   t.equal((await server.admin.request('GET', stable)).status, 200);
   t.match((await server.admin.request('GET', '/apis/resource.k8s.io')).json['versions'], { length: 1 });
+});
+
+void t.test('settings such as api/alpha=false turn off only built-in resources', (t) => {
+  for (const key of ['api/all', 'api/ga', 'api/beta', 'api/alpha']) {
+    const enables = enablement({ runtimeConfig: new Map([[key, false]]) });
+    for (const version of ['v1', 'v1beta1', 'v1alpha1'])
+      t.ok(enables('example.com', version, 'things'), `${key}, ${version}`);
+    t.ok(enables('metrics.k8s.io', 'v1beta1', 'pods'), key);
+    t.equal(enables('apps', 'v1', 'deployments'), key === 'api/beta' || key === 'api/alpha', key);
+  }
+  t.end();
 });

@@ -1,5 +1,6 @@
 import { featuresOf, newestMinor, type Feature, type FeatureChoice, type Features } from '../../api/schema/features.ts';
 import { endOf, unstableVersion } from '../../api/schema/unstable-versions.ts';
+import { servedInfo } from './registry.ts';
 
 type Stability = 'ga' | 'beta' | 'alpha';
 
@@ -9,7 +10,9 @@ const stabilityOf = (version: string): Stability =>
 /** Returns the settings for a resource, the most specific first: `batch/v1/jobs`, `batch/v1`, `api/ga`, `api/all`. */
 const keysFor = (group: string, version: string, resource: string): string[] => {
   const groupVersion = group === '' ? version : `${group}/${version}`;
-  return [`${groupVersion}/${resource}`, groupVersion, `api/${stabilityOf(version)}`, 'api/all'];
+  const named = [`${groupVersion}/${resource}`, groupVersion];
+  const isBuiltIn = servedInfo(group, version, resource) !== undefined;
+  return isBuiltIn ? [...named, `api/${stabilityOf(version)}`, 'api/all'] : named;
 };
 
 /** Resources that are not served when emulating 1.36, even if their feature gates are on. */
