@@ -44,3 +44,10 @@ void t.test('constraints that OpenAPI v2 cannot express are dropped', (t) => {
   }
   t.end();
 });
+
+void t.test('an embedded resource that preserves unknown fields declares no properties in v2', (t) => {
+  const open = { 'x-kubernetes-embedded-resource': true, ...preserve } as const;
+  t.strictSame(fieldOf({ type: 'object', ...open }, 'v2'), open);
+  t.hasStrict(fieldOf({ type: 'object', ...open }, 'v3'), { properties: { kind: { type: 'string' } } });
+  t.end();
+});

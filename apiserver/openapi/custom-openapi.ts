@@ -63,9 +63,10 @@ function convert(schema: SchemaProps, dialect: Dialect, ref: Ref): Schema {
   // kube-openapi's readers accept only a schema here
   else if (own.additionalProperties === true && dialect === 'v2') made['additionalProperties'] = {};
   else if (own.additionalProperties === false && dialect === 'v2') delete made['additionalProperties'];
-  if (own.properties !== undefined || own[embedded]) {
+  const hasHead = own[embedded] && !(dialect === 'v2' && own[preserve]);
+  if (own.properties !== undefined || hasHead) {
     const fields = Object.entries(own.properties ?? {}).map(([name, field]) => [name, convert(field, dialect, ref)]);
-    made['properties'] = { ...(Object.fromEntries(fields) as object), ...(own[embedded] && head(ref, dialect)) };
+    made['properties'] = { ...(Object.fromEntries(fields) as object), ...(hasHead && head(ref, dialect)) };
   }
   return made;
 }

@@ -13,7 +13,7 @@ import { pathsV2 } from './v2-paths.ts';
 export type Served = readonly ResourceInfo[];
 
 /** Increase it if the documents change for the same resources, because clients cache them by their hash. */
-const documentRevision = 3;
+const documentRevision = 4;
 
 const info = { title: 'Kubernetes', version: serverVersion.gitVersion };
 const bearerToken = {
