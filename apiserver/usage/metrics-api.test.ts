@@ -156,3 +156,15 @@ void t.test('the built-in metrics API is not served if an APIService claims its 
   await server.admin.request('DELETE', `${path}/v1beta1.metrics.k8s.io`);
   t.equal((await server.admin.request('GET', '/apis/metrics.k8s.io/v1/nodes')).status, 200);
 });
+
+void t.test('a cycle of owners does not block the metrics of pods', async (t) => {
+  const server = await startTestServer({ admission: { disable: ['ServiceAccount'] } });
+  t.teardown(() => server.stop());
+  const revisions = '/apis/apps/v1/namespaces/default/controllerrevisions';
+  const owner = await create(server, revisions, { metadata: { name: 'loop' }, revision: 1, data: {} });
+  const pod = await create(server, pods, podOf('web', { owner }));
+  const body = { ...owner, metadata: { ...owner.metadata, ownerReferences: pod.metadata?.ownerReferences } };
+  t.equal((await server.admin.request('PUT', `${revisions}/loop`, { body })).status, 200);
+  const { json } = await server.admin.request('GET', '/apis/metrics.k8s.io/v1/pods?timeout=10s');
+  t.match(json, { items: { length: 1 } });
+});

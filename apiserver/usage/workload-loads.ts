@@ -49,7 +49,7 @@ const part = ({ nanoCores, bytes }: Partial<Use>, pods: number): Partial<Use> =>
 export class WorkloadLoads {
   readonly #store: Store;
   readonly #nowMs: number;
-  /** by the uid of an owner, because many pods share one */
+  /** by an owner's uid and depth. Without the depth, a cycle of owners would wait for its own result */
   readonly #loads = new Map<string, Promise<Load | undefined>>();
   /** the share of each ready pod by the uid of the workload */
   readonly #shares = new Map<string, Promise<Partial<Use>>>();
@@ -106,8 +106,9 @@ export class WorkloadLoads {
   #loadOf(object: KubeObject, namespace: string, owners: number): Promise<Load | undefined> {
     const reference = controllerOf(object);
     if (reference === undefined || owners === 0) return Promise.resolve(undefined);
-    const known = this.#loads.get(reference.uid) ?? this.#read(reference, namespace, owners - 1);
-    this.#loads.set(reference.uid, known);
+    const key = `${reference.uid}/${owners}`;
+    const known = this.#loads.get(key) ?? this.#read(reference, namespace, owners - 1);
+    this.#loads.set(key, known);
     return known;
   }
 
