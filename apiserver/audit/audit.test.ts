@@ -289,3 +289,13 @@ void t.test('FileSink recovers after its file or its folder was deleted', async 
   t.equal(readFileSync(path, 'utf8'), 'back\n');
   await sink.close();
 });
+
+void t.test('a closing BatchingSink gives up after the first failed batch', async (t) => {
+  let attempts = 0;
+  const send = (): Promise<void> => Promise.reject(new Error(`timeout ${++attempts}`));
+  const limits = { bufferMax: 100, batchMax: 1, waitMs: 5, perSecond: 0, burst: 0, retryMs: 1 };
+  const sink = new BatchingSink({ ...limits, log: silentLog, send });
+  for (const event of ['a', 'b', 'c']) sink.write(event);
+  await sink.close();
+  t.equal(attempts, 1);
+});

@@ -79,7 +79,12 @@ export class BatchingSink implements AuditSink {
         return;
       } catch (error) {
         if (attempt >= attemptsMax || this.#stop.signal.aborted) {
-          log.error({ events: batch.length, err: error }, 'dropped audit events that could not be delivered');
+          // Each further batch could delay the server's stop by a whole timeout.
+          const rest = this.#stop.signal.aborted ? this.#buffer.splice(0) : [];
+          log.error(
+            { events: batch.length + rest.length, err: error },
+            'dropped audit events that could not be delivered',
+          );
           return;
         }
         await sleep(retryMs * attempt, this.#clock, this.#stop.signal).catch(() => {});
@@ -101,7 +106,7 @@ export class BatchingSink implements AuditSink {
     this.#tokens--;
   }
 
-  /** Tries once to send the buffered events. */
+  /** Sends the buffered events until a batch fails. */
   async close(): Promise<void> {
     this.#stop.abort(new Error('the server stops'));
     this.#begin();
