@@ -48,3 +48,5 @@ export class AdmissionChain {
     return made;
   }
 }
+
+export const noAdmission = new AdmissionChain([]);

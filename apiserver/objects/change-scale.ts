@@ -9,7 +9,7 @@ import { apiVersionOf } from '../../api/schema/schema.ts';
 import type { Scale } from '../../api/types/autoscaling-v1.ts';
 import { siblingsOf } from '../registry/registry.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
-import { AdmissionChain } from './admission-chain.ts';
+import { noAdmission } from './admission-chain.ts';
 import { changeObject } from './change-object.ts';
 import { checkName, checkVersion } from './object-preparation.ts';
 import { admissionRequest, type ObjectWrite } from './object-write.ts';
@@ -53,8 +53,6 @@ function replicasPathOf(entry: ResourceEntry): ReplicasPath {
   );
   return (apiVersion) => versions.get(apiVersion);
 }
-
-const noAdmission = new AdmissionChain([]);
 
 /**
  * Sets an object's replicas to those of the Scale that `nextScale` returns. Returns the Scale of the changed object.

@@ -6,6 +6,7 @@ import type { DeleteOptions } from '../../api/types/meta-v1.ts';
 import type { PodDisruptionBudget } from '../../api/types/policy-v1.ts';
 import { podDisruptionBudget } from '../../api/kinds/policy/pod-disruption-budget.ts';
 import { keyOf } from '../registry/resource-names.ts';
+import { noAdmission } from './admission-chain.ts';
 import { checkPreconditions, deleteObject } from './delete-object.ts';
 import { isReady } from '../../api/meta/conditions.ts';
 import {
@@ -122,5 +123,6 @@ async function removeNow(write: ObjectWrite, wanted: DeleteOptions): Promise<voi
       options = { ...wanted, preconditions: { ...wanted.preconditions, resourceVersion } };
     }
   }
-  await deleteObject(write, options);
+  // Admission sees only the Eviction.
+  await deleteObject({ ...write, services: { ...services, admission: noAdmission } }, options);
 }

@@ -1,5 +1,5 @@
 import { EtcdError } from '../storage/etcd-client.ts';
-import { AdmissionChain } from './admission-chain.ts';
+import { noAdmission } from './admission-chain.ts';
 import { createObject } from './create-object.ts';
 import { deleteObject } from './delete-object.ts';
 import { checkVersion } from './object-preparation.ts';
@@ -25,8 +25,6 @@ interface KnownList {
   readonly changes: number;
   readonly objects: readonly KubeObject[];
 }
-
-const noAdmission = new AdmissionChain([]);
 
 /** Reads and writes objects for the server itself, without authentication and admission. */
 export class InternalObjectStore implements ObjectStore {
