@@ -3,6 +3,7 @@ import type { Log } from '../../base/log.ts';
 import type { Egress } from '../egress/egress.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { RequestContext } from '../request/request-context.ts';
+import { copyBody } from '../request/reply.ts';
 import { headerText } from '../request/warning-headers.ts';
 import { passUpgrade } from '../streams/pass-upgrade.ts';
 import { requestTimeoutMsDefault } from '../request/request-deadline.ts';
@@ -26,7 +27,6 @@ const ownHeaders: ReadonlySet<string> = new Set([
   'authorization',
   'expect',
 ]);
-const unreadBytesMax = 1024 * 1024;
 /** the timeout for the response to an upgrade request */
 const answerTimeoutMs = 30_000;
 
@@ -125,10 +125,7 @@ export async function forwardResponse(
   // Node.js refuses status codes outside this range
   const stream = ctx.reply.stream(code >= 200 && code <= 599 ? code : 502, headerText(contentType));
   try {
-    for await (const chunk of body) {
-      stream.write(chunk);
-      if (stream.pendingBytes > unreadBytesMax) await stream.drained();
-    }
+    await copyBody(body, stream);
   } catch (error) {
     ctx.reply.cut(); // otherwise the client would wait forever, and a watch would never reconnect
     throw error;

@@ -8,6 +8,7 @@ import {
 import type { Pod } from '../../api/types/core-v1.ts';
 import { groupResourceOf, keyOf } from '../registry/resource-names.ts';
 import { type ResourceRequest } from '../endpoints/resource-request.ts';
+import { copyBody } from '../request/reply.ts';
 import { offeredProtocols, sendOverWebSocket } from '../streams/web-sockets.ts';
 import type { KubeletConnections } from '../kubelet/kubelet-connections.ts';
 import { logQueryOf } from './log-query.ts';
@@ -15,7 +16,6 @@ import { chosenContainer } from './pod-container.ts';
 
 /** the limit of the kubelet's error text */
 const errorBytesMax = 50_000;
-const unreadBytesMax = 1024 * 1024;
 
 export async function podOf({ ctx, entry, storage }: ResourceRequest): Promise<Pod> {
   const { namespace, name } = ctx.info;
@@ -58,10 +58,7 @@ export async function podLog(request: ResourceRequest): Promise<void> {
   }
   const stream = ctx.reply.stream(200, 'text/plain');
   try {
-    for await (const chunk of answer.body as AsyncIterable<Uint8Array>) {
-      stream.write(chunk);
-      if (stream.pendingBytes > unreadBytesMax) await stream.drained();
-    }
+    await copyBody(answer.body, stream);
   } catch (error) {
     // the headers are already sent, so just end the response
     if (!ctx.signal.aborted)

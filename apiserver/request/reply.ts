@@ -35,3 +35,13 @@ export interface Reply {
   /** calls `onAnswer` at the start of the response; `body` is undefined for a streamed response */
   observe?(onAnswer: (code: number, contentType: string, body: Uint8Array | undefined) => void): void;
 }
+
+const unreadBytesMax = 1024 * 1024;
+
+/** Copies a body to the client, with backpressure. The caller ends the stream, also after an error. */
+export async function copyBody(body: AsyncIterable<Uint8Array>, stream: ReplyStream): Promise<void> {
+  for await (const chunk of body) {
+    stream.write(chunk);
+    if (stream.pendingBytes > unreadBytesMax) await stream.drained();
+  }
+}

@@ -2,10 +2,9 @@ import { newBadRequest, newInternalError } from '../../api/meta/status.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { joinStreams, upgradeHead, upgradeHeaders, type UpgradeRequest } from '../../base/http/upgrade-tunnel.ts';
 import type { Egress } from '../egress/egress.ts';
+import { copyBody } from '../request/reply.ts';
 import { headerText } from '../request/warning-headers.ts';
 import type { RequestContext } from '../request/request-context.ts';
-
-const unreadBytesMax = 1024 * 1024;
 
 /** Returns the headers as the client wrote them, without those that this server has removed. */
 function headersOf({ headers, rawHeaders = [] }: RequestContext): Record<string, string[]> {
@@ -32,11 +31,10 @@ export async function passUpgrade(
   if (answer.kind === 'answered') {
     const code = answer.code >= 200 && answer.code <= 599 ? answer.code : 502;
     const stream = ctx.reply.stream(code, headerText(answer.headers['content-type'] ?? 'text/plain; charset=utf-8'));
-    for await (const chunk of answer.body as AsyncIterable<Buffer>) {
-      stream.write(chunk);
-      if (stream.pendingBytes > unreadBytesMax) await stream.drained();
-    }
-    stream.end();
+    await copyBody(answer.body, stream).then(
+      () => stream.end(),
+      () => ctx.reply.cut(),
+    );
     return;
   }
   const { socket, head } = ctx.upgrade.take();
