@@ -24,6 +24,8 @@ interface Extension {
   fails: boolean;
   /** if true, the server sends an oversized discovery response */
   floods: boolean;
+  /** if set, the server calls it instead of answering a discovery request of the client `second` */
+  onSecond?: () => void;
   close(): void;
 }
 
@@ -49,6 +51,8 @@ async function startExtension(ca: TestCa, proxyCa: TestCa): Promise<Extension> {
       const [path = '', query = ''] = (request.url ?? '').split('?');
       if (extension.fails || !(request.socket as TLSSocket).authorized) return answer(500, {});
       if (path === `/apis/${group}/v1alpha1`) {
+        const isSecond = (request.socket as TLSSocket).getPeerCertificate().subject.CN === 'second';
+        if (isSecond && extension.onSecond) return extension.onSecond();
         if (extension.floods) {
           const more = (): void => {
             while (!response.destroyed && response.write(' '.repeat(64 * 1024)));
@@ -90,6 +94,10 @@ async function startExtension(ca: TestCa, proxyCa: TestCa): Promise<Extension> {
   server.on('upgrade', (request: IncomingMessage, socket: Duplex) => {
     asked.push(request);
     socket.on('error', () => {});
+    if (request.url?.endsWith('/broken') === true) {
+      socket.end('HTTP/1.1 400 Bad Request\r\ncontent-length: 100\r\n\r\nshort');
+      return;
+    }
     if (request.url?.endsWith('/console') !== true) {
       socket.end('HTTP/1.1 400 Bad Request\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\nno console');
       return;
@@ -293,7 +301,30 @@ void t.test('an extension API server behind the API server', async (t) => {
     if (refused.kind !== 'answered') throw new Error('upgraded');
     t.equal(refused.code, 400);
     t.equal((await refused.body.toArray()).join(''), 'no console');
+
+    const broken = await dial('proxy/broken').catch(() => undefined);
+    if (broken?.kind !== 'answered') return; // the connection was cut before the head arrived
+    broken.body.on('error', () => {}).resume();
+    await eventually('a refusal that breaks off ends for the client too', () => broken.body.destroyed);
   });
+
+  await t.test(
+    'an API server that starts slowly, or stops during a check, leaves the APIService available',
+    async (t) => {
+      const read = async (): Promise<string> => (await admin.request('GET', `${services}/${name}`)).text;
+      const before = await read();
+      const asked = new Promise<void>((resolve) => (extension.onSecond = resolve));
+      const etcdClient = etcd.client();
+      etcdClient.range = async (request) => {
+        if (request.key === '/registry/endpointslices/') await sleep(2_000);
+        return store.range(request);
+      };
+      const second = await startTestServer({ etcdClient, proxyClient: await proxyCa.issue('CN=second') });
+      await asked;
+      await second.stop();
+      t.equal(await read(), before);
+    },
+  );
 
   await t.test('the extension API appears in discovery and OpenAPI', async (t) => {
     const groups = (await admin.request('GET', '/apis')).json['groups'] as { name: string }[];

@@ -13,6 +13,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
 import type { InternalObjectStore } from '../objects/internal-object-store.ts';
+import { EtcdError } from '../storage/etcd-client.ts';
 import { SharedTurns } from '../../base/time/slices.ts';
 import { localApiServices, managedLabel } from './local-api-services.ts';
 import { ApiProxy } from './proxy.ts';
@@ -208,6 +209,8 @@ export class Aggregator {
         resources,
       };
     } catch (error) {
+      // This server's own start, stop or store failure says nothing about the other server.
+      if (this.#ended.signal.aborted || error instanceof EtcdError) throw error;
       if (error instanceof NoEndpoint) return failed(error.reason, error.message);
       const why = messageOf(error);
       return failed('FailedDiscoveryCheck', `failing or missing response from ${url}: ${why}`);
