@@ -1,5 +1,8 @@
 import t from 'tap';
+import type { Test } from 'tap';
+import type { Node } from '../../../api/types/core-v1.ts';
 import type { VolumeAttachment } from '../../../api/types/storage-v1.ts';
+import { sleep, systemClock } from '../../../base/clock.ts';
 import {
   csiDrivers,
   nodes,
@@ -8,6 +11,7 @@ import {
   pods,
   volumeAttachments,
 } from '../../../client/resources.ts';
+import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startCluster } from '../testing/cluster.ts';
 
@@ -49,4 +53,63 @@ void t.test('volumes are attached to their pods’ nodes, unless the driver need
   );
   await client.resource(nodes).patch('n2', 'merge', { status: { volumesInUse: [] } }, '', 'status');
   await eventually('the volume is detached once it is unmounted', () => attachments().length === 0);
+});
+
+/** Starts a cluster in which the ready node n1 has mounted the volume of pod n1. */
+async function withMountedVolume(t: Test, clock = systemClock) {
+  const controllers = ['persistentvolume-attach-detach-controller'];
+  const cluster = await startCluster(t, { controllers, leaderElect: false, clock });
+  const { store, create } = cluster;
+  const status = { volumesInUse: ['kubernetes.io/csi/disks^v'], conditions: [{ type: 'Ready', status: 'True' }] };
+  create(nodes, { metadata: { name: 'n1' }, status });
+  create(persistentVolumeClaims, { metadata: { name: 'c' }, spec: { volumeName: 'pv' } });
+  create(persistentVolumes, { metadata: { name: 'pv' }, spec: { csi: { driver: 'disks', volumeHandle: 'v' } } });
+  const volumes = [{ name: 'c', persistentVolumeClaim: { claimName: 'c' } }];
+  const runOn = (nodeName: string) => create(pods, { metadata: { name: nodeName }, spec: { volumes, nodeName } });
+  const attachments = () => store.list(volumeAttachments, '');
+  runOn('n1');
+  await eventually('an attachment exists', () => attachments().length > 0);
+  return { ...cluster, runOn, attachments };
+}
+
+void t.test('a node’s status lists its attached volumes', async (t) => {
+  const { store, patch, attachments } = await withMountedVolume(t);
+  const listed = () => (store.get(nodes, '', 'n1') as Node).status?.volumesAttached ?? [];
+  t.strictSame(listed(), []);
+  patch(volumeAttachments, attachments()[0]?.metadata?.name ?? '', { status: { attached: true } });
+  await eventually('the volume is listed', () => listed().length > 0);
+  t.strictSame(listed(), [{ name: 'kubernetes.io/csi/disks^v', devicePath: '' }]);
+  patch(pods, 'n1', { status: { phase: 'Succeeded' } });
+  patch(nodes, 'n1', { status: { volumesInUse: [] } });
+  await eventually('the volume is detached', () => attachments().length === 0);
+  t.strictSame(listed(), []);
+});
+
+for (const [until, change] of Object.entries({
+  'it is unmounted': { status: { volumesInUse: [] } },
+  'the node is out of service': { spec: { taints: [{ key: 'node.kubernetes.io/out-of-service' }] } },
+  'six minutes have passed and the node is not ready': { status: { conditions: [] } },
+})) {
+  void t.test(`the volume of a force-deleted pod stays attached until ${until}`, async (t) => {
+    let skippedMs = 0;
+    const { client, patch, attachments } = await withMountedVolume(t, { ...systemClock, advancedMs: () => skippedMs });
+    await client.resource(pods).delete('n1', 'default', { gracePeriodSeconds: 0 });
+    await sleep(200);
+    t.equal(attachments().length, 1);
+    await eventually('the volume is detached', () => {
+      skippedMs += 360_000;
+      patch(nodes, 'n1', { status: { volumesInUse: ['kubernetes.io/csi/disks^v', `other-${skippedMs}`] } });
+      patch(nodes, 'n1', change);
+      return attachments().length === 0;
+    });
+  });
+}
+
+void t.test('an attachment that cannot be deleted does not block others', async (t) => {
+  const { server, create, runOn, attachments } = await withMountedVolume(t);
+  server.intercept = (_, path) => (path.endsWith('/csi-old') ? new FakeStatus(403, 'Forbidden', 'denied') : undefined);
+  create(volumeAttachments, { metadata: { name: 'csi-old' }, spec: { nodeName: 'n2', source: {} } });
+  await eventually('the deletion is tried', () => server.requests.some((request) => request.includes('/csi-old')));
+  runOn('n2');
+  await eventually('the new pod has its attachment', () => attachments().length === 3);
 });

@@ -1,11 +1,16 @@
 import type {
   CSIPersistentVolumeSource,
+  Node,
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
 } from '../../../api/types/core-v1.ts';
 import type { CSIDriver, VolumeAttachment } from '../../../api/types/storage-v1.ts';
+import { isReady } from '../../../api/meta/conditions.ts';
+import { deepEqual } from '../../../api/meta/deep-equal.ts';
 import { claimNamesOf } from '../../../api/pods/pod-references.ts';
+import { elapsedMs } from '../../../base/clock.ts';
+import { grouped } from '../../../base/grouped.ts';
 import { ifFound, isAlreadyExists } from '../../../client/api-errors.ts';
 import {
   csiDrivers,
@@ -15,6 +20,8 @@ import {
   pods,
   volumeAttachments,
 } from '../../../client/resources.ts';
+import { keyOf } from '../../../client/types.ts';
+import type { KubeClient } from '../../../client/types.ts';
 import { attachmentName, uniqueVolumeName } from '../../../client/volume-attachment.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
@@ -35,9 +42,8 @@ const attachmentFor = (source: CSIPersistentVolumeSource, volume: string, nodeNa
 });
 
 /**
- * The wanted attachments by name, one for each volume of a pod on a node. A pod disappears only after its node has
- * unmounted its volumes. A finished pod that still exists keeps an attachment only while the node's `volumesInUse`
- * lists the volume.
+ * The wanted attachments by name, one for each volume of a pod on a node. A finished pod that still exists keeps an
+ * attachment only while the node's `volumesInUse` lists the volume.
  */
 function wantedAttachments(input: AttachmentInput): Map<string, VolumeAttachment> {
   const wanted = new Map<string, VolumeAttachment>();
@@ -57,11 +63,39 @@ function wantedAttachments(input: AttachmentInput): Map<string, VolumeAttachment
   return wanted;
 }
 
+/** How long a node that is not ready has to unmount a volume that no pod needs. */
+const unmountMsMax = 6 * 60_000;
+
+const isOutOfService = ({ spec }: Node): boolean =>
+  (spec?.taints ?? []).some(({ key }) => key === 'node.kubernetes.io/out-of-service');
+
+/** A force-deleted pod disappears before its node has unmounted its volumes, and detaching those could lose writes. */
+function mayDetach(node: Node | undefined, uniqueName: string, leftMs: number): boolean {
+  if (!node?.status?.volumesInUse?.includes(uniqueName)) return true;
+  return isOutOfService(node) || (leftMs <= 0 && !isReady(node));
+}
+
+/** Kubernetes' kubelet mounts a volume only after the node's status lists it. */
+async function reportAttached(client: KubeClient, node: Node, uniqueNames: readonly string[]): Promise<void> {
+  const names = uniqueNames.filter((name) => name !== '').sort();
+  const listed = (node.status?.volumesAttached ?? []).map(({ name }) => name);
+  if (deepEqual(names, listed)) return;
+  const status = { volumesAttached: names.map((name) => ({ name, devicePath: '' })) };
+  await ifFound(client.resource(nodes).patch(keyOf(node), 'merge', { status }, '', 'status'));
+}
+
+const nodeState = (node: Node): unknown => [
+  node.status?.volumesInUse,
+  node.status?.volumesAttached,
+  isReady(node),
+  isOutOfService(node),
+];
+
 const everything = 'all';
 
 /** Asks the attachers of CSI drivers to attach the volumes of pods to their nodes, and to detach them. */
 export function attachDetachController(context: ControllerContext): Controller {
-  const { client, informers } = context;
+  const { client, clock, informers } = context;
   const running = informers.informer(pods).lister;
   const claims = informers.informer(persistentVolumeClaims).lister;
   const volumes = informers.informer(persistentVolumes).lister;
@@ -69,7 +103,12 @@ export function attachDetachController(context: ControllerContext): Controller {
   const hosts = informers.informer(nodes).lister;
   const attachments = informers.informer(volumeAttachments).lister;
   const wakes = (): string => everything;
-  return keyReconciler(context, {
+  const uniqueNameOf = ({ spec }: VolumeAttachment): string => {
+    const csi = volumes.get(spec.source.persistentVolumeName ?? '')?.spec?.csi;
+    return csi ? uniqueVolumeName(csi.driver, csi.volumeHandle) : '';
+  };
+  let deadlinesMs = new Map<string, number>();
+  const controller = keyReconciler(context, {
     name: 'attachdetach',
     watches: [
       watch(pods, {
@@ -78,9 +117,9 @@ export function attachDetachController(context: ControllerContext): Controller {
       }),
       watch(persistentVolumeClaims, { on: ['updated'], when: changed(({ spec }) => spec?.volumeName), wakes }),
       watch(persistentVolumes, { on: ['added'], when: ({ spec }) => spec?.csi !== undefined, wakes }),
-      watch(nodes, { when: changed(({ status }) => status?.volumesInUse), wakes }),
+      watch(nodes, { when: changed(nodeState), wakes }),
       watch(csiDrivers, { wakes }),
-      watch(volumeAttachments, { on: ['added', 'deleted'], wakes }),
+      watch(volumeAttachments, { wakes }),
     ],
     async reconcile() {
       const wanted = wantedAttachments({
@@ -90,19 +129,33 @@ export function attachDetachController(context: ControllerContext): Controller {
         driverNamed: (name) => drivers.get(name),
         volumesInUseOn: (name) => hosts.get(name)?.status?.volumesInUse ?? [],
       });
+      const nowMs = elapsedMs(clock);
+      // a name without `csi-` belongs to another program's attachment
+      const ours = attachments
+        .list()
+        .filter((each) => keyOf(each).startsWith('csi-') && !each.metadata?.deletionTimestamp);
+      const unwanted = ours.filter((each) => !wanted.has(keyOf(each)));
+      deadlinesMs = new Map(unwanted.map(keyOf).map((name) => [name, deadlinesMs.get(name) ?? nowMs + unmountMsMax]));
+      const due = new Set<VolumeAttachment>();
+      for (const each of unwanted) {
+        const leftMs = (deadlinesMs.get(keyOf(each)) ?? 0) - nowMs;
+        if (mayDetach(hosts.get(each.spec.nodeName), uniqueNameOf(each), leftMs)) due.add(each);
+        else if (leftMs > 0) controller.enqueue(everything, leftMs);
+      }
+      const attached = grouped(
+        ours.filter((each) => each.status?.attached && !due.has(each)),
+        ({ spec }) => spec.nodeName,
+      );
       const resource = client.resource(volumeAttachments);
-      for (const { metadata } of attachments.list()) {
-        const name = metadata?.name ?? '';
-        // a name without `csi-` belongs to another program's attachment
-        if (wanted.has(name) || !name.startsWith('csi-') || metadata?.deletionTimestamp) continue;
-        await ifFound(resource.delete(name));
-      }
-      for (const [name, attachment] of wanted) {
-        if (attachments.get(name) !== undefined) continue;
-        await resource.create(attachment).catch((error: unknown) => {
-          if (!isAlreadyExists(error)) throw error;
-        });
-      }
+      const errors: unknown[] = [];
+      const note = (error: unknown): void => void (isAlreadyExists(error) || errors.push(error));
+      // The status comes first, so that no kubelet mounts a volume that is being detached.
+      for (const node of hosts.list())
+        await reportAttached(client, node, (attached.get(keyOf(node)) ?? []).map(uniqueNameOf)).catch(note);
+      for (const each of due) await ifFound(resource.delete(keyOf(each))).catch(note);
+      for (const [name, each] of wanted) if (!attachments.get(name)) await resource.create(each).catch(note);
+      if (errors.length > 0) throw errors[0];
     },
   });
+  return controller;
 }
