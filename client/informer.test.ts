@@ -1,6 +1,9 @@
 import t from 'tap';
 import type { Test } from 'tap';
-import { sleep } from '../base/clock.ts';
+import { sleep, systemClock } from '../base/clock.ts';
+import type { Clock } from '../base/clock.ts';
+import { silentLog } from '../base/log.ts';
+import type { Log } from '../base/log.ts';
 import { seededRandom } from '../base/random.ts';
 import { InformerFactory, ResourceInformer } from './informer.ts';
 import type { InformerEnvironment } from './informer.ts';
@@ -234,4 +237,23 @@ void t.test('informer with mayBeForbidden is empty if the server returns 403', a
   factory.start();
   await informer.synced();
   test.strictSame(informer.lister.list(), []);
+});
+
+void t.test('informer warns once when a failure has lasted a minute', async (test) => {
+  let nowMs = 0;
+  const after: Clock['after'] = (_, action) => {
+    nowMs += 10_000;
+    return systemClock.after(0, action);
+  };
+  const warnedAtMs: number[] = [];
+  const log: Log = { ...silentLog, child: () => log, warn: () => void warnedAtMs.push(nowMs) };
+  const { server, informer } = await start(test, { log, clock: { ...systemClock, monotonicMs: () => nowMs, after } });
+  // lists fail for 50 seconds, and watches always
+  server.intercept = () =>
+    nowMs < 50_000 || server.requests.at(-1)?.includes('watch=true')
+      ? new FakeStatus(403, 'Forbidden', 'denied')
+      : undefined;
+  informer.start();
+  await eventually('five minutes have passed', () => nowMs > 300_000);
+  test.strictSame(warnedAtMs, [110_000]);
 });

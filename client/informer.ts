@@ -117,6 +117,9 @@ export class InformerFactory {
   }
 }
 
+/** Starts and failovers cause shorter failures, which need no warning. */
+const quietFailureMsMax = 60_000;
+
 /** Keeps the objects of a ListWatch in a cache, and notifies handlers of each change. */
 export class ResourceInformer<T extends KubeObject> implements Informer<T> {
   readonly #resource: ResourceClient<T>;
@@ -129,6 +132,7 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
   readonly #listWatch: ListWatch<T>;
   #running: Promise<void> | undefined;
   #hasSynced = false;
+  #hasWarned = false;
   #waiting: { resolve: () => void; reject: (error: Error) => void }[] = [];
   #stopReporting: (() => void) | undefined;
 
@@ -208,6 +212,10 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
       this.#markSynced();
       return unknownResourceMs;
     }
+    const isLasting = this.#listWatch.failingMs >= quietFailureMsMax;
+    if (isLasting && !this.#hasWarned)
+      this.#log.warn({ error: messageOf(error) }, 'list or watch keeps failing; retrying');
+    this.#hasWarned = isLasting;
     this.#log.debug(
       { error: messageOf(error) },
       isExpired(error) ? 'the watch history is compacted; listing again' : 'list or watch failed; retrying',

@@ -59,6 +59,7 @@ export class ListWatch<T extends KubeObject> {
   #isWatching = false;
   /** where the next watch starts; '' means list first */
   #resourceVersion = '';
+  #failingSinceMs: number | undefined;
 
   constructor(
     resource: ResourceClient<T>,
@@ -85,6 +86,11 @@ export class ListWatch<T extends KubeObject> {
     return this.#isWatching ? Number(this.#resourceVersion) : Infinity;
   }
 
+  /** The time since the first of the consecutive failures. */
+  get failingMs(): number {
+    return this.#failingSinceMs === undefined ? 0 : this.#clock.monotonicMs() - this.#failingSinceMs;
+  }
+
   /** Runs until `signal` aborts, or the follower's `failed` throws. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
@@ -101,7 +107,10 @@ export class ListWatch<T extends KubeObject> {
       } catch (error) {
         if (signal.aborted) return;
         if (isExpired(error)) this.#resourceVersion = '';
+        this.#failingSinceMs ??= this.#clock.monotonicMs();
         waitMs = await this.#follower.failed?.(error);
+        // a follower that sets the delay expects the failure, as for a resource that is not served
+        if (waitMs !== undefined) this.#failingSinceMs = undefined;
       }
       await sleep(waitMs ?? this.#backoff.nextMs(), this.#clock, signal).catch(() => {});
     }
@@ -128,12 +137,14 @@ export class ListWatch<T extends KubeObject> {
     const { resourceVersion = '' } = list.metadata;
     await this.#follower.complete?.(resourceVersion);
     this.#resourceVersion = resourceVersion;
+    this.#failingSinceMs = undefined;
     this.#backoff.reset();
   }
 
   async #watch(signal: AbortSignal): Promise<void> {
     const { controller: attempt, unlink } = linkedAbort([signal]);
-    let heardMs = this.#clock.monotonicMs();
+    const startedMs = this.#clock.monotonicMs();
+    let heardMs = startedMs;
     const cancelIdle = this.#clock.every(Math.ceil(this.#idleMsMax / 4), () => {
       if (this.#clock.monotonicMs() - heardMs > this.#idleMsMax) attempt.abort();
     });
@@ -160,6 +171,8 @@ export class ListWatch<T extends KubeObject> {
         if (version) this.#resourceVersion = version;
       }
     } finally {
+      // a watch that lasted has worked, even if it ends with an error
+      if (this.#clock.monotonicMs() - startedMs > 1_000) this.#failingSinceMs = undefined;
       this.#isWatching = false;
       cancelIdle();
       unlink();
