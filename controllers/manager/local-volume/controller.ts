@@ -43,6 +43,38 @@ function forgetNode(client: KubeClient, claim: PersistentVolumeClaim): Promise<u
 
 const hasWork = (claim: PersistentVolumeClaim): boolean => isOurs(claim) || wantedGrowth(claim) !== undefined;
 
+/** Returns a function that takes the next step in removing a volume and its folder. */
+function volumeRemover({ client, informers }: ControllerContext): (name: string) => Promise<void> {
+  const volumes = informers.informer(persistentVolumes).lister;
+  const machines = informers.informer(nodes).lister;
+  // A volume that was deleted before its claim disappears as soon as it is released, so keep its last state.
+  const deleted = new Map<string, PersistentVolume>();
+  informers.informer(persistentVolumes).addHandlers({
+    added: (volume) => void deleted.delete(keyOf(volume)),
+    deleted: (volume) => void deleted.set(keyOf(volume), volume),
+  });
+  return async (name) => {
+    const volume = volumes.get(name);
+    if (volume === undefined) {
+      const last = deleted.get(name);
+      const node = last && removerOf(last, machines.list());
+      if (node && planRemoval(last, node) === 'ask-node') await markAt(client, keyOf(node), name, 'remove');
+      deleted.delete(name);
+      // the volume is gone, so remove the completed requests to delete its folder
+      for (const { metadata } of machines.list())
+        if (removalsOf(metadata?.annotations, 'removed').includes(name))
+          await markAt(client, metadata?.name ?? '', name, null);
+      return;
+    }
+    const remover = removerOf(volume, machines.list());
+    if (planRemoval(volume, remover) === 'none') return;
+    // Read the volume from the server before we delete data, because its reclaim policy may have changed.
+    const next = planRemoval(await client.resource(persistentVolumes).get(name), remover);
+    if (next === 'ask-node') await markAt(client, remover?.metadata?.name ?? '', name, 'remove');
+    else if (next === 'delete') await ifFound(client.resource(persistentVolumes).delete(name));
+  };
+}
+
 /** Provides folders on nodes as volumes, like Rancher's local-path provisioner. The nodes delete the folders. */
 export function localVolumeController(context: ControllerContext): Controller {
   const { client, informers } = context;
@@ -51,6 +83,7 @@ export function localVolumeController(context: ControllerContext): Controller {
   const volumes = informers.informer(persistentVolumes).lister;
   const classes = informers.informer(storageClasses).lister;
   const machines = informers.informer(nodes).lister;
+  const remove = volumeRemover(context);
 
   async function provision(claim: PersistentVolumeClaim, storageClass: StorageClass): Promise<Requeue> {
     const plan = planProvision(claim, storageClass, (name) => machines.get(name));
@@ -66,23 +99,6 @@ export function localVolumeController(context: ControllerContext): Controller {
     if (plan.do === 'refuse') return { requeueAfterMs: refusedRetryMs };
     await forgetNode(client, claim);
     return undefined;
-  }
-
-  async function remove(name: string): Promise<void> {
-    const volume = volumes.get(name);
-    if (volume === undefined) {
-      // the volume is gone, so remove the requests to delete its folder
-      for (const { metadata } of machines.list())
-        if (removalsOf(metadata?.annotations, 'removed').includes(name))
-          await markAt(client, metadata?.name ?? '', name, null);
-      return;
-    }
-    const remover = removerOf(volume, machines.list());
-    if (planRemoval(volume, remover) === 'none') return;
-    // Read the volume from the server before we delete data, because its reclaim policy may have changed.
-    const next = planRemoval(await client.resource(persistentVolumes).get(name), remover);
-    if (next === 'ask-node') await markAt(client, remover?.metadata?.name ?? '', name, 'remove');
-    else if (next === 'delete') await ifFound(client.resource(persistentVolumes).delete(name));
   }
 
   return keyReconciler(context, {

@@ -112,9 +112,9 @@ export const removerOf = (volume: PersistentVolume, nodes: readonly Node[]): Nod
  * deleted. If the node is gone, the volume is deleted at once.
  */
 export function planRemoval(volume: PersistentVolume, remover: Node | undefined): Removal {
-  const { name = '', annotations, deletionTimestamp } = volume.metadata ?? {};
+  const { name = '', annotations } = volume.metadata ?? {};
   const isReleased = volume.status?.phase === 'Released' && volume.spec?.persistentVolumeReclaimPolicy === 'Delete';
-  if (annotations?.[provisionedBy] !== localProvisioner || !isReleased || deletionTimestamp) return 'none';
+  if (annotations?.[provisionedBy] !== localProvisioner || !isReleased) return 'none';
   if (remover === undefined) return 'delete';
   const asked = remover.metadata?.annotations?.[removalAnnotation(name)];
   if (asked === undefined) return 'ask-node';
