@@ -23,21 +23,26 @@ export class PodFilter {
   /** copies of the nodes whose pods were hypothetically changed, by name */
   readonly #changed = new Map<string, NodePods>();
 
-  /** The filters treat the `expected` pods as running on their nominated nodes. */
+  /** A node must pass both with and without the `expected` pods on their nominated nodes, since they may never come. */
   constructor(
     pod: PodInfo,
     view: ClusterView,
     expected: readonly Nomination[] = [],
     plugins: readonly FilterPlugin[] = filterPlugins,
   ) {
-    this.#prepared = plugins
-      .map((plugin) => ({ plugin, state: plugin.prepareFilter(pod, view) }))
-      .filter(({ state }) => state !== undefined);
+    const prepare = (some: readonly FilterPlugin[]): Judge[] =>
+      some
+        .map((plugin) => ({ plugin, state: plugin.prepareFilter(pod, view) }))
+        .filter(({ state }) => state !== undefined);
+    this.#prepared = prepare(plugins);
     this.general = this.#generalRefusal();
     for (const { info, node: name } of expected) {
       const node = view.nodeNamed(name);
       if (node) this.add(node, info);
     }
+    // the plugins that count other pods get a second state, which lacks the expected ones
+    if (expected.length > 0)
+      this.#prepared = [...this.#prepared, ...prepare(plugins.filter((plugin) => plugin.update !== undefined))];
   }
 
   /** Returns the node with the hypothetical changes to its pods. */

@@ -206,3 +206,10 @@ void t.test('Nominations protect a pod’s resources from lower-priority pods', 
   t.ok(fits(pod('less', { cpu: '2' })));
   t.end();
 });
+
+void t.test('a pod that is only nominated does not satisfy required pod affinity', async (t) => {
+  const follower = podInfoOf(pod('follower', { spec: { affinity: { podAffinity: away.affinity?.podAntiAffinity } } }));
+  const options = { random: seededRandom(1), expected: [{ info: podInfoOf(pod('noisy')), node: 'a' }] };
+  t.equal(chooseNode(follower, cacheOf({ a: [] }), options).node?.name, undefined);
+  t.equal(chooseNode(follower, cacheOf({ a: [pod('bound', { app: 'noisy' })] }), options).node?.name, 'a');
+});
