@@ -1,6 +1,7 @@
 import { strict as assert } from 'node:assert';
 import t from 'tap';
 import { missing } from './condition.ts';
+import { TestKit } from './test-kit.ts';
 import type { Condition } from './types.ts';
 
 const deployment = {
@@ -44,3 +45,12 @@ for (const [name, [condition, why]] of Object.entries(cases)) {
     else t.equal(found, why);
   });
 }
+
+void t.test('waitFor and waitUntil time out if the function never settles', async (t) => {
+  const kit = new TestKit(({ call }) => Promise.resolve(call === 'observe' ? { object: deployment } : ''));
+  const never = () => new Promise<boolean>(() => {});
+  await Promise.all([
+    t.rejects(kit.waitFor('deployment/web', never, { timeoutMs: 10 }), /after 10 ms: the function has not returned/),
+    t.rejects(kit.waitUntil(never, { timeoutMs: 10 }), /within 10 ms: the function has not returned/),
+  ]);
+});

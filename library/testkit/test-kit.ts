@@ -20,6 +20,17 @@ const timeoutMsDefault = 30_000;
 /** How often a condition is checked while the object is unchanged, because a user's function may read other state. */
 const recheckMs = 500;
 const pollMs = 50;
+/** How long a user's function may run past the deadline, so that the last check can still give its result. */
+const overrunMsMax = 2000;
+
+/** Rejects if a user's function is still running well after the deadline. */
+function inTime<T>(result: T | Promise<T>, deadline: number): Promise<T> {
+  return new Promise<T>((fulfill, reject) => {
+    const leftMs = Math.max(0, deadline - systemClock.monotonicMs()) + overrunMsMax;
+    const cancel = systemClock.after(leftMs, () => reject(new Error('the function has not returned')));
+    void Promise.resolve(result).then(fulfill, reject).finally(cancel);
+  });
+}
 
 /**
  * Reduces an object to the fields that the cluster's process needs. This also drops a user's functions and proxies.
@@ -120,7 +131,7 @@ export class TestKit implements ObjectHelpers {
     for (;;) {
       let why = `this is not true: ${check.toString()}`;
       try {
-        const value = await check();
+        const value = await inTime(check(), deadline);
         if (value) return value as Truthy<T>;
       } catch (error) {
         why = messageOf(error);
@@ -142,7 +153,7 @@ export class TestKit implements ObjectHelpers {
     const object = named(target);
     let seen = await this.#call('observe', object, namespace, '', 0);
     for (;;) {
-      const why = await judge(seen);
+      const why = await inTime(judge(seen), deadline).catch(messageOf);
       const leftMs = deadline - systemClock.monotonicMs();
       if (why === undefined || leftMs <= 0) return { seen, why };
       seen = await this.#call('observe', object, namespace, seen.version, Math.min(leftMs, recheckMs));
