@@ -1,8 +1,10 @@
 import t from 'tap';
 import type { Clock } from '../../base/clock.ts';
 import { systemClock } from '../../base/clock.ts';
+import { seededRandom } from '../../base/random.ts';
 import type { AnyObject } from '../model/object.ts';
 import { ClusterRecord, changeAgeMsMax } from './cluster-record.ts';
+import { podsOwnedBy } from './pods-below.ts';
 
 const startMs = Date.parse('2026-01-01T12:00:00Z');
 
@@ -135,4 +137,19 @@ void t.test('the record holds no values of Secrets', (t) => {
   t.match(text, /hidden, 7 bytes/);
   t.equal(change?.type, 'changed', 'a new value is a change');
   t.end();
+});
+
+void t.test('the record follows adoption and orphaning, even into a cycle of owners', async (t) => {
+  const { record } = recordAt();
+  const random = seededRandom(1);
+  const kind = 'deployments.apps';
+  const uids = ['uid-0', 'uid-1', 'uid-2'];
+  for (let step = 0; step < 20; step++) {
+    const name = String(random.below(3));
+    const owners = uids.filter(() => random.below(2) === 0);
+    record.put(kind, deployment(name, 1, { ownerReferences: owners.map((uid) => ({ uid })) }));
+    const indexed = uids.filter((uid) => record.ownedBy(uid).some(({ link }) => link.name === name));
+    t.strictSame([record.objects.get(`uid-${name}`)?.owners, indexed], [owners, owners]);
+    t.strictSame(podsOwnedBy(record, { kind, namespace: 'shop', name }), []);
+  }
 });

@@ -45,7 +45,7 @@ export interface Recorded {
   readonly link: ObjectLink;
   /** such as `Deployment` */
   readonly kindName: string;
-  readonly owners: readonly string[];
+  owners: readonly string[];
   readonly createdMs: number;
   version: string;
   brief: Brief;
@@ -59,6 +59,7 @@ export interface Recorded {
 }
 
 let lastChangeId = 0;
+const ownerUidsOf = ({ metadata }: AnyObject): string[] => (metadata?.ownerReferences ?? []).map(({ uid }) => uid);
 const bytesOf = ({ before }: Change): number => changeBytesEach + (before?.length ?? 0);
 
 /**
@@ -256,7 +257,7 @@ export class ClusterRecord {
     const recorded: Recorded = {
       link: { kind, namespace, name, uid },
       kindName: object.kind ?? kind,
-      owners: (metadata?.ownerReferences ?? []).map((owner) => owner.uid),
+      owners: ownerUidsOf(object),
       createdMs: Date.parse(creationTimestamp) || 0,
       version: resourceVersion,
       ...this.#summaryOf(kind, object),
@@ -283,6 +284,16 @@ export class ClusterRecord {
     const name = `${link.namespace}/${link.name}`;
     // a deleted object must not hide another one with the same name
     if (!recorded.isDeleted || !ofKind.has(name)) this.#byKind.set(link.kind, ofKind.set(name, recorded));
+    this.#setOwners(recorded, owners);
+  }
+
+  #setOwners(recorded: Recorded, owners: readonly string[]): void {
+    for (const former of recorded.owners.filter((uid) => !owners.includes(uid))) {
+      const owned = this.#owned.get(former);
+      owned?.delete(recorded);
+      if (owned?.size === 0) this.#owned.delete(former);
+    }
+    recorded.owners = owners;
     for (const owner of owners) this.#owned.set(owner, (this.#owned.get(owner) ?? new Set()).add(recorded));
   }
 
@@ -311,6 +322,7 @@ export class ClusterRecord {
     const old = unpack(known.newest);
     known.version = object.metadata?.resourceVersion ?? '';
     known.newest = pack(text);
+    this.#setOwners(known, ownerUidsOf(object));
     Object.assign(known, this.#summaryOf(known.link.kind, object));
     // do not format the values, because only the paths matter here
     const differences = differencesOf(JSON.parse(old) as AnyObject, object, () => '');
@@ -367,15 +379,12 @@ export class ClusterRecord {
     if (object.isDeleted && object.lastChange === undefined) this.#forget(object);
   }
 
-  #forget({ link, owners }: Recorded): void {
+  #forget(recorded: Recorded): void {
+    const { link } = recorded;
     this.#objects.delete(link.uid);
     const ofKind = this.#byKind.get(link.kind);
     const key = `${link.namespace}/${link.name}`;
     if (ofKind?.get(key)?.link.uid === link.uid) ofKind.delete(key);
-    for (const owner of owners) {
-      const owned = this.#owned.get(owner);
-      for (const each of owned ?? []) if (each.link.uid === link.uid) owned?.delete(each);
-      if (owned?.size === 0) this.#owned.delete(owner);
-    }
+    this.#setOwners(recorded, []);
   }
 }
