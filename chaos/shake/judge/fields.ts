@@ -25,10 +25,13 @@ const bookkeepingOf = lookupTable<RegExp>({
 const times = [
   /\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d)?([.,]\d+)?( ?(Z|[+-]\d\d:?\d\d))?( [A-Z]{3,4})?( m=\+[\d.]+)?/,
   /\b\d\d:\d\d:\d\d\b/,
-  // Unix times from 2023 to 2039 in s, ms, µs or ns. 2147483648 is excluded, because it is also 2 GiB in bytes
-  /\b(?!2147483648\b)(1[7-9]|2[01])\d{8}(\d{3}){0,3}(\.\d+)?\b/,
+  // Unix times from 2023 to 2039 in s, ms, µs or ns
+  /\b(1[7-9]|2[01])\d{8}(\d{3}){0,3}(\.\d+)?\b/,
 ];
 const anyTime = new RegExp(times.map(({ source }) => source).join('|'), 'g');
+/** True for numbers that are sizes or limits rather than times: round ones, whole MiB, and the largest int32. */
+const isSize = (text: string): boolean =>
+  /^(\d{4}0+|2147483647)$/.test(text) || (text.length <= 13 && Number(text) % 2 ** 20 === 0);
 const word = /[a-z0-9]+(?:[.-]+[a-z0-9]+)*/g;
 
 /** Returns the key that tells a list's elements apart, as a name does for containers and a type for conditions. */
@@ -50,7 +53,7 @@ export function fieldsOf(object: KubeObject, aliases: ReadonlyMap<string, string
   const plain = (text: string): string =>
     text
       .replace(word, (found) => aliases.get(found) ?? aliases.get(found.replace(/^pvc-/, '')) ?? found)
-      .replace(anyTime, '<time>')
+      .replace(anyTime, (found) => (isSize(found) ? found : '<time>'))
       .replace(/kube-api-access-\w{5}/, 'kube-api-access');
   const textOf = (value: unknown): string => plain(JSON.stringify(value));
   const add = (path: string, value: unknown): void => {

@@ -187,3 +187,9 @@ void t.test(
     t.equal(best(2, [2, whole], [1, whole]), 'old-state:2:shop:1', 'replace');
   },
 );
+
+void t.test('fieldsOf tells sizes and limits from Unix times', async (t) => {
+  const textOf = (value: number) => fieldsOf(shop({ value })).get('status.value');
+  for (const size of [2e9, 1.8e12, 2 ** 31, 2 ** 31 - 1, 2000 * 2 ** 20, 2 ** 41]) t.equal(textOf(size), String(size));
+  for (const unit of [1, 1e3, 1e6, 1e9]) t.equal(textOf(1_798_458_368 * unit), '<time>');
+});
