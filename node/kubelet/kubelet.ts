@@ -102,6 +102,7 @@ class NodeKubelet implements Kubelet {
     this.#files = new PodFiles(dataDir, options.clusterDomain ?? clusterDomainDefault, options.nodeLogs);
     this.#probes = this.#makeProbes();
     const sources = apiPodSources(client, this.#factory.informer(services), clock);
+    this.#pods.addHandlers({ deleted: () => sources.retain(this.#podList()) });
     this.#missingImages = missingImagesFor(options, { cri: runtime.cri, sources, clock });
     this.#cgroups = podCgroupsOf(surroundings, () => this.#podList());
     const node = (): Node | undefined => this.#agent.node;

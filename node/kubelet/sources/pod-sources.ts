@@ -1,4 +1,5 @@
 import { parseTime } from '../../../api/meta/time.ts';
+import { podReferences } from '../../../api/pods/pod-references.ts';
 import type { ClusterTrustBundle } from '../../../api/types/certificates-v1.ts';
 import type {
   ConfigMap,
@@ -11,7 +12,7 @@ import type {
 } from '../../../api/types/core-v1.ts';
 import { machineTimeMs } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { ifFound } from '../../../client/api-errors.ts';
+import { ifFound, isNotFound } from '../../../client/api-errors.ts';
 import {
   clusterTrustBundles,
   configMaps,
@@ -48,23 +49,57 @@ export interface PodSources {
   certificate(pod: Pod, place: string, source: PodCertificateProjection): Promise<PodCredentials>;
 }
 
+export interface ApiPodSources extends PodSources {
+  /** forgets the objects to which none of these pods refers */
+  retain(pods: readonly Pod[]): void;
+}
+
 const firstListMsMax = 10_000;
+/** How long a read waits for the API server if it can use an earlier answer instead. */
+const rereadMsMax = 5000;
+
+function answerKeysOf(pod: Pod): string[] {
+  const named = podReferences(pod);
+  return [
+    ...[...named.configMaps].map((name) => `configmap/${pod.metadata?.namespace}/${name}`),
+    ...[...named.secrets].map((name) => `secret/${pod.metadata?.namespace}/${name}`),
+    `runtimeclass/${pod.spec?.runtimeClassName}`,
+  ];
+}
 
 /** `clock` measures the age of tokens and certificates. */
-export function apiPodSources(client: KubeClient, services: Informer<Service>, clock: Clock): PodSources {
+export function apiPodSources(client: KubeClient, services: Informer<Service>, clock: Clock): ApiPodSources {
   const nowMs = (): number => machineTimeMs(clock);
   const certificates = new PodCertificates(client, clock);
   const tokens = new TokenCache(
     (namespace, account, options) => requestToken(client, namespace, account, options, nowMs),
     clock,
   );
+  /** each object's last answer, which may be "not found", so that containers can restart while the API is down */
+  const answers = new Map<string, Promise<unknown>>();
+  async function orLastAnswer<T>(key: string, read: Promise<T>): Promise<T> {
+    const keep = (): unknown => answers.set(key, read);
+    const settled = read.then(keep, (error: unknown) => isNotFound(error) && keep());
+    await atMost(rereadMsMax, settled, clock);
+    return (answers.get(key) as Promise<T> | undefined) ?? read;
+  }
   return {
-    configMap: (namespace, name) => ifFound(client.resource(configMaps).get(name, namespace)),
-    secret: (namespace, name) => ifFound(client.resource(secrets).get(name, namespace)),
+    retain(pods) {
+      const used = new Set(pods.flatMap(answerKeysOf));
+      for (const key of answers.keys()) if (!used.has(key)) answers.delete(key);
+    },
+    configMap: (namespace, name) =>
+      ifFound(orLastAnswer(`configmap/${namespace}/${name}`, client.resource(configMaps).get(name, namespace))),
+    secret: (namespace, name) =>
+      ifFound(orLastAnswer(`secret/${namespace}/${name}`, client.resource(secrets).get(name, namespace))),
     claim: (namespace, name) => ifFound(client.resource(persistentVolumeClaims).get(name, namespace)),
     volume: (name) => ifFound(client.resource(persistentVolumes).get(name)),
-    runtimeHandler: async ({ spec }) =>
-      spec?.runtimeClassName ? (await client.resource(runtimeClasses).get(spec.runtimeClassName)).handler : '',
+    async runtimeHandler({ spec }) {
+      const name = spec?.runtimeClassName;
+      return name
+        ? (await orLastAnswer(`runtimeclass/${name}`, client.resource(runtimeClasses).get(name))).handler
+        : '';
+    },
     services: (namespace) => services.lister.list(namespace),
     servicesKnown: () => atMost(firstListMsMax, services.synced(), clock),
     token: tokens.get,

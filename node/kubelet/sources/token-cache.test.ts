@@ -1,4 +1,6 @@
 import t from 'tap';
+import { seededRandom } from '../../../base/random.ts';
+import { ApiError } from '../../../client/types.ts';
 import { rfc3339, systemClock } from '../../../base/clock.ts';
 import type { KubeClient, Informer } from '../../../client/types.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
@@ -65,5 +67,35 @@ void t.test('a token is renewed by the lifetime that the server granted, not the
     t.equal(await get(), 'token 1', name);
     nowMs = beginsMs + 0.81 * lifeHours * hourMs;
     t.equal(await get(), 'token 2', name);
+  }
+});
+
+void t.test('while the API is down, a source keeps its last answer until its pod is deleted', async (t) => {
+  const random = seededRandom(1);
+  const envFrom = [{ secretRef: { name: 'a' } }, { configMapRef: { name: 'a' } }];
+  const pod = { metadata: { namespace: 'ns' }, spec: { runtimeClassName: 'a', containers: [{ name: 'c', envFrom }] } };
+  const down = () => Promise.reject(new Error('down'));
+  let get: () => Promise<unknown> = down;
+  const clock = { ...systemClock, after: (_: number, action: () => void) => systemClock.after(1, action) };
+  const sources = apiPodSources({ resource: () => ({ get }) } as never, {} as never, clock);
+  const reads = [
+    () => sources.secret('ns', 'a'),
+    () => sources.configMap('ns', 'a'),
+    () => sources.runtimeHandler(pod),
+  ];
+  for (let i = 0; i < 30; i++) {
+    const read = reads[i % reads.length]!;
+    const outcome = () => read().catch(String);
+    get = random.below(3) ? async () => ({ handler: `h${i}` }) : () => Promise.reject(new ApiError(404, '', 'gone'));
+    const last = await outcome();
+    get = down;
+    t.equal(await outcome(), last);
+    sources.retain([pod]);
+    get = () => new Promise(() => {});
+    t.equal(await outcome(), last, 'the API hangs');
+    if (random.below(2)) continue;
+    sources.retain([]);
+    get = down;
+    t.equal(await outcome(), 'Error: down');
   }
 });
