@@ -62,7 +62,9 @@ const comparableStatus = (status: NodeStatus | undefined): string =>
     status?.nodeInfo,
     status?.images ?? [],
     status?.volumesInUse ?? [],
-    status?.conditions?.map(({ type, status: value, reason, message }) => [type, value, reason, message]),
+    status?.conditions
+      ?.map(({ type, status: value, reason, message }) => [type, value, reason, message].join())
+      .toSorted(),
   ]);
 
 /** Registers the node, and reports to the API server that it is alive. */

@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { NodeStatus } from '../../../api/types/core-v1.ts';
-import { nodeStatusPatch } from './node-object.ts';
+import { nodeStatus, nodeStatusPatch } from './node-object.ts';
 
 const status = (...addresses: string[]): NodeStatus => ({
   addresses: addresses.map((text) => {
@@ -17,5 +17,16 @@ void t.test('nodeStatusPatch replaces dual-stack addresses only if they have cha
   t.strictSame(nodeStatusPatch(dual, { addresses: dual.addresses!.toReversed() }), { status: {} }, 'order is ignored');
   const given = { addresses: [...dual.addresses!, external] };
   t.strictSame(nodeStatusPatch(given, { addresses: [external, ...dual.addresses!] }), { status: {} });
+  t.end();
+});
+
+void t.test('nodeStatusPatch omits the conditions of other components', (t) => {
+  const before = { conditions: ['NetworkUnavailable', 'Ready'].map((type) => ({ type, status: 'True' })) };
+  const input = { machine: {}, ips: [], images: [], pressures: new Set(), nowMs: 0 };
+  const patch = nodeStatusPatch(nodeStatus(input as never, before), before) as { status: NodeStatus };
+  t.strictSame(
+    patch.status.conditions?.map(({ type }) => type),
+    ['MemoryPressure', 'DiskPressure', 'PIDPressure', 'Ready'],
+  );
   t.end();
 });

@@ -132,6 +132,8 @@ export function nodeStatusPatch(wanted: NodeStatus, before: NodeStatus = {}): ob
   // null removes an extended resource that has left the capacity
   const removed = Object.fromEntries(extendedIn(before.allocatable).map(([name]) => [name, null]));
   const status = { ...wanted, ...(wanted.allocatable && { allocatable: { ...removed, ...wanted.allocatable } }) };
+  // `nodeStatus` copies other components' conditions from `before`, which may be outdated
+  status.conditions &&= status.conditions.filter((condition) => !before.conditions?.includes(condition));
   const { addresses = [], ...others } = status;
   const isSingle = new Set(addresses.map(({ type }) => type)).size === addresses.length;
   if (isSingle) return { status };
