@@ -1,7 +1,10 @@
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import t from 'tap';
+import { silentLog } from '../../../base/log.ts';
 import type { Container, Pod, PodSpec } from '../../../api/types/core-v1.ts';
 import { limitFiles, podCgroupLimits } from './cgroup-limits.ts';
 import { podCgroupPath, systemdSliceOf } from './cgroup-names.ts';
+import { PodCgroups } from './pod-cgroups.ts';
 
 type Amounts = Record<string, string>;
 const container = (requests: Amounts, limits: Amounts): Container => ({ name: 'c', resources: { requests, limits } });
@@ -61,4 +64,24 @@ void t.test('limits are written for both versions of cgroups', (t) => {
     pids: [['pids.max', 'max']],
   });
   t.end();
+});
+
+void t.test('a pod gets its old limits back after a partly failed resize', async (t) => {
+  const root = t.testdir();
+  const roots = { isUnified: true, folders: new Map(Object.entries({ cpu: root, memory: root })), all: [root] };
+  const cgroups = new PodCgroups({
+    roots,
+    log: silentLog,
+    driver: 'cgroupfs',
+    pidsMax: -1,
+    allPods: {},
+    pods: () => [],
+  });
+  const resize = (amounts: Amounts) => cgroups.prepare(pod([container(amounts, amounts)]));
+  const folder = root + (await resize(both));
+  rmSync(`${folder}/memory.max`);
+  mkdirSync(`${folder}/memory.max`);
+  await resize({ cpu: '100m', memory: '1Mi' });
+  await resize(both);
+  t.equal(readFileSync(`${folder}/cpu.max`, 'utf8'), '50000 100000');
 });

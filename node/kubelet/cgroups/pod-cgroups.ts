@@ -121,6 +121,7 @@ export class PodCgroups {
     const { roots, log } = this.#options;
     const wanted = JSON.stringify(limits);
     if (this.#limits.get(path) === wanted) return;
+    this.#limits.set(path, ''); // the limits are unknown until all files are written
     let isWritten = true;
     const files = limitFiles(limits, roots.isUnified);
     for (const controller of controllers) {
