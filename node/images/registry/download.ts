@@ -9,7 +9,7 @@ import { ImageError } from '../image-error.ts';
 import type { Descriptor } from '../manifest.ts';
 import type { RegistryClient } from './registry-client.ts';
 
-/** The maximum number of consecutive failures in which no byte was received. */
+/** The maximum number of consecutive failures in which the download got no further than before. */
 const failuresMax = 5;
 const pauseMs = 200;
 
@@ -105,11 +105,13 @@ export async function download(
 ): Promise<void> {
   const partial = await Partial.open(path, blob.size, onBytes);
   let isUninterrupted = partial.bytes === 0;
+  let isRepeated = false;
+  let furthestBytes = 0;
   try {
     for (let failures = 0; ;) {
-      const before = partial.bytes;
+      furthestBytes = Math.max(furthestBytes, partial.bytes);
       let failure: unknown = new ImageError('unavailable', `the download of ${blob.digest} ended early`);
-      if (before < blob.size) {
+      if (partial.bytes < blob.size) {
         await receive(client, blob, partial).catch((error: unknown) => {
           if (!(error instanceof ImageError) || error.code !== 'unavailable') throw error;
           failure = error;
@@ -118,14 +120,15 @@ export async function download(
       if (partial.bytes === blob.size) {
         if (partial.digest() === blob.digest) return;
         // if the download was resumed, its earlier part may be damaged, so retry once from the start
-        if (isUninterrupted)
+        if (isUninterrupted || isRepeated)
           throw new ImageError('invalid', `the registry returned content that does not match ${blob.digest}`);
         await partial.restart();
-        isUninterrupted = true;
+        isRepeated = true;
+        furthestBytes = 0;
         continue;
       }
       isUninterrupted = false;
-      failures = partial.bytes > before ? 0 : failures + 1;
+      failures = partial.bytes > furthestBytes ? 0 : failures + 1;
       if (failures >= failuresMax) throw failure;
       await sleep(pauseMs * failures);
     }

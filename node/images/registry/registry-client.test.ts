@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import t from 'tap';
 import type { Test } from 'tap';
 import { createCa, issueCertificate } from '../../../cluster/state/pki/certificate.ts';
@@ -8,6 +9,7 @@ import { makeImage } from '../testing/images.ts';
 import { startRegistry } from '../testing/registry.ts';
 import type { TestRegistry } from '../testing/registry.ts';
 import { trustedAuthorities } from './authorities.ts';
+import { download } from './download.ts';
 
 const image = makeImage([['app']]);
 
@@ -68,4 +70,20 @@ void t.test('a registry’s certificate chain may end at a trusted certificate t
   await t.rejects(pull('without'), { message: /certificate/ });
   t.equal((await pull('with')).id, digestOf(image.config));
   t.ok(trustedAuthorities({ SSL_CERT_DIR: `${root}/none:${root}/trusted` }).includes(pair.cert), 'SSL_CERT_DIR');
+});
+
+void t.test('a download gives up on a registry that keeps breaking off', async (t) => {
+  const folder = t.testdir();
+  const blob = { mediaType: '', digest: digestOf(Buffer.from('blob')), size: 4 };
+  const fetched = (name: string, statusCode: number) => {
+    let requests = 0;
+    const answer = async (_: string, from: number) => {
+      if (++requests > 12) throw new Error('endless');
+      const body = Readable.from([Buffer.alloc(statusCode === 206 ? 2 : 1 + (requests % 2))]);
+      return { statusCode, headers: { 'content-range': `bytes ${from}-` }, body };
+    };
+    return download({ blob: answer } as never, blob, join(folder, name), () => {});
+  };
+  await t.rejects(fetched('ignores-ranges', 200), /ended early/);
+  await t.rejects(fetched('wrong-content', 206), /does not match/);
 });
