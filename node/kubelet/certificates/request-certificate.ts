@@ -7,6 +7,7 @@ import type { CertificateSigningRequest } from '../../../api/types/certificates-
 import { sleep } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { certificateSigningRequests } from '../../../client/resources.ts';
+import { ApiError } from '../../../client/types.ts';
 import type { KubeClient } from '../../../client/types.ts';
 
 /** PEM strings. */
@@ -80,7 +81,11 @@ export async function requestCertificate(need: CertificateNeed, options: Request
   });
   const name = created.metadata?.name ?? '';
   for (;;) {
-    const cert = certificateIn(await resource.get(name));
+    const found = await resource.get(name).catch((error: unknown) => {
+      if (error instanceof ApiError && error.code < 500 && error.code !== 429) throw error;
+      return created; // the request outlasts an outage, and an administrator may approve it afterwards
+    });
+    const cert = certificateIn(found);
     if (cert !== undefined) return { cert, key };
     await sleep(pollMs, clock, signal);
   }

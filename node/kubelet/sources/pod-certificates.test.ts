@@ -2,6 +2,8 @@ import { createPrivateKey, createPublicKey } from 'node:crypto';
 import 'reflect-metadata';
 import { Pkcs10CertificateRequest } from '@peculiar/x509';
 import t from 'tap';
+import { ApiError } from '../../../client/types.ts';
+import { requestCertificate } from '../certificates/request-certificate.ts';
 import type { PodCertificateRequest } from '../../../api/types/certificates-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { rfc3339, systemClock } from '../../../base/clock.ts';
@@ -67,4 +69,19 @@ void t.test('a denied request reports its reason', async (t) => {
   }));
   const source = { signerName: 'example.com/s', keyType: 'ECDSAP256' };
   await t.rejects(certificates.get(pod, 'v/0', source), /permanently denied: reason="NotYou" message="no"/);
+});
+
+void t.test('the request for the kubelet’s own certificate survives a failed poll, but not its deletion', async (t) => {
+  const clock = { ...systemClock, after: (_: number, action: () => void) => systemClock.after(0, action) };
+  const after = (...errors: Error[]) => {
+    const get = async () =>
+      errors.length > 0 ? Promise.reject(errors.pop()) : { status: { certificate: btoa('pem') } };
+    const client = { resource: () => ({ create: async () => ({}), get }) } as never;
+    return requestCertificate(
+      { nodeName: 'n', use: 'server' },
+      { client, clock, signal: new AbortController().signal },
+    );
+  };
+  t.equal((await after(new Error('down'), new ApiError(503, '', ''), new ApiError(429, '', ''))).cert, 'pem');
+  await t.rejects(after(new ApiError(404, 'NotFound', 'gone')), /gone/);
 });
