@@ -73,13 +73,15 @@ export class ImageGarbage {
   async collect(): Promise<void> {
     const { cri, clock, settings, warn } = this.#options;
     const { imageMinimumGCAge, imageMaximumGCAge } = settings;
-    const removable = await this.#removable(imageMinimumGCAge);
+    let removable = await this.#removable(imageMinimumGCAge);
     if (imageMaximumGCAge > 0) {
       const isOld = ({ id }: Image): boolean => {
         const { foundMs = 0, usedMs = 0 } = this.#known.get(id) ?? {};
         return elapsedMs(clock) - Math.max(foundMs, usedMs) > imageMaximumGCAge;
       };
-      await this.#remove(removable.filter(isOld), Infinity);
+      const old = removable.filter(isOld);
+      await this.#remove(old, Infinity);
+      removable = removable.filter((image) => !old.includes(image));
     }
     const { imageFilesystems } = await cri.call('ImageFsInfo', {});
     const disk = await fileSystemOf(imageFilesystems[0]?.fsId?.mountpoint ?? '', '');

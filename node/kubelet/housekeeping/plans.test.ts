@@ -67,3 +67,27 @@ void t.test('image collection keeps an image that a container mounts as a volume
   await new ImageGarbage({ cri: { call }, clock: systemClock, log: silentLog } as never).removeAllUnused();
   t.strictSame(removed, [{ image: { image: 'unused' } }]);
 });
+
+void t.test('image collection does not count an image that it removed for its age again', async (t) => {
+  let images = [image('old', { size: 2 ** 60 })];
+  let nowMs = 0;
+  const imageFilesystems: object[] = [];
+  const call = async (method: string, request: { image?: { image: string } }) => {
+    if (method === 'RemoveImage') images = images.filter(({ id }) => id !== request.image?.image);
+    return { images, containers: [], imageFilesystems };
+  };
+  const settings = {
+    imageMinimumGCAge: 0,
+    imageMaximumGCAge: 10,
+    imageGCHighThresholdPercent: 0,
+    imageGCLowThresholdPercent: 0,
+  };
+  const clock = { nowMs: () => nowMs, monotonicMs: () => nowMs };
+  const garbage = new ImageGarbage({ cri: { call }, clock, log: silentLog, settings, warn: () => {} } as never);
+  await garbage.collect();
+  nowMs = 20;
+  images.push(image('young'));
+  imageFilesystems.push({ fsId: { mountpoint: t.testdir() } });
+  await garbage.collect();
+  t.strictSame(images, []);
+});
