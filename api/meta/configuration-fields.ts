@@ -6,3 +6,19 @@ export type Fields = Readonly<Record<string, unknown>>;
 export const fieldsOf = (value: unknown): Fields => (isObject(value) ? value : {});
 export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 export const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
+
+/** Allowed fields by path; `[]` stands for the items of a list. */
+export interface Shape {
+  readonly [field: string]: Shape | true;
+}
+
+/** Returns the paths of the fields that the shape lacks, such as `jwt[0].isuer`. */
+export function unknownFields(value: unknown, known: Shape | true | undefined, path = ''): string[] {
+  if (known === true) return [];
+  if (known === undefined) return [path];
+  const items = known['[]'];
+  if (items !== undefined) return listOf(value).flatMap((item, i) => unknownFields(item, items, `${path}[${i}]`));
+  return Object.entries(fieldsOf(value)).flatMap(([name, field]) =>
+    unknownFields(field, known[name], path === '' ? name : `${path}.${name}`),
+  );
+}

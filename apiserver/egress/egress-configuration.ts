@@ -10,7 +10,14 @@ import {
   type FieldError,
 } from '../../api/meta/field-error.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { fieldsOf, listOf, textOf, type Fields } from '../../api/meta/configuration-fields.ts';
+import {
+  fieldsOf,
+  listOf,
+  textOf,
+  unknownFields,
+  type Fields,
+  type Shape,
+} from '../../api/meta/configuration-fields.ts';
 import type { ConnectProxy, Destination, EgressSelector, ProxyTls } from './egress-selector.ts';
 
 const kind = 'EgressSelectorConfiguration';
@@ -20,10 +27,6 @@ const destinations = ['cluster', 'controlplane', 'etcd'];
 /** Kubernetes reports all errors at this path */
 const at = 'service.connection';
 
-/** Allowed fields by path; `[]` stands for the items of a list. */
-interface Shape {
-  readonly [field: string]: Shape | true;
-}
 const shape: Shape = {
   apiVersion: true,
   kind: true,
@@ -40,16 +43,6 @@ const shape: Shape = {
     },
   },
 };
-
-function unknownFields(value: unknown, known: Shape | true | undefined, path: string): string[] {
-  if (known === true) return [];
-  if (known === undefined) return [`unknown field ${JSON.stringify(path)}`];
-  const items = known['[]'];
-  if (items !== undefined) return listOf(value).flatMap((item, i) => unknownFields(item, items, `${path}[${i}]`));
-  return Object.entries(fieldsOf(value)).flatMap(([name, field]) =>
-    unknownFields(field, known[name], path === '' ? name : `${path}.${name}`),
-  );
-}
 
 /** True if the field has any value. */
 const isSet = (value: unknown): boolean => value !== undefined && value !== null;
@@ -166,7 +159,7 @@ export function readEgressConfiguration(document: unknown): EgressSelector {
     const what = `no kind "${textOf(found)}" is registered for version "${textOf(apiVersion)}"`;
     throw new Error(`failed to read egress selector config: ${what}`);
   }
-  const unknown = unknownFields(document, shape, '');
+  const unknown = unknownFields(document, shape).map((path) => `unknown field ${JSON.stringify(path)}`);
   if (unknown.length > 0) {
     throw new Error(`failed to read egress selector config: strict decoding error: ${unknown.join(', ')}`);
   }

@@ -17,6 +17,7 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { ReloadedFile } from './reloaded-file.ts';
 import { readPem } from '../flags/read-pem.ts';
+import { warnOfUnknownFields } from './warn-of-unknown-fields.ts';
 
 const fileFlag = 'admission-control-config-file';
 
@@ -83,6 +84,7 @@ function configurationFrom(path: string, log: Log): Pick<AdmissionOptions, 'podS
   if (file?.kind !== 'AdmissionConfiguration') {
     throw new UserError(`--${fileFlag}: ${path}: expected an AdmissionConfiguration`);
   }
+  warnOfUnknownFields(fileFlag, file, log);
   let podSecurity: AdmissionOptions['podSecurity'];
   const manifests: { [plugin in ManifestPlugin]?: () => AdmissionManifests } = {};
   for (const { name, path: own, configuration } of (file.plugins ?? []) as readonly PluginConfiguration[]) {

@@ -13,6 +13,7 @@ import { yamlText } from '../../base/text/yaml-text.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { targetOfKubeconfig } from './target-of-kubeconfig.ts';
+import { warnOfUnknownFields } from './warn-of-unknown-fields.ts';
 
 const megabyte = 1024 * 1024;
 const dayMs = 24 * 3_600_000;
@@ -110,7 +111,9 @@ export function auditFrom(values: FlagValues, egress: Egress, log: Log): ApiServ
   }
   let policy;
   try {
-    policy = readAuditPolicy(readYamlFile(yamlText(readFileSync(policyFile))));
+    const document = readYamlFile(yamlText(readFileSync(policyFile)));
+    policy = readAuditPolicy(document);
+    warnOfUnknownFields('audit-policy-file', document, log);
   } catch (error) {
     throw new UserError(`--audit-policy-file ${policyFile}: ${messageOf(error)}`);
   }

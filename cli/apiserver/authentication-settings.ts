@@ -12,6 +12,7 @@ import type { FlagValues } from '../flags/flags.ts';
 import { readPem } from '../flags/read-pem.ts';
 import { ReloadedFile } from './reloaded-file.ts';
 import { targetOfKubeconfig } from './target-of-kubeconfig.ts';
+import { warnOfUnknownFields } from './warn-of-unknown-fields.ts';
 
 type Authentication = Pick<
   ApiServerOptions,
@@ -114,7 +115,9 @@ function issuersFrom(
     return { anonymous, ...(jwt.length > 0 && { jwt: () => jwt }) };
   }
   const read = (text: string): ReturnType<typeof readAuthenticationConfiguration> => {
-    const settings = readAuthenticationConfiguration(readYamlFile(text));
+    const document = readYamlFile(text);
+    const settings = readAuthenticationConfiguration(document);
+    warnOfUnknownFields(flag, document, log);
     for (const { destination } of settings.jwt) {
       if (destination === undefined || egress.knows(destination)) continue;
       throw new Error(`oidc: egress lookup for "${destination}" is not configured`);

@@ -11,6 +11,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { ReloadedFile } from './reloaded-file.ts';
 import { targetOfKubeconfig } from './target-of-kubeconfig.ts';
+import { warnOfUnknownFields } from './warn-of-unknown-fields.ts';
 
 const webhookFlag = 'authorization-webhook-config-file';
 const webhookTimeoutMs = 30_000;
@@ -73,7 +74,11 @@ export function authorizationFrom(
     );
   }
   const targetIn = (kubeconfig: string): ReturnType<typeof targetOfKubeconfig> => targetOfKubeconfig(flag, kubeconfig);
-  const read = (text: string): AuthorizerSetting[] => readAuthorizationConfiguration(readYamlFile(text), targetIn);
+  const read = (text: string): AuthorizerSetting[] => {
+    const document = readYamlFile(text);
+    warnOfUnknownFields(flag, document, log);
+    return readAuthorizationConfiguration(document, targetIn);
+  };
   const file = new ReloadedFile({ flag, path, parse: read, log });
   return { authorizers: () => file.value };
 }

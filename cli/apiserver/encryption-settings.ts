@@ -5,6 +5,7 @@ import type { Log } from '../../base/log.ts';
 import type { AdmitKeys } from '../../cluster/process.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { ReloadedFile } from './reloaded-file.ts';
+import { warnOfUnknownFields } from './warn-of-unknown-fields.ts';
 
 const flag = 'encryption-provider-config';
 
@@ -14,7 +15,13 @@ export function encryptionFrom(values: FlagValues, log: Log, admit?: AdmitKeys):
   const file = new ReloadedFile({
     flag,
     path,
-    parse: (text) => readEncryptionConfiguration(readYamlFile(text)),
+    parse: (text) => {
+      const document = readYamlFile(text);
+      // validate first, because a typo such as `{secret:abc}` puts a secret into a field's name
+      const transformers = readEncryptionConfiguration(document);
+      warnOfUnknownFields(flag, document, log);
+      return transformers;
+    },
     log,
     admit,
     reloads: values.boolean(`${flag}-automatic-reload`),

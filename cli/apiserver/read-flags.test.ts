@@ -2,6 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
+import { silentLog } from '../../base/log.ts';
+import { seededRandom } from '../../base/random.ts';
 import { chosenPlugins } from '../../apiserver/admission/plugins.ts';
 import { apiserverFlags } from './apiserver-flags.ts';
 import { foreignFlags } from './foreign-flags.ts';
@@ -190,4 +192,68 @@ void t.test('--help lists every flag once', (t) => {
   t.ok(names.length > 150, 'the flags of kube-apiserver');
   for (const name of names) t.match(help, new RegExp(`--${name}\\b`), name);
   t.end();
+});
+
+void t.test('a misspelled key in a configuration file causes an error, or a warning with its path', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'kuorum-typos-'));
+  t.teardown(() => rmSync(folder, { recursive: true }));
+  const apiVersion = 'apiserver.config.k8s.io/v1';
+  const jwt = {
+    issuer: { url: 'https://127.0.0.1', audiences: ['a'], audienceMatchPolicy: 'MatchAny' },
+    claimMappings: { username: { claim: 'sub', prefix: '' }, uid: { claim: 'sub' } },
+    claimValidationRules: [{ claim: 'a', requiredValue: 'b' }],
+    userValidationRules: [{ expression: 'true', message: 'm' }],
+  };
+  const files = {
+    'authentication-config': {
+      apiVersion,
+      kind: 'AuthenticationConfiguration',
+      jwt: [jwt],
+      anonymous: { enabled: true, conditions: [{ path: '/livez' }] },
+    },
+    'authorization-config': {
+      apiVersion,
+      kind: 'AuthorizationConfiguration',
+      authorizers: [{ type: 'RBAC', name: 'a', webhook: null }],
+    },
+    'audit-policy-file': {
+      apiVersion: 'audit.k8s.io/v1',
+      kind: 'Policy',
+      rules: [{ level: 'None', users: ['a'], resources: [{ group: 'apps' }] }],
+    },
+    'encryption-provider-config': {
+      apiVersion,
+      kind: 'EncryptionConfiguration',
+      resources: [{ resources: ['secrets'], providers: [{ identity: {}, aesgcm: null }] }],
+    },
+    'egress-selector-config-file': {
+      apiVersion: 'apiserver.k8s.io/v1beta1',
+      kind: 'EgressSelectorConfiguration',
+      egressSelections: [],
+    },
+    'admission-control-config-file': { apiVersion, kind: 'AdmissionConfiguration', plugins: [] },
+  };
+  const warnedFields = async (flag: string, text: string): Promise<string[]> => {
+    const path = join(folder, flag);
+    writeFileSync(path, text);
+    const fields: string[] = [];
+    const log = { ...silentLog, warn: ({ field }: { field?: string }) => field && fields.push(field) };
+    const flags = readApiserverFlags([store, `--${flag}=${path}`, `--audit-log-path=${folder}/log`]);
+    await serverSettings(flags, log).audit?.sink.close();
+    return fields;
+  };
+  const random = seededRandom(1);
+  for (const [flag, document] of Object.entries(files)) {
+    const text = JSON.stringify(document);
+    t.strictSame(await warnedFields(flag, text), [], flag);
+    for (const { 0: key, index } of text.matchAll(/\w+(?=":)/g)) {
+      const at = index + random.below(key.length);
+      const misspelled = `${text.slice(0, at)}_${text.slice(at + 1)}`;
+      const typo = misspelled.slice(index, index + key.length);
+      const fields = await warnedFields(flag, misspelled).catch(() => undefined);
+      t.ok(fields === undefined || fields[0]?.endsWith(typo), `${flag}: ${typo}`);
+    }
+  }
+  const text = JSON.stringify(files['authentication-config']).replace('requiredValue', 'value');
+  t.strictSame(await warnedFields('authentication-config', text), ['jwt[0].claimValidationRules[0].value']);
 });
