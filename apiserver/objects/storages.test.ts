@@ -65,3 +65,16 @@ void t.test('the server’s internal lists reflect a changed definition', async 
   changes++;
   t.strictSame(await list(), [{ image: 'x', cronSpec: '2 * * * *' }]);
 });
+
+void t.test('a request that holds an outdated definition leaves the current storage alone', async (t) => {
+  const storages = await setUp();
+  t.teardown(() => storages.stop());
+  const old = entriesOf(definitionOf('1 * * * *')).entries[0]!;
+  const current = entriesOf(definitionOf('2 * * * *')).entries[0]!;
+  storages.retain([old]);
+  storages.retain([current]);
+  const { cache } = storages.of(current).store;
+  await cache.waitFor(1, 60_000);
+  t.ok((await storages.of(old).store.update(key, () => ({ object: 'delete' }))).deleted);
+  t.ok(cache.ready, 'the watches of the current definition stay open');
+});

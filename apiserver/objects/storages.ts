@@ -29,6 +29,8 @@ interface CustomStorage {
 export class Storages {
   readonly #byPath = new Map<string, Storage>();
   readonly #custom = new Map<string, CustomStorage>();
+  /** A request can outlast its definition. It then gets that definition's storage, whose cache has stopped. */
+  readonly #byCodec = new WeakMap<ObjectCodec, Storage>();
   readonly #make: (path: string, codec?: ObjectCodec) => Storage;
   readonly #clock: Clock;
   #stopAging = (): void => {};
@@ -55,7 +57,12 @@ export class Storages {
   }
 
   of(entry: ResourceEntry): Storage {
-    if (entry.custom !== undefined) return this.#customOf(entry, entry.custom.identity, entry.custom.codec);
+    if (entry.custom !== undefined) {
+      const { identity, codec } = entry.custom;
+      const custom = this.#byCodec.get(codec) ?? this.#customOf(entry, identity, codec);
+      this.#byCodec.set(codec, custom);
+      return custom;
+    }
     const storage = this.#byPath.get(entry.storage);
     if (storage === undefined) throw new Error(`no storage for ${entry.storage}`);
     return storage;
