@@ -125,3 +125,13 @@ void t.test('a watch from an old version gets the original objects, even if they
     expected.slice(0, -1),
   );
 });
+
+void t.test('a fill that keeps failing logs one warning', async (t) => {
+  const etcd = new MemoryEtcd().client();
+  let failures = 2;
+  const range: typeof etcd.range = (request) =>
+    failures-- > 0 ? Promise.reject(new Error('denied')) : etcd.range(request);
+  const warnings: object[] = [];
+  await startCache(t, { client: { ...etcd, range }, log: { ...silentLog, warn: (fields) => warnings.push(fields) } });
+  t.strictSame(warnings, [{ prefix, error: 'denied' }]);
+});

@@ -2,6 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { silentLog } from '../../base/log.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { Slices } from '../../base/time/slices.ts';
 import { CachedObject } from './cached-object.ts';
 import {
@@ -242,7 +243,7 @@ export class WatchCache {
     });
   }
 
-  async #fill(): Promise<void> {
+  async #fill(isRetry = false): Promise<void> {
     try {
       this.#unreadable.clear();
       const { entries, revision } = await this.#list();
@@ -260,7 +261,9 @@ export class WatchCache {
       this.#advance(revision);
       for (const onReady of this.#readyWaiters) onReady();
     } catch (error) {
-      if (!this.#stopped) this.#refill(error);
+      if (this.#stopped) return;
+      if (!isRetry) this.#log.warn({ prefix: this.#prefix, error: messageOf(error) }, 'cannot list objects; retrying');
+      this.#refill(error);
     }
   }
 
@@ -310,7 +313,7 @@ export class WatchCache {
       this.#log.warn({ prefix: this.#prefix, kind, err: error }, 'watch of the store ended; listing again');
       this.#resetSubscribers();
     }
-    this.#cancelTimer = this.#clock.after(wasReady ? 0 : retryDelayMs, () => void this.#fill());
+    this.#cancelTimer = this.#clock.after(wasReady ? 0 : retryDelayMs, () => void this.#fill(!wasReady));
   }
 
   #receive(events: readonly StoreEvent[], upTo: number, filling: number): void {
