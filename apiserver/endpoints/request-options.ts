@@ -49,7 +49,7 @@ export function writeOptions(ctx: BodyContext, kind: string): WriteOptions {
   const fieldManager = ctx.query.get('fieldManager') ?? '';
   const errors = kind === 'PatchOptions' ? applyErrors(ctx, fieldManager) : [];
   errors.push(...managerErrors(fieldManager));
-  const dryRun = ctx.query.getAll('dryRun').filter((value) => value !== '');
+  const dryRun = ctx.query.getAll('dryRun');
   for (const value of dryRun) if (value !== 'All') errors.push(notSupported('dryRun', value, ['All']));
   const validation = ctx.query.get('fieldValidation') ?? '';
   if (validation !== '' && !fieldValidations.includes(validation)) {
@@ -66,7 +66,7 @@ export function writeOptions(ctx: BodyContext, kind: string): WriteOptions {
 
 /** Returns the options of a write for webhooks and policies. */
 export function operationOptions({ query }: Pick<BodyContext, 'query'>): KubeObject {
-  const dryRun = query.getAll('dryRun').filter((value) => value !== '');
+  const dryRun = query.getAll('dryRun');
   const manager = query.get('fieldManager');
   const validation = query.get('fieldValidation');
   return {
@@ -198,7 +198,7 @@ export function deleteOptionsOfQuery(ctx: RequestContext): DeleteOptions {
   if (orphan !== null) options.orphanDependents = isTrue(orphan);
   const ignores = ctx.query.get(ignoresReadError);
   if (ignores !== null) options[ignoresReadError] = isTrue(ignores);
-  const dryRun = ctx.query.getAll('dryRun').filter((value) => value !== '');
+  const dryRun = ctx.query.getAll('dryRun');
   if (dryRun.length > 0) options.dryRun = dryRun;
   return options;
 }

@@ -101,3 +101,12 @@ void t.test('POST refuses a resourceVersion, except in a dry run', async (t) => 
   t.equal((await create('7', '', 'A b')).status, 422, 'validation errors come first');
   t.equal((await create('0')).status, 201, '0 counts as unset');
 });
+
+void t.test('an empty dryRun parameter is invalid', async (t) => {
+  const server = await startTestServer();
+  t.teardown(() => server.stop());
+  const body = { metadata: { name: 'a' } };
+  t.equal((await server.admin.request('POST', `${configMaps}?dryRun=`, { body })).status, 422);
+  t.equal((await server.admin.request('POST', configMaps, { body })).status, 201);
+  t.equal((await server.admin.request('DELETE', `${configMaps}/a?dryRun`)).status, 422);
+});
