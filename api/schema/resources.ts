@@ -26,6 +26,8 @@ export interface SubresourceInfo {
 
 export interface CustomDocument {
   readonly listKind: string;
+  /** for example `v1`; absent if the objects are not stored */
+  readonly storageVersion?: string | undefined;
   /** the OpenAPI v3 schema from its definition */
   readonly schema: object | undefined;
 }

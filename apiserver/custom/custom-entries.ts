@@ -40,7 +40,7 @@ function infoOf(
   names: CustomResourceDefinitionNames,
   version: CustomResourceDefinitionVersion,
 ): ResourceInfo {
-  const { group, scope } = definition.spec;
+  const { group, scope, versions } = definition.spec;
   const { status, scale } = version.subresources ?? {};
   return {
     group,
@@ -62,7 +62,11 @@ function infoOf(
     ],
     columns: [nameColumn, ...columnsOf(version).map(resourceColumn)],
     typeName: customTypeName(group, version.name, names.kind),
-    custom: { schema: schemaOf(version), listKind: names.listKind ?? `${names.kind}List` },
+    custom: {
+      schema: schemaOf(version),
+      listKind: names.listKind ?? `${names.kind}List`,
+      storageVersion: versions.find(({ storage }) => storage)?.name,
+    },
   };
 }
 

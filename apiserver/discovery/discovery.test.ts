@@ -1,4 +1,6 @@
 import t from 'tap';
+import { cronTabs, entriesOf } from '../testing/custom-definitions.ts';
+import { apiResourceList } from './resource-lists.ts';
 import { resources } from '../../api/schema/resources.ts';
 import type { APIGroupDiscoveryList } from '../../api/types/apidiscovery-v2.ts';
 import type { APIResourceList } from '../../api/types/meta-v1.ts';
@@ -173,5 +175,18 @@ void t.test('parseAccept reads parameters and bounds the list', (t) => {
     { type: 'application/json', parameters: { charset: 'utf-8' } },
   ]);
   t.equal(parseAccept('a/b,'.repeat(1000)).length, 32);
+  t.end();
+});
+
+void t.test('the storageVersionHash of a custom resource follows its storage version', (t) => {
+  const hashOf = (version: string, stored: string): string | undefined => {
+    const definition = cronTabs() as { spec: { versions: object[] } };
+    const { spec } = definition;
+    spec.versions = ['v1', 'v2'].map((name) => ({ ...spec.versions[0], name, storage: name === stored }));
+    const infos = entriesOf(definition).entries.map(({ info }) => info);
+    return apiResourceList(infos, 'stable.example.com', version)?.resources[0]?.storageVersionHash;
+  };
+  t.equal(hashOf('v2', 'v1'), hashOf('v1', 'v1'));
+  t.not(hashOf('v1', 'v2'), hashOf('v1', 'v1'));
   t.end();
 });

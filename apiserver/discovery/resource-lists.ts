@@ -12,7 +12,8 @@ export type Served = readonly ResourceInfo[];
 function storageVersionHash(info: ResourceInfo): string {
   const stored = kindOf(info) ?? { info };
   const { group, version } = parseGroupVersion(storedVersionOf(stored));
-  return createHash('sha256').update(`${group}/${version}/${info.kind}`).digest().subarray(0, 8).toString('base64');
+  const gvk = `${group}/${info.custom?.storageVersion ?? version}/${info.kind}`;
+  return createHash('sha256').update(gvk).digest().subarray(0, 8).toString('base64');
 }
 
 /** True if the store holds objects of the resource. Reviews, for example, are only answered. */
