@@ -1,5 +1,5 @@
 import { age, containerCells, labelsText, nameOf, selectorText } from '../../columns/cell-text.ts';
-import { semanticEqual } from '../../meta/deep-equal.ts';
+import { specEqual } from '../../meta/deep-equal.ts';
 import { invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { matcherOfSelector, validateLabelSelector } from '../../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
@@ -140,7 +140,7 @@ export const daemonSet = kind<DaemonSet>({
     setGeneration(object, Math.max(1, generationOf(object)));
   },
   prepareForUpdate(object, old) {
-    const changed = !semanticEqual(templateOf(object), templateOf(old));
+    const changed = !specEqual(templateOf(object), templateOf(old));
     setGeneration(object, generationOf(old) + (changed ? 1 : 0));
   },
   /** `/status` cannot change the annotation, because it belongs to the spec. */

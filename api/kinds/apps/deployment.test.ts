@@ -1,4 +1,5 @@
 import t from 'tap';
+import { daemonSet } from './daemon-set.ts';
 import { errorText } from '../../meta/field-error.ts';
 import { completeObject, errorsOfNew, gvkOf, type Json } from '../testing/complete-object.ts';
 import { validateStatusUpdate, validateUpdate } from '../validate.ts';
@@ -55,5 +56,17 @@ void t.test('Deployment validation checks the selector, the strategy and the cou
   t.strictSame(validateStatusUpdate(deployment, status, fine).map(errorText), [
     'status.readyReplicas: Invalid value: 2: cannot be greater than status.replicas',
   ]);
+  t.end();
+});
+
+void t.test('an added empty selector advances the template generation of a DaemonSet', (t) => {
+  const annotation = 'deprecated.daemonset.template.generation';
+  const withConstraint = (constraint: Json): Json => ({
+    metadata: { annotations: { [annotation]: '1' } },
+    spec: { template: { spec: { topologySpreadConstraints: [constraint] } } },
+  });
+  const object = withConstraint({ labelSelector: {} });
+  daemonSet.prepareForUpdate?.(object, withConstraint({}));
+  t.hasStrict(object, { metadata: { annotations: { [annotation]: '2' } } });
   t.end();
 });
