@@ -1,4 +1,5 @@
 import t from 'tap';
+import { untilAborted } from '../../base/abort.ts';
 import { objectOf, recordOf } from '../../diagnosis/testing/problems-in.ts';
 import type { LogBatch } from '../model/log-lines.ts';
 import type { ApiAccess } from './api-access.ts';
@@ -24,4 +25,39 @@ void t.test('showLogs sends each line once if the stream of the log breaks', asy
   };
   await showLogs(api, record)(request, { signal: done.signal, send, onMore: () => {} });
   t.strictSame(texts, ['line 1', 'line 2']);
+});
+
+/** Returns the first batch with lines. */
+async function firstBatch(stream: (request: { signals: [AbortSignal] }) => AsyncGenerator<Buffer>) {
+  const api = { pathOf: async () => '/log', transport: { stream } } as unknown as ApiAccess;
+  const record = recordOf([objectOf('v1/Pod', 'web', { spec: { containers: [{ name: 'app' }] } })]);
+  const request = { kind: 'pods', namespace: 'shop', name: 'web', container: '', previous: false };
+  const done = new AbortController();
+  const batches: LogBatch[] = [];
+  const send = async (batch: LogBatch): Promise<void> => {
+    batches.push(batch);
+    if (batch.lines.length > 0) done.abort();
+  };
+  await showLogs(api, record)(request, { signal: done.signal, send, onMore: () => {} });
+  return batches.at(-1);
+}
+
+void t.test('showLogs drops a failure once the container has started', async (t) => {
+  let streams = 0;
+  const batch = await firstBatch(async function* ({ signals }) {
+    if (streams++ === 0) throw new Error('waiting to start');
+    yield Buffer.from('2026-01-01T12:00:00Z up\n');
+    await untilAborted(signals[0]);
+  });
+  t.strictSame(batch?.failures, []);
+});
+
+void t.test('showLogs sends a last line that has no newline', async (t) => {
+  const batch = await firstBatch(async function* () {
+    yield Buffer.from('2026-01-01T12:00:00Z up\n2026-01-01T12:00:01Z fatal');
+  });
+  t.strictSame(
+    batch?.lines.map(({ text }) => text),
+    ['up', 'fatal'],
+  );
 });

@@ -80,7 +80,6 @@ class LogReader {
     while (!this.#signal.aborted && this.#pods.has(podUid)) {
       try {
         await this.#follow(source, cursor);
-        this.#failures.delete(source.pod);
       } catch (error) {
         if (this.#signal.aborted) return;
         this.#failures.set(source.pod, `${source.pod}: ${messageOf(error)}`);
@@ -105,22 +104,26 @@ class LogReader {
     });
     const path = `${await this.#api.pathOf('pods', namespace, source.pod, 'log')}?${query.toString()}`;
     const bytes = await this.#api.transport.stream({ method: 'GET', path, accept: '*/*', signals: [this.#signal] });
+    this.#failures.delete(source.pod);
     const decoder = new TextDecoder();
+    const add = (line: string): void => {
+      const space = line.indexOf(' ');
+      const at = line.slice(0, space);
+      // `sinceTime` has a resolution of one second, so some lines arrive twice
+      if (at <= since) return;
+      cursor.at = at;
+      this.#waiting.push({ ...source, at, text: line.slice(space + 1, space + lineCharactersMax) });
+    };
     let rest = '';
     for await (const chunk of bytes) {
       const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
       rest = (lines.pop() ?? '').slice(0, lineCharactersMax);
-      for (const line of lines) {
-        const space = line.indexOf(' ');
-        const at = line.slice(0, space);
-        // `sinceTime` has a resolution of one second, so some lines arrive twice
-        if (at <= since) continue;
-        cursor.at = at;
-        this.#waiting.push({ ...source, at, text: line.slice(space + 1, space + lineCharactersMax) });
-      }
+      lines.forEach(add);
       this.#bell.ring();
       while (this.#waiting.length > waitingLinesMax && !this.#signal.aborted) await sleep(quietMs);
     }
+    // the last line may lack a newline. Text without a time is a message of the kubelet, and must not move the cursor
+    if (/^\d\S+ /.test(rest)) add(rest);
   }
 }
 
