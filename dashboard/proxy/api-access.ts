@@ -41,9 +41,9 @@ export class ApiAccess {
   }
 
   /** All kinds that can be listed, in the order of their names. */
-  kinds(): Promise<readonly KindInfo[]> {
+  kinds(maxAgeMs = kindsMaxAgeMs): Promise<readonly KindInfo[]> {
     const nowMs = systemClock.monotonicMs();
-    if (this.#kinds === undefined || nowMs - this.#kindsAtMs > kindsMaxAgeMs) {
+    if (this.#kinds === undefined || nowMs - this.#kindsAtMs >= maxAgeMs) {
       this.#kindsAtMs = nowMs;
       this.#kinds = this.#discover();
       this.#kinds.catch(() => (this.#kinds = undefined));

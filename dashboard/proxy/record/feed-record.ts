@@ -169,7 +169,8 @@ export class RecordFeed implements FeedState {
     });
     await this.#pause();
     while (!signal.aborted) {
-      const kinds = (await this.#api.kinds().catch(() => [])).filter(isFollowed);
+      // a cached list would lack the kind whose definition has woken this loop
+      const kinds = (await this.#api.kinds(0).catch(() => [])).filter(isFollowed);
       const first = kinds.filter(({ id }) => urgent.has(id));
       await Promise.all(first.map((kind) => this.#follow(kind)));
       const all = Promise.all(kinds.map((kind) => this.#follow(kind)));

@@ -1,5 +1,12 @@
 import { Readable } from 'node:stream';
 import t from 'tap';
+import { configMaps, customResourceDefinitions, pods } from '../../../client/resources.ts';
+import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
+import type { ResourceRef } from '../../../client/types.ts';
+import { ClusterRecord } from '../../../diagnosis/record/cluster-record.ts';
+import { eventually } from '../../../testing/eventually.ts';
+import { ApiAccess } from '../api-access.ts';
+import { RecordFeed } from './feed-record.ts';
 import { readPast, type PastRequest } from './read-past.ts';
 
 void t.test('readPast starts at the oldest version in the watch cache if the requested version is older', async (t) => {
@@ -25,4 +32,22 @@ void t.test('readPast starts at the oldest version in the watch cache if the req
     [...past.changes()].map(({ type, object }) => [type, object.link.name]),
     [['created', 'a']],
   );
+});
+
+void t.test('RecordFeed follows a kind that is defined soon after a discovery', async (t) => {
+  const served: ResourceRef[] = [pods, customResourceDefinitions];
+  const server = new FakeApiServer(served);
+  const api = new ApiAccess({ servers: [await server.listen()] });
+  const end = new AbortController();
+  t.teardown(async () => {
+    end.abort();
+    await api.close();
+    await server.close();
+  });
+  const feed = new RecordFeed(api, new ClusterRecord(), 'default', async () => {});
+  void feed.run(end.signal);
+  await eventually('the feed is ready', () => feed.isReady);
+  served.push(configMaps);
+  server.store.create(customResourceDefinitions, '', { metadata: { name: 'new' } });
+  await eventually('the new kind is listed', () => feed.knows('configmaps', 'default'));
 });
