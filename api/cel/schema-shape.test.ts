@@ -1,4 +1,6 @@
 import t from 'tap';
+import { celEqual } from './libraries/equality.ts';
+import { valueOf } from './schema-values.ts';
 import { hasShape, shapeOf, type SchemaNode } from './schema-shape.ts';
 
 const leaves: readonly SchemaNode[] = [
@@ -32,5 +34,35 @@ void t.test('hasShape is true exactly when shapeOf returns a shape', (t) => {
     cases.filter(({ node, isResource }) => hasShape(node, isResource)),
     shaped,
   );
+  t.end();
+});
+
+void t.test('a value with a schema equals its copy and no other value', (t) => {
+  const text = { type: 'string', nullable: true };
+  const setOf = (format: string): SchemaNode => ({
+    type: 'array',
+    'x-kubernetes-list-type': 'set',
+    items: { type: 'string', format },
+  });
+  const cases: [SchemaNode, unknown[]][] = [
+    [{ type: 'object', properties: { a: text, b: text } }, [{}, { a: null }, { b: null }, { a: 'x' }, { b: 'x' }]],
+    [
+      setOf('duration'),
+      [
+        ['1s', '2s'],
+        ['1s', '3s'],
+      ],
+    ],
+    [setOf('date'), [['2024-01-01'], ['2024-01-02']]],
+  ];
+  for (const [node, values] of cases) {
+    const shape = shapeOf(node, 'a')!;
+    for (const value of values) {
+      t.strictSame(
+        values.filter((other) => celEqual(valueOf(shape, value), valueOf(shape, other))),
+        [value],
+      );
+    }
+  }
   t.end();
 });

@@ -13,7 +13,7 @@ import {
   type Shape,
 } from './schema-shape.ts';
 import { parseSchemaDuration, parseTimestamp } from './time-text.ts';
-import { ArrayList, CelList, CelMap, type CelValue } from './values.ts';
+import { ArrayList, CelDuration, CelList, CelMap, CelTimestamp, type CelValue } from './values.ts';
 
 const describe = (value: unknown): string => {
   if (Array.isArray(value)) return '[]interface {}';
@@ -158,6 +158,7 @@ class SchemaList extends CelList {
 
 const plain = (value: CelValue): unknown => {
   if (value instanceof SchemaObject) return value.json;
+  if (value instanceof CelDuration || value instanceof CelTimestamp) return String(value.nanos);
   if (typeof value === 'bigint') return Number(value);
   return value instanceof CelList ? Array.from(value.values(), plain) : value;
 };
@@ -205,12 +206,15 @@ class SchemaObject extends CelMap {
     return valueOf(field.shape, value);
   }
   *keys(): Generator<CelValue> {
-    for (const [escaped, { name }] of this.#shape.fields) if (Object.hasOwn(this.json, name)) yield escaped;
+    for (const [escaped, { name }] of this.#shape.fields) {
+      if (Object.hasOwn(this.json, name) && this.json[name] !== null) yield escaped;
+    }
   }
-  /** Fields outside of the schema are compared only if both objects have them. */
+  /** Compares the fields that `keys` omits: nulls, and fields outside of the schema if both objects have them. */
   override restEquals(other: CelMap): boolean {
-    if (!(other instanceof SchemaObject)) return true;
+    if (!(other instanceof SchemaObject)) return !Object.values(this.json).includes(null);
     const known = new Set(Array.from(this.#shape.fields.values(), ({ name }) => name));
+    for (const name of known) if (this.json[name] === null && other.json[name] !== null) return false;
     const shared = Object.keys(this.json).filter((name) => !known.has(name) && Object.hasOwn(other.json, name));
     return shared.every((name) => deepEqual(this.json[name], other.json[name]));
   }
