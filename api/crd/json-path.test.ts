@@ -4,6 +4,7 @@ import { compareVersions } from './version-order.ts';
 
 const object = {
   metadata: { labels: { 'a.b/c': 'x' } },
+  rules: [{ 'a.b/c': 1, hosts: ['x', 'y'] }],
   items: [{ n: 1 }, { n: 2 }, { n: 3 }],
   conditions: [
     { type: 'Ready', status: 'False' },
@@ -22,6 +23,8 @@ const rows: [string, unknown[]][] = [
   [".conditions[?(@.type=='Ready')].status", ['False']],
   ['.conditions[?(@.count>2)].type', ['Done']],
   ['.conditions[?(@.count)].type', ['Done']],
+  ['.rules[?(@.a\\.b/c == 1)].hosts[0]', ['x']],
+  ['.rules[?(@.hosts[0]=="x")].hosts[?(@!="x")]', ['y']],
   ['..count', [3]],
   ['.no.such', []],
   ['.items.n', []],
