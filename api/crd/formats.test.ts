@@ -27,8 +27,8 @@ const rows: Readonly<Record<string, readonly [good: string[], bad: string[]]>> =
     ['-a', 'a..b'],
   ],
   uri: [
-    ['http://a/b', '/a'],
-    ['a b', 'a'],
+    ['http://a/b', '/a', 'http://a/b c', 'http://a?q=100% b', 'mailto:a b'],
+    ['a b', 'a', 'http://a b/c', 'http://a/%', '/a\n'],
   ],
   byte: [['YWI='], ['*']],
   isbn10: [['0321751043'], ['0321751044']],

@@ -15,9 +15,9 @@ function isHostname(text: string): boolean {
 
 /** True for a request URI as Go defines it: an absolute URI, or a path that starts with `/`. */
 function isRequestUri(text: string): boolean {
-  if (/[^\x21-\x7e\u0080-\uffff]/.test(text) || /%(?![0-9a-f]{2})/i.test(text)) return false;
-  if (text.startsWith('/')) return true;
-  return /^[a-z][a-z0-9+.-]*:(?:\/\/[^/?#\s]*)?\S*$/i.test(text);
+  // Go allows spaces after the host, and does not check the escapes of the query
+  if (/[^\x20-\x7e\u0080-\uffff]/.test(text) || /^[^?]*%(?![0-9a-f]{2})/i.test(text)) return false;
+  return text.startsWith('/') || /^[a-z][a-z0-9+.-]*:(?!\/\/[^/?]* )/i.test(text);
 }
 
 function isDate(text: string): boolean {
