@@ -55,19 +55,10 @@ function isAbsentMember(document: unknown, pointer: string): boolean {
   return isObject(parent) && !Object.hasOwn(parent, unescaped(pointer.slice(end + 1)));
 }
 
-function withResolvedPaths(document: unknown, operation: Operation): Operation {
+function withResolvedPath(document: unknown, operation: Operation): Operation {
   const own = clone(operation);
-  if (!isObject(own)) return own;
-  if ('from' in own && typeof own.from === 'string') own.from = countedFromStart(document, own.from, false);
-  if (typeof own.path !== 'string') return own;
-  if (fromEnd.test(own.path)) {
-    // for a move, remove the item first, and then resolve the target index
-    const isMove = own.op === 'move';
-    const before = isMove
-      ? jsonpatch.applyOperation(clone(document), { op: 'remove', path: own.from }).newDocument
-      : document;
-    own.path = countedFromStart(before, own.path, isMove || own.op === 'add' || own.op === 'copy');
-  }
+  if (!isObject(own) || typeof own.path !== 'string') return own;
+  own.path = countedFromStart(document, own.path, own.op === 'add');
   return own.op === 'replace' && isAbsentMember(document, own.path) ? { ...own, op: 'add' } : own;
 }
 
@@ -83,18 +74,21 @@ export function applyJsonPatch(document: unknown, patch: unknown): unknown {
   }
   let result = clone(document);
   let copied = 0;
-  for (const given of patch as Operation[]) {
+  for (let operation of patch as Operation[]) {
     try {
-      const operation = withResolvedPaths(result, given);
-      const isNullTest = isObject(operation) && operation.op === 'test' && operation.value === null;
-      if (isNullTest && isAbsentMember(result, operation.path)) continue;
-      if (isObject(operation) && operation.op === 'copy') {
-        copied += JSON.stringify(jsonpatch.getValueByPointer(result, operation.from) ?? null).length;
+      // convert both to `add`, because the library clones the whole document to validate each of them
+      if ((operation.op === 'copy' || operation.op === 'move') && typeof operation.from === 'string') {
+        const from = countedFromStart(result, operation.from, false);
+        const value: unknown = jsonpatch.getValueByPointer(result, from);
+        if (operation.op === 'copy') copied += JSON.stringify(value ?? null).length;
+        else if (isInside(operation.path, from)) throw new RangeError('nothing can be moved into itself');
+        else jsonpatch.applyOperation(result, { op: 'remove', path: from }, true);
         if (copied > copiedLengthMax) throw new RangeError('copies too much');
+        operation = { op: 'add', path: operation.path, value };
       }
-      if (isObject(operation) && operation.op === 'move' && isInside(operation.path, operation.from)) {
-        throw new RangeError('nothing can be moved into itself');
-      }
+      operation = withResolvedPath(result, operation);
+      const isNullTest = operation.op === 'test' && operation.value === null;
+      if (isNullTest && isAbsentMember(result, operation.path)) continue;
       result = jsonpatch.applyOperation(result, operation, true, true, true).newDocument;
     } catch {
       // a real server gives no reason either

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { countCalls } from '../../base/testing/effort.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import { StatusError } from '../meta/status.ts';
 import { typeOf } from '../schema/schema.ts';
@@ -205,4 +206,23 @@ void t.test('a negative index in a JSON patch counts from the end, like in Kuber
     { '-1': 'b' },
     'in an object, -1 is an ordinary key',
   );
+});
+
+void t.test('move and copy in a JSON patch do not clone the document', (t) => {
+  const patch = [
+    { op: 'move', from: '/a/0', path: '/a/-1' },
+    { op: 'copy', from: '/a/0', path: '/b' },
+  ];
+  let result: unknown;
+  // fast-json-patch clones through JSON text
+  t.equal(
+    countCalls(JSON, 'parse', () => (result = applyJsonPatch({ a: [1, 2] }, patch))),
+    0,
+  );
+  t.strictSame(result, { a: [2, 1], b: 2 });
+  for (const op of ['move', 'copy']) {
+    t.throws(() => applyJsonPatch({ a: [1] }, [{ op, from: '/b', path: '/c' }]), { code: 422 });
+    t.throws(() => applyJsonPatch({ a: [1] }, [{ op, from: '/a/0', path: '/a/5' }]), { code: 422 });
+  }
+  t.end();
 });
