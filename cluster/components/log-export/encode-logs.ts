@@ -62,13 +62,13 @@ export function encodeLogs(groups: readonly LogGroup[], encoding: Encoding, nowM
 
 /** Returns how many records the collector rejected, and why. Some collectors answer with an empty body. */
 export function rejectedIn(body: Buffer, contentType: string): { readonly records: number; readonly why: string } {
-  let found: Answer = {};
+  let found: Answer | null = {};
   try {
     const isJson = contentType.startsWith(mediaTypes.json);
-    found = isJson ? (JSON.parse(body.toString() || '{}') as Answer) : answer.decode(body);
+    found = isJson ? (JSON.parse(body.toString() || '{}') as Answer | null) : answer.decode(body);
   } catch {
     // ignore an unreadable body: the status code says that the records were accepted
   }
-  const { rejectedLogRecords = 0, errorMessage = '' } = found.partialSuccess ?? {};
+  const { rejectedLogRecords = 0, errorMessage = '' } = found?.partialSuccess ?? {};
   return { records: Number(rejectedLogRecords), why: errorMessage };
 }

@@ -4,6 +4,7 @@ import { readDeletedPod } from '../../../node/kubelet/deleted-logs/deleted-logs.
 import type { DeletedPod } from '../../../node/kubelet/deleted-logs/deleted-logs.ts';
 import { partsOf } from '../../../node/kubelet/housekeeping/log-rotation.ts';
 import { type Layout, everyPlace } from '../../state/layout/layout.ts';
+import { latestLayout } from '../../state/layout/state.ts';
 import { logFileOf } from '../../processes/processes.ts';
 import { auditLogOf, isAuditLog } from './log-names.ts';
 import type { LogKind } from './export-settings.ts';
@@ -61,6 +62,7 @@ function* runsIn(of: PodRun, names: FolderNames, nowMs: number): Generator<Found
 /** Finds the logs that are exported. */
 export class LogFinder {
   readonly #layout: Layout;
+  readonly #latest: () => Layout;
   readonly #kinds: readonly LogKind[];
   readonly #names = new FolderNames();
   /** the deleted pods whose logs are still here, by uid */
@@ -68,6 +70,7 @@ export class LogFinder {
 
   constructor(layout: Layout, kinds: readonly LogKind[]) {
     this.#layout = layout;
+    this.#latest = latestLayout(layout);
     this.#kinds = kinds;
   }
 
@@ -84,7 +87,7 @@ export class LogFinder {
   *#containerLogs(nowMs: number): Generator<FoundLog, void, void> {
     const deleted = this.#deleted;
     this.#deleted = new Map();
-    for (const { name: node, dir } of this.#layout.nodes) {
+    for (const { name: node, dir } of this.#latest().nodes) {
       // a node with real containers keeps its kubelet's files in a subfolder
       const logs = join(existsSync(join(dir, 'kubelet')) ? join(dir, 'kubelet') : dir, 'logs');
       for (const name of this.#names.in(join(logs, 'pods'), nowMs)) {

@@ -15,7 +15,8 @@ import { loadProto } from '../../../wire/proto/load.ts';
 import { otlpLogsProto } from '../../../wire/proto/otlp-logs.ts';
 import { parseClusterConfig } from '../../state/config/cluster-config.ts';
 import { layoutOf } from '../../state/layout/layout.ts';
-import { Collector } from './collector.ts';
+import { saveState } from '../../state/layout/state.ts';
+import { Collector, outcomeOf } from './collector.ts';
 import { exportSettingsOf } from './export-settings.ts';
 import { LogFinder } from './find-logs.ts';
 import { LogExporter } from './log-exporter.ts';
@@ -165,3 +166,21 @@ void t.test(
     );
   },
 );
+
+void t.test('the logs of a node that is added later are found', (t) => {
+  const dataDir = t.testdir({ 'node-2': { logs: { pods: { ns_p_u: { c: { '0.log': '' } } } } } });
+  const scale = (count: number) => saveState({ ...parseClusterConfig(`nodes: {count: ${count}}`, 'c'), dataDir });
+  const finder = new LogFinder(scale(1), ['containers']);
+  t.equal(finder.find(0).length, 0);
+  scale(2);
+  t.equal(finder.find(0)[0]?.id, 'u/c/0');
+  t.end();
+});
+
+void t.test('status 200 accepts the logs with any body', (t) => {
+  for (const text of ['', 'ok', '[]', 'null']) {
+    const answer = { code: 200, retryAfter: undefined, contentType: 'application/json', body: Buffer.from(text) };
+    t.strictSame(outcomeOf(answer, 0), { type: 'taken', rejected: 0, why: '' });
+  }
+  t.end();
+});
