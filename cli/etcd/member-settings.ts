@@ -81,6 +81,7 @@ type Compaction = EtcdMemberOptions['autoCompaction'];
 
 /** Reads the retention. As in etcd, a number without a unit means hours, or revisions in the mode `revision`. */
 export function autoCompactionOf(mode: string, retention: string): Compaction {
+  if (retention === '') return undefined;
   const invalid = (): UserError =>
     new UserError(`--auto-compaction-retention: "${retention}" is neither a number nor a duration such as 30m`);
   if (mode === 'revision') {

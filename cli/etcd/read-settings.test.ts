@@ -220,3 +220,8 @@ void t.test('parseInitialCluster joins the URLs of one name', (t) => {
   t.throws(() => parseInitialCluster('a'), { message: /"a" is not name=URL/ });
   t.end();
 });
+
+void t.test('an empty retention turns compaction off, as in etcd', (t) => {
+  t.equal(memberSettings(readSettings(['--auto-compaction-retention='], {})).autoCompaction, undefined);
+  t.end();
+});
