@@ -10,6 +10,7 @@ import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts
 import { ensurePki } from '../../cluster/state/pki/cluster-pki.ts';
 import { checkCertificates, checkClock } from './certificate-check.ts';
 import { examine } from './doctor.ts';
+import { checkFolder } from './folder-check.ts';
 import type { Finding } from '../../base/system/finding.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'kuorum-doctor-'));
@@ -78,4 +79,12 @@ void t.test('doctor finds crashed components, expired certificates and data of a
   t.match(checkCertificates(layout, now + 4000 * dayMs), { state: /^fault$/, text: /authority .*ca\.crt has expired/ });
   t.hasStrict(checkClock(layout, now), { state: 'ok' });
   t.match(checkClock(layout, now - dayMs), { state: /^fault$/, mend: /timedatectl/ });
+});
+
+void t.test('a folder with a long path passes, and no socket stays behind', async (t) => {
+  const parent = join(dir, 'long');
+  const name = 'x'.repeat(110);
+  mkdirSync(join(parent, name), { recursive: true });
+  for (const run of ['first', 'second']) t.equal(of(await checkFolder(join(parent, name)), 'folder'), undefined, run);
+  t.strictSame(readdirSync(parent), [name]);
 });

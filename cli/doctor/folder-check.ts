@@ -1,6 +1,7 @@
 import { closeSync, existsSync, fsyncSync, mkdtempSync, openSync, rmSync, statfsSync, writeSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
+import { socketPathBytesMax } from '../../base/net/socket-path.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { machineErrorText } from '../../cluster/process.ts';
 import { fault, faultOf, ok, warning } from '../../base/system/finding.ts';
@@ -16,6 +17,7 @@ function nearestFolder(path: string): string {
 
 /** Tries to open a socket. It often fails in folders that a virtual machine or a container shares with its host. */
 async function socketError(path: string): Promise<string | undefined> {
+  if (Buffer.byteLength(path) > socketPathBytesMax) return undefined; // Node.js would truncate or refuse the path
   const server = createServer();
   try {
     await new Promise<void>((resolve, reject) => server.once('error', reject).listen(path, resolve));
