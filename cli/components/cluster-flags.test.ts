@@ -87,3 +87,9 @@ void t.test('a user’s authorizers may include those of the cluster, or come fr
     t.equal(authorizers?.map(String).join(' '), expected);
   }
 });
+
+void t.test('a scheduler name that a configuration file overrides is reported', async (t) => {
+  const layout = layoutOf({ ...parseClusterConfig('', 'test'), schedulerConfig: 'scheduler.yaml' });
+  const notes = await checkClusterFlags(layout, { flags: { 'kube-scheduler': { 'scheduler-name': 'mine' } } });
+  t.match(notes.join(), /scheduler-name has no effect/);
+});

@@ -140,7 +140,12 @@ export async function checkClusterFlags(layout: Layout, options: ComponentOption
   // skip token and kubelet flags: they depend on the cluster's own flags, whose files may not exist yet
   const userArgs = argsOf(flags).filter((arg) => !/^--(service-account|kubelet)-/.test(arg));
   serverSettings(readApiserverFlags([...own, ...userArgs]));
-  return notices.map(({ fields, text }) => `flags.kube-apiserver: ${text}: ${Object.values(fields).flat().join(', ')}`);
+  const notes = notices.map(
+    ({ fields, text }) => `flags.kube-apiserver: ${text}: ${Object.values(fields).flat().join(', ')}`,
+  );
+  if (loops?.schedulerName && (loops.schedulerFile || layout.config.schedulerConfig))
+    notes.push('flags.kube-scheduler: scheduler-name has no effect with a configuration file; set it in a profile');
+  return notes;
 }
 
 export function readClusterFlags(
