@@ -58,6 +58,7 @@ export async function passRequest(
   connection: Socket,
   host = incoming.headers.host ?? '',
 ): Promise<void> {
+  if (response.destroyed) throw new Error('the client has left');
   const headers = { ...grouped(passedHeaders(incoming)), ...forwardedHeaders(incoming), host };
   delete (headers as OutgoingHttpHeaders)['expect']; // this server has already answered it
   const isChunked = incoming.headers['transfer-encoding'] !== undefined;

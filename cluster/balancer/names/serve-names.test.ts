@@ -1,9 +1,11 @@
+import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import type { IncomingHttpHeaders, IncomingMessage, Server } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import t from 'tap';
 import { hasIpv6Loopback } from '../../../base/testing/ipv6.ts';
@@ -17,6 +19,7 @@ import type { HostPort } from '../../../node/ports/plan-host-ports.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { createCa } from '../../state/pki/certificate.ts';
 import { namesPortOf, serveNamesPort } from './names-port.ts';
+import { passRequest } from './pass-request.ts';
 import { NamedServices } from './serve-names.ts';
 
 interface Answer {
@@ -195,4 +198,11 @@ void t.test('Services are reachable by their names under .localhost, but not fro
   await new Promise((resolve) => other.close(resolve));
   balancer = await start();
   t.equal(namesPortOf(layout), port, 'the original port is used again once it is free');
+});
+
+void t.test('an upload whose client left while the balancer connected fails at once', async (t) => {
+  const incoming = Object.assign(new PassThrough(), { rawHeaders: [], headers: { 'content-length': '9' }, socket: {} });
+  const response = new PassThrough().destroy();
+  await once(response, 'close');
+  await t.rejects(passRequest(incoming.destroy() as never, response as never, new PassThrough() as never), /has left/);
 });
