@@ -56,14 +56,17 @@ void t.test('volumes are attached to their pods’ nodes, unless the driver need
 });
 
 /** Starts a cluster in which the ready node n1 has mounted the volume of pod n1. */
-async function withMountedVolume(t: Test, clock = systemClock) {
+async function withMountedVolume(t: Test, clock = systemClock, accessModes = ['ReadWriteMany']) {
   const controllers = ['persistentvolume-attach-detach-controller'];
   const cluster = await startCluster(t, { controllers, leaderElect: false, clock });
   const { store, create } = cluster;
   const status = { volumesInUse: ['kubernetes.io/csi/disks^v'], conditions: [{ type: 'Ready', status: 'True' }] };
   create(nodes, { metadata: { name: 'n1' }, status });
   create(persistentVolumeClaims, { metadata: { name: 'c' }, spec: { volumeName: 'pv' } });
-  create(persistentVolumes, { metadata: { name: 'pv' }, spec: { csi: { driver: 'disks', volumeHandle: 'v' } } });
+  create(persistentVolumes, {
+    metadata: { name: 'pv' },
+    spec: { accessModes, csi: { driver: 'disks', volumeHandle: 'v' } },
+  });
   const volumes = [{ name: 'c', persistentVolumeClaim: { claimName: 'c' } }];
   const runOn = (nodeName: string) => create(pods, { metadata: { name: nodeName }, spec: { volumes, nodeName } });
   const attachments = () => store.list(volumeAttachments, '');
@@ -112,4 +115,17 @@ void t.test('an attachment that cannot be deleted does not block others', async 
   await eventually('the deletion is tried', () => server.requests.some((request) => request.includes('/csi-old')));
   runOn('n2');
   await eventually('the new pod has its attachment', () => attachments().length === 3);
+});
+
+void t.test('a ReadWriteOnce volume is attached to one node at a time', async (t) => {
+  const { patch, runOn, attachments } = await withMountedVolume(t, systemClock, ['ReadWriteOnce']);
+  const nodeNames = () => attachments().map(({ spec }) => spec.nodeName);
+  ['n2', 'n3'].forEach(runOn);
+  patch(pods, 'n1', { status: { phase: 'Succeeded' } });
+  await sleep(200);
+  t.strictSame(nodeNames(), ['n1']);
+  patch(nodes, 'n1', { status: { volumesInUse: [] } });
+  await eventually('the volume moves', () => nodeNames().includes('n2'));
+  await sleep(200);
+  t.strictSame(nodeNames(), ['n2']);
 });

@@ -75,6 +75,22 @@ function mayDetach(node: Node | undefined, uniqueName: string, leftMs: number): 
   return isOutOfService(node) || (leftMs <= 0 && !isReady(node));
 }
 
+const volumeOf = ({ spec }: VolumeAttachment): string => spec.source.persistentVolumeName ?? '';
+
+/** Selects the attachments that may be created beside the existing ones. A ReadWriteOnce volume has one at a time. */
+function attachable(
+  missing: readonly VolumeAttachment[],
+  existing: readonly VolumeAttachment[],
+  volumeNamed: AttachmentInput['volumeNamed'],
+): VolumeAttachment[] {
+  const taken = new Set(existing.map(volumeOf));
+  return [...grouped(missing, volumeOf)].flatMap(([name, all]) => {
+    const isExclusive = volumeNamed(name)?.spec?.accessModes?.every((mode) => mode.startsWith('ReadWriteOnce'));
+    if (!isExclusive) return all;
+    return taken.has(name) ? [] : all.slice(0, 1);
+  });
+}
+
 /** Kubernetes' kubelet mounts a volume only after the node's status lists it. */
 async function reportAttached(client: KubeClient, node: Node, uniqueNames: readonly string[]): Promise<void> {
   const names = uniqueNames.filter((name) => name !== '').sort();
@@ -103,8 +119,9 @@ export function attachDetachController(context: ControllerContext): Controller {
   const hosts = informers.informer(nodes).lister;
   const attachments = informers.informer(volumeAttachments).lister;
   const wakes = (): string => everything;
-  const uniqueNameOf = ({ spec }: VolumeAttachment): string => {
-    const csi = volumes.get(spec.source.persistentVolumeName ?? '')?.spec?.csi;
+  const volumeNamed = (name: string): PersistentVolume | undefined => volumes.get(name);
+  const uniqueNameOf = (attachment: VolumeAttachment): string => {
+    const csi = volumeNamed(volumeOf(attachment))?.spec?.csi;
     return csi ? uniqueVolumeName(csi.driver, csi.volumeHandle) : '';
   };
   let deadlinesMs = new Map<string, number>();
@@ -125,7 +142,7 @@ export function attachDetachController(context: ControllerContext): Controller {
       const wanted = wantedAttachments({
         pods: running.list(),
         claimNamed: (namespace, name) => claims.get(name, namespace),
-        volumeNamed: (name) => volumes.get(name),
+        volumeNamed,
         driverNamed: (name) => drivers.get(name),
         volumesInUseOn: (name) => hosts.get(name)?.status?.volumesInUse ?? [],
       });
@@ -153,7 +170,10 @@ export function attachDetachController(context: ControllerContext): Controller {
       for (const node of hosts.list())
         await reportAttached(client, node, (attached.get(keyOf(node)) ?? []).map(uniqueNameOf)).catch(note);
       for (const each of due) await ifFound(resource.delete(keyOf(each))).catch(note);
-      for (const [name, each] of wanted) if (!attachments.get(name)) await resource.create(each).catch(note);
+      const missing = [...wanted.values()].filter((each) => !attachments.get(keyOf(each)));
+      // the cache may lack an attachment that the last run has created
+      const existing = missing.length > 0 ? (await resource.list()).items : [];
+      for (const each of attachable(missing, existing, volumeNamed)) await resource.create(each).catch(note);
       if (errors.length > 0) throw errors[0];
     },
   });
