@@ -1,6 +1,6 @@
 import { deepEqual } from '../meta/deep-equal.ts';
-import { isObject } from '../meta/clone.ts';
-import { fieldSchemaOf, itemsOf, listMapKeys, listType, type SchemaProps } from './schema-props.ts';
+import { getOwn, isObject } from '../meta/clone.ts';
+import { fieldSchemaOf, listMapKeys, listType, type SchemaProps } from './schema-props.ts';
 
 /** The value that the old object had at the same path. If it had none, callers pass undefined, not an OldValue. */
 export interface OldValue {
@@ -12,17 +12,19 @@ export function oldField(old: OldValue | undefined, schema: SchemaProps, key: st
   return fieldSchemaOf(schema, key) === undefined ? undefined : { value: old.value[key] };
 }
 
-const keyOf = (item: unknown, keys: readonly string[]): unknown[] =>
-  keys.map((key) => (isObject(item) && Object.hasOwn(item, key) ? item[key] : undefined));
-
-/** Finds the old version of a list item, which works only for `x-kubernetes-list-type: map`. */
-export function oldItem(old: OldValue | undefined, schema: SchemaProps, item: unknown): OldValue | undefined {
-  if (old === undefined || !Array.isArray(old.value) || itemsOf(schema) === undefined) return undefined;
-  if (schema[listType] !== 'map' || !isObject(item)) return undefined;
+/** Returns a lookup for the old versions of a list's items, which works only for `x-kubernetes-list-type: map`. */
+export function oldItems(old: OldValue | undefined, schema: SchemaProps): (item: unknown) => OldValue | undefined {
+  if (old === undefined || !Array.isArray(old.value) || schema[listType] !== 'map') return () => undefined;
   const keys = schema[listMapKeys] ?? [];
-  const wanted = keyOf(item, keys);
-  const found = old.value.find((candidate) => isObject(candidate) && deepEqual(keyOf(candidate, keys), wanted));
-  return found === undefined ? undefined : { value: found as unknown };
+  const keyOf = (item: Record<string, unknown>): string => JSON.stringify(keys.map((key) => getOwn(item, key)));
+  // reversed, so that the first of several items with one key wins
+  const byKey = new Map(
+    old.value
+      .filter(isObject)
+      .reverse()
+      .map((value) => [keyOf(value), { value }]),
+  );
+  return (item) => (isObject(item) ? byKey.get(keyOf(item)) : undefined);
 }
 
 export const isUnchanged = (value: unknown, old: OldValue | undefined): boolean =>

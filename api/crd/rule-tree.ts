@@ -7,7 +7,7 @@ import { CelOptional, type CelValue } from '../cel/values.ts';
 import { isObject } from '../meta/clone.ts';
 import { duplicate, forbidden, invalid, omitValue, required, type FieldError } from '../meta/field-error.ts';
 import { compileRules, selfTypeName, type CompiledRule } from './compiled-rule.ts';
-import { isUnchanged, oldItem, type OldValue } from './correlation.ts';
+import { isUnchanged, oldItems, type OldValue } from './correlation.ts';
 import { additionalOf, embedded, itemsOf, validations, type SchemaProps } from './schema-props.ts';
 
 /** the total cost limit for all rules on one object, about a second */
@@ -92,9 +92,9 @@ class RuleRun {
 
   #visitItems(node: Node, list: readonly unknown[], place: Place): void {
     if (node.items === undefined) return;
+    const oldOf = oldItems(place.old, node.schema);
     for (const [i, item] of list.entries()) {
-      const old = oldItem(place.old, node.schema, item);
-      this.visit(node.items, item, below(place, `${place.path}[${i}]`, item, old));
+      this.visit(node.items, item, below(place, `${place.path}[${i}]`, item, oldOf(item)));
     }
   }
 
@@ -165,11 +165,15 @@ class RuleRun {
 
 const joined = (path: string, fieldPath: string): string => (path === '' ? fieldPath : `${path}.${fieldPath}`);
 
-const below = (parent: Place, path: string, value: unknown, old: OldValue | undefined): Place => ({
-  path,
-  old,
-  isUnchanged: old === undefined ? () => parent.isUnchanged() : () => isUnchanged(value, old),
-});
+function below(parent: Place, path: string, value: unknown, old: OldValue | undefined): Place {
+  // compare once, because every item of a list may ask
+  let known: boolean | undefined;
+  return {
+    path,
+    old,
+    isUnchanged: () => (known ??= old === undefined ? parent.isUnchanged() : isUnchanged(value, old)),
+  };
+}
 
 type Variables = (name: string) => CelValue | undefined;
 

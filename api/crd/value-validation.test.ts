@@ -1,4 +1,5 @@
 import t from 'tap';
+import { ruleRunnerOf } from './rule-tree.ts';
 import { errorText } from '../meta/field-error.ts';
 import type { SchemaProps } from './schema-props.ts';
 import { validateValue } from './value-validation.ts';
@@ -102,5 +103,26 @@ void t.test('unchanged invalid values are accepted in updates', (t) => {
     [],
     'items are matched by their keys',
   );
+  t.end();
+});
+
+void t.test('validating an update reads each old list item only a few times', (t) => {
+  const items = object({ name: { type: 'integer' } }, { 'x-kubernetes-validations': [{ rule: 'self.name < 0' }] });
+  const list = Array.from({ length: 200 }, (_, name) => ({ name }));
+  for (const type of ['map', 'atomic'] as const) {
+    let reads = 0;
+    const old = list.map(({ name }) => ({
+      get name() {
+        reads++;
+        return name;
+      },
+    }));
+    const schema = object({
+      list: { type: 'array', items, 'x-kubernetes-list-type': type, 'x-kubernetes-list-map-keys': ['name'] },
+    });
+    t.strictSame(texts({ list }, schema, { list: old }), []);
+    t.strictSame(ruleRunnerOf(schema)?.({ list }, { list: old }), []);
+    t.ok(reads < 10 * list.length, `${type}: ${reads} reads`);
+  }
   t.end();
 });

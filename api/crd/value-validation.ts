@@ -8,7 +8,7 @@ import { exactJson, roundedIfLarge } from '../meta/large-integer.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import { duplicate, invalid, notSupported, required, tooLong, tooMany, type FieldError } from '../meta/field-error.ts';
 import { goQuote } from '../meta/go-text.ts';
-import { isUnchanged, oldField, oldItem, type OldValue } from './correlation.ts';
+import { isUnchanged, oldField, oldItems, type OldValue } from './correlation.ts';
 import { Findings } from './findings.ts';
 import { effectiveFormat, matchesFormat } from './formats.ts';
 import { matchesPattern } from './pattern.ts';
@@ -177,8 +177,9 @@ function isMultiple(value: number, factor: number): boolean {
 function checkList(list: readonly unknown[], schema: SchemaProps, place: Place, findings: Findings): void {
   const items = itemsOf(schema);
   if (items !== undefined) {
+    const oldOf = oldItems(place.old, schema);
     for (const [i, item] of list.entries()) {
-      const at: Place = { ...place, path: `${place.path}[${i}]`, old: oldItem(place.old, schema, item) };
+      const at: Place = { ...place, path: `${place.path}[${i}]`, old: oldOf(item) };
       findings.merge(at.old === undefined ? checked(item, items, at) : ratcheted(item, items, at));
     }
   }
