@@ -285,6 +285,7 @@ void t.test('escapeProperty returns names that expressions can use', async (t) =
 void t.test('long strings are processed in linear time', (t) => {
   const ms = cpuMs(() => {
     t.equal(parseDuration('1'.repeat(500_000)), undefined);
+    t.ok('error' in evaluate(compiled('double(object)'), { object: `${'1'.repeat(200_000)}x` }));
     const spaces = `a${' '.repeat(500_000)}a`;
     const outcome = evaluate(compiled('object.trim() == object'), { object: fromJson(spaces) });
     t.equal('value' in outcome && outcome.value, true);
