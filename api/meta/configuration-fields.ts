@@ -12,12 +12,14 @@ export interface Shape {
   readonly [field: string]: Shape | true;
 }
 
-/** Returns the paths of the fields that the shape lacks, such as `jwt[0].isuer`. */
+/**
+ * Returns the paths of the fields that the shape lacks, such as `jwt[0].isuer`. That includes the fields of a map that
+ * should be a list, and the items of a list that should be a map.
+ */
 export function unknownFields(value: unknown, known: Shape | true | undefined, path = ''): string[] {
   if (known === true) return [];
   if (known === undefined) return [path];
-  const items = known['[]'];
-  if (items !== undefined) return listOf(value).flatMap((item, i) => unknownFields(item, items, `${path}[${i}]`));
+  if (Array.isArray(value)) return value.flatMap((item, i) => unknownFields(item, known['[]'], `${path}[${i}]`));
   return Object.entries(fieldsOf(value)).flatMap(([name, field]) =>
     unknownFields(field, known[name], path === '' ? name : `${path}.${name}`),
   );

@@ -67,6 +67,8 @@ export async function replay(file: string, command: readonly string[], options: 
   await unpackRecording(file, folder);
   const { history, at, port } = options;
   if (history !== undefined) {
+    if (at !== undefined || port !== undefined || command.length > 0)
+      process.stderr.write('kuorum: --history opens no cluster, so --at, --port and a command have no effect\n');
     await withStore(folder, (store) =>
       printHistory(store, history === true ? undefined : history, join(folder, 'logs', 'marks.log')),
     );

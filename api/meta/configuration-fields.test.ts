@@ -1,0 +1,9 @@
+import t from 'tap';
+import { unknownFields } from './configuration-fields.ts';
+
+void t.test('unknownFields reports a missing or surplus dash of YAML', (t) => {
+  const shape = { rules: { '[]': { claim: true } }, issuer: { url: true } } as const;
+  t.strictSame(unknownFields({ rules: [{ claim: 'a' }], issuer: { url: 'b' } }, shape), []);
+  t.strictSame(unknownFields({ rules: { claim: 'a' }, issuer: [{ url: 'b' }] }, shape), ['rules.claim', 'issuer[0]']);
+  t.end();
+});
