@@ -86,7 +86,7 @@ void t.test('a timer waits for its whole delay, also beyond the limit of setTime
     ...Array.from({ length: 20 }, () => random.below(400) * 86_400_000),
   ]) {
     const waits: number[] = [];
-    globalThis.setTimeout = (action, ms) => [waits.push(ms), action()];
+    globalThis.setTimeout = ((action: () => void, ms: number) => [waits.push(ms), action()]) as never;
     systemClock.after(delayMs, () => {})();
     globalThis.setTimeout = real;
     t.equal(

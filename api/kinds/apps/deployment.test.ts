@@ -66,7 +66,7 @@ void t.test('an added empty selector advances the template generation of a Daemo
     spec: { template: { spec: { topologySpreadConstraints: [constraint] } } },
   });
   const object = withConstraint({ labelSelector: {} });
-  daemonSet.prepareForUpdate?.(object, withConstraint({}));
+  daemonSet.prepareForUpdate?.(object, withConstraint({}), {} as never);
   t.hasStrict(object, { metadata: { annotations: { [annotation]: '2' } } });
   t.end();
 });

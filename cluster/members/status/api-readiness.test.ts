@@ -1,8 +1,12 @@
 import { once } from 'node:events';
 import { createServer } from 'node:https';
+import type { ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import t from 'tap';
 import { createCa, issueCertificate } from '../../state/pki/certificate.ts';
 import { apiReadiness } from './api-readiness.ts';
+
+type Respond = (response: ServerResponse) => unknown;
 
 void t.test('apiReadiness gives one line for each kind of response, also for one that breaks off', async (t) => {
   const ca = await createCa('ca', 1);
@@ -12,17 +16,19 @@ void t.test('apiReadiness gives one line for each kind of response, also for one
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.teardown(() => server.close().closeAllConnections());
   const layout = { pkiDir: t.testdir({ 'ca.crt': ca.cert }) };
-  const ask = (respond) => {
+  const ask = (respond: Respond) => {
     server.once('request', (_, response) => respond(response));
-    return apiReadiness(layout, server.address().port, 30_000);
+    return apiReadiness(layout as never, (server.address() as AddressInfo).port, 30_000);
   };
-  const failing = (name: string) => (response) =>
-    response
-      .writeHead(500)
-      .end(`${'[+]ping ok\n'.repeat(50)}[-]${name} failed\n[-]shutdown failed\nreadyz check failed`);
+  const failing =
+    (name: string): Respond =>
+    (response) =>
+      response
+        .writeHead(500)
+        .end(`${'[+]ping ok\n'.repeat(50)}[-]${name} failed\n[-]shutdown failed\nreadyz check failed`);
 
   t.equal(await ask((response) => response.end('ok')), undefined);
   t.equal(await ask(failing('etcd')), 'API server: not ready, because it cannot read from the store');
   t.equal(await ask(failing('log')), 'API server: not ready (failed checks: log, shutdown)');
-  t.equal(await ask((response) => response.write('o', () => response.socket.end())), 'API server: aborted');
+  t.equal(await ask((response) => response.write('o', () => response.socket?.end())), 'API server: aborted');
 });

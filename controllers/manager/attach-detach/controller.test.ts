@@ -69,7 +69,7 @@ async function withMountedVolume(t: Test, clock = systemClock, accessModes = ['R
   });
   const volumes = [{ name: 'c', persistentVolumeClaim: { claimName: 'c' } }];
   const runOn = (nodeName: string) => create(pods, { metadata: { name: nodeName }, spec: { volumes, nodeName } });
-  const attachments = () => store.list(volumeAttachments, '');
+  const attachments = () => store.list(volumeAttachments, '') as VolumeAttachment[];
   runOn('n1');
   await eventually('an attachment exists', () => attachments().length > 0);
   return { ...cluster, runOn, attachments };
