@@ -20,7 +20,7 @@ function approvalOf({ metadata }: CustomResourceDefinition): { state: State; rea
     };
   }
   if (value.startsWith('unapproved')) return { state: 'bypassed', value, reason: `not approved: ${goQuote(value)}` };
-  if (/^[a-z][a-z0-9+.-]*:\/\/[^/\s]+\S*$/i.test(value)) {
+  if (/^[a-z][a-z0-9+.-]*:\/\/[^/\s]\S*$/i.test(value)) {
     return { state: 'approved', value, reason: `approved in ${value}` };
   }
   const wanted = 'with either a URL or a reason starting with "unapproved"';

@@ -23,7 +23,7 @@ interface Filter {
 
 export type JsonPath = readonly Step[];
 
-const filterPattern = /^@((?:[^\s!<>=']|'[^']*')*)\s*(?:(==|!=|<=|>=|<|>)\s*(?:"([^"]*)"|'([^']*)'|(.+)))?$/;
+const filterPattern = /^@((?:[^\s!<>=']|'[^']*')*)\s*(?:(==|!=|<=|>=|<|>)\s*(?:"([^"]*)"|'([^']*)'|(.+)))?$/s;
 
 function parseBracket(text: string): Step | undefined {
   const quoted = /^'(.*)'$/.exec(text) ?? /^"(.*)"$/.exec(text);

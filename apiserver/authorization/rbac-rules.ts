@@ -33,7 +33,7 @@ function resourceMatches(rule: PolicyRule, resource: string, subresource: string
 }
 
 export const pathMatches = (pattern: string, path: string): boolean =>
-  pattern === '*' || pattern === path || (pattern.endsWith('*') && path.startsWith(pattern.replace(/\*+$/, '')));
+  pattern === '*' || pattern === path || (pattern.endsWith('*') && path.startsWith(pattern.replace(/(?<!\*)\*+$/, '')));
 
 export function ruleAllows(rule: PolicyRule, info: RequestInfo): boolean {
   if (!has(rule.verbs, '*') && !has(rule.verbs, info.verb)) return false;

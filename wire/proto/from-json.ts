@@ -96,7 +96,7 @@ function bytesOf(token: string): Uint8Array | undefined {
       ? '!'
       : text.replaceAll('-', '+').replaceAll('_', '/')
     : text;
-  const bare = standard.replace(/=+$/, '');
+  const bare = standard.replace(/==?$/, '');
   const padded = bare.length < standard.length;
   if (!base64Form.test(standard) || bare.length % 4 === 1 || (padded && standard.length % 4 !== 0)) return undefined;
   return new Uint8Array(Buffer.from(bare, 'base64'));

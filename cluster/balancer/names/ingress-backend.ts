@@ -1,4 +1,5 @@
 import type { HTTPIngressPath, Ingress, IngressBackend, IngressRule } from '../../../api/types/networking-v1.ts';
+import { withoutTrailingSlashes } from '../../../base/http/trailing-slashes.ts';
 import { keyOf } from '../../../client/types.ts';
 
 /**
@@ -13,12 +14,10 @@ function hostRank({ host = '' }: Pick<IngressRule, 'host'>, wanted: string): num
   return name.startsWith('*.') && wanted.slice(wanted.indexOf('.')) === name.slice(1) ? 1 : undefined;
 }
 
-const trimTrailingSlashes = (path: string): string => path.replace(/\/+$/, '');
-
 /** True if the path matches. `/foo` is a prefix of `/foo/bar`, but not of `/foobar`. */
 function matchesPath({ path = '/', pathType }: HTTPIngressPath, wanted: string): boolean {
   if (pathType === 'Exact') return wanted === path;
-  const prefix = trimTrailingSlashes(path);
+  const prefix = withoutTrailingSlashes(path);
   return wanted === prefix || wanted.startsWith(`${prefix}/`);
 }
 
@@ -60,7 +59,7 @@ export function ingressBackend(
       const paths = (rule.http?.paths ?? []).filter((each) => matchesPath(each, path));
       return paths.map(({ path: own = '/', pathType, backend }) => {
         const isExact = pathType === 'Exact' ? 1 : 0;
-        return { ingress, backend, rank: [rank, isExact, trimTrailingSlashes(own).length] };
+        return { ingress, backend, rank: [rank, isExact, withoutTrailingSlashes(own).length] };
       });
     });
     return defaultBackend ? [...ofRules, { ingress, backend: defaultBackend, rank: [-1] }] : ofRules;

@@ -49,7 +49,7 @@ function absentPaths({ lines, container }: Suspect): string[] {
   const paths = lines
     .filter((line) => absence.test(line))
     // drop prefixes such as `/run.sh: line 3`, which name a script that does exist
-    .map((line) => line.replaceAll(/\S+:( line)? ?\d+\b/g, ''))
+    .map((line) => line.replaceAll(/(?<!\S)\S+:( line)? ?\d+\b/g, ''))
     .flatMap((line) => line.match(/(?<![\w:/.])\.?\/[\w./@+-]*\w/g) ?? []);
   return paths.map((path) => (path.startsWith('.') ? (container.workingDir ?? '.') + path.slice(1) : path));
 }

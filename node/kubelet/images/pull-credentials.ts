@@ -99,7 +99,7 @@ function authOf({ username, password, auth }: Login): AuthConfig {
   const text = Buffer.from(auth, 'base64').toString();
   const colon = text.indexOf(':');
   if (colon < 0) throw new Error('unable to parse auth field, must be formatted as base64(username:password)');
-  return { username: text.slice(0, colon), password: text.slice(colon + 1).replace(/\0+$/, '') };
+  return { username: text.slice(0, colon), password: text.slice(colon + 1).replace(/(?<!\0)\0+$/, '') };
 }
 
 /**
