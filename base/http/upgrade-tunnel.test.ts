@@ -1,7 +1,8 @@
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
+import { Duplex, PassThrough } from 'node:stream';
 import t from 'tap';
-import { dialUpgrade } from './upgrade-tunnel.ts';
+import { dialUpgrade, joinStreams } from './upgrade-tunnel.ts';
 
 /** Starts a server that sends `answer` when a connection's first data arrives. */
 async function listen(answer: string): Promise<{ url: URL; connection: Promise<Socket>; close: () => void }> {
@@ -41,4 +42,28 @@ void t.test('an endless response stops when its client disconnects', async (t) =
   const closed = once(await connection, 'close');
   client.abort();
   await closed;
+});
+
+void t.test('joinStreams delivers the last bytes of a closed side to a slow reader', async (t) => {
+  const got: string[] = [];
+  const server = new Duplex({ allowHalfOpen: false, read() {} });
+  const client = new Duplex({
+    read() {},
+    write(chunk: Buffer, _, done) {
+      got.push(chunk.toString());
+      setImmediate(done);
+    },
+  });
+  const joined = joinStreams(client, server);
+  for (const part of ['a', 'b', 'c', null]) server.push(part);
+  await joined;
+  t.equal(got.join(''), 'abc');
+});
+
+void t.test('joinStreams closes one side if the other has already closed', async (t) => {
+  const server = new PassThrough();
+  const client = new PassThrough().destroy();
+  await once(client, 'close');
+  void joinStreams(client, server);
+  t.ok(server.destroyed);
 });

@@ -4,6 +4,7 @@ import type { Agent, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { LookupFunction } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { startTimer } from '../clock.ts';
 import { limitTime } from '../time/timeout.ts';
 
 export interface UpgradeRequest {
@@ -84,6 +85,17 @@ export function upgradeHead({ rawHeaders }: IncomingMessage): string {
   return `HTTP/1.1 101 Switching Protocols\r\n${lines.join('')}\r\n`;
 }
 
+/** How long a slow reader may take for the last bytes of a side that has closed. */
+const lastBytesMs = 3_600_000;
+
+/** Closes `to` because `from` has closed. After a normal end, `to` first sends the bytes that it has buffered. */
+function closeAfter(from: Duplex, to: Duplex): void {
+  const close = (): void => void to.destroy();
+  if (!from.readableEnded || to.destroyed || to.writableLength === 0) return close();
+  to.once('finish', close).once('close', startTimer(lastBytesMs, close, false));
+  to.resume(); // with unread input, closing would reset the connection
+}
+
 /**
  * Passes bytes in both directions, at the pace of the slower side, until one side ends. Resolves when both are closed.
  */
@@ -100,8 +112,10 @@ export async function joinStreams(a: Duplex, b: Duplex): Promise<void> {
     [b, a],
   ] as const) {
     from.on('error', () => to.destroy());
-    from.once('close', () => to.destroy());
-    from.pipe(to);
+    // in the next tick, because `pipe` also handles this event, and pauses `to`
+    from.once('close', () => process.nextTick(closeAfter, from, to));
+    if (from.destroyed) to.destroy();
+    else from.pipe(to);
   }
   await Promise.all(closed);
 }
