@@ -2,11 +2,14 @@ import { writeFileSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import t from 'tap';
+import { crc32c } from '../../../base/crypto/crc32c.ts';
 import { BackupFile } from './backup-file.ts';
 import { bootstrapOf } from '../options/member-options.ts';
 import { startEtcdMember } from '../member/member.ts';
+import { etcdLog, frameHeadBytes, recordType } from './real-etcd-log.ts';
 import { restoreBackup } from './restore.ts';
 import type { Restored } from './restore.ts';
+import { enableAuth } from '../testing/test-auth.ts';
 import { bytes, TestClient } from '../testing/test-client.ts';
 import { reserveOptions, TestCluster } from '../testing/test-cluster.ts';
 import { contentOf, fill, rangeAt, zero } from '../testing/test-content.ts';
@@ -253,4 +256,31 @@ void t.test('a new member of a restored cluster gets all data', async (t) => {
   const other = new TestClient(cluster.clientUrl(place));
   t.teardown(() => other.close());
   t.strictSame(await contentOf(other), before);
+});
+
+void t.test('a restore applies the writes in the log of a killed etcd with the rights of their users', async (t) => {
+  const cluster = await TestCluster.start(1, { auth: { bcryptCost: 4 } });
+  const client = new TestClient(cluster.clientUrl(0));
+  t.teardown(async () => {
+    client.close();
+    await cluster.stop();
+  });
+  const root = await enableAuth(client);
+  const { authRevision } = await client.call<{ authRevision: number }>('Auth/AuthStatus', {});
+  const folder = t.testdir({ snap: {}, wal: {} });
+  const file = join(folder, 'snap', 'db');
+  writeFileSync(file, await takeSnapshot(cluster.clientUrl(0), root));
+  for (const [username, fromLog] of [
+    ['root', 1],
+    ['stranger', 0],
+  ] as const) {
+    const Data = etcdLog.request.encode({ header: { username, authRevision }, put: { key: bytes('k') } });
+    const data = etcdLog.entry.encode({ Index: 1000, Data });
+    const record = etcdLog.record.encode({ type: recordType.entry, crc: crc32c(data), data });
+    const head = Buffer.alloc(frameHeadBytes);
+    head.writeUInt32LE(record.length);
+    writeFileSync(join(folder, 'wal', '0000000000000000-0000000000000000.wal'), Buffer.concat([head, record]));
+    const bootstrap = bootstrapOf(cluster.optionsOf(0));
+    t.hasStrict(await restoreBackup({ file, dataDir: join(folder, username), bootstrap }), { fromLog }, username);
+  }
 });

@@ -30,6 +30,10 @@ message Entry {
   uint64 Index = 3 [jstype = JS_NUMBER];
   bytes Data = 4;
 }
+message Header {
+  string username = 2;
+  uint64 auth_revision = 3 [jstype = JS_NUMBER];
+}
 message Request {
   etcdserverpb.PutRequest put = 4;
   etcdserverpb.DeleteRangeRequest delete_range = 5;
@@ -37,6 +41,7 @@ message Request {
   etcdserverpb.CompactionRequest compaction = 7;
   etcdserverpb.LeaseGrantRequest lease_grant = 8;
   etcdserverpb.LeaseRevokeRequest lease_revoke = 9;
+  Header header = 100;
   bytes auth_enable = 1000;
   bytes auth_disable = 1011;
   bytes auth_user_add = 1100;
@@ -62,6 +67,7 @@ interface WalEntry {
   Data: Uint8Array;
 }
 interface Request {
+  header: { username: string; authRevision: number } | undefined;
   put: PutRequest | undefined;
   deleteRange: DeleteRangeRequest | undefined;
   txn: TxnRequest | undefined;
@@ -130,9 +136,10 @@ const isAuth = (request: Record<string, unknown>): boolean =>
   Object.entries(request).some(([name, value]) => name.startsWith('auth') && (value as Uint8Array).length > 0);
 
 function commandOf(request: Request): LooseCommand | undefined {
-  const { put, deleteRange, txn, leaseGrant, leaseRevoke } = request;
-  if (put ?? deleteRange ?? txn ?? leaseGrant) return { put, deleteRange, txn, leaseGrant };
-  return leaseRevoke && { leaseRevoke: { id: leaseRevoke.ID } };
+  const { header, put, deleteRange, txn, leaseGrant, leaseRevoke } = request;
+  const caller = { user: header?.username ?? '', authRevision: header?.authRevision ?? 0 };
+  if (put ?? deleteRange ?? txn ?? leaseGrant) return { ...caller, put, deleteRange, txn, leaseGrant };
+  return leaseRevoke && { ...caller, leaseRevoke: { id: leaseRevoke.ID } };
 }
 
 /**

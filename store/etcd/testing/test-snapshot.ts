@@ -29,9 +29,9 @@ export async function* snapshotResponses(url: string, metadata = {}): AsyncGener
 }
 
 /** Returns the whole file after a check of its hash. */
-export async function takeSnapshot(url: string): Promise<Buffer> {
+export async function takeSnapshot(url: string, metadata = {}): Promise<Buffer> {
   const blobs: Uint8Array[] = [];
-  for await (const { blob, remainingBytes } of snapshotResponses(url)) {
+  for await (const { blob, remainingBytes } of snapshotResponses(url, metadata)) {
     blobs.push(blob);
     if (blob.length === 0) throw new Error(`an empty blob, ${remainingBytes} bytes remain`);
   }
