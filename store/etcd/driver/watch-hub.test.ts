@@ -210,3 +210,11 @@ void t.test('closing an outlet removes all its watchers', (t) => {
   t.strictSame([recorder.take(), hub.watcherCount], [[], 0]);
   t.end();
 });
+
+void t.test('a watcher that is created after its stream has closed is not kept', async (t) => {
+  const { hub, outlet, recorder, put, watch } = make();
+  hub.close(outlet);
+  watch('a');
+  put('a');
+  t.strictSame(recorder.take(), []);
+});

@@ -133,6 +133,7 @@ export class WatchHub {
   watch(outlet: Outlet, options: WatchOptions): Watcher {
     const { startRevision } = options;
     const watcher = new Watcher(outlet, options, startRevision > 0 ? startRevision : this.#seen + 1);
+    if (outlet.closed) return watcher; // a stream can end while its requests still wait
     outlet.watchers.add(watcher);
     if (watcher.next > this.#seen) this.#sync(watcher);
     else this.#lag(watcher);
