@@ -38,6 +38,11 @@ export class Authorizer {
     return this.#options.state().auth.enabled;
   }
 
+  /** true if client certificates identify users */
+  get usesCommonName(): boolean {
+    return this.#options.trustCommonName && this.enabled;
+  }
+
   get tokens(): TokenProvider {
     return this.#options.tokens;
   }

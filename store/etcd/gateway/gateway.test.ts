@@ -235,39 +235,47 @@ void t.test('with --enable-grpc-gateway=false, the gateway’s paths answer 404'
   t.equal(response.status, 404);
 });
 
-void t.test('with authentication, a certificate does not identify the gateway’s user, like in etcd', async (t) => {
-  const authority = await TestCa.make('CN=a');
-  const other = await TestCluster.start(1, {
-    clientTls: await authority.tlsFor('server'),
-    listenClientUrls: ['https://127.0.0.1:0'],
-    auth: { bcryptCost: 4 },
-  });
-  t.teardown(() => other.stop());
-  const { cert, key, ca } = await authority.tlsFor('root');
-  const secureUrl = other.running[0]!.clientUrls[0]!;
-  const grpc = new TestClient(secureUrl, credentials.createSsl(Buffer.from(ca), Buffer.from(key), Buffer.from(cert)));
-  t.teardown(() => grpc.close());
-  const range = (): Promise<{ status: number; text: string }> =>
-    new Promise((resolve, reject) => {
-      const request = httpsRequest(
-        `${secureUrl}/v3/kv/range`,
-        { method: 'POST', cert, key, ca, agent: false },
-        (answer) => {
-          let text = '';
-          answer.on('data', (chunk: Buffer) => (text += chunk.toString()));
-          answer.on('end', () => resolve({ status: answer.statusCode ?? 0, text }));
-        },
+for (const trustCommonName of [true, false]) {
+  void t.test(
+    `a certificate does not identify the gateway’s user: --client-cert-auth=${trustCommonName}`,
+    async (t) => {
+      const authority = await TestCa.make('CN=a');
+      const other = await TestCluster.start(1, {
+        clientTls: await authority.tlsFor('server'),
+        listenClientUrls: ['https://127.0.0.1:0'],
+        auth: { bcryptCost: 4, trustCommonName },
+      });
+      t.teardown(() => other.stop());
+      const { cert, key, ca } = await authority.tlsFor('root');
+      const secureUrl = other.running[0]!.clientUrls[0]!;
+      const grpc = new TestClient(
+        secureUrl,
+        credentials.createSsl(Buffer.from(ca), Buffer.from(key), Buffer.from(cert)),
       );
-      request.on('error', reject);
-      request.end(JSON.stringify({ key: base64('x') }));
-    });
-  t.match(await range(), { status: 200 });
-  await enableAuth(grpc);
-  t.match(await range(), {
-    status: 400,
-    text: /^CommonName of client sending a request against gateway will be ignored/,
-  });
-});
+      t.teardown(() => grpc.close());
+      const range = (): Promise<{ status: number; text: string }> =>
+        new Promise((resolve, reject) => {
+          const request = httpsRequest(
+            `${secureUrl}/v3/kv/range`,
+            { method: 'POST', cert, key, ca, agent: false },
+            (answer) => {
+              let text = '';
+              answer.on('data', (chunk: Buffer) => (text += chunk.toString()));
+              answer.on('end', () => resolve({ status: answer.statusCode ?? 0, text }));
+            },
+          );
+          request.on('error', reject);
+          request.end(JSON.stringify({ key: base64('x') }));
+        });
+      t.match(await range(), { status: 200 });
+      await enableAuth(grpc);
+      t.match(await range(), {
+        status: 400,
+        text: trustCommonName ? /^CommonName of client sending a request against gateway/ : /user name is empty/,
+      });
+    },
+  );
+}
 
 void t.test('the token can be sent as Grpc-Metadata-Authorization; a refused stream returns an error', async (t) => {
   const locked = await TestCluster.start(1, { auth: { bcryptCost: 4 } });

@@ -211,7 +211,7 @@ export function gateway(options: GatewayOptions): HttpHandler {
   }
   return async (request) => {
     try {
-      if (request.peerCommonName && options.context.auth.enabled) return plainText(400, notByName);
+      if (request.peerCommonName && options.context.auth.usesCommonName) return plainText(400, notByName);
       const [path = ''] = request.path.split('?');
       const route = routes.get(path);
       if (route === undefined) throw new GrpcError(grpcCode.notFound, 'Not Found');
