@@ -106,7 +106,7 @@ void t.test('each member renews leases, and returns their remaining time', async
   t.equal(await left(ID), -1);
 });
 
-void t.test('losing the leader ends only the watches that require a leader', async (t) => {
+void t.test('losing the leader ends only the streams that require a leader', async (t) => {
   const { cluster, clients } = await three(t);
   const survivor = ((await cluster.leader()) + 1) % 3;
   const needing = clients[survivor]!.watch({ hasleader: 'true' });
@@ -115,8 +115,13 @@ void t.test('losing the leader ends only the watches that require a leader', asy
     watch.send({ createRequest: { key: bytes('k') } });
     t.match(await watch.next(), { created: true });
   }
+  const keepAlive = () => clients[survivor]!.keepAliveStream(1n, { hasleader: 'true' });
+  const renewing = keepAlive();
+  await renewing.next();
   for (const i of [0, 1, 2]) if (i !== survivor) await cluster.stopMember(i);
   await t.rejects(needing.next(), { code: 14, details: 'etcdserver: no leader' });
+  await t.rejects(keepAlive().next(), { code: 14, details: 'etcdserver: no leader' });
+  await t.rejects(renewing.next(), { code: 14, details: 'etcdserver: no leader' });
   const late = clients[survivor]!.watch({ hasleader: 'true' });
   await t.rejects(late.next(), { code: 14, details: 'etcdserver: no leader' });
   for (const i of [0, 1, 2]) if (i !== survivor) await cluster.startMember(i);

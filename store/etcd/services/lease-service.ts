@@ -17,7 +17,7 @@ import { propose } from './propose.ts';
 import { leaseTime } from './lease-time.ts';
 import { ensureSpace } from './quota.ts';
 import { type MemberContext, headerOf, withHeader } from '../driver/member-context.ts';
-import { streaming, unary } from './service.ts';
+import { streaming, unary, unlessLeaderLost } from './service.ts';
 
 const leaseBytes = 1024;
 /** the TTL of a missing lease */
@@ -94,7 +94,12 @@ export const leaseMethods = (context: MemberContext): Method[] => [
   ),
   streaming<LeaseKeepAliveRequest, Loose<LeaseKeepAliveResponse>>(
     '/etcdserverpb.Lease/LeaseKeepAlive',
-    (stream) => answerInOrder(stream, renewalsMax, ({ ID }) => renew(context, ID, stream)),
+    (stream) =>
+      unlessLeaderLost(
+        context,
+        stream,
+        answerInOrder(stream, renewalsMax, ({ ID }) => renew(context, ID, stream)),
+      ),
     context,
   ),
   unary(context, '/etcdserverpb.Lease/LeaseTimeToLive', async (request: LeaseTimeToLiveRequest, call) =>

@@ -1,5 +1,5 @@
 import type { RangeRequest } from '../../../wire/proto/etcd-types.ts';
-import type { Method, StreamHandler, UnaryHandler } from '../../../wire/grpc/server.ts';
+import type { CallContext, Method, StreamHandler, UnaryHandler } from '../../../wire/grpc/server.ts';
 import { etcd } from '../state-machine/command.ts';
 import { etcdError, toGrpcError } from '../state-machine/errors.ts';
 import type { MemberContext } from '../driver/member-context.ts';
@@ -7,6 +7,32 @@ import type { MemberContext } from '../driver/member-context.ts';
 /** True if the client requires a member with a leader. */
 export const needsLeader = (call: { metadata(name: string): string | undefined }): boolean =>
   call.metadata('hasleader') === 'true';
+
+/** a stream that requires a leader ends after this many election timeouts without one, as in etcd */
+const leaderlessElections = 3;
+
+/** Waits for `work`. Rejects if the client requires a leader and there is none for too long, so that it can move. */
+export function unlessLeaderLost(
+  { clock, limits, node }: MemberContext,
+  call: CallContext,
+  work: Promise<void>,
+): Promise<void> {
+  if (!needsLeader(call)) return work;
+  let stopListening = (): void => {};
+  let cancel: (() => void) | undefined;
+  const lost = new Promise<never>((_, reject) => {
+    stopListening = node.onLeaderChange(({ leader }) => {
+      if (leader !== '') {
+        cancel?.();
+        cancel = undefined;
+      } else cancel ??= clock.after(limits.electionMs * leaderlessElections, () => reject(etcdError('no-leader')));
+    });
+  });
+  return Promise.race([work, lost]).finally(() => {
+    stopListening();
+    cancel?.();
+  });
+}
 
 /** The methods that a learner serves, as in etcd. It serves a Range request only if that is serializable. */
 const learnersAnswer: Readonly<Record<string, (request: unknown) => boolean>> = {
@@ -69,6 +95,7 @@ export function streaming<Req, Res>(
     handle: async (stream) => {
       try {
         if (context !== undefined && isLearner(context)) throw etcdError('not-for-learners');
+        if (needsLeader(stream) && context?.node.standing.leader === '') throw etcdError('no-leader');
         await handle(stream);
       } catch (error) {
         throw toGrpcError(error);

@@ -7,7 +7,7 @@ import { keyRange } from '../../mvcc/key-name.ts';
 import type { StoreEvent } from '../../mvcc/types.ts';
 import { etcdError } from '../state-machine/errors.ts';
 import { type MemberContext, headerOf } from '../driver/member-context.ts';
-import { needsLeader, streaming } from './service.ts';
+import { streaming, unlessLeaderLost } from './service.ts';
 import type { Outlet, Watcher, WatchOutlet } from '../driver/watch-hub.ts';
 import { watchAnswerCodec, WatchResponseEncoder } from './watch-response.ts';
 import type { WatchAnswer } from './watch-response.ts';
@@ -18,8 +18,6 @@ type Stream = ServerStream<WatchRequest, WatchAnswer>;
 const noWatchId = -1;
 const zeroKey = new Uint8Array(1);
 const filter = { noPut: 0, noDelete: 1 } as const;
-/** a stream that requires a leader ends after this many election timeouts without one, as in etcd */
-const leaderlessElections = 3;
 const watchersPerStreamMax = 100_000;
 
 interface Registered {
@@ -74,12 +72,10 @@ class WatchCall implements WatchOutlet {
   async run(): Promise<void> {
     const { clock, limits, hub } = this.#context;
     const stopProgress = clock.every(limits.watchProgressMs, () => this.#notifyProgress());
-    const lost = this.#leaderLost();
     try {
-      await Promise.race([this.#receive(), lost.promise]);
+      await unlessLeaderLost(this.#context, this.#stream, this.#receive());
     } finally {
       stopProgress();
-      lost.stop();
       hub.close(this.#outlet);
     }
   }
@@ -210,28 +206,6 @@ class WatchCall implements WatchOutlet {
         this.#stream.send({ header: headerOf(this.#context, hub.revision), watchId: id });
       }
     }
-  }
-
-  /** Rejects if the member has no leader for too long, so that clients that need a leader switch to another member. */
-  #leaderLost(): { promise: Promise<never>; stop: () => void } {
-    const { clock, limits, node } = this.#context;
-    if (!needsLeader(this.#stream)) return { promise: new Promise(() => {}), stop: () => {} };
-    if (node.status().leader === '') return { promise: Promise.reject(etcdError('no-leader')), stop: () => {} };
-    let stopListening = (): void => {};
-    let cancel: (() => void) | undefined;
-    const promise = new Promise<never>((_, reject) => {
-      stopListening = node.onLeaderChange(({ leader }) => {
-        if (leader !== '') {
-          cancel?.();
-          cancel = undefined;
-        } else cancel ??= clock.after(limits.electionMs * leaderlessElections, () => reject(etcdError('no-leader')));
-      });
-    });
-    const stop = (): void => {
-      stopListening();
-      cancel?.();
-    };
-    return { promise, stop };
   }
 }
 

@@ -73,11 +73,16 @@ export class TestClient {
     return { send: (message) => call.write(message), ...received(call) };
   }
 
+  /** Sends one keep-alive on a new stream, and leaves the stream open. */
+  keepAliveStream(ID: bigint, metadata: Fields = {}): Received<LeaseKeepAliveResponse> {
+    const call = this.#calls.stream<LeaseKeepAliveResponse>('Lease/LeaseKeepAlive', metadata);
+    call.write({ ID });
+    return received(call);
+  }
+
   /** Sends one keep-alive on a new stream. */
   async keepAlive(ID: bigint): Promise<LeaseKeepAliveResponse> {
-    const call = this.#calls.stream<LeaseKeepAliveResponse>('Lease/LeaseKeepAlive');
-    const answers = received(call);
-    call.write({ ID });
+    const answers = this.keepAliveStream(ID);
     return answers.next().finally(() => answers.cancel());
   }
 
