@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import t from 'tap';
+import { untilAborted } from '../../base/abort.ts';
 import { serveGrpcJs } from './grpc-js-server.ts';
 import { serveGrpc } from './frames/grpc-server.ts';
 import { GrpcError, grpcCode } from './server.ts';
@@ -359,4 +360,18 @@ each('close lets a call in flight finish within the grace period', async (t, kin
   finish();
   t.equal(await answer, 'finished');
   await closed;
+});
+
+each('a stream that ends because of an oversized request aborts its handler', async (t, kind) => {
+  let signal: AbortSignal | undefined;
+  const watch = stream('/t.T/Watch', async (s) => {
+    signal = s.signal;
+    for await (const request of s.requests) s.send(request);
+    await untilAborted(signal);
+  });
+  const duplex = bidi(clientOf(t, await serve(t, kind, [watch], { maxRequestBytes: 10 })), '/t.T/Watch');
+  duplex.write('short');
+  duplex.once('data', () => duplex.write('x'.repeat(11)));
+  t.hasStrict(await outcome(duplex), { code: grpcCode.resourceExhausted });
+  t.equal(signal?.aborted, true);
 });

@@ -157,6 +157,12 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
     }
   }
 
+  /** Ends the call because of a bad request. Its handler may be running, and must stop. */
+  refuse(error: unknown): void {
+    this.abort();
+    this.fail(error);
+  }
+
   fail(error: unknown): void {
     if (error instanceof GrpcError) this.#outlet.finish(this, error.code, error.message);
     else this.#outlet.finish(this, grpcCode.unknown, error instanceof Error ? error.message : String(error));

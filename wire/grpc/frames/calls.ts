@@ -180,13 +180,13 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     try {
       assembler.add(data, (message) => this.#onMessage(call, message));
     } catch (error) {
-      call.fail(error);
+      call.refuse(error);
       return;
     }
     this.#assemblingBytes += assembler.pendingBytes - call.pendingBytes;
     call.pendingBytes = assembler.pendingBytes;
     if (this.#assemblingBytes > assemblingBytesMax) {
-      call.fail(new GrpcError(grpcCode.resourceExhausted, 'grpc: too many unfinished requests on this connection'));
+      call.refuse(new GrpcError(grpcCode.resourceExhausted, 'grpc: too many unfinished requests on this connection'));
     }
   }
 
@@ -201,10 +201,10 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     if (call.bytesToCome > 0 && call.bytesToCome !== Infinity) throw wrongLength(call);
     call.halfClosed = true;
     const whole = call.assembler.end();
-    if (takesStream(call) && !whole) call.fail(new GrpcError(grpcCode.internal, 'unexpected EOF'));
+    if (takesStream(call) && !whole) call.refuse(new GrpcError(grpcCode.internal, 'unexpected EOF'));
     else if (!takesStream(call) && call.unaryRequest === undefined) {
       // the same messages as grpc-go
-      call.fail(new GrpcError(grpcCode.unknown, whole ? 'EOF' : 'unexpected EOF'));
+      call.refuse(new GrpcError(grpcCode.unknown, whole ? 'EOF' : 'unexpected EOF'));
     } else if (takesStream(call)) call.requests.end();
     else call.run();
   }
