@@ -4,7 +4,8 @@ import { getOwn, isObject } from '../meta/clone.ts';
 const identity = (item: unknown, mergeKey: string): unknown =>
   mergeKey !== '' && isObject(item) ? getOwn(item, mergeKey) : item;
 
-function positions(list: readonly unknown[], mergeKey: string): Map<unknown, number> {
+/** Returns the position of the first item with each identity. */
+export function positions(list: readonly unknown[], mergeKey: string): Map<unknown, number> {
   const found = new Map<unknown, number>();
   for (const [i, item] of list.entries()) {
     const id = identity(item, mergeKey);
@@ -74,6 +75,3 @@ export function deleteValues(values: readonly unknown[], gone: readonly unknown[
   const set = new Set(gone);
   return values.filter((value) => !set.has(value));
 }
-
-export const deleteItems = (items: readonly unknown[], mergeKey: string, id: unknown): unknown[] =>
-  items.filter((item) => !isObject(item) || getOwn(item, mergeKey) !== id);

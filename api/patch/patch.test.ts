@@ -226,3 +226,13 @@ void t.test('move and copy in a JSON patch do not clone the document', (t) => {
   }
   t.end();
 });
+
+void t.test('a strategic patch adds, changes and deletes the items of a list in linear time', async (t) => {
+  const items = (prefix: string, more = {}): Json[] =>
+    Array.from({ length: 500 }, (_, i) => ({ name: prefix + i, ...more }));
+  const live = { spec: { containers: items('a') } };
+  for (const containers of [items('b'), items('a', { image: 'x' }), items('a', { $patch: 'delete' })]) {
+    const steps = countCalls(Array, 'isArray', () => applyStrategicPatch(live, { spec: { containers } }, pod));
+    t.ok(steps < 100 * containers.length, `${steps} steps`);
+  }
+});

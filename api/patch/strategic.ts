@@ -12,7 +12,7 @@ import { clone, getOwn, isObject, setOwn } from '../meta/clone.ts';
 import { newBadRequest, newUnprocessablePatch, StatusError } from '../meta/status.ts';
 import { structOf } from '../schema/schema.ts';
 import type { SchemaField, TypeNode } from '../schema/schema.ts';
-import { deleteItems, deleteValues, orderLike, orderMerged, uniqueValues } from './list-order.ts';
+import { deleteValues, orderLike, orderMerged, positions, uniqueValues } from './list-order.ts';
 
 type Json = Record<string, unknown>;
 
@@ -194,12 +194,14 @@ function mergeList(live: unknown[], patched: unknown[], rule: PatchRule, deletes
   const { mergeKey } = rule;
   if (mergeKey === '') throw fault('cannot merge lists without merge key for struct');
   const [kept, items] = applyItemDirectives(live, patched, mergeKey);
+  checkMergeKeys(mergeKey, items, kept);
   const merged = [...kept];
+  const places = positions(kept, mergeKey);
   for (const item of items) {
-    checkMergeKeys(mergeKey, [item]);
-    const at = merged.findIndex((m) => isObject(m) && getOwn(m, mergeKey) === getOwn(item as Json, mergeKey));
-    if (at < 0) merged.push(item);
-    else merged[at] = mergeMap(merged[at] as Json, item as Json, rule.node);
+    const id = getOwn(item as Json, mergeKey);
+    const at = places.get(id) ?? merged.length;
+    places.set(id, at);
+    merged[at] = at === merged.length ? item : mergeMap(merged[at] as Json, item as Json, rule.node);
   }
   checkMergeKeys(mergeKey, merged);
   return orderMerged(merged, items, kept, mergeKey);
@@ -207,7 +209,7 @@ function mergeList(live: unknown[], patched: unknown[], rule: PatchRule, deletes
 
 /** Applies `$patch` directives in list items. Returns the remaining live items, and the patch's ordinary items. */
 function applyItemDirectives(live: unknown[], patched: unknown[], mergeKey: string): [unknown[], unknown[]] {
-  let kept = live;
+  const deleted = new Set<unknown>();
   let replaces = false;
   const items: unknown[] = [];
   for (const item of patched) {
@@ -217,10 +219,11 @@ function applyItemDirectives(live: unknown[], patched: unknown[], mergeKey: stri
     else if (directed === 'replace') replaces = true;
     else if (directed === 'delete') {
       checkMergeKeys(mergeKey, [item]);
-      kept = deleteItems(kept, mergeKey, item[mergeKey]);
+      deleted.add(item[mergeKey]);
     } else if (directed === 'merge') throw fault('merging lists cannot yet be specified in the patch');
     else throw fault(`unknown patch type: ${goText(directed)} in map: ${goText(item)}`);
   }
+  const kept = live.filter((item) => !isObject(item) || !deleted.has(getOwn(item, mergeKey)));
   return replaces ? [items, []] : [kept, items];
 }
 
