@@ -1,5 +1,5 @@
 import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import t from 'tap';
 import type { Test } from 'tap';
 import { ImageStore } from '../../node/images/image-store.ts';
@@ -7,6 +7,7 @@ import { tarOf } from '../../node/images/testing/archives.ts';
 import { makeImage } from '../../node/images/testing/images.ts';
 import { list, load, prune, remove } from './image-actions.ts';
 import { loadedIn } from '../../node/images/testing/loaded-in.ts';
+import { tableFileOf } from '../../cluster/state/config/machine-table.ts';
 
 function archiveOf(tag: string, file: string): Buffer {
   const { config, layers } = makeImage([[file]]);
@@ -20,10 +21,15 @@ function archiveOf(tag: string, file: string): Buffer {
   );
 }
 
-/** Gives the test its own image store and PATH. */
+/** Gives the test its own image store, clusters and PATH. */
 function setup(t: Test): string {
   const root = t.testdir({ bin: {} });
-  const before = { PATH: process.env['PATH'], KUORUM_IMAGES: process.env['KUORUM_IMAGES'] };
+  const before = {
+    PATH: process.env['PATH'],
+    KUORUM_IMAGES: process.env['KUORUM_IMAGES'],
+    XDG_STATE_HOME: process.env['XDG_STATE_HOME'],
+  };
+  process.env['XDG_STATE_HOME'] = root;
   process.env['PATH'] = `${join(root, 'bin')}:/usr/bin:/bin`;
   process.env['KUORUM_IMAGES'] = join(root, 'store');
   t.teardown(() => {
@@ -88,4 +94,16 @@ void t.test('list, remove and prune print names, and keep images in use', async 
     (await loadedIn(store)).map(({ names }) => names),
     [['docker.io/library/used:1']],
   );
+});
+
+void t.test('load and remove skip a damaged cluster of several machines, and name it', async (t) => {
+  const root = setup(t);
+  const dataDir = join(root, 'kuorum/clusters/damaged');
+  await mkdir(dirname(tableFileOf(dataDir)), { recursive: true });
+  for (const file of [tableFileOf(dataDir), join(dataDir, 'cluster.json')]) await writeFile(file, '{');
+  await writeFile(join(root, 'app.tar'), archiveOf('app:1', 'app'));
+  const warnings = t.capture(process.stderr, 'write', () => true);
+  t.match(await printedBy(load([join(root, 'app.tar')])), /^Loaded app:1/);
+  t.match(warnings.args().join(), /skipping the cluster in .*cluster\.json is damaged/);
+  t.equal(await printedBy(remove(['app:1'])), 'Removed app:1\n');
 });

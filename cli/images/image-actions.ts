@@ -15,6 +15,7 @@ import { type ImageSource, openSource } from './image-source.ts';
 import { pullLine, shortName } from '../status/image-text.ts';
 import { ProgressLine } from '../progress-line.ts';
 
+const warn = (text: string): void => void process.stderr.write(`kuorum: ${text}\n`);
 const shortId = (id: string): string => id.replace('sha256:', '').slice(0, 12);
 const nameOf = ({ names, id }: StoredImage): string => names.map(shortName).join(', ') || shortId(id);
 
@@ -51,7 +52,7 @@ async function loadInto(store: ImageStore, { content, name, done }: ImageSource)
 
 /** `kuorum image load` */
 export async function load(sources: readonly string[]): Promise<void> {
-  const clusters = linkedClusters();
+  const clusters = linkedClusters(warn);
   await withStore(async (store) => {
     warnAboutOwnership(store);
     for (const text of sources) {
@@ -68,7 +69,7 @@ export async function loadShared(name: string): Promise<void> {
 }
 
 async function stopSharing(images: readonly StoredImage[]): Promise<void> {
-  const clusters = linkedClusters();
+  const clusters = linkedClusters(warn);
   if (clusters.length > 0) (await import('./share-image.ts')).stopSharing(clusters, images);
 }
 

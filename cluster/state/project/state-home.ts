@@ -3,6 +3,7 @@ import { accessSync, constants, existsSync, readlinkSync, rmSync, statSync, syml
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { makeFolderSync } from '../../../base/files/make-folder.ts';
 import { isSameFile } from '../../../base/files/same-file.ts';
+import { messageOf } from '../../../base/message-of.ts';
 import { homePath } from '../config/home-path.ts';
 import { namesIn } from '../folders/folder-content.ts';
 import { hasCluster } from '../folders/linked-folder.ts';
@@ -75,8 +76,15 @@ export function rememberCluster(dataDir: string): void {
   }
 }
 
-/** Returns the user's clusters that have several machines. */
-export const linkedClusters = (): Layout[] =>
+/** Returns the user's clusters that have several machines. Skips unreadable ones with a warning. */
+export const linkedClusters = (warn: (text: string) => void): Layout[] =>
   knownClusters()
     .filter((dataDir) => existsSync(tableFileOf(dataDir)))
-    .flatMap((dataDir) => findState(dataDir) ?? []);
+    .flatMap((dataDir) => {
+      try {
+        return findState(dataDir) ?? [];
+      } catch (error) {
+        warn(`skipping the cluster in ${dataDir}: ${messageOf(error)}`);
+        return [];
+      }
+    });
