@@ -34,8 +34,8 @@ const quantity = (text: string | undefined): number => Number(parseQuantity(text
 async function currentUsage(client: KubeClient, of: 'nodes' | 'pods', namespace?: string): Promise<CurrentUsage[]> {
   const place = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
   const path = `/apis/metrics.k8s.io/v1beta1${of === 'pods' ? place : ''}/${of}`;
-  const answer = await client.request<{ items?: Metrics[] }>('GET', path).catch(() => undefined);
-  return (answer?.items ?? []).map(({ metadata, usage, containers = [] }) => {
+  const answer = await client.request<{ items?: Metrics[] }>('GET', path);
+  return (answer.items ?? []).map(({ metadata, usage, containers = [] }) => {
     const parts = usage ? [usage] : containers.map((container) => container.usage);
     const sum = (field: keyof Usage): number => parts.reduce((total, part) => total + quantity(part[field]), 0);
     return {
@@ -80,7 +80,11 @@ export async function top(what: string, flags: TopFlags): Promise<void> {
   try {
     const range = flags.day ? 'day' : 'hour';
     const history = await usageHistory(client, { range, namespace: of === 'nodes' ? '' : namespace });
-    const present = history.silent.length > 0 ? await currentUsage(client, of, namespace) : [];
+    const unlessMeasured = (error: unknown): CurrentUsage[] => {
+      if (usageRows(history, [], of).length === 0) throw error;
+      return [];
+    };
+    const present = history.silent.length > 0 ? await currentUsage(client, of, namespace).catch(unlessMeasured) : [];
     const rows = usageRows(history, present, of);
     if (flags.output === 'json') print(JSON.stringify({ periodSeconds: history.periodSeconds, rows }));
     else if (rows.length > 0) print(table(rows, of === 'nodes' ? 'NODE' : 'POD', flags));

@@ -1,5 +1,8 @@
 import t from 'tap';
 import { sparkLine, usageRows } from './usage-rows.ts';
+import { nodes } from '../../client/resources.ts';
+import { FakeApiServer, FakeStatus } from '../../client/testing/fake-api-server.ts';
+import { top } from './top.ts';
 
 const series = (node: string, pod: string, container: string, cpuCores: (number | null)[]) => ({
   node,
@@ -40,4 +43,19 @@ void t.test('each bar of sparkLine shows the highest of the values that it cover
   t.equal(sparkLine([null, null, 0, 0, 1, 8, 4, 4], 4), ' ▁█▅');
   t.equal(sparkLine([0, 0], 2), '▁▁');
   t.end();
+});
+
+void t.test('top reports the error of the metrics API if no node has a history', async (t) => {
+  const server = new FakeApiServer([nodes]);
+  const config = JSON.stringify({
+    'current-context': 'c',
+    contexts: [{ name: 'c', context: { cluster: 'c', user: 'u' } }],
+    users: [{ name: 'u', user: {} }],
+    clusters: [{ name: 'c', cluster: { server: await server.listen() } }],
+  });
+  t.teardown(() => server.close());
+  server.store.create(nodes, '', { metadata: { name: 'n1' } });
+  server.intercept = (_, path) =>
+    path === '/api/v1/nodes' ? undefined : new FakeStatus(403, 'Forbidden', 'not for you');
+  await t.rejects(top('pods', { kubeconfig: `${t.testdir({ config })}/config` }), /resource usage: .*not for you/);
 });
