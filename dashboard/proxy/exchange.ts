@@ -6,7 +6,7 @@ export interface Exchange<T extends TopicName> {
   readonly signal: AbortSignal;
   /** Resolves when the connection has room for more, so awaiting it applies backpressure when the page reads slowly. */
   readonly send: (value: ValueOf<T>) => Promise<void>;
-  /** calls `listener` with each new input of the page */
+  /** calls `listener` with each new input of the page; replaces an earlier listener */
   readonly onMore: (listener: (input: InputOf<T>) => void) => void;
 }
 

@@ -37,3 +37,28 @@ void t.test('a terminal uses the login and the proxy of its kubeconfig', async (
   t.strictSame(shown, ['Bearer t']);
   t.strictSame(tunnels, [`${place} Basic bWU6cw==`]);
 });
+
+void t.test('a terminal keeps a resize that arrives before its socket opens', async (t) => {
+  const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });
+  let size = '';
+  server.on('connection', (socket) =>
+    socket.once('message', (data: Buffer) => {
+      size = String(data.subarray(1));
+      socket.close();
+    }),
+  );
+  await once(server, 'listening');
+  t.teardown(() => server.close());
+  const config = { servers: [`http://127.0.0.1:${(server.address() as AddressInfo).port}`] };
+  const api = { pathOf: () => Promise.resolve('/exec') } as unknown as ApiAccess;
+  const request = { container: 'c', columns: 80, rows: 24 } as TerminalRequest;
+  let more = (_: TerminalRequest): void => {};
+  const ended = openTerminal(api, config)(request, {
+    signal: new AbortController().signal,
+    send: () => Promise.resolve(),
+    onMore: (listener) => void (more = listener),
+  });
+  more({ ...request, columns: 120 });
+  await ended;
+  t.equal(size, '{"Width":120,"Height":24}');
+});

@@ -55,6 +55,8 @@ function endText(message: string): string | undefined {
 export const openTerminal =
   (api: ApiAccess, config: ClientConfig): Handler<'terminal'> =>
   async (first, { signal, send, onMore }) => {
+    let last = first;
+    onMore((next) => (last = next)); // until the socket opens
     const query = new URLSearchParams({ container: first.container, stdin: 'true', stdout: 'true', tty: 'true' });
     for (const word of shell) query.append('command', word);
     const path = await api.pathOf('pods', first.namespace, first.pod, 'exec');
@@ -62,16 +64,16 @@ export const openTerminal =
     const resize = ({ columns, rows }: TerminalRequest): void =>
       socket.send(frame(channels.resize, JSON.stringify({ Width: columns, Height: rows })));
     signal.addEventListener('abort', () => socket.close());
-    let last = first;
-    onMore((next) => {
-      if (socket.readyState !== socket.OPEN) return;
-      if (next.columns !== last.columns || next.rows !== last.rows) resize(next);
-      if (next.typed) socket.send(frame(channels.stdin, next.typed));
-      last = next;
-    });
     const decoder = new TextDecoder();
     await new Promise<void>((resolve, reject) => {
-      socket.once('open', () => resize(last));
+      socket.once('open', () => {
+        resize(last);
+        onMore((next) => {
+          if (next.columns !== last.columns || next.rows !== last.rows) resize(next);
+          if (next.typed) socket.send(frame(channels.stdin, next.typed));
+          last = next;
+        });
+      });
       socket.on('message', (data: Buffer) => {
         const text = data.subarray(1);
         if (data[0] === channels.error) {
