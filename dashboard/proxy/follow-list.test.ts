@@ -5,6 +5,7 @@ import { configMaps } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { FakeApiServer, FakeStatus } from '../../client/testing/fake-api-server.ts';
 import { followList } from './follow-list.ts';
+import { TableList } from './table-list.ts';
 
 async function start(t: Test) {
   const server = new FakeApiServer([configMaps]);
@@ -58,4 +59,13 @@ void t.test('followList rejects if the server refuses the list', async (t) => {
   const { server, follow } = await start(t);
   server.intercept = () => new FakeStatus(403, 'Forbidden', 'not for you');
   await t.rejects(follow(), { code: 403 });
+});
+
+void t.test('TableList drops deleted rows if its first list restarts', async (t) => {
+  const list = new TableList(() => {});
+  for (const uid of ['deleted', 'kept']) {
+    list.begin();
+    list.page({ items: [{ metadata: { uid } }] });
+    t.strictSame([...list.rows.keys()], [uid]);
+  }
 });

@@ -79,7 +79,8 @@ export class TableList implements Follower<ApiTable>, TableSource {
   }
 
   begin(): void {
-    this.#next = this.#isComplete ? new Map() : this.#rows;
+    this.#next = new Map();
+    if (!this.#isComplete) this.#rows = this.#next;
   }
 
   page(body: ApiTable): boolean {
