@@ -3,10 +3,11 @@ import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import { linkedAbort } from '../../base/abort.ts';
 import { sleep } from '../../base/clock.ts';
+import { processStateOf } from '../../base/system/process-table.ts';
 import { UserError } from '../../base/user-error.ts';
 import { descendantsOf, signalAll } from '../cluster/process-tree.ts';
 import type { Run } from '../run.ts';
-import { secondsText } from '../waits.ts';
+import { secondsText, until } from '../waits.ts';
 
 export interface ProgramOptions {
   readonly env: NodeJS.ProcessEnv;
@@ -34,14 +35,27 @@ async function readLines(output: Readable, onLine: (line: string) => void): Prom
   if (rest !== '') onLine(rest);
 }
 
+const withDescendants = (pid: number): number[] => [pid, ...descendantsOf(pid)];
+
+/** Ends a process and its descendants, including those that outlive their parents. */
+async function terminate(pid: number): Promise<void> {
+  let left = withDescendants(pid);
+  signalAll(left, 'SIGTERM');
+  await until(() => {
+    left = left.filter((each) => processStateOf(each) !== 'gone');
+    return left.length === 0;
+  }, endWithinMs);
+  signalAll(left.flatMap(withDescendants), 'SIGKILL');
+}
+
 /** Resolves with the exit code that a shell would report. */
 export function runProgram([program = '', ...args]: readonly string[], options: ProgramOptions): Promise<number> {
   const { env, cwd, input, signal, onLine } = options;
   const child = spawn(program, args, { env, cwd, stdio: [input, 'pipe', 'pipe'] });
   const outputs = Promise.allSettled([child.stdout, child.stderr].map((output) => readLines(output, onLine)));
+  let terminated = Promise.resolve();
   const interrupt = (): void => {
-    signalAll(child.pid === undefined ? [] : [child.pid, ...descendantsOf(child.pid)], 'SIGTERM');
-    setTimeout(() => child.kill('SIGKILL'), endWithinMs).unref();
+    if (child.pid !== undefined) terminated = terminate(child.pid);
   };
   if (signal.aborted) interrupt();
   signal.addEventListener('abort', interrupt);
@@ -52,7 +66,9 @@ export function runProgram([program = '', ...args]: readonly string[], options: 
     child.once('exit', (code, name) => {
       signal.removeEventListener('abort', interrupt);
       const exitCode = code ?? 128 + constants.signals[name ?? 'SIGKILL'];
-      void Promise.race([outputs, sleep(outputWithinMs)]).then(() => resolve(exitCode));
+      void Promise.race([outputs, sleep(outputWithinMs)])
+        .then(() => terminated)
+        .then(() => resolve(exitCode));
     });
   });
 }
