@@ -5,7 +5,9 @@ import t from 'tap';
 import { parse } from 'yaml';
 import { TestCa } from '../../testing/certificates.ts';
 import { readEgressConfiguration } from './egress-configuration.ts';
-import type { EgressSelector } from './egress-selector.ts';
+import type { ConnectProxy, EgressSelector } from './egress-selector.ts';
+import { startConnectProxy } from './testing/connect-proxy.ts';
+import { openTunnel } from './tunnel.ts';
 
 const read = (selections: string, version = 'v1beta1'): EgressSelector =>
   readEgressConfiguration(
@@ -112,4 +114,21 @@ void t.test('readEgressConfiguration reads the certificates for a proxy', async 
   t.strictSame(read(proxy('ca', 'cert')), { cluster: { host: 'proxy', port: 8131, tls: files } });
   t.throws(() => read(proxy('key', 'cert')), /egressSelection "cluster": failed to append CA cert to the cert pool/);
   t.throws(() => read(proxy('ca', 'key')), /failed to read key pair .*\/key & .*\/key/);
+});
+
+void t.test('the certificate of a proxy must name tlsServerName or the proxy, not the target', async (t) => {
+  const ca = await TestCa.make();
+  const { cert, key } = await ca.issue('CN=proxy', { names: ['proxy.test'] });
+  const tls = { ca: ca.cert, cert, key };
+  const folder = t.testdir(tls);
+  const proxy = await startConnectProxy({ tls });
+  t.teardown(() => proxy.stop());
+  const dial = async (more: string): Promise<unknown> => {
+    const files = `caBundle: ${folder}/ca, clientCert: ${folder}/cert, clientKey: ${folder}/key`;
+    const { cluster } = read(http(`{tcp: {url: 'https://127.0.0.1:${proxy.port}', tlsConfig: {${files}, ${more}}}}`));
+    return openTunnel(cluster as ConnectProxy, { host: 'hook.test', port: 443 });
+  };
+  await t.rejects(dial(''), /nobody is there/);
+  await t.rejects(dial('tlsServerName: proxy.test'), /nobody is there/);
+  await t.rejects(dial('tlsServerName: other.test'), /other\.test.* altnames/);
 });

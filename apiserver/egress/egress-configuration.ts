@@ -36,7 +36,7 @@ const shape: Shape = {
       connection: {
         proxyProtocol: true,
         transport: {
-          tcp: { url: true, tlsConfig: { caBundle: true, clientKey: true, clientCert: true } },
+          tcp: { url: true, tlsConfig: { caBundle: true, clientKey: true, clientCert: true, tlsServerName: true } },
           uds: { udsName: true },
         },
       },
@@ -122,7 +122,7 @@ function nameErrors(selections: readonly unknown[]): FieldError[] {
 
 const isPem = (text: string): boolean => /-----BEGIN (?:TRUSTED )?CERTIFICATE-----/.test(text);
 
-function tlsOf({ caBundle, clientCert, clientKey }: Fields): ProxyTls {
+function tlsOf({ caBundle, clientCert, clientKey, tlsServerName }: Fields): ProxyTls {
   const [ca, cert, key] = [caBundle, clientCert, clientKey].map((path) =>
     textOf(path) === '' ? undefined : readFileSync(textOf(path), 'utf8'),
   );
@@ -130,7 +130,8 @@ function tlsOf({ caBundle, clientCert, clientKey }: Fields): ProxyTls {
     throw new Error(`failed to read key pair ${textOf(clientCert)} & ${textOf(clientKey)}`);
   }
   if (ca !== undefined && !isPem(ca)) throw new Error('failed to append CA cert to the cert pool');
-  return { cert, key, ...(ca !== undefined && { ca }) };
+  const serverName = textOf(tlsServerName);
+  return { cert, key, ...(ca !== undefined && { ca }), ...(serverName !== '' && { serverName }) };
 }
 
 /** Converts a valid selection. */

@@ -6,6 +6,8 @@ export interface ProxyTls {
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
+  /** the name in the proxy's certificate; default: its host */
+  readonly serverName?: string;
 }
 
 /** An HTTP CONNECT proxy at a unix socket or an address. */

@@ -1,6 +1,7 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
-import { isIPv6, type Socket } from 'node:net';
+import { isIP, isIPv6, type Socket } from 'node:net';
+import { checkServerIdentity } from 'node:tls';
 import { messageOf } from '../../base/message-of.ts';
 import { limitTime } from '../../base/time/timeout.ts';
 import { allowPartialTrustChain } from '../../base/crypto/trusted-certificates.ts';
@@ -20,7 +21,17 @@ const nameOf = (proxy: ConnectProxy): string => ('socketPath' in proxy ? proxy.s
 
 function connectOptionsOf(proxy: ConnectProxy): RequestOptions {
   if ('socketPath' in proxy) return { createConnection: () => connectUnix(proxy.socketPath) };
-  return { agent: false, host: proxy.host, port: proxy.port, ...proxy.tls, allowPartialTrustChain };
+  const name = proxy.tls?.serverName ?? proxy.host;
+  return {
+    agent: false,
+    host: proxy.host,
+    port: proxy.port,
+    ...proxy.tls,
+    allowPartialTrustChain,
+    // Node.js would take the name from the Host header, which names the target
+    servername: isIP(name) ? '' : name,
+    checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
+  };
 }
 
 /** Opens a connection to `target` through a proxy. Rejects with the proxy's message if that fails. */
