@@ -17,7 +17,7 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { ReloadedFile } from './reloaded-file.ts';
 import { readPem } from '../flags/read-pem.ts';
-import { warnOfUnknownFields } from './warn-of-unknown-fields.ts';
+import { warnOfUnknownFields } from '../../apiserver/warn-of-unknown-fields.ts';
 
 const fileFlag = 'admission-control-config-file';
 

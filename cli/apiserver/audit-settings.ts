@@ -13,7 +13,7 @@ import { yamlText } from '../../base/text/yaml-text.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { targetOfKubeconfig } from './target-of-kubeconfig.ts';
-import { warnOfUnknownFields } from './warn-of-unknown-fields.ts';
+import { warnOfUnknownFields } from '../../apiserver/warn-of-unknown-fields.ts';
 
 const megabyte = 1024 * 1024;
 const dayMs = 24 * 3_600_000;

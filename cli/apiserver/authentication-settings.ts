@@ -12,7 +12,7 @@ import type { FlagValues } from '../flags/flags.ts';
 import { readPem } from '../flags/read-pem.ts';
 import { ReloadedFile } from './reloaded-file.ts';
 import { targetOfKubeconfig } from './target-of-kubeconfig.ts';
-import { warnOfUnknownFields } from './warn-of-unknown-fields.ts';
+import { warnOfUnknownFields } from '../../apiserver/warn-of-unknown-fields.ts';
 
 type Authentication = Pick<
   ApiServerOptions,

@@ -11,7 +11,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { ReloadedFile } from './reloaded-file.ts';
 import { targetOfKubeconfig } from './target-of-kubeconfig.ts';
-import { warnOfUnknownFields } from './warn-of-unknown-fields.ts';
+import { warnOfUnknownFields } from '../../apiserver/warn-of-unknown-fields.ts';
 
 const webhookFlag = 'authorization-webhook-config-file';
 const webhookTimeoutMs = 30_000;

@@ -5,7 +5,7 @@ import type { Log } from '../../base/log.ts';
 import type { AdmitKeys } from '../../cluster/process.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { ReloadedFile } from './reloaded-file.ts';
-import { warnOfUnknownFields } from './warn-of-unknown-fields.ts';
+import { warnOfUnknownFields } from '../../apiserver/warn-of-unknown-fields.ts';
 
 const flag = 'encryption-provider-config';
 

@@ -4,6 +4,7 @@ import { readAuditPolicy } from '../../../apiserver/audit/audit-policy.ts';
 import { BatchingSink } from '../../../apiserver/audit/batching-sink.ts';
 import { FileSink } from '../../../apiserver/audit/file-sink.ts';
 import type { ApiServerOptions } from '../../../apiserver/server.ts';
+import { warnOfUnknownFields } from '../../../apiserver/warn-of-unknown-fields.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf, UserError } from '../../../base/user-error.ts';
 import { yamlText } from '../../../base/text/yaml-text.ts';
@@ -56,7 +57,7 @@ export function auditToFile(layout: Layout, replica: string, log: Log): NonNulla
     },
   });
   return {
-    policy: policyFrom(auditPolicy),
+    policy: policyFrom(auditPolicy, log),
     sink: {
       write: (event) => sink.write(event),
       close: async () => {
@@ -67,10 +68,12 @@ export function auditToFile(layout: Layout, replica: string, log: Log): NonNulla
   };
 }
 
-function policyFrom(path: string): ReturnType<typeof readAuditPolicy> {
+function policyFrom(path: string, log: Log): ReturnType<typeof readAuditPolicy> {
   if (path === '') return readAuditPolicy(defaultPolicy);
   try {
-    return readAuditPolicy(readYamlFile(yamlText(readFileSync(path))));
+    const document = readYamlFile(yamlText(readFileSync(path)));
+    warnOfUnknownFields('audit-policy-file', document, log, 'otlp.auditPolicy');
+    return readAuditPolicy(document);
   } catch (error) {
     throw new UserError(`otlp.auditPolicy ${path}: ${messageOf(error)}`);
   }

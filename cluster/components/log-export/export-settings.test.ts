@@ -1,6 +1,9 @@
 import t from 'tap';
 import { parseClusterConfig } from '../../state/config/cluster-config.ts';
 import { exportSettingsOf } from './export-settings.ts';
+import { silentLog } from '../../../base/log.ts';
+import { layoutOf } from '../../state/layout/layout.ts';
+import { auditToFile } from './audit-log.ts';
 
 const settingsOf = (yaml: string, environment: Record<string, string>) =>
   exportSettingsOf(parseClusterConfig(yaml, 'c').otlp, environment);
@@ -48,4 +51,14 @@ void t.test('cluster.yaml overrides the environment', (t) => {
     'audit',
   ]);
   t.end();
+});
+
+void t.test('an unknown field in otlp.auditPolicy is logged', async (t) => {
+  const policy = '{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: None, verb: [get]}]}';
+  const dataDir = t.testdir({ policy, logs: {} });
+  const config = parseClusterConfig(`otlp: {auditPolicy: "${dataDir}/policy"}`, 'c');
+  const warnings: object[] = [];
+  const log = { ...silentLog, warn: (fields: object) => void warnings.push(fields) };
+  await auditToFile(layoutOf({ ...config, dataDir }), 'replica-1', log).sink.close();
+  t.strictSame(warnings, [{ flag: 'otlp.auditPolicy', field: 'rules[0].verb' }]);
 });

@@ -1,5 +1,5 @@
-import { unknownFields, type Shape } from '../../api/meta/configuration-fields.ts';
-import type { Log } from '../../base/log.ts';
+import { unknownFields, type Shape } from '../api/meta/configuration-fields.ts';
+import type { Log } from '../base/log.ts';
 
 const leaves = (...names: string[]): Shape => Object.fromEntries(names.map((name) => [name, true]));
 const list = (item: Shape): Shape => ({ '[]': item });
@@ -59,8 +59,13 @@ const shapes = {
 } satisfies Record<string, Shape>;
 
 /** Logs each unknown field of a flag's file. It does not throw, because earlier releases started with such files. */
-export function warnOfUnknownFields(flag: keyof typeof shapes, document: unknown, log: Log): void {
+export function warnOfUnknownFields(
+  flag: keyof typeof shapes,
+  document: unknown,
+  log: Log,
+  shownFlag: string = flag,
+): void {
   for (const field of unknownFields(document, { apiVersion: true, kind: true, ...shapes[flag] })) {
-    log.warn({ flag, field }, 'ignoring an unknown field in the configuration file');
+    log.warn({ flag: shownFlag, field }, 'ignoring an unknown field in the configuration file');
   }
 }
