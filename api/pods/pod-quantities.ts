@@ -1,11 +1,11 @@
 import { addLists, maxLists, quantityList, type QuantityList } from '../meta/quantity-list.ts';
 import type { Quantity } from '../meta/quantity.ts';
-import type { Container, ContainerStatus, Pod } from '../types/core-v1.ts';
+import type { Container, Pod } from '../types/core-v1.ts';
 
 export interface PodQuantityOptions {
   /** includes the pod's overhead */
   readonly overhead?: boolean;
-  /** uses a container's allocated or actual resources where they exceed its spec, as during a resize */
+  /** uses the sums of allocated or actual resources where they exceed that of the spec, as during a resize */
   readonly actual?: boolean;
 }
 
@@ -13,27 +13,10 @@ const empty: QuantityList = new Map();
 const isPodLevel = (name: string): boolean => name === 'cpu' || name === 'memory' || name.startsWith('hugepages-');
 
 /**
- * Returns the exact requests or limits of a pod at its peak. Init containers run one at a time, and then all main
+ * Returns the peak demand of the containers. Init containers run one at a time, and then all main
  * containers run together. A sidecar runs alongside every container that starts after it.
  */
-export function podQuantities(
-  pod: Pod,
-  which: 'requests' | 'limits',
-  options: PodQuantityOptions = {},
-): Map<string, Quantity> {
-  const { spec, status } = pod;
-  const given = new Map<string, ContainerStatus>(
-    options.actual
-      ? [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])].map((own) => [own.name, own])
-      : [],
-  );
-  const of = (container: Container): QuantityList => {
-    const asked = quantityList(container.resources?.[which]);
-    const own = given.get(container.name);
-    if (own === undefined) return asked;
-    const most = maxLists(asked, quantityList(own.resources?.[which]));
-    return which === 'requests' ? maxLists(most, quantityList(own.allocatedResources)) : most;
-  };
+function peakOf({ spec }: Pod, of: (container: Container) => QuantityList): Map<string, Quantity> {
   let running: QuantityList = empty;
   for (const container of spec?.containers ?? []) running = addLists(running, of(container));
   let sidecars: QuantityList = empty;
@@ -46,7 +29,28 @@ export function podQuantities(
       starting = maxLists(starting, sidecars);
     } else starting = maxLists(starting, addLists(own, sidecars));
   }
-  const total = maxLists(running, starting);
+  return maxLists(running, starting);
+}
+
+/** Returns the exact requests or limits of a pod at its peak. */
+export function podQuantities(
+  pod: Pod,
+  which: 'requests' | 'limits',
+  options: PodQuantityOptions = {},
+): Map<string, Quantity> {
+  const { spec, status } = pod;
+  let total = peakOf(pod, ({ resources }) => quantityList(resources?.[which]));
+  if (options.actual) {
+    const statuses = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
+    const given = new Map(statuses.map((own) => [own.name, own]));
+    const allocated = ({ name, resources }: Container) =>
+      which === 'requests' ? (given.get(name)?.allocatedResources ?? resources?.requests) : resources?.limits;
+    const actual = (container: Container) => given.get(container.name)?.resources?.[which] ?? allocated(container);
+    for (const of of [allocated, actual]) {
+      const peak = peakOf(pod, (container) => quantityList(of(container)));
+      total = maxLists(total, peak);
+    }
+  }
   for (const [name, quantity] of quantityList(spec?.resources?.[which]))
     if (isPodLevel(name)) total.set(name, quantity);
   if (!options.overhead) return total;

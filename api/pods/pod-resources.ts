@@ -83,8 +83,12 @@ export function heldRequests(pod: Pod, of: ContainerAmounts = requestsOf): Recor
     (list) => spec?.resources !== undefined && mayDiffer(list, spec.resources.requests),
   );
   if (!isResized && ofPod.length === 0) return asked;
+  const granted =
+    spec?.resources && status?.allocatedResources
+      ? { spec: { ...spec, resources: { requests: status.allocatedResources } } }
+      : pod;
   const withRequests = (which: (container: Container) => Requests): Record<string, number> =>
-    podRequests(pod, (container) => of({ ...container, resources: { requests: { ...which(container) } } }));
+    podRequests(granted, (container) => of({ ...container, resources: { requests: { ...which(container) } } }));
   const allocated = withRequests((one) => statuses.get(one.name)?.allocatedResources ?? one.resources?.requests);
   const actual = withRequests(({ name, resources }) => {
     const own = statuses.get(name);

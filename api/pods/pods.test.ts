@@ -1,9 +1,11 @@
 import t from 'tap';
 import type { Container, Node, Pod, PodSpec, Taint, Toleration } from '../types/core-v1.ts';
 import { nodeMatchesPod } from './node-selection.ts';
-import { assumedRequests, podRequests } from './pod-resources.ts';
+import { assumedRequests, heldRequests, podRequests } from './pod-resources.ts';
 import { qosClassOf } from './qos-class.ts';
 import { untoleratedTaint } from './tolerations.ts';
+import { podQuantities } from './pod-quantities.ts';
+import { seededRandom } from '../../base/random.ts';
 
 const container = (name: string, requests?: Record<string, string>, limits?: Record<string, string>): Container => ({
   name,
@@ -98,4 +100,37 @@ void t.test('nodeMatchesPod combines nodeSelector and required affinity', (t) =>
   ];
   for (const [name, spec, suits] of cases) t.equal(nodeMatchesPod(node, pod(spec)), suits, name);
   t.end();
+});
+
+void t.test('quotas and the scheduler agree on the requests of a pod during a resize', async (t) => {
+  const random = seededRandom(1);
+  const draw = () => ({ cpu: `${1 + random.below(4)}` });
+  const names = ['a', 'b', 'c'];
+  const rest = { image: '', imageID: '', ready: true, restartCount: 0 };
+  const pods = Array.from({ length: 30 }, (): Pod => ({
+    spec: { containers: names.map((name) => container(name, draw())) },
+    status: {
+      containerStatuses: names.map((name) => ({
+        name,
+        allocatedResources: draw(),
+        resources: { requests: draw() },
+        ...rest,
+      })),
+    },
+  }));
+  t.strictSame(
+    pods.map((each) => Number(podQuantities(each, 'requests', { actual: true }).get('cpu')?.nano) / 1e6),
+    pods.map((each) => heldRequests(each)['cpu']),
+  );
+});
+
+void t.test('heldRequests ignores an infeasible resize of pod-level requests', async (t) => {
+  const { spec } = pod({ resources: { requests: { cpu: '100' } } });
+  const held = (reason: string) =>
+    heldRequests({
+      spec,
+      status: { allocatedResources: { cpu: '1' }, conditions: [{ type: 'PodResizePending', status: 'True', reason }] },
+    });
+  t.strictSame(held('Infeasible'), { cpu: 1000 });
+  t.strictSame(held('Deferred'), { cpu: 100_000 });
 });
