@@ -3,6 +3,7 @@ import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import type { InjectionContext } from './injector.ts';
 import type { PlannedFault } from './planned-fault.ts';
 import { fullDisk } from './disk-faults.ts';
+import { partition, resetLinks, slowLink } from './network-faults.ts';
 
 /** A fake member whose fault point is hit `hits` times, and that exits if `ends` is true. */
 function clusterOf(hits: number, ends: boolean) {
@@ -39,3 +40,22 @@ for (const [name, [hits, ends, problem, expected]] of Object.entries(cases)) {
     t.strictSame(done, expected);
   });
 }
+
+void t.test('a partition lasts while another fault of the same link begins and ends', async (t) => {
+  for (const other of [partition, slowLink, resetLinks]) {
+    const modes = new Map<string, string>();
+    const cluster = {
+      names: ['a', 'b', 'c'],
+      network: { set: (from: string, to: string, mode: string) => modes.set(from + to, mode) },
+    };
+    const on = (victim: string) =>
+      ({ cluster, victims: [victim], planned: { strength: 0 } }) as unknown as InjectionContext;
+    const cut = await partition(on('a'));
+    const second = await other(on('b'));
+    t.equal(modes.get('ab'), 'drop');
+    await second.heal();
+    t.strictSame([modes.get('ab'), modes.get('bc')], ['drop', 'pass']);
+    await cut.heal();
+    t.strictSame(new Set(modes.values()), new Set(['pass']));
+  }
+});

@@ -1,4 +1,4 @@
-import type { LinkMode } from '../../cluster/cluster.ts';
+import type { LinkMode, PeerNetwork } from '../../cluster/cluster.ts';
 import { othersThan, victimOf } from './injector.ts';
 import type { Inject, InjectionContext } from './injector.ts';
 
@@ -7,6 +7,24 @@ type Link = readonly [from: string, to: string];
 const across = (a: readonly string[], b: readonly string[]): Link[] =>
   a.flatMap((from) => b.map((to): Link => [from, to]));
 const bothWays = (a: readonly string[], b: readonly string[]): Link[] => [...across(a, b), ...across(b, a)];
+
+interface LinkFault {
+  readonly links: readonly Link[];
+  readonly mode: LinkMode;
+  readonly delayMs: number;
+}
+
+const activeFaults = new WeakMap<PeerNetwork, Set<LinkFault>>();
+const strongestFirst: readonly LinkMode[] = ['drop', 'reset', 'delay'];
+
+/** Gives each link the mode of its strongest fault, because faults of two replicas share the links between them. */
+function updateLinks(network: PeerNetwork, links: readonly Link[], active: ReadonlySet<LinkFault>): void {
+  const faults = [...active].sort((a, b) => strongestFirst.indexOf(a.mode) - strongestFirst.indexOf(b.mode));
+  for (const [from, to] of links) {
+    const fault = faults.find((each) => each.links.some(([a, b]) => a === from && b === to));
+    network.set(from, to, fault?.mode ?? 'pass', fault?.delayMs);
+  }
+}
 
 /** Returns a fault that sets the mode of the links that `which` selects. */
 const onLinks =
@@ -19,11 +37,15 @@ const onLinks =
     const network = strike.cluster.network!; // the fault table requires `own-cluster` for these faults
     const links = which(strike);
     const delayMs = delayMsOf(strike.planned.strength);
-    for (const [from, to] of links) network.set(from, to, mode, delayMs);
+    const fault = { links, mode, delayMs };
+    const active = activeFaults.get(network) ?? new Set<LinkFault>();
+    activeFaults.set(network, active.add(fault));
+    updateLinks(network, links, active);
     return {
       detail: delayMs > 0 ? `${mode} ${delayMs} ms` : mode,
       heal: async () => {
-        for (const [from, to] of links) network.set(from, to, 'pass');
+        active.delete(fault);
+        updateLinks(network, links, active);
         return undefined;
       },
     };
