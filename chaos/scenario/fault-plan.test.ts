@@ -5,7 +5,7 @@ import { builtInScenarios } from './built-in.ts';
 import { planFaults, planLines } from './fault-plan.ts';
 import type { PlannedFault } from '../faults/planned-fault.ts';
 import { parseScenario, readScenario } from './read-scenario.ts';
-import type { Scenario } from './scenario.ts';
+import { fitScenario, type Scenario } from './scenario.ts';
 
 const first = (count: number, scenario: Scenario, seed: number): PlannedFault[] => {
   const plan = planFaults(scenario, 5, seededRandom(seed));
@@ -57,4 +57,10 @@ void t.test('planLines refuses a run that is too short for one of the faults', a
   t.throws(() => lines(12_000), /my.yaml:3: kill would never happen\nThe run ends after 12 s/);
   t.equal(lines(14_000).length, 1);
   t.equal(planLines({ scenario, replicas: 3, seed: 1, durationMs: 12_000 }).length, 1, 'a command has no warm-up');
+});
+
+void t.test('faults of a received snapshot need a replica that sends it', async (t) => {
+  const single = { replicas: ['replica-1'], nodes: [], lacks: {} };
+  for (const fault of ['torn-snapshot', 'flipped-snapshot'])
+    t.throws(() => fitScenario(parseScenario(`faults: [${fault}]`, 's', '.'), single, () => {}), /at least 3 replicas/);
 });
