@@ -52,7 +52,7 @@ void t.test('a terminal keeps a resize that arrives before its socket opens', as
   const config = { servers: [`http://127.0.0.1:${(server.address() as AddressInfo).port}`] };
   const api = { pathOf: () => Promise.resolve('/exec') } as unknown as ApiAccess;
   const request = { container: 'c', columns: 80, rows: 24 } as TerminalRequest;
-  let more = (_: TerminalRequest): void => {};
+  let more: (next: TerminalRequest) => void = () => {};
   const ended = openTerminal(api, config)(request, {
     signal: new AbortController().signal,
     send: () => Promise.resolve(),
