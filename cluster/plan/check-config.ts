@@ -91,8 +91,7 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
     readRuntimeConfig(config.apiServer.runtimeConfig);
   }
   const hasMoreNodes = existing !== undefined && count > existing.config.nodes.count;
-  if (hasMoreNodes || !isDeepStrictEqual(existing?.config.network, config.network))
-    checkNetworks(config, existing === undefined && config.machines === undefined);
+  if (hasMoreNodes || !isDeepStrictEqual(existing?.config.network, config.network)) checkNetworks(config);
   checkIpv6(config.network);
   if (count > nodeProcessesMax && runtime !== 'auto' && runtime !== 'embedded') {
     throw new UserError(

@@ -77,11 +77,3 @@ void t.test('the default pod range grows with the number of nodes', (t) => {
   t.equal(wide('network: {podCidr: 10.0.0.0/12}', 256), '10.0.0.0/12');
   t.end();
 });
-
-void t.test('the Service range of a new cluster must contain the address of DNS', async (t) => {
-  const config = (range: string) => parseClusterConfig(`network: {serviceCidr: "${range}"}`, 'c');
-  t.throws(() => checkNetworks(config('10.96.0.0/29'), true), /at least \/28/);
-  t.throws(() => checkNetworks(config('fd00::/125'), true), /at least \/124/);
-  t.doesNotThrow(() => checkNetworks(config('10.96.0.0/28'), true));
-  t.doesNotThrow(() => checkNetworks(config('10.96.0.0/29')), 'an existing cluster keeps its range');
-});

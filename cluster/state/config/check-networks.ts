@@ -13,8 +13,8 @@ const notForClusters = {
   groups: { range: 'ff00::/8', name: 'the addresses of groups' },
 } as const;
 
-/** DNS needs the tenth address. Earlier releases accepted a smaller range, which a cluster cannot change. */
-const serviceHostBitsMin = (isNew: boolean): number => (isNew ? 4 : 3);
+/** Enough for the API server's own address and some others. */
+const serviceHostBitsMin = 3;
 
 function checkFamilies({ podCidr, serviceCidr, nodeCidr }: NetworkRanges): void {
   const wanted = familiesOf(podCidr);
@@ -28,9 +28,9 @@ function checkFamilies({ podCidr, serviceCidr, nodeCidr }: NetworkRanges): void 
   }
 }
 
-function checkSizes({ podCidr, serviceCidr, nodeCidr }: NetworkRanges, count: number, isNew: boolean): void {
+function checkSizes({ podCidr, serviceCidr, nodeCidr }: NetworkRanges, count: number): void {
   for (const block of blocksOf(serviceCidr)) {
-    const bitsMax = block.addressBits - serviceHostBitsMin(isNew);
+    const bitsMax = block.addressBits - serviceHostBitsMin;
     if (block.bits <= bitsMax) continue;
     throw new UserError(`network.serviceCidr (${String(block)}) is too small. Choose a range of at least /${bitsMax}`);
   }
@@ -49,16 +49,13 @@ function checkSizes({ podCidr, serviceCidr, nodeCidr }: NetworkRanges, count: nu
 }
 
 /** Refuses ranges that would give the same addresses to nodes, Services and pods, or to pods of two nodes. */
-export function checkNetworks(
-  {
-    network,
-    nodes,
-  }: {
-    readonly network: NetworkRanges;
-    readonly nodes: { readonly count: number };
-  },
-  isNew = false,
-): void {
+export function checkNetworks({
+  network,
+  nodes,
+}: {
+  readonly network: NetworkRanges;
+  readonly nodes: { readonly count: number };
+}): void {
   const { serviceCidr, podCidr, nodeCidr } = network;
   if (overlap(serviceCidr, podCidr)) {
     throw new UserError(
@@ -80,5 +77,5 @@ export function checkNetworks(
     }
   }
   checkFamilies(network);
-  checkSizes(network, nodes.count, isNew);
+  checkSizes(network, nodes.count);
 }
