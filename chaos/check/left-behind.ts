@@ -17,7 +17,8 @@ export function findLeakedResources(layout: Layout): string[] {
   const processes = readdirSync('/proc').filter((pid) => {
     if (!/^\d+$/.test(pid) || Number(pid) === process.pid) return false;
     const args = textOf(() => readFileSync(`/proc/${pid}/cmdline`, 'latin1')).split('\0');
-    return textOf(() => readlinkSync(`/proc/${pid}/cwd`)).startsWith(dataDir) || args.includes(layout.runDir);
+    const folder = textOf(() => readlinkSync(`/proc/${pid}/cwd`));
+    return `${folder}/`.startsWith(`${dataDir}/`) || args.includes(layout.runDir);
   });
   const mounts = readFileSync('/proc/self/mountinfo', 'utf8')
     .split('\n')
