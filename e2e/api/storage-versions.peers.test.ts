@@ -15,7 +15,9 @@ async function reportsOf(send: Send): Promise<Record<string, readonly unknown[]>
   return Object.fromEntries(
     (json as StorageVersionList).items.map(({ metadata, status }) => {
       const [report] = status?.storageVersions ?? [];
-      return [metadata?.name ?? '', [report?.encodingVersion, report?.servedVersions, status?.commonEncodingVersion]];
+      // kube-apiserver lists them in the random order of a Go map
+      const served = report?.servedVersions?.toSorted();
+      return [metadata?.name ?? '', [report?.encodingVersion, served, status?.commonEncodingVersion]];
     }),
   );
 }
