@@ -3,3 +3,6 @@
  * Node's default is 16 KiB, but selectors, the commands of `kubectl exec` and cookies can be longer.
  */
 export const headerBytesMax = 1024 * 1024;
+
+/** How long a slow client may take to read the end of an upgraded connection, after the server has sent all data. */
+export const lastBytesMs = 600_000;

@@ -1,7 +1,9 @@
 import { once } from 'node:events';
-import { createServer, type Socket } from 'node:net';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { Duplex, PassThrough } from 'node:stream';
 import t from 'tap';
+import { sleep } from '../clock.ts';
+import { seededRandom } from '../random.ts';
 import { dialUpgrade, joinStreams } from './upgrade-tunnel.ts';
 
 /** Starts a server that sends `answer` when a connection's first data arrives. */
@@ -44,20 +46,27 @@ void t.test('an endless response stops when its client disconnects', async (t) =
   await closed;
 });
 
-void t.test('joinStreams delivers the last bytes of a closed side to a slow reader', async (t) => {
-  const got: string[] = [];
-  const server = new Duplex({ allowHalfOpen: false, read() {} });
-  const client = new Duplex({
-    read() {},
-    write(chunk: Buffer, _, done) {
-      got.push(chunk.toString());
-      setImmediate(done);
-    },
-  });
-  const joined = joinStreams(client, server);
-  for (const part of ['a', 'b', 'c', null]) server.push(part);
-  await joined;
-  t.equal(got.join(''), 'abc');
+void t.test('joinStreams delivers all bytes to a slow client that keeps sending pings', async (t) => {
+  const random = seededRandom(1);
+  const proxy = createServer().listen(0, '127.0.0.1');
+  await once(proxy, 'listening');
+  t.teardown(() => proxy.close());
+  for (let round = 0; round < 6; round++) {
+    const bytes = random.below(2 ** (17 + round));
+    const server = new Duplex({ allowHalfOpen: false, read() {}, write: (_chunk, _encoding, done) => done() });
+    for (const part of [Buffer.alloc(bytes), null]) server.push(part);
+    const client = connect({ port: (proxy.address() as AddressInfo).port, host: '127.0.0.1', allowHalfOpen: true });
+    const [accepted] = (await once(proxy, 'connection')) as [Socket];
+    const joined = joinStreams(accepted, server);
+    let received = 0;
+    for await (const chunk of client as AsyncIterable<Buffer>) {
+      received += chunk.length;
+      client.write('ping');
+      await sleep(1 + random.below(5));
+    }
+    t.equal(received, bytes);
+    await joined;
+  }
 });
 
 void t.test('joinStreams closes one side if the other has already closed', async (t) => {

@@ -6,6 +6,7 @@ import type { LookupFunction } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { startTimer } from '../clock.ts';
 import { limitTime } from '../time/timeout.ts';
+import { lastBytesMs } from './http-limits.ts';
 
 export interface UpgradeRequest {
   readonly url: URL;
@@ -85,22 +86,22 @@ export function upgradeHead({ rawHeaders }: IncomingMessage): string {
   return `HTTP/1.1 101 Switching Protocols\r\n${lines.join('')}\r\n`;
 }
 
-/** How long a slow reader may take for the last bytes of a side that has closed. */
-const lastBytesMs = 3_600_000;
-
-/** Closes `to` because `from` has closed. After a normal end, `to` first sends the bytes that it has buffered. */
-function closeAfter(from: Duplex, to: Duplex): void {
+/**
+ * Closes `to` because `from` has closed. After a normal end, a client must close first. Otherwise its next ping would
+ * reset the connection, and the kernel would drop the bytes that the client has not read yet.
+ */
+function closeAfter(from: Duplex, to: Duplex, isClient: boolean): void {
   const close = (): void => void to.destroy();
-  if (!from.readableEnded || to.destroyed || to.writableLength === 0) return close();
-  to.once('finish', close).once('close', startTimer(lastBytesMs, close, false));
-  to.resume(); // with unread input, closing would reset the connection
+  if (!from.readableEnded || to.destroyed || (!isClient && to.writableLength === 0)) return close();
+  if (!isClient) to.once('finish', close);
+  to.once('close', startTimer(lastBytesMs, close, false)).resume();
 }
 
 /**
  * Passes bytes in both directions, at the pace of the slower side, until one side ends. Resolves when both are closed.
  */
-export async function joinStreams(a: Duplex, b: Duplex): Promise<void> {
-  const closed = [a, b].map(
+export async function joinStreams(client: Duplex, server: Duplex): Promise<void> {
+  const closed = [client, server].map(
     (stream) =>
       new Promise<void>((resolve) => {
         if (stream.closed) resolve();
@@ -108,12 +109,12 @@ export async function joinStreams(a: Duplex, b: Duplex): Promise<void> {
       }),
   );
   for (const [from, to] of [
-    [a, b],
-    [b, a],
+    [client, server],
+    [server, client],
   ] as const) {
-    from.on('error', () => to.destroy());
+    from.on('error', () => from.destroy());
     // in the next tick, because `pipe` also handles this event, and pauses `to`
-    from.once('close', () => process.nextTick(closeAfter, from, to));
+    from.once('close', () => process.nextTick(closeAfter, from, to, to === client));
     if (from.destroyed) to.destroy();
     else from.pipe(to);
   }

@@ -1,18 +1,21 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { WebSocketServer, type WebSocket } from 'ws';
+import { lastBytesMs } from './http-limits.ts';
 
 /** the limit of a client's message */
 const messageBytesMax = 4 * 1024 * 1024;
 /** The limit of unread pongs, for clients that send pings but do not read. */
 const unreadPongBytesMax = 64 * 1024;
-const server = new WebSocketServer({
+const options = {
   noServer: true,
   maxPayload: messageBytesMax,
   perMessageDeflate: false,
   clientTracking: false,
   autoPong: false,
-});
+  closeTimeout: lastBytesMs,
+};
+const server = new WebSocketServer(options);
 /**
  * The chosen subprotocols. We choose them before `ws` does, because it refuses names with a slash, and kubectl's
  * protocol for port-forward has one.

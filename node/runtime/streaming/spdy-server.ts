@@ -108,7 +108,7 @@ export async function serveSpdy(socket: Duplex, head: Buffer, onStream: StreamLi
     const kind = word & 0xffff;
     if (kind === frameType.synStream) await open(flags, payload);
     else if (kind === frameType.rstStream) streams.get(payload.readUInt32BE(0))?.destroy();
-    else if (kind === frameType.ping && socket.writableLength <= frameBytesMax)
+    else if (kind === frameType.ping && socket.writable && socket.writableLength <= frameBytesMax)
       socket.write(controlFrame(kind, payload));
     else if (kind === frameType.goAway) socket.end();
   };
