@@ -23,8 +23,9 @@ export function shapeScore(shape: readonly ShapePoint[], used: number): number {
   if (at <= 0) return scaled(at === 0 ? shape[0] : shape.at(-1));
   const before = shape[at - 1]!;
   const after = shape[at]!;
-  const part = (used - before.utilization) / (after.utilization - before.utilization);
-  return scaled(before) + Math.trunc((scaled(after) - scaled(before)) * part);
+  // multiply first, because a rounded fraction can lose a point: 90 * (42 / 60) is less than 63
+  const rise = (scaled(after) - scaled(before)) * (used - before.utilization);
+  return scaled(before) + Math.trunc(rise / (after.utilization - before.utilization));
 }
 
 /**
