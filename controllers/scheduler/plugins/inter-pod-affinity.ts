@@ -119,6 +119,7 @@ export const interPodAffinityScore = (
   normalize(_, scores) {
     const max = Math.max(...scores);
     const min = Math.min(...scores);
-    scores.forEach((score, i) => (scores[i] = max === min ? 0 : Math.floor((scoreMax * (score - min)) / (max - min))));
+    // divide first, to round like kube-scheduler
+    scores.forEach((score, i) => (scores[i] = max === min ? 0 : Math.floor(scoreMax * ((score - min) / (max - min)))));
   },
 });
