@@ -85,6 +85,7 @@ export function apiPodSources(client: KubeClient, services: Informer<Service>, c
   }
   return {
     retain(pods) {
+      if (answers.size === 0) return;
       const used = new Set(pods.flatMap(answerKeysOf));
       for (const key of answers.keys()) if (!used.has(key)) answers.delete(key);
     },
