@@ -1,4 +1,5 @@
 import type { AlarmRequest } from '../../../wire/proto/etcd-types.ts';
+import { alarmAction } from '../state-machine/alarms.ts';
 
 /**
  * The access that a method needs while authentication is enabled:
@@ -9,7 +10,6 @@ import type { AlarmRequest } from '../../../wire/proto/etcd-types.ts';
  */
 export type AccessRule = 'open' | 'user' | 'admin' | 'inside';
 
-const alarmGet = 0;
 const rules: Readonly<Record<string, AccessRule | ((request: unknown) => AccessRule)>> = {
   '/etcdserverpb.KV/Range': 'inside',
   '/etcdserverpb.KV/RangeStream': 'inside',
@@ -28,7 +28,8 @@ const rules: Readonly<Record<string, AccessRule | ((request: unknown) => AccessR
   '/etcdserverpb.Cluster/MemberRemove': 'admin',
   '/etcdserverpb.Cluster/MemberUpdate': 'admin',
   '/etcdserverpb.Cluster/MemberPromote': 'admin',
-  '/etcdserverpb.Maintenance/Alarm': (request) => ((request as AlarmRequest).action === alarmGet ? 'user' : 'admin'),
+  '/etcdserverpb.Maintenance/Alarm': (request) =>
+    (request as AlarmRequest).action === alarmAction.get ? 'user' : 'admin',
   '/etcdserverpb.Maintenance/Status': 'user',
   '/etcdserverpb.Maintenance/Defragment': 'admin',
   '/etcdserverpb.Maintenance/Hash': 'admin',

@@ -1,4 +1,4 @@
-import { alarmKind } from '../state-machine/alarms.ts';
+import { alarmAction, alarmKind } from '../state-machine/alarms.ts';
 import { idToBigint, idToHex } from '../options/member-ids.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import { waitForCompactionCleanup } from './peer-hash.ts';
@@ -9,7 +9,6 @@ import type { CorruptionCheckTimes } from '../options/member-options.ts';
 /** a compaction during the comparison makes the hashes incomparable, so we retry */
 const attemptsMax = 3;
 const peerWaitMs = 5000;
-const activate = 1;
 /** the member id for an alarm on all members. As in etcd, it is used if no majority agrees on a hash */
 const everybody = '0'.repeat(16);
 
@@ -115,7 +114,7 @@ export class CorruptionCheck {
     }
     for (const id of verdict.kind === 'odd' ? verdict.members : [everybody]) {
       if (machine.state.alarms.has(`${id}/${alarmKind.corrupt}`)) continue;
-      const alarm = { action: activate, memberID: idToBigint(id), alarm: alarmKind.corrupt };
+      const alarm = { action: alarmAction.activate, memberID: idToBigint(id), alarm: alarmKind.corrupt };
       await proposer.submit({ alarm });
     }
   }

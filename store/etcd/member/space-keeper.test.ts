@@ -48,13 +48,20 @@ void t.test('NOSPACE is raised above the quota, and cleared when there is space'
   );
 });
 
-void t.test('a NOSPACE alarm that a client raised is not cleared automatically', async (t) => {
-  const { client } = await startCluster(t, mib);
-  const { header } = await client.call<{ header: { memberId: bigint } }>('KV/Range', { key: bytes('a') });
-  await client.call('Maintenance/Alarm', { action: 1, memberID: header.memberId, alarm: 1 });
-  await new Promise((resolve) => setTimeout(resolve, 1200)); // one check interval
-  t.equal(await alarms(client), 1);
-});
+void t.test(
+  'a NOSPACE alarm that a client raised is cleared neither automatically nor by an unknown action',
+  async (t) => {
+    const { client } = await startCluster(t, mib);
+    const { header } = await client.call<{ header: { memberId: bigint } }>('KV/Range', { key: bytes('a') });
+    await client.call('Maintenance/Alarm', { action: 1, memberID: header.memberId, alarm: 1 });
+    for (const action of [3, -1]) {
+      const request = { action, memberID: header.memberId, alarm: 1 };
+      await t.rejects(client.call('Maintenance/Alarm', request), { message: /unknown alarm action/ });
+    }
+    await new Promise((resolve) => setTimeout(resolve, 1200)); // one check interval
+    t.equal(await alarms(client), 1);
+  },
+);
 
 void t.test('the leader clears a removed member’s NOSPACE alarm', async (t) => {
   const { cluster, client } = await startCluster(t, mib);

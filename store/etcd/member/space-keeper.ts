@@ -1,4 +1,4 @@
-import { alarmKind } from '../state-machine/alarms.ts';
+import { alarmAction, alarmKind } from '../state-machine/alarms.ts';
 import { idToBigint } from '../options/member-ids.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
@@ -8,7 +8,6 @@ const checkEveryMs = 1000;
  * with the next write
  */
 const clearBelow = 0.9;
-const deactivate = 2;
 
 /**
  * Clears the NOSPACE alarm once there is space again; etcd leaves that to an operator. It proposes a command, so all
@@ -26,7 +25,7 @@ export function startNoSpaceAlarmClearer(context: MemberContext): () => void {
     try {
       for (const name of names) {
         const memberID = idToBigint(name.split('/')[0]!);
-        await proposer.submit({ alarm: { action: deactivate, memberID, alarm: alarmKind.noSpace } });
+        await proposer.submit({ alarm: { action: alarmAction.deactivate, memberID, alarm: alarmKind.noSpace } });
         if (name === own) space.raisedHere = false;
       }
       log.info(

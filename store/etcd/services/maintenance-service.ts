@@ -1,4 +1,4 @@
-import type { Method } from '../../../wire/grpc/server.ts';
+import { GrpcError, grpcCode, type Method } from '../../../wire/grpc/server.ts';
 import type {
   AlarmRequest,
   DowngradeRequest,
@@ -7,7 +7,7 @@ import type {
   StatusResponse,
 } from '../../../wire/proto/etcd-types.ts';
 import type { Loose } from '../../../wire/proto/load.ts';
-import { alarmNames, alarmsOf } from '../state-machine/alarms.ts';
+import { alarmAction, alarmNames, alarmsOf } from '../state-machine/alarms.ts';
 import type { Caller } from '../auth/authorizer.ts';
 import { propose } from './propose.ts';
 import { downgrade } from './downgrade.ts';
@@ -17,8 +17,6 @@ import { idToBigint, idToHex } from '../options/member-ids.ts';
 import { unary } from './service.ts';
 import { type MemberContext, withHeader } from '../driver/member-context.ts';
 import { etcdVersion, storageVersion } from '../options/version.ts';
-
-const alarmGet = 0;
 
 export function statusErrors(context: MemberContext): string[] {
   const errors = alarmsOf(context.machine.state).map(
@@ -47,7 +45,10 @@ function status(context: MemberContext): Loose<StatusResponse> {
 }
 
 async function alarm(context: MemberContext, request: AlarmRequest, call: Caller): Promise<object> {
-  if (request.action !== alarmGet) return propose(context, call, { alarm: request });
+  const { action } = request;
+  if (action === alarmAction.activate || action === alarmAction.deactivate)
+    return propose(context, call, { alarm: request });
+  if (action !== alarmAction.get) throw new GrpcError(grpcCode.invalidArgument, `unknown alarm action ${action}`);
   await context.barrier.wait();
   return { alarms: alarmsOf(context.machine.state, request.alarm) };
 }

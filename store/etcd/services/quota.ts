@@ -1,9 +1,8 @@
 import type { TxnRequest } from '../../../wire/proto/etcd-types.ts';
+import { alarmAction, alarmKind } from '../state-machine/alarms.ts';
 import { etcdError } from '../state-machine/errors.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
-const noSpace = 1;
-const activate = 1;
 const overheadBytes = 256;
 
 export function putBytes(t: TxnRequest): number {
@@ -33,6 +32,8 @@ async function refuse(context: MemberContext): Promise<never> {
     'the store has exceeded its quota; writes fail until space is freed',
   );
   context.space.raisedHere = true;
-  await context.proposer.submit({ alarm: { action: activate, memberID: context.memberId, alarm: noSpace } });
+  await context.proposer.submit({
+    alarm: { action: alarmAction.activate, memberID: context.memberId, alarm: alarmKind.noSpace },
+  });
   throw etcdError('no-space');
 }

@@ -2,6 +2,8 @@ import type { AlarmMember } from '../../../wire/proto/etcd-types.ts';
 import { idToBigint } from '../options/member-ids.ts';
 import type { StoreState } from './store-state.ts';
 
+export const alarmAction = { get: 0, activate: 1, deactivate: 2 } as const;
+
 /** etcd's AlarmType */
 export const alarmKind = { none: 0, noSpace: 1, corrupt: 2 } as const;
 export const alarmNames: Readonly<Record<number, string>> = { 1: 'NOSPACE', 2: 'CORRUPT' };

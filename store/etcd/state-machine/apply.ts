@@ -1,13 +1,11 @@
 import type { AlarmRequest, TxnRequest } from '../../../wire/proto/etcd-types.ts';
 import { applyAuth, checkAccess } from './apply-auth.ts';
-import { alarmKind, isRaised } from './alarms.ts';
+import { alarmAction, alarmKind, isRaised } from './alarms.ts';
 import type { Command, LeaseRevoke, Publish, SignedCommand } from './command.ts';
 import { etcdError } from './errors.ts';
 import { idToHex } from '../options/member-ids.ts';
 import type { StoreState } from './store-state.ts';
 import type { ApplyContext } from './apply-context.ts';
-
-const alarmAction = { get: 0, activate: 1, deactivate: 2 } as const;
 
 const outOfSpace = (state: StoreState): boolean => isRaised(state, alarmKind.noSpace);
 
