@@ -1,6 +1,4 @@
-import { readFileSync } from 'node:fs';
-import { readYamlFile } from '../../api/codec/yaml.ts';
-import { readAuditPolicy } from '../../apiserver/audit/audit-policy.ts';
+import { inBatches, readPolicyFile } from '../../apiserver/audit/audit-files.ts';
 import { eventHead, type AuditSink } from '../../apiserver/audit/audit-record.ts';
 import { BatchingSink, type BatchSettings } from '../../apiserver/audit/batching-sink.ts';
 import { FileSink } from '../../apiserver/audit/file-sink.ts';
@@ -9,11 +7,9 @@ import type { Egress } from '../../apiserver/egress/egress.ts';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import { WebhookClient } from '../../apiserver/egress/webhook-client.ts';
 import type { Log } from '../../base/log.ts';
-import { yamlText } from '../../base/text/yaml-text.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { targetOfKubeconfig } from './target-of-kubeconfig.ts';
-import { warnOfUnknownFields } from '../../apiserver/warn-of-unknown-fields.ts';
 
 const megabyte = 1024 * 1024;
 const dayMs = 24 * 3_600_000;
@@ -61,19 +57,7 @@ function fileSink(values: FlagValues, path: string, log: Log): AuditSink {
     throw new UserError(`--audit-log-path: ${messageOf(error)}`);
   }
   if (values.text('audit-log-mode') !== 'batch') return truncating(values, 'audit-log', file);
-  const batches = new BatchingSink({
-    ...batchesFrom(values, 'audit-log'),
-    log,
-    retryMs: 1000,
-    send: async (events) => {
-      if (!file.write(events.join('\n'))) throw new Error(`cannot write to ${path}`);
-    },
-  });
-  const close = async (): Promise<void> => {
-    await batches.close();
-    await file.close();
-  };
-  return truncating(values, 'audit-log', { write: (event) => batches.write(event), close });
+  return truncating(values, 'audit-log', inBatches(file, batchesFrom(values, 'audit-log'), log));
 }
 
 /** Returns an EventList as JSON. Its items omit `kind` and `apiVersion`. */
@@ -109,14 +93,7 @@ export function auditFrom(values: FlagValues, egress: Egress, log: Log): ApiServ
     log.warn({}, 'the audit log stays empty, because --audit-policy-file is not set');
     return undefined;
   }
-  let policy;
-  try {
-    const document = readYamlFile(yamlText(readFileSync(policyFile)));
-    policy = readAuditPolicy(document);
-    warnOfUnknownFields('audit-policy-file', document, log);
-  } catch (error) {
-    throw new UserError(`--audit-policy-file ${policyFile}: ${messageOf(error)}`);
-  }
+  const policy = readPolicyFile('--audit-policy-file', policyFile, log);
   const sinks = [
     ...(logPath === undefined ? [] : [fileSink(values, logPath, log)]),
     ...(webhook === undefined ? [] : [webhookSink(values, webhook, egress, log)]),

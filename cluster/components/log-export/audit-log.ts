@@ -1,13 +1,8 @@
-import { readFileSync } from 'node:fs';
-import { readYamlFile } from '../../../api/codec/yaml.ts';
+import { inBatches, readPolicyFile } from '../../../apiserver/audit/audit-files.ts';
 import { readAuditPolicy } from '../../../apiserver/audit/audit-policy.ts';
-import { BatchingSink } from '../../../apiserver/audit/batching-sink.ts';
 import { FileSink } from '../../../apiserver/audit/file-sink.ts';
 import type { ApiServerOptions } from '../../../apiserver/server.ts';
-import { warnOfUnknownFields } from '../../../apiserver/warn-of-unknown-fields.ts';
 import type { Log } from '../../../base/log.ts';
-import { messageOf, UserError } from '../../../base/user-error.ts';
-import { yamlText } from '../../../base/text/yaml-text.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { logFileOf } from '../../processes/processes.ts';
 import { auditLogOf } from './log-names.ts';
@@ -37,11 +32,13 @@ const defaultPolicy = {
   ],
 };
 
-const batches = { bufferMax: 10_000, batchMax: 400, waitMs: 1000, perSecond: 0, burst: 0, retryMs: 1000 };
+const batches = { bufferMax: 10_000, batchMax: 400, waitMs: 1000, perSecond: 0, burst: 0 };
 
 /** Returns the audit log of a replica, for the export. Throws a UserError if the policy cannot be read. */
 export function auditToFile(layout: Layout, replica: string, log: Log): NonNullable<ApiServerOptions['audit']> {
   const { auditPolicy } = layout.config.otlp;
+  const policy =
+    auditPolicy === '' ? readAuditPolicy(defaultPolicy) : readPolicyFile('otlp.auditPolicy', auditPolicy, log);
   const file = new FileSink({
     path: logFileOf(layout, auditLogOf(replica)),
     bytesMax: 0, // the replica rotates it like the other logs
@@ -49,32 +46,5 @@ export function auditToFile(layout: Layout, replica: string, log: Log): NonNulla
     ageMsMax: 0,
     compress: false,
   });
-  const sink = new BatchingSink({
-    ...batches,
-    log,
-    send: async (events) => {
-      if (!file.write(events.join('\n'))) throw new Error('cannot write the audit log');
-    },
-  });
-  return {
-    policy: policyFrom(auditPolicy, log),
-    sink: {
-      write: (event) => sink.write(event),
-      close: async () => {
-        await sink.close();
-        await file.close();
-      },
-    },
-  };
-}
-
-function policyFrom(path: string, log: Log): ReturnType<typeof readAuditPolicy> {
-  if (path === '') return readAuditPolicy(defaultPolicy);
-  try {
-    const document = readYamlFile(yamlText(readFileSync(path)));
-    warnOfUnknownFields('audit-policy-file', document, log, 'otlp.auditPolicy');
-    return readAuditPolicy(document);
-  } catch (error) {
-    throw new UserError(`otlp.auditPolicy ${path}: ${messageOf(error)}`);
-  }
+  return { policy, sink: inBatches(file, batches, log) };
 }

@@ -1,0 +1,34 @@
+/** The file handling that `kuorum apiserver` and the log export share. */
+import { readFileSync } from 'node:fs';
+import { readYamlFile } from '../../api/codec/yaml.ts';
+import type { Log } from '../../base/log.ts';
+import { yamlText } from '../../base/text/yaml-text.ts';
+import { messageOf, UserError } from '../../base/user-error.ts';
+import { warnOfUnknownFields } from '../warn-of-unknown-fields.ts';
+import { readAuditPolicy } from './audit-policy.ts';
+import type { AuditSink } from './audit-record.ts';
+import { BatchingSink, type BatchSettings } from './batching-sink.ts';
+
+/** `setting` is the flag or key that names the file. */
+export function readPolicyFile(setting: string, path: string, log: Log): ReturnType<typeof readAuditPolicy> {
+  try {
+    const document = readYamlFile(yamlText(readFileSync(path)));
+    warnOfUnknownFields('audit-policy-file', document, log, setting.replace(/^--/, ''));
+    return readAuditPolicy(document);
+  } catch (error) {
+    throw new UserError(`${setting} ${path}: ${messageOf(error)}`);
+  }
+}
+
+/** Writes to `file` in batches, and closes it after the last one. */
+export function inBatches(file: AuditSink, settings: BatchSettings, log: Log): AuditSink {
+  const batches = new BatchingSink({
+    ...settings,
+    log,
+    retryMs: 1000,
+    send: async (events) => {
+      if (!file.write(events.join('\n'))) throw new Error('cannot write the audit log');
+    },
+  });
+  return { write: (event) => batches.write(event), close: () => batches.close().then(() => file.close()) };
+}
