@@ -5,7 +5,8 @@
  *     guestbook.yaml   guestbook/all-in-one/guestbook-all-in-one.yaml of github.com/kubernetes/examples
  *     boutique.yaml    release/kubernetes-manifests.yaml of github.com/GoogleCloudPlatform/microservices-demo
  *     traefik/         the chart in github.com/traefik/traefik-helm-chart
- *     ingress-nginx/   what e2e/projects/ingress-nginx.sh makes from github.com/kubernetes/ingress-nginx
+ *     ingress-nginx/   deploy/static/provider/cloud/deploy.yaml of github.com/kubernetes/ingress-nginx 1.15.1, and the
+ *                      files of its two images, with their owners and capabilities, in controller/ and certgen/
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { get } from 'node:http';
