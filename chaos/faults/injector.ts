@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/message-of.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { ChaosCluster } from '../cluster/chaos-cluster.ts';
 import type { Load } from '../load/load.ts';
@@ -32,6 +33,11 @@ export type Inject = (strike: InjectionContext) => Promise<Injected>;
 /** The fault is impossible now, for example because there is no snapshot to damage yet. */
 export class NotNowError extends Error {
   override name = 'NotNowError';
+}
+
+/** Handles a failed request at the start of a fault. Another fault may have the API down, so this is no finding. */
+export function postpone(error: unknown): never {
+  throw new NotNowError(`a request to the API failed: ${messageOf(error)}`, { cause: error });
 }
 
 export const victimOf = ({ victims }: InjectionContext): string => {

@@ -2,7 +2,7 @@ import { isReady } from '../../api/meta/conditions.ts';
 import { nodes } from '../../client/resources.ts';
 import type { WebLoad } from '../load/web-load.ts';
 import { pause, until } from '../waits.ts';
-import { victimOf } from './injector.ts';
+import { postpone, victimOf } from './injector.ts';
 import type { Inject, Injected, InjectionContext } from './injector.ts';
 import { allPods } from './pod-faults.ts';
 import { movesOf, tolerationSecondsMax } from './pod-moves.ts';
@@ -121,7 +121,7 @@ async function changedContainers(web: WebLoad, node: string, before: ReadonlyMap
 export const killKubelet: Inject = async (strike) => {
   const { cluster, web } = strike;
   const victim = victimOf(strike);
-  const before = web && (await containersOn(web, victim));
+  const before = web && (await containersOn(web, victim).catch(postpone));
   const linger = await followPods(strike, false);
   await cluster.killNode(victim, true);
   return {

@@ -1,11 +1,11 @@
 import type { Pod } from '../../api/types/core-v1.ts';
-import { ifFound } from '../../client/api-errors.ts';
+import { ifFound, messageOf } from '../../client/api-errors.ts';
 import { pods } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { NodeShell } from '../cluster/node-shell.ts';
 import type { FaultSettings } from './fault-settings.ts';
 import { unlessAborted } from '../waits.ts';
-import { NotNowError } from './injector.ts';
+import { NotNowError, postpone } from './injector.ts';
 import type { Inject, InjectionContext } from './injector.ts';
 
 const listMs = 5000;
@@ -33,8 +33,14 @@ const namespaceOf = ({ planned }: InjectionContext): string => planned.entry.nam
 export const killPods: Inject = async (strike) => {
   const resource = strike.client.resource(pods);
   const kill = (name: string) => ifFound(resource.delete(name, namespaceOf(strike), { gracePeriodSeconds: 0 }));
-  if (!(await Promise.all(strike.victims.map(kill))).some(Boolean)) throw new NotNowError('its pods are gone');
-  return { detail: 'deleted without a grace period', heal: async () => undefined };
+  const results = await Promise.allSettled(strike.victims.map(kill));
+  const failed = results.find((result) => result.status === 'rejected');
+  if (!results.some((result) => result.status === 'fulfilled' && result.value)) {
+    if (failed) postpone(failed.reason);
+    throw new NotNowError('its pods are gone');
+  }
+  const remark = failed ? `; not every deletion succeeded: ${messageOf(failed.reason)}` : '';
+  return { detail: `deleted without a grace period${remark}`, heal: async () => undefined };
 };
 
 type Undo = () => Promise<unknown>;
@@ -50,7 +56,7 @@ const onNodes =
     const heal = async (): Promise<undefined> => void (await Promise.all(undos.map((undo) => undo())));
     try {
       for (const name of strike.victims) {
-        const pod = await ifFound(strike.client.resource(pods).get(name, namespaceOf(strike)));
+        const pod = await ifFound(strike.client.resource(pods).get(name, namespaceOf(strike))).catch(postpone);
         if (pod === undefined) throw new NotNowError(`${name} is gone`);
         const node = strike.cluster.shellOf(pod.spec?.nodeName ?? '');
         if (!node.exists || (await node.signalContainers(containersOf(pod), '0')) === 0)

@@ -1,0 +1,29 @@
+import t from 'tap';
+import { ApiError } from '../../client/types.ts';
+import { faultKindOf } from './fault-table.ts';
+import type { InjectionContext } from './injector.ts';
+
+/** Returns a context in which `answer` handles every request for pods. */
+const contextOf = (answer: (name?: string) => Promise<unknown>): InjectionContext =>
+  ({
+    client: { resource: () => ({ get: answer, delete: answer }) },
+    web: { pods: answer },
+    victims: ['a', 'b'],
+    planned: { entry: {} },
+  }) as unknown as InjectionContext;
+
+const errors = [new ApiError(500, '', 'etcdserver: no leader'), new Error('connect ECONNREFUSED')];
+
+for (const fault of ['pod-kill', 'pod-pause', 'pod-cut', 'kubelet-kill'] as const) {
+  void t.test(`an API error before ${fault} begins postpones the fault, and does not fail the run`, async (t) => {
+    for (const error of errors) {
+      const injecting = faultKindOf(fault).inject(contextOf(() => Promise.reject(error)));
+      await t.rejects(injecting, { name: /^NotNowError$/, message: new RegExp(error.message) });
+    }
+  });
+}
+
+void t.test('pod-kill has happened once it has deleted a pod, so that no retry deletes further ones', async (t) => {
+  const context = contextOf(async (name) => (name === 'b' ? {} : Promise.reject(errors[0]!)));
+  await t.resolves(faultKindOf('pod-kill').inject(context));
+});
