@@ -2,6 +2,7 @@ import t from 'tap';
 import { cpuMs } from '../../base/testing/effort.ts';
 import { parseDurationMs, simulationOf } from '../../api/pods/simulation.ts';
 import { ownCommandOf, simulatedProcess } from './simulated-process.ts';
+import { withoutDelays } from './without-delays.ts';
 
 const cases: [name: string, argv: string[], exit: { code: number; afterMs: number } | undefined, lines?: string[]][] = [
   ['no command, so the image’s default', [], undefined],
@@ -10,6 +11,7 @@ const cases: [name: string, argv: string[], exit: { code: number; afterMs: numbe
   ['false', ['false'], { code: 1, afterMs: 0 }],
   ['sleep', ['sleep', '2'], { code: 0, afterMs: 2000 }],
   ['sleep for ever', ['sleep', 'infinity'], undefined],
+  ['sleep for an unknown time', ['sh', '-c', 'sleep ${DURATION:-3600}'], undefined],
   ['a script', ['sh', '-c', 'echo "a  b"; sleep 1.5; exit 3'], { code: 3, afterMs: 1500 }, ['a  b']],
   ['exit without a number', ['sh', '-c', 'false; exit'], { code: 1, afterMs: 0 }],
   ['and', ['sh', '-ec', 'false && sleep 10'], { code: 1, afterMs: 0 }],
@@ -52,6 +54,7 @@ const completing: [name: string, argv: string[], exit: { code: number; afterMs: 
   ['a loop that waits', ['sh', '-c', 'until nslookup db; do sleep 2; done'], { code: 0, afterMs: 1000 }],
   ['an unknown program within a script', ['sh', '-c', 'sleep 1; migrate && exit 3'], { code: 3, afterMs: 2000 }],
   ['exec of an unknown program', ['sh', '-c', 'exec migrate; exit 3'], { code: 0, afterMs: 1000 }],
+  ['sleep for an unknown time', ['sh', '-c', 'sleep "$DELAY" && migrate'], { code: 0, afterMs: 2000 }],
   ['an explicit exit code', ['sh', '-c', 'exit 4'], { code: 4, afterMs: 0 }],
   ['a shell within a shell', ['sh', '-c', 'sh -c "exit 4"; exit 5'], { code: 5, afterMs: 0 }],
   ['sleep for ever', ['sleep', 'infinity'], undefined],
@@ -95,6 +98,18 @@ void t.test('the annotation overrides the guess', (t) => {
   t.match(simulatedProcess(['nginx'], { term: 'ignore' }), { termCode: undefined });
   t.match(simulatedProcess(['nginx'], { term: '0', 'stop-after': '300ms' }), { termCode: 0, termAfterMs: 300 });
   t.end();
+});
+
+void t.test('after= sets the time of the exit, whatever the command is', async (t) => {
+  for (const [name, argv, exit] of cases)
+    t.strictSame(simulatedProcess(argv, { after: '7s' }).exit, { code: exit?.code ?? 0, afterMs: 7000 }, name);
+});
+
+void t.test('withoutDelays changes when a program exits, but not whether or how', async (t) => {
+  const { metadata } = withoutDelays({ spec: { restartPolicy: 'Never', containers: [{ name: 'c' }] } });
+  const settings = simulationOf(metadata?.annotations ?? {}, 'c');
+  for (const [name, argv, exit] of cases)
+    t.strictSame(simulatedProcess(argv, settings).exit, exit && { code: exit.code, afterMs: 0 }, name);
 });
 
 void t.test("a container's own annotation overrides the pod’s", (t) => {

@@ -41,6 +41,8 @@ export const asksForSimulation = (annotations: Readonly<Record<string, string>> 
   );
 /** The kubelet sets this annotation to 'true' on containers that must end before others continue. */
 export const runsToCompletionAnnotation = 'kuorum.dev/runs-to-completion';
+/** An internal setting: a program that exits does so at once. Unlike `after=0s`, it does not end a server. */
+export const instantSetting = 'instant';
 
 export const exitCodeSigterm = 143;
 export const exitCodeSigkill = 137;
@@ -95,7 +97,7 @@ function runCommand(argv: readonly string[], walk: Walk): void {
   if (name === 'exit') {
     walk.ended = true;
     walk.lastCode = args[0] === undefined ? walk.lastCode : Number(args[0]) & 255;
-  } else if (name === 'sleep') runSleep(args, walk);
+  } else if (name === 'sleep' && !args.some((arg) => arg.includes('$'))) runSleep(args, walk);
   else if (name === 'false') walk.lastCode = 1;
   else if (name === 'echo') print(walk, args.filter((arg, i) => i > 0 || !/^-[ne]+$/.test(arg)).join(' '));
   else if (name === 'exec') {
@@ -170,15 +172,15 @@ export function simulatedProcess(
   const walk: Walk = { atMs: 0, lastCode: 0, ended: false, forever: false, unknownEnds: runsToCompletion, lines: [] };
   if (argv.length > 0) runCommand(argv, walk);
   else runUnknown(walk);
-  const guessed = walk.forever ? undefined : { code: walk.lastCode, afterMs: walk.atMs };
+  const runMs = simulation[instantSetting] === undefined ? walk.atMs : 0;
+  const guessed = walk.forever ? { code: 0, afterMs: Infinity } : { code: walk.lastCode, afterMs: runMs };
   const code = simulation['exit'];
   const scripted = code === undefined ? undefined : { code: Number(code) & 255, afterMs: 0 };
   const exit = scripted ?? guessed;
-  const afterMs = parseDurationMs(simulation['after'] ?? '') ?? exit?.afterMs;
+  const afterMs = parseDurationMs(simulation['after'] ?? '') ?? exit.afterMs;
   const term = simulation['term'];
   return {
-    exit:
-      exit === undefined || afterMs === undefined || afterMs === Infinity ? undefined : { code: exit.code, afterMs },
+    exit: afterMs === Infinity ? undefined : { code: exit.code, afterMs },
     termCode: term === 'ignore' ? undefined : Number(term ?? exitCodeSigterm) & 255,
     termAfterMs: parseDurationMs(simulation['stop-after'] ?? '') ?? 0,
     startFails: simulation['start'] === 'fail',

@@ -1,5 +1,6 @@
 import { simulateAnnotation } from '../../api/pods/simulation.ts';
 import type { Container, Pod, Probe } from '../../api/types/core-v1.ts';
+import { instantSetting } from './simulated-process.ts';
 
 const atOnce = (probe: Probe | undefined): Probe | undefined =>
   probe && { ...probe, initialDelaySeconds: 0, successThreshold: 1 };
@@ -25,7 +26,9 @@ export function withoutDelays(pod: Pod): Pod {
     ...(restartPolicy === 'Always' ? [] : containers),
   ];
   const quick = metadata?.annotations?.[simulateAnnotation] === undefined ? ending : [];
-  const annotations = Object.fromEntries(quick.map(({ name }) => [`${simulateAnnotation}.${name}`, 'after=0s']));
+  const annotations = Object.fromEntries(
+    quick.map(({ name }) => [`${simulateAnnotation}.${name}`, `${instantSetting}=true`]),
+  );
   return {
     ...pod,
     metadata: { ...metadata, annotations: { ...annotations, ...metadata?.annotations } },
