@@ -1,4 +1,4 @@
-import { inBatches, readPolicyFile } from '../../apiserver/audit/audit-files.ts';
+import { inBatches, readPolicyFile } from '../../apiserver/audit-files.ts';
 import { eventHead, type AuditSink } from '../../apiserver/audit/audit-record.ts';
 import { BatchingSink, type BatchSettings } from '../../apiserver/audit/batching-sink.ts';
 import { FileSink } from '../../apiserver/audit/file-sink.ts';

@@ -1,4 +1,4 @@
-import { inBatches, readPolicyFile } from '../../../apiserver/audit/audit-files.ts';
+import { inBatches, readPolicyFile } from '../../../apiserver/audit-files.ts';
 import { readAuditPolicy } from '../../../apiserver/audit/audit-policy.ts';
 import { FileSink } from '../../../apiserver/audit/file-sink.ts';
 import type { ApiServerOptions } from '../../../apiserver/server.ts';

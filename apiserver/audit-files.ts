@@ -1,13 +1,13 @@
 /** The file handling that `kuorum apiserver` and the log export share. */
 import { readFileSync } from 'node:fs';
-import { readYamlFile } from '../../api/codec/yaml.ts';
-import type { Log } from '../../base/log.ts';
-import { yamlText } from '../../base/text/yaml-text.ts';
-import { messageOf, UserError } from '../../base/user-error.ts';
-import { warnOfUnknownFields } from '../warn-of-unknown-fields.ts';
-import { readAuditPolicy } from './audit-policy.ts';
-import type { AuditSink } from './audit-record.ts';
-import { BatchingSink, type BatchSettings } from './batching-sink.ts';
+import { readYamlFile } from '../api/codec/yaml.ts';
+import type { Log } from '../base/log.ts';
+import { yamlText } from '../base/text/yaml-text.ts';
+import { messageOf, UserError } from '../base/user-error.ts';
+import { warnOfUnknownFields } from './warn-of-unknown-fields.ts';
+import { readAuditPolicy } from './audit/audit-policy.ts';
+import type { AuditSink } from './audit/audit-record.ts';
+import { BatchingSink, type BatchSettings } from './audit/batching-sink.ts';
 
 /** `setting` is the flag or key that names the file. */
 export function readPolicyFile(setting: string, path: string, log: Log): ReturnType<typeof readAuditPolicy> {
