@@ -15,7 +15,8 @@ import { podStatus } from '../kubelet/status/pod-status.ts';
 import { statusPatch } from '../kubelet/status/status-patch.ts';
 import { simulationOf } from '../../api/pods/simulation.ts';
 import { StoredTimes } from '../../base/time/stored-times.ts';
-import { podAfterStop, podAt, processOf, stopTimes } from './pod-at.ts';
+import { podStateAt, processOf } from './pod-at.ts';
+import type { PodState } from './pod-at.ts';
 
 export interface FleetPodsOptions {
   readonly client: KubeClient;
@@ -36,7 +37,10 @@ const isFinal = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || s
 /** True if the pod's status needs no further update until someone changes the pod. */
 function isSettled(pod: Pod): boolean {
   if (pod.metadata?.deletionTimestamp !== undefined) return false;
-  if (isFinal(pod)) return true;
+  // a failed init container fails the pod before its sidecars have stopped
+  if (isFinal(pod)) return !pod.status?.initContainerStatuses?.some(({ state }) => state?.running);
+  // a pod stays ready only while its gates are open
+  if (pod.spec?.readinessGates?.length) return false;
   const deadline = pod.spec?.activeDeadlineSeconds;
   return isReady(pod) && deadline === undefined && (pod.spec?.containers ?? []).every((c) => !processOf(pod, c).exit);
 }
@@ -154,30 +158,25 @@ export class FleetPods {
     const nowMs = this.#options.clock.nowMs();
     const startedMs = Math.min(nowMs, correct('start', Date.parse(pod.status?.startTime ?? '')) || nowMs);
     const ips = this.#allocate(pod, addresses);
-    if (pod.metadata?.deletionTimestamp === undefined) {
-      const moment = podAt(pod, startedMs, nowMs, ips);
-      await this.#write(pod, moment, false);
-      return moment.nextMs === undefined ? undefined : { requeueAfterMs: moment.nextMs - nowMs };
-    }
-    const { toldMs, killedMs } = stopTimes(pod, nowMs, correct);
-    const moment = podAt(pod, startedMs, toldMs, ips);
-    const { endMs, ...observed } = podAfterStop(pod, moment, toldMs, killedMs);
-    if (endMs > nowMs) return { requeueAfterMs: endMs - nowMs };
-    await this.#write(pod, { ...moment, observed }, true);
+    const isDeleted = pod.metadata?.deletionTimestamp !== undefined;
+    const state = podStateAt(pod, startedMs, nowMs, ips, correct);
+    if (!isDeleted || state.hasEnded) await this.#write(pod, state);
+    if (state.nextMs !== undefined) return { requeueAfterMs: state.nextMs - nowMs };
+    if (!isDeleted) return undefined;
     await ifFound(
       this.#options.client.resource(pods).delete(name, namespace, { gracePeriodSeconds: 0, preconditions: { uid } }),
     );
     return undefined;
   }
 
-  async #write(pod: Pod, moment: Pick<ReturnType<typeof podAt>, 'observed' | 'restarts' | 'waiting'>, ending: boolean) {
+  async #write(pod: Pod, moment: PodState) {
     const { clock, hostIps, client } = this.#options;
     const { name = '', namespace, uid, annotations = {} } = pod.metadata ?? {};
     const record = { ...newRecord(uid ?? ''), restarts: new Map(moment.restarts), waiting: new Map(moment.waiting) };
     const status: PodStatus = podStatus({
       pod,
       observed: moment.observed,
-      record,
+      record: { ...record, failure: moment.failure },
       probes: (id) => {
         const container = moment.observed.containers.find((each) => each.id === id)?.metadata.name ?? '';
         const { ready, started } = simulationOf(annotations, container);
@@ -186,7 +185,7 @@ export class FleetPods {
       runtimeName: simulatedRuntimeName,
       hostIps,
       nowMs: clock.nowMs(),
-      ending,
+      ending: moment.hasEnded,
     });
     const patch = statusPatch(pod.status, status);
     if (patch === undefined) return;

@@ -1,6 +1,8 @@
 import { tmpdir } from 'node:os';
 import t from 'tap';
-import type { Node, Pod } from '../../api/types/core-v1.ts';
+import type { Test } from 'tap';
+import { isReady } from '../../api/meta/conditions.ts';
+import type { Node, Pod, PodSpec } from '../../api/types/core-v1.ts';
 import { silentLog } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { leases, nodes, pods } from '../../client/resources.ts';
@@ -8,11 +10,11 @@ import { eventually } from '../../testing/eventually.ts';
 import { FakeApiServer } from '../../client/testing/fake-api-server.ts';
 import { startFleet } from './fleet.ts';
 
-void t.test('a fleet runs the pods of its nodes, but not of one that is halted', async (t) => {
+async function start(t: Test, nodeCount: number) {
+  const halted = new Set<string>();
   const server = new FakeApiServer([nodes, pods, leases]);
   const client = createKubeClient({ servers: [await server.listen()] });
-  const halted = new Set<string>();
-  const places = Array.from({ length: 60 }, (_, i) => ({ name: `node-${i}`, podCidr: `10.9.${i}.0/24` }));
+  const places = Array.from({ length: nodeCount }, (_, i) => ({ name: `node-${i}`, podCidr: `10.9.${i}.0/24` }));
   const fleet = await startFleet({
     client,
     nodes: places,
@@ -27,20 +29,25 @@ void t.test('a fleet runs the pods of its nodes, but not of one that is halted',
     await client.close();
     await server.close();
   });
-  await eventually('all nodes are there', () => server.store.list(nodes, '').length === places.length);
+  const create = (name: string, nodeName: string, spec: Partial<PodSpec> = {}, annotations = {}): unknown =>
+    server.store.create(pods, 'x', {
+      metadata: { name, annotations },
+      spec: { nodeName, containers: [{ name: 'c', image: 'nginx' }], ...spec },
+    } as Pod);
+  const get = (name: string): Pod | undefined =>
+    (server.store.list(pods, 'x') as Pod[]).find(({ metadata }) => metadata?.name === name);
+  return { server, client, fleet, halted, create, get };
+}
+
+void t.test('a fleet runs the pods of its nodes, but not of one that is halted', async (t) => {
+  const { server, client, fleet, halted, create, get } = await start(t, 60);
+  await eventually('all nodes are there', () => server.store.list(nodes, '').length === 60);
   await eventually('all nodes have a Lease', () => server.store.list(leases, 'kube-node-lease').length === 60);
   t.hasStrict((server.store.list(nodes, '') as Node[])[0]?.status?.conditions?.at(-1), {
     type: 'Ready',
     status: 'True',
   });
 
-  const create = (name: string, nodeName: string): unknown =>
-    server.store.create(pods, 'x', {
-      metadata: { name },
-      spec: { nodeName, containers: [{ name: 'c', image: 'nginx' }] },
-    } as Pod);
-  const get = (name: string): Pod | undefined =>
-    (server.store.list(pods, 'x') as Pod[]).find(({ metadata }) => metadata?.name === name);
   create('a', 'node-3');
   create('b', 'node-3');
   create('stranger', 'elsewhere');
@@ -69,4 +76,43 @@ void t.test('a fleet runs the pods of its nodes, but not of one that is halted',
   create('next', 'node-5');
   await eventually('a finished pod frees its address', () => get('next')?.status?.phase === 'Running');
   t.equal(get('next')?.status?.podIP, get('job-0')?.status?.podIP);
+});
+
+const sidecar = { name: 'proxy', image: 'envoy', restartPolicy: 'Always' };
+const exiting = (name: string, code: number) => ({ name, image: 'box', command: ['sh', '-c', `exit ${code}`] });
+const endings: Readonly<Record<string, [spec: Partial<PodSpec>, phase: string, reason?: string]>> = {
+  'at its deadline': [{ activeDeadlineSeconds: 1 }, 'Failed', 'DeadlineExceeded'],
+  'before its deadline': [{ activeDeadlineSeconds: 1, containers: [exiting('c', 0)] }, 'Succeeded'],
+  'if only a sidecar is left': [{ initContainers: [sidecar], containers: [exiting('c', 0)] }, 'Succeeded'],
+  'if an init container fails beside a sidecar': [{ initContainers: [sidecar, exiting('i', 1)] }, 'Failed'],
+};
+for (const [name, [spec, phase, reason]] of Object.entries(endings)) {
+  void t.test(`a pod of a fleet ends with all its containers ${name}`, async (t) => {
+    const { create, get } = await start(t, 1);
+    const whole = { restartPolicy: 'Never', terminationGracePeriodSeconds: 1, ...spec } as const;
+    create('quick', 'node-0', whole);
+    create('slow', 'node-0', whole, { 'kuorum.dev/simulate': 'term=ignore' });
+    for (const pod of ['quick', 'slow']) {
+      await eventually(`${pod} ends`, () => {
+        const { initContainerStatuses = [], containerStatuses = [], phase: current } = get(pod)?.status ?? {};
+        return (
+          current === phase && ![...initContainerStatuses, ...containerStatuses].some(({ state }) => state?.running)
+        );
+      });
+      t.equal(get(pod)?.status?.reason, reason);
+      t.ok(get(pod)?.status?.podIP);
+    }
+  });
+}
+
+void t.test('the readiness of a pod follows its readiness gate in both directions', async (t) => {
+  const { client, create, get } = await start(t, 1);
+  create('a', 'node-0', { readinessGates: [{ conditionType: 'gate' }] });
+  await eventually('the pod runs', () => get('a')?.status?.phase === 'Running');
+  for (const status of ['True', 'False']) {
+    const others = get('a')?.status?.conditions?.filter(({ type }) => type !== 'gate') ?? [];
+    const conditions = [...others, { type: 'gate', status }];
+    await client.resource(pods).patch('a', 'merge', { status: { conditions } }, 'x', 'status');
+    await t.resolves(eventually(`Ready is ${status}`, () => isReady(get('a')!) === (status === 'True')));
+  }
 });

@@ -3,7 +3,7 @@ import type { Container, Pod } from '../../api/types/core-v1.ts';
 import { containerState, sandboxState } from '../cri/types.ts';
 import type { ObservedContainer, ObservedPod } from '../kubelet/plan/observed-pod.ts';
 import { reportedIps } from '../kubelet/status/pod-ips.ts';
-import type { Waiting } from '../kubelet/plan/pod-record.ts';
+import type { Failure, Waiting } from '../kubelet/plan/pod-record.ts';
 import { backoffLeftMs, nextBackoff } from '../kubelet/plan/restart-backoff.ts';
 import type { BackoffEntry } from '../kubelet/plan/restart-backoff.ts';
 import { runsToCompletion } from '../kubelet/plan/runs-to-completion.ts';
@@ -25,6 +25,8 @@ export interface PodMoment {
   readonly waiting: ReadonlyMap<string, Waiting>;
   /** the time of its next state change; undefined if there is none */
   readonly nextMs: number | undefined;
+  /** when its main containers ended for good, or an init container failed for good */
+  readonly doneMs?: number | undefined;
 }
 
 interface Run {
@@ -117,6 +119,8 @@ export function podAt(pod: Pod, startedMs: number, nowMs: number, ips: readonly 
   const restarts = new Map<string, BackoffEntry>();
   const waiting = new Map<string, Waiting>();
   const next: number[] = [];
+  /** the exit times of the containers that do not restart */
+  const ends = new Map<Container, number>();
   let index = 0;
   /** Records the container's runs from `fromMs` on. Returns the exit time if its last run succeeded. */
   const simulate = (container: Container, fromMs: number): number | undefined => {
@@ -132,14 +136,18 @@ export function podAt(pod: Pod, startedMs: number, nowMs: number, ips: readonly 
     for (const run of [runs.last, runs.previous]) if (run) containers.push(observedRun(pod, container, index, run));
     if (runs.backoff) restarts.set(container.name, runs.backoff);
     if (runs.nextMs !== undefined) next.push(runs.nextMs);
+    else if (runs.last.endedMs !== undefined) ends.set(container, runs.last.endedMs);
     return runs.last.exitCode === 0 ? runs.last.endedMs : undefined;
   };
   let fromMs: number | undefined = startedMs;
+  let awaited = pod.spec?.containers ?? [];
   for (const container of pod.spec?.initContainers ?? []) {
     const endedMs: number | undefined = simulate(container, fromMs);
     if (isSidecar(container)) continue;
     fromMs = endedMs;
-    if (fromMs === undefined) break;
+    if (fromMs !== undefined) continue;
+    awaited = [container];
+    break;
   }
   if (fromMs !== undefined) for (const container of pod.spec?.containers ?? []) simulate(container, fromMs);
   const sandbox = {
@@ -152,16 +160,19 @@ export function podAt(pod: Pod, startedMs: number, nowMs: number, ips: readonly 
     annotations: {},
   };
   const nextMs = next.length > 0 ? Math.min(...next) : undefined;
-  return { observed: { sandboxes: [sandbox], containers }, restarts, waiting, nextMs };
+  const lastMs = Math.max(...awaited.map((container) => ends.get(container) ?? Infinity));
+  const doneMs = Number.isFinite(lastMs) ? lastMs : undefined;
+  return { observed: { sandboxes: [sandbox], containers }, restarts, waiting, nextMs, doneMs };
 }
 
-/** Returns when a deleted pod gets SIGTERM (`toldMs`) and SIGKILL (`killedMs`). */
-export function stopTimes(
+/** Returns when a deleted pod gets SIGTERM (`toldMs`) and SIGKILL (`killedMs`). Infinity for other pods. */
+function stopTimes(
   { metadata }: Pod,
   nowMs: number,
   correct = asStored,
 ): { readonly toldMs: number; readonly killedMs: number } {
-  const { deletionTimestamp = '', deletionGracePeriodSeconds = 0 } = metadata ?? {};
+  const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = metadata ?? {};
+  if (deletionTimestamp === undefined) return { toldMs: Infinity, killedMs: Infinity };
   const graceMs = deletionGracePeriodSeconds * 1000;
   const deletedMs = correct('deletion', Date.parse(deletionTimestamp) - graceMs);
   return { toldMs: Math.min(nowMs, deletedMs), killedMs: deletedMs + graceMs };
@@ -192,14 +203,47 @@ export function podAfterStop(
   return { sandboxes: [], containers: ends, endMs };
 }
 
+export interface PodState extends PodMoment {
+  /** true if all its containers have ended for good */
+  readonly hasEnded: boolean;
+  readonly failure?: Failure | undefined;
+}
+
+const deadlineExceeded: Failure = {
+  reason: 'DeadlineExceeded',
+  message: 'Pod was active on the node longer than the specified deadline',
+};
+
+/** Like `podAt`, but stops the pod as a kubelet does: after its deletion, its deadline, or its main containers' end. */
+export function podStateAt(
+  pod: Pod,
+  startedMs: number,
+  nowMs: number,
+  ips: readonly string[],
+  correct = asStored,
+): PodState {
+  const { activeDeadlineSeconds = Infinity, terminationGracePeriodSeconds = 30 } = pod.spec ?? {};
+  const deadlineMs = startedMs + activeDeadlineSeconds * 1000;
+  const deletion = stopTimes(pod, nowMs, correct);
+  const unstopped = podAt(pod, startedMs, nowMs, ips);
+  const ownStopMs = Math.min(deadlineMs, unstopped.doneMs ?? Infinity);
+  const toldMs = Math.min(ownStopMs, deletion.toldMs);
+  if (toldMs > nowMs) {
+    const nextMs = Math.min(toldMs, unstopped.nextMs ?? Infinity);
+    return { ...unstopped, nextMs: nextMs === Infinity ? undefined : nextMs, hasEnded: false };
+  }
+  const moment = podAt(pod, startedMs, toldMs, ips);
+  const killedMs = toldMs === ownStopMs ? toldMs + terminationGracePeriodSeconds * 1000 : Infinity;
+  const { endMs, containers } = podAfterStop(pod, moment, toldMs, Math.min(killedMs, deletion.killedMs));
+  if (endMs > nowMs) return { ...moment, nextMs: endMs, hasEnded: false };
+  const sandboxes = deletion.toldMs === Infinity ? moment.observed.sandboxes : [];
+  const failure = toldMs === deadlineMs ? deadlineExceeded : undefined;
+  return { ...moment, observed: { sandboxes, containers }, nextMs: undefined, hasEnded: true, failure };
+}
+
 /** Returns the state at `nowMs` of a pod that has a status. */
 export function podNow(pod: Pod, nowMs: number): ObservedPod {
   const { startTime } = pod.status ?? {};
   if (startTime === undefined) return { sandboxes: [], containers: [] };
-  const startedMs = Date.parse(startTime);
-  if (pod.metadata?.deletionTimestamp === undefined) return podAt(pod, startedMs, nowMs, reportedIps(pod)).observed;
-  const { toldMs, killedMs } = stopTimes(pod, nowMs);
-  const moment = podAt(pod, startedMs, toldMs, reportedIps(pod));
-  const ended = podAfterStop(pod, moment, toldMs, killedMs);
-  return ended.endMs > nowMs ? moment.observed : ended;
+  return podStateAt(pod, Date.parse(startTime), nowMs, reportedIps(pod)).observed;
 }
