@@ -113,7 +113,12 @@ async function containersOn(web: WebLoad, node: string): Promise<Map<string, str
 }
 
 async function changedContainers(web: WebLoad, node: string, before: ReadonlyMap<string, string>) {
-  const now = await containersOn(web, node);
+  let now = before;
+  const list = async (): Promise<boolean> => {
+    now = await containersOn(web, node);
+    return true;
+  };
+  if (!(await until(list, replacementMs))) return 'the API does not list the pods';
   const changed = [...before].filter(([uid, ids]) => now.has(uid) && now.get(uid) !== ids);
   return changed.length === 0 ? undefined : `${changed.length} containers did not outlive their kubelet`;
 }

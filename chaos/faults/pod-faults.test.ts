@@ -27,3 +27,19 @@ void t.test('pod-kill has happened once it has deleted a pod, so that no retry d
   const context = contextOf(async (name) => (name === 'b' ? {} : Promise.reject(errors[0]!)));
   await t.resolves(faultKindOf('pod-kill').inject(context));
 });
+
+void t.test('kubelet-kill compares the containers even if a list fails after the restart', async (t) => {
+  const podsAfter = (restartCount: number) => [
+    { metadata: { uid: 'u' }, spec: { nodeName: 'a' }, status: { containerStatuses: [{ restartCount }] } },
+  ];
+  const answers = [podsAfter(0), undefined, podsAfter(1)];
+  const done = async () => undefined;
+  const context = {
+    client: { resource: () => ({ list: async () => ({ items: [] }) }) },
+    cluster: { layout: { config: { timeouts: {} } }, killNode: done, startNode: done },
+    web: { pods: async () => answers.shift() ?? Promise.reject(errors[0]!), untilNodeReady: done },
+    victims: ['a'],
+  } as unknown as InjectionContext;
+  const injected = await faultKindOf('kubelet-kill').inject(context);
+  t.equal(await injected.heal(), '1 containers did not outlive their kubelet');
+});
