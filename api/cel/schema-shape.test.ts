@@ -1,4 +1,8 @@
 import t from 'tap';
+import { seededRandom } from '../../base/random.ts';
+import { integerValue } from '../meta/large-integer.ts';
+import { fromJson } from './json-values.ts';
+import type { CelList } from './values.ts';
 import { celEqual } from './libraries/equality.ts';
 import { valueOf } from './schema-values.ts';
 import { hasShape, shapeOf, type SchemaNode } from './schema-shape.ts';
@@ -63,6 +67,36 @@ void t.test('a value with a schema equals its copy and no other value', (t) => {
         [value],
       );
     }
+  }
+  t.end();
+});
+
+void t.test('sets, map lists and their unions are equal exactly when they have the same items', (t) => {
+  const random = seededRandom(1);
+  const coin = (): boolean => random.below(2) === 0;
+  const integer = { type: 'integer' };
+  const struct = { type: 'object', properties: { a: integer, b: integer } };
+  const pair = (a: number): object => (coin() ? { a, b: 0 } : { b: 0, a });
+  const cases: [title: string, listType: string, items: SchemaNode, item: (id: number) => unknown][] = [
+    ['integers', 'set', integer, (id) => id],
+    ['large integers', 'set', integer, (id) => integerValue(2n ** 60n + BigInt(id))],
+    ['maps', 'set', { type: 'object', additionalProperties: integer }, pair],
+    ['objects', 'set', struct, pair],
+    ['a map list', 'map', struct, pair],
+  ];
+  const someIds = (): number[] => (coin() ? [0, 1, 2] : [2, 0, 1]).filter(coin);
+  const members = (ids: number[]): string => [...new Set(ids)].sort((a, b) => a - b).join();
+  for (const [title, type, items, item] of cases) {
+    const node = { type: 'array', items, 'x-kubernetes-list-type': type, 'x-kubernetes-list-map-keys': ['a'] };
+    const list = (ids: number[]): CelList => valueOf(shapeOf(node, 'a')!, ids.map(item)) as CelList;
+    const rounds = Array.from({ length: 200 }, () => ({ a: someIds(), b: someIds(), c: someIds() }));
+    const wrong = rounds.find(
+      ({ a, b, c }) =>
+        celEqual(list(a), list(b)) !== (members(a) === members(b)) ||
+        celEqual(list(a).concat(list(b)), fromJson(c.map(item))) !== (members([...a, ...b]) === members(c)) ||
+        list(a).concat(list(b)).concat(list(c)).size !== new Set([...a, ...b, ...c]).size,
+    );
+    t.equal(JSON.stringify(wrong), undefined, title);
   }
   t.end();
 });

@@ -1,7 +1,8 @@
 /** Converts JSON with a schema to CEL values, lazily where an expression reads it. */
 import { base64ToBytes } from '../meta/base64.ts';
-import { largeIntegerOf, roundedIfLarge } from '../meta/large-integer.ts';
-import { deepEqual } from '../meta/deep-equal.ts';
+import { isObject } from '../meta/clone.ts';
+import { integerValue, largeIntegerOf, roundedIfLarge } from '../meta/large-integer.ts';
+import { canonicalJson, deepEqual } from '../meta/deep-equal.ts';
 import { EvaluationError } from './errors.ts';
 import { fromJson, type Json } from './json-values.ts';
 import {
@@ -13,7 +14,7 @@ import {
   type Shape,
 } from './schema-shape.ts';
 import { parseSchemaDuration, parseTimestamp } from './time-text.ts';
-import { ArrayList, CelDuration, CelList, CelMap, CelTimestamp, type CelValue } from './values.ts';
+import { CelDuration, CelList, CelMap, CelTimestamp, type CelValue } from './values.ts';
 
 const describe = (value: unknown): string => {
   if (Array.isArray(value)) return '[]interface {}';
@@ -89,7 +90,7 @@ export const valueOf = (shape: Shape, value: unknown): CelValue => {
       if (!Array.isArray(value)) {
         throw new EvaluationError('invalid data, expected an array for the provided schema with type=array');
       }
-      return new SchemaList(shape, value);
+      return new SchemaList(shape, value.length, (index) => valueOf(shape.element, value[index]));
     case 'map':
     case 'object':
       if (typeof value !== 'object' || Array.isArray(value)) {
@@ -104,12 +105,14 @@ export const valueOf = (shape: Shape, value: unknown): CelValue => {
 /** A list. With the list type `set` or `map`, comparisons ignore the order, and `+` is a union or a merge. */
 class SchemaList extends CelList {
   readonly #shape: ListShape;
-  readonly #items: readonly unknown[];
+  readonly size: number;
+  readonly get: (index: number) => CelValue;
 
-  constructor(shape: ListShape, items: readonly unknown[]) {
+  constructor(shape: ListShape, size: number, get: (index: number) => CelValue) {
     super();
     this.#shape = shape;
-    this.#items = items;
+    this.size = size;
+    this.get = get;
     if (shape.listType === 'set' || shape.listType === 'map') {
       this.equals = (other, equal) => this.#equalsUnordered(other, equal);
     }
@@ -117,19 +120,11 @@ class SchemaList extends CelList {
 
   override equals?: (other: CelList, equal: (a: CelValue, b: CelValue) => boolean) => boolean;
 
-  get size(): number {
-    return this.#items.length;
-  }
-
-  get(index: number): CelValue {
-    return valueOf(this.#shape.element, this.#items[index]);
-  }
-
   /** Returns the string that identifies an element: its value in a set, or its key fields in a map list. */
   #identity(value: CelValue): string {
-    if (this.#shape.listType === 'set') return JSON.stringify(plain(value));
-    const entry = value as SchemaObject;
-    return JSON.stringify(this.#shape.keys.map((key) => entry.json[key] ?? null));
+    const json = plain(value);
+    if (this.#shape.listType === 'set' || !isObject(json)) return canonicalJson(json);
+    return canonicalJson(this.#shape.keys.map((key) => json[key]));
   }
 
   #equalsUnordered(other: CelList, equal: (a: CelValue, b: CelValue) => boolean): boolean {
@@ -152,14 +147,18 @@ class SchemaList extends CelList {
       const id = this.#identity(value);
       if (this.#shape.listType === 'map' || !merged.has(id)) merged.set(id, value);
     }
-    return new ArrayList(Array.from(merged.values()));
+    const items = Array.from(merged.values());
+    return new SchemaList(this.#shape, items.length, (index) => items[index]!);
   }
 }
 
 const plain = (value: CelValue): unknown => {
   if (value instanceof SchemaObject) return value.json;
   if (value instanceof CelDuration || value instanceof CelTimestamp) return String(value.nanos);
-  if (typeof value === 'bigint') return Number(value);
+  if (typeof value === 'bigint') return integerValue(value);
+  if (value instanceof CelMap) {
+    return Object.fromEntries(Array.from(value.keys(), (key) => [plain(key), plain(value.find(key)!)]));
+  }
   return value instanceof CelList ? Array.from(value.values(), plain) : value;
 };
 

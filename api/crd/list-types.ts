@@ -1,5 +1,6 @@
 /** Checks `x-kubernetes-list-type` set and map, which forbid duplicate items. */
 import { isObject } from '../meta/clone.ts';
+import { canonicalJson } from '../meta/deep-equal.ts';
 import { duplicate, invalid, type FieldError } from '../meta/field-error.ts';
 import { additionalOf, itemsOf, listMapKeys, listType, propertyOf, type SchemaProps } from './schema-props.ts';
 
@@ -37,20 +38,12 @@ const keyOf = (item: unknown, names: readonly string[]): Record<string, unknown>
       .map((name) => [name, (item as Record<string, unknown>)[name]]),
   );
 
-/** JSON with sorted keys, so that equal values have equal strings. */
-function canonical(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`;
-  if (!isObject(value)) return JSON.stringify(value) ?? 'null';
-  const fields = Object.keys(value).sort();
-  return `{${fields.map((key) => `${JSON.stringify(key)}:${canonical(value[key])}`).join(',')}}`;
-}
-
 /** Returns the index of the second occurrence of each duplicate value. */
 function repeated(values: readonly unknown[]): number[] {
   const seen = new Map<string, number>();
   const found: number[] = [];
   for (const [i, value] of values.entries()) {
-    const text = canonical(value);
+    const text = canonicalJson(value);
     const times = (seen.get(text) ?? 0) + 1;
     seen.set(text, times);
     if (times === 2) found.push(i);
