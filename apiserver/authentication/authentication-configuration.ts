@@ -72,13 +72,28 @@ function rulesOf(value: unknown, path: string, variable: 'claims' | 'user'): Val
   });
 }
 
-const requiredClaimsOf = (value: unknown): Map<string, string> =>
-  new Map(
-    listOf(value)
-      .map(fieldsOf)
-      .filter(({ claim }) => textOf(claim) !== '')
-      .map(({ claim, requiredValue }) => [textOf(claim), textOf(requiredValue)]),
-  );
+/** Refuses rules that would not be enforced. */
+function requiredClaimsOf(value: unknown, path: string): Map<string, string> {
+  const claims = new Map<string, string>();
+  for (const [i, { claim, requiredValue, expression }] of listOf(value).map(fieldsOf).entries()) {
+    const at = `${path}[${i}]`;
+    const name = expression ? textOf(claim) : required(claim, at, 'claim or expression is required');
+    const wanted = textOf(requiredValue);
+    if (claims.has(name)) throw new Error(`${at}.claim: Duplicate value: "${name}"`);
+    if (name !== '') claims.set(name, wanted);
+    else if (wanted !== '') {
+      throw new Error(`${at}.requiredValue: Invalid value: "${wanted}": may not be specified when expression is set`);
+    }
+  }
+  return claims;
+}
+
+/** Unlike Kubernetes, accepts several audiences without a policy, because earlier releases started with such files. */
+function checkAudiencePolicy(policy: unknown, audienceCount: number, path: string): void {
+  if (!policy || policy === 'MatchAny') return;
+  const allowed = audienceCount > 1 ? 'MatchAny for multiple audiences' : 'empty or MatchAny for single audience';
+  throw new Error(`${path}: Invalid value: ${JSON.stringify(policy)}: audienceMatchPolicy must be ${allowed}`);
+}
 
 function extraOf(value: unknown, path: string): JwtSettings['extra'] {
   return listOf(value).map((each, i) => {
@@ -105,13 +120,15 @@ function destinationOf(value: unknown, path: string): Pick<JwtSettings, 'destina
 
 function jwtOf(value: unknown, path: string, taken: Set<string>): JwtSettings {
   const { issuer, claimMappings, claimValidationRules, userValidationRules } = fieldsOf(value);
-  const { url, discoveryURL, certificateAuthority, audiences, egressSelectorType } = fieldsOf(issuer);
+  const { url, discoveryURL, certificateAuthority, audiences, audienceMatchPolicy, egressSelectorType } =
+    fieldsOf(issuer);
   const mappings = fieldsOf(claimMappings);
   const own = issuerUrl(url, `${path}.issuer.url`, taken);
   taken.add(own);
   const wanted = listOf(audiences).map(textOf);
   if (wanted.length === 0)
     throw new Error(`${path}.issuer.audiences: Required value: at least one jwt.issuer.audiences is required`);
+  checkAudiencePolicy(audienceMatchPolicy, wanted.length, `${path}.issuer.audienceMatchPolicy`);
   const at = `${path}.claimMappings`;
   const username = mappingOf(mappings['username'], `${at}.username`, true);
   if (username === undefined) throw new Error(`${at}.username: Required value: claim or expression is required`);
@@ -129,7 +146,7 @@ function jwtOf(value: unknown, path: string, taken: Set<string>): JwtSettings {
     ...(groups && { groups }),
     ...(uid && { uid }),
     extra: extraOf(mappings['extra'], `${at}.extra`),
-    requiredClaims: requiredClaimsOf(claimValidationRules),
+    requiredClaims: requiredClaimsOf(claimValidationRules, `${path}.claimValidationRules`),
     claimRules: rulesOf(claimValidationRules, `${path}.claimValidationRules`, 'claims'),
     userRules: rulesOf(userValidationRules, `${path}.userValidationRules`, 'user'),
   };

@@ -223,7 +223,25 @@ void t.test('tokens of an OpenID issuer', async (t) => {
   });
 });
 
+const withClaimRules = (...claimValidationRules: object[]): object => ({
+  issuer: { url: 'https://a', audiences: ['x'] },
+  claimMappings: { username: { claim: 'sub', prefix: '' } },
+  claimValidationRules,
+});
+
 const badConfigurations: readonly [string, object, RegExp][] = [
+  [
+    'an unknown audienceMatchPolicy',
+    { ...withClaimRules(), issuer: { url: 'https://a', audiences: ['x', 'y'], audienceMatchPolicy: 'MatchAll' } },
+    /audienceMatchPolicy: Invalid value: "MatchAll": .* must be MatchAny for multiple audiences/,
+  ],
+  ['a rule that checks nothing', withClaimRules({ requiredValue: 'a' }), /claim or expression is required/],
+  ['a value without a claim', withClaimRules({ expression: 'true', requiredValue: 'a' }), /requiredValue: Invalid/],
+  [
+    'two values for one claim',
+    withClaimRules({ claim: 'hd', requiredValue: 'a' }, { claim: 'hd', requiredValue: 'b' }),
+    /claimValidationRules\[1\]\.claim: Duplicate value: "hd"/,
+  ],
   [
     'plain HTTP',
     { issuer: { url: 'http://a', audiences: ['x'] } },
