@@ -1,4 +1,6 @@
 import t from 'tap';
+import { listMapKeys, listType, preserve, type SchemaProps } from '../crd/schema-props.ts';
+import { typedCustomSchema } from '../crd/typed-custom.ts';
 import { checkObject } from './check-object.ts';
 import { compareObjects } from './compare.ts';
 import { setOf } from './field-set.ts';
@@ -100,5 +102,26 @@ void t.test('checkObject lists all errors', (t) => {
       '  .spec.terminationGracePeriodSeconds: expected numeric (int or float), got string',
     ].join('\n'),
   });
+  t.end();
+});
+
+const named: SchemaProps = { type: 'object', properties: { name: { type: 'string' } } };
+const namedList: SchemaProps = { type: 'array', items: named, [listType]: 'map', [listMapKeys]: ['name'] };
+
+void t.test('apply accepts and keeps unknown fields at any depth below x-kubernetes-preserve-unknown-fields', (t) => {
+  const item = { name: 'a', unknown: 1 };
+  const cases: [title: string, spec: SchemaProps, value: unknown][] = [
+    ['map list', namedList, [item]],
+    ['atomic list', { type: 'array', items: named }, [item]],
+    ['object', { type: 'object', properties: { a: named } }, { a: item }],
+    ['map', { type: 'object', additionalProperties: named }, { a: item }],
+  ];
+  for (const [title, spec, value] of cases) {
+    const object = { spec: value };
+    const open = typedCustomSchema({ properties: { spec: { ...spec, [preserve]: true } } });
+    t.doesNotThrow(() => checkObject(object, open), `${title}: accepted`);
+    t.strictSame(mergeObjects(object, { kind: 'A' }, open), { ...object, kind: 'A' }, `${title}: kept`);
+    t.throws(() => checkObject(object, typedCustomSchema({ properties: { spec } })), /not declared/, title);
+  }
   t.end();
 });

@@ -32,38 +32,42 @@ const scalars = lookupTable<ScalarKind>({
   boolean: 'boolean',
 });
 
-const made = new WeakMap<SchemaProps, TypedSchema>();
+const madeClosed = new WeakMap<SchemaProps, TypedSchema>();
+const madeOpen = new WeakMap<SchemaProps, TypedSchema>();
 
-function typedOf(schema: SchemaProps): TypedSchema {
+/** A schema is open to unknown fields if it or any schema above it has `x-kubernetes-preserve-unknown-fields`. */
+function typedOf(schema: SchemaProps, isParentOpen: boolean): TypedSchema {
+  const isOpen = isParentOpen || schema[preserve] === true;
+  const made = isOpen ? madeOpen : madeClosed;
   const known = made.get(schema);
   if (known !== undefined) return known;
-  const typed = make(schema);
+  const typed = make(schema, isOpen);
   made.set(schema, typed);
   return typed;
 }
 
-function make(schema: SchemaProps): TypedSchema {
+function make(schema: SchemaProps, isOpen: boolean): TypedSchema {
   if (schema[intOrString]) return { scalar: 'untyped' };
   const scalar = scalars[schema.type ?? ''];
   if (scalar !== undefined) return { scalar };
-  if (schema.type === 'array') return { list: listOf(schema) };
-  if (schema.type === 'object') return { map: mapOf(schema, schema[embedded] ?? false) };
+  if (schema.type === 'array') return { list: listOf(schema, isOpen) };
+  if (schema.type === 'object') return { map: mapOf(schema, schema[embedded] ?? false, isOpen) };
   return schema[preserve] ? deducedSchema : atomicSchema;
 }
 
-function listOf(schema: SchemaProps): ListSchema {
+function listOf(schema: SchemaProps, isOpen: boolean): ListSchema {
   const items = itemsOf(schema);
   const type = schema[listType] ?? 'atomic';
   return {
     associative: type !== 'atomic',
     keys: type === 'map' ? (schema[listMapKeys] ?? []) : [],
-    element: () => (items === undefined ? atomicSchema : typedOf(items)),
+    element: () => (items === undefined ? atomicSchema : typedOf(items, isOpen)),
   };
 }
 
-function mapOf(schema: SchemaProps, isResource: boolean): MapSchema {
+function mapOf(schema: SchemaProps, isResource: boolean, isOpen: boolean): MapSchema {
   const additional = additionalOf(schema);
-  const isOpen = schema[preserve] || schema.additionalProperties === true;
+  const allowsAny = isOpen || schema.additionalProperties === true;
   const isEmpty = schema.properties === undefined && schema.additionalProperties === undefined && !isResource;
   return {
     atomic: schema[mapType] === 'atomic',
@@ -71,18 +75,15 @@ function mapOf(schema: SchemaProps, isResource: boolean): MapSchema {
       if (isResource && name === 'metadata') return metadata();
       if (isResource && (name === 'apiVersion' || name === 'kind')) return text;
       const property = propertyOf(schema, name);
-      return property === undefined ? undefined : typedOf(property);
+      return property === undefined ? undefined : typedOf(property, isOpen);
     },
-    others: () => (additional !== undefined ? typedOf(additional) : isOpen || isEmpty ? deducedSchema : undefined),
+    others: () =>
+      additional !== undefined ? typedOf(additional, isOpen) : allowsAny || isEmpty ? deducedSchema : undefined,
     defaultOf: (name) => propertyOf(schema, name)?.default,
   };
 }
 
 /** Returns the typed schema of a custom kind. Without a schema, it is deduced from the values. */
 export function typedCustomSchema(schema: SchemaProps | undefined): TypedSchema {
-  if (schema === undefined) {
-    const map = mapOf({ type: 'object', [preserve]: true }, true);
-    return { map };
-  }
-  return { map: mapOf(schema, true) };
+  return { map: mapOf(schema ?? {}, true, schema === undefined || schema[preserve] === true) };
 }
