@@ -45,13 +45,12 @@ export const selectField = (target: CelValue, field: string): CelValue => {
   return selectIndex(target, field);
 };
 
-/** `has(target.field)` */
+/** `has(target.field)`. It is false for scalars and for null, such as `oldObject` in a create request. */
 export const testField = (target: CelValue, field: string): boolean => {
   if (target instanceof CelOptional) return target.value !== undefined && testField(target.value, field);
   if (target instanceof CelObject) {
     if (target.get(field) === undefined) throw noSuchKey(field);
     return target.has(field);
   }
-  if (target instanceof CelMap) return target.find(field) !== undefined;
-  throw new EvaluationError('no such overload');
+  return find(target, field) !== undefined;
 };

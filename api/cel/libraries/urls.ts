@@ -41,7 +41,9 @@ const split = (text: string): Parts | undefined => {
   if (/%(?![0-9a-fA-F]{2})/.test(`${authority ?? ''}${path}`)) return undefined;
   if (authority?.includes(' ')) return undefined;
   const host = (authority ?? '').replace(/^.*@/, '');
-  if (host.startsWith('[') ? !/^\[[^\]]*\](?::\d*)?$/.test(host) : !/^[^:]*(?::\d*)?$/.test(host)) return undefined;
+  // only HTTP forbids several colons: database URLs list hosts, as in `mongodb://a:1,b:2`
+  const hostPattern = /^https?$/i.test(scheme) ? /^[^:]*(?::\d*)?$/ : /^[^:]*$|:\d*$/;
+  if (host.startsWith('[') ? !/^\[[^\]]*\](?::\d*)?$/.test(host) : !hostPattern.test(host)) return undefined;
   return { scheme: scheme.toLowerCase(), host, path, query };
 };
 
