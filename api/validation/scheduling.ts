@@ -91,7 +91,7 @@ function validateLabelKeys(
 
 /**
  * Refuses keys that are in both `matchLabelKeys` and the selector.
- * The server has already merged `matchLabelKeys` into the selector, so such a key appears there twice.
+ * A server may have merged `matchLabelKeys` into the selector, so only a key that appears there twice counts.
  */
 function validateMergedKeys(keys: readonly string[], selector: LabelSelector | undefined, path: string): FieldError[] {
   const seen = new Set(Object.keys(selector?.matchLabels ?? {}));
@@ -212,18 +212,12 @@ export function validateTopologySpread(
         errors.push(invalid(`${at}.minDomains`, minDomains, why));
       }
     }
-    const selectorKeys = new Set([
-      ...Object.keys(constraint.labelSelector?.matchLabels ?? {}),
-      ...(constraint.labelSelector?.matchExpressions ?? []).map((e) => e.key),
-    ]);
     return [
       ...errors,
       ...oneOfIfSet(`${at}.nodeAffinityPolicy`, constraint.nodeAffinityPolicy, ['Honor', 'Ignore']),
       ...oneOfIfSet(`${at}.nodeTaintsPolicy`, constraint.nodeTaintsPolicy, ['Honor', 'Ignore']),
       ...validateLabelKeys(constraint.matchLabelKeys, constraint.labelSelector, `${at}.matchLabelKeys`),
-      ...each(constraint.matchLabelKeys, `${at}.matchLabelKeys`, (key, keyAt) =>
-        selectorKeys.has(key) ? [invalid(keyAt, key, 'exists in both matchLabelKeys and labelSelector')] : [],
-      ),
+      ...validateMergedKeys(constraint.matchLabelKeys ?? [], constraint.labelSelector, at),
       ...validateLabelSelector(constraint.labelSelector, `${at}.labelSelector`),
     ];
   });

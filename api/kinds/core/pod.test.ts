@@ -1,6 +1,7 @@
 import t from 'tap';
 import { startTestServer } from '../../../apiserver/testing/test-server.ts';
 import type { Pod, PodAffinityTerm } from '../../types/core-v1.ts';
+import { errorsOfNew, gvkOf, podWith } from '../testing/complete-object.ts';
 
 const path = '/api/v1/namespaces/default/pods';
 
@@ -54,4 +55,16 @@ void t.test('matchLabelKeys and mismatchLabelKeys of affinity terms become part 
     refused.json['message'],
     /\[0\]\[0\]: Invalid value: "hash": exists in both matchLabelKeys and labelSelector/,
   );
+});
+
+void t.test('a spread constraint is valid after Kubernetes has merged its matchLabelKeys into the selector', (t) => {
+  const constraint = { maxSkew: 1, topologyKey: 'zone', whenUnsatisfiable: 'DoNotSchedule', matchLabelKeys: ['hash'] };
+  const errorsWith = (labelSelector: object): string[] =>
+    errorsOfNew(gvkOf('Pod'), podWith({ topologySpreadConstraints: [{ ...constraint, labelSelector }] }));
+  const matchExpressions = [{ key: 'hash', operator: 'In', values: ['1'] }];
+  t.strictSame(errorsWith({ matchExpressions }), []);
+  t.strictSame(errorsWith({ matchExpressions, matchLabels: { hash: '1' } }), [
+    'spec.topologySpreadConstraints[0][0]: Invalid value: "hash": exists in both matchLabelKeys and labelSelector',
+  ]);
+  t.end();
 });
