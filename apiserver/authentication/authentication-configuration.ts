@@ -79,7 +79,7 @@ function requiredClaimsOf(value: unknown, path: string): Map<string, string> {
     const at = `${path}[${i}]`;
     const name = expression ? textOf(claim) : required(claim, at, 'claim or expression is required');
     const wanted = textOf(requiredValue);
-    if (claims.has(name)) throw new Error(`${at}.claim: Duplicate value: "${name}"`);
+    if (claims.has(name) && claims.get(name) !== wanted) throw new Error(`${at}.claim: Duplicate value: "${name}"`);
     if (name !== '') claims.set(name, wanted);
     else if (wanted !== '') {
       throw new Error(`${at}.requiredValue: Invalid value: "${wanted}": may not be specified when expression is set`);
