@@ -26,7 +26,6 @@ export class SetBuilder {
         const made: GrowingFieldSet = {};
         parent[element] = made;
         this.#nodes.push(made);
-        if (d === depth) return;
       } else {
         // a leaf that gets children needs its own "." to stay a member
         if (d < depth && isEmptySet(known)) known[self] = {};
@@ -34,6 +33,7 @@ export class SetBuilder {
       }
     }
     const node = this.#nodes[depth] as GrowingFieldSet;
+    this.leave(depth); // so that adding a child visits this node again, and marks it
     if (!isEmptySet(node) && !Object.hasOwn(node, self)) node[self] = {};
   }
 

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { seededRandom } from '../../base/random.ts';
 import { listMapKeys, listType, preserve, type SchemaProps } from '../crd/schema-props.ts';
 import { typedCustomSchema } from '../crd/typed-custom.ts';
 import { checkObject } from './check-object.ts';
@@ -8,6 +9,7 @@ import { mergeObjects } from './merge.ts';
 import { fieldsOfObject } from './object-fields.ts';
 import { removeFields } from './remove-fields.ts';
 import { reconciled } from './schema-sets.ts';
+import { SetBuilder } from './set-builder.ts';
 import { tableSchema } from './table-schema.ts';
 import { deducedSchema } from './typed-schema.ts';
 
@@ -122,6 +124,36 @@ void t.test('apply accepts and keeps unknown fields at any depth below x-kuberne
     t.doesNotThrow(() => checkObject(object, open), `${title}: accepted`);
     t.strictSame(mergeObjects(object, { kind: 'A' }, open), { ...object, kind: 'A' }, `${title}: kept`);
     t.throws(() => checkObject(object, typedCustomSchema({ properties: { spec } })), /not declared/, title);
+  }
+  t.end();
+});
+
+void t.test('a field has changed if a map replaces its scalar or list', (t) => {
+  for (const old of ['text', 0, false, [], [1]]) {
+    const { changed } = compareObjects({ c: old }, { c: { x: 1 } }, deducedSchema);
+    t.strictSame(changed, setOf(['f:c'], ['f:c', 'f:x']), JSON.stringify(old));
+  }
+  t.end();
+});
+
+void t.test('SetBuilder holds exactly the added paths, in any order of parents and children', (t) => {
+  for (let seed = 1; seed <= 100; seed++) {
+    const random = seededRandom(seed);
+    const builder = new SetBuilder();
+    const path: string[] = [];
+    const added: string[][] = [];
+    for (let step = 0; step < 30; step++) {
+      const action = path.length === 0 ? 'enter' : ['enter', 'add', 'leave'][random.below(3)];
+      if (action === 'enter') path.push(`f:${random.below(2)}`);
+      else if (action === 'add') {
+        builder.add(path, path.length);
+        added.push([...path]);
+      } else {
+        builder.leave(path.length);
+        path.pop();
+      }
+    }
+    t.strictSame(builder.set, setOf(...added), `seed ${seed}`);
   }
   t.end();
 });
