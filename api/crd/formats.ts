@@ -1,5 +1,6 @@
 /** The OpenAPI string formats that we check in custom resources. Others are ignored. */
 import { parseIp } from '../meta/ip.ts';
+import { isRequestUri } from '../meta/request-uri.ts';
 
 const whole = (pattern: RegExp) => (text: string) => pattern.test(text);
 
@@ -11,13 +12,6 @@ const anyQuad = `${hex}{4}`;
 function isHostname(text: string): boolean {
   const label = /^[a-z0-9\p{S}\p{L}](?:[a-z0-9\p{S}\p{L}-]{0,61}[a-z0-9\p{S}\p{L}])?$/iu;
   return text.length <= 255 && text.split('.').every((part) => label.test(part));
-}
-
-/** True for a request URI as Go defines it: an absolute URI, or a path that starts with `/`. */
-function isRequestUri(text: string): boolean {
-  // Go allows spaces after the host, and does not check the escapes of the query
-  if (/[^\x20-\x7e\u0080-\uffff]/.test(text) || /^[^?]*%(?![0-9a-f]{2})/i.test(text)) return false;
-  return text.startsWith('/') || /^[a-z][a-z0-9+.-]*:(?!\/\/[^/?]* )/i.test(text);
 }
 
 function isDate(text: string): boolean {

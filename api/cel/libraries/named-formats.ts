@@ -9,7 +9,7 @@ import type { FunctionEntry, Library } from '../environment.ts';
 import { parseTimestamp } from '../time-text.ts';
 import { opaqueType } from '../types.ts';
 import { ArrayList, CelOpaque, CelOptional, sizeOf, type CelValue } from '../values.ts';
-import { isUrl } from './urls.ts';
+import { isRequestUri } from '../../meta/request-uri.ts';
 
 const formatType = opaqueType('kubernetes.NamedFormat');
 
@@ -43,7 +43,7 @@ const formats: Readonly<Record<string, NamedFormat>> = {
   dns1035LabelPrefix: new NamedFormat(30, (text) => nameIsDns1035Label(text, true)),
   labelValue: new NamedFormat(40, isLabelValue),
   uri: new NamedFormat(1104, (text) =>
-    errorUnless(isUrl(text), `parse ${JSON.stringify(text)}: invalid URI for request`),
+    errorUnless(isRequestUri(text), `parse ${JSON.stringify(text)}: invalid URI for request`),
   ),
   uuid: new NamedFormat(71, (text) => errorUnless(uuid.test(text), 'does not match the UUID format')),
   byte: new NamedFormat(84, (text) => errorUnless(base64.test(text), 'invalid base64')),

@@ -1,4 +1,5 @@
 import { addToGroup } from '../../../base/grouped.ts';
+import { isRequestUri } from '../../meta/request-uri.ts';
 import type { Library } from '../environment.ts';
 import { EvaluationError } from '../errors.ts';
 import { opaqueType } from '../types.ts';
@@ -30,32 +31,19 @@ class UrlValue extends CelOpaque {
   }
 }
 
-/** Splits an absolute URL, or a path that starts with a slash, like Go's url.ParseRequestURI. It drops fragments. */
-const split = (text: string): Parts | undefined => {
-  // oxlint-disable-next-line no-control-regex -- control characters are what is looked for
-  if (text === '' || /[\u0000-\u001f\u007f]/.test(text)) return undefined;
-  const found = /^(?:([a-zA-Z][a-zA-Z0-9+.-]*):)?(?:\/\/([^/?]*))?([^?#]*)(?:\?([^#]*))?(?:#.*)?$/s.exec(text);
-  if (found === null) return undefined;
-  const [, scheme = '', authority, path = '', query = ''] = found;
-  if (scheme === '' && !text.startsWith('/')) return undefined;
-  if (/%(?![0-9a-fA-F]{2})/.test(`${authority ?? ''}${path}`)) return undefined;
-  if (authority?.includes(' ')) return undefined;
-  const host = (authority ?? '').replace(/^.*@/, '');
-  // only HTTP forbids several colons: database URLs list hosts, as in `mongodb://a:1,b:2`
-  const hostPattern = /^https?$/i.test(scheme) ? /^[^:]*(?::\d*)?$/ : /^[^:]*$|:\d*$/;
-  if (host.startsWith('[') ? !/^\[[^\]]*\](?::\d*)?$/.test(host) : !hostPattern.test(host)) return undefined;
-  return { scheme: scheme.toLowerCase(), host, path, query };
+/** Splits a valid URL, and drops its fragment. */
+const split = (text: string): Parts => {
+  const [, scheme = '', authority = '', path = '', query = ''] =
+    /^(?:([a-z][a-z\d+.-]*):)?(?:\/\/([^/?]*))?([^?#]*)(?:\?([^#]*))?/i.exec(text) ?? [];
+  return { scheme: scheme.toLowerCase(), host: authority.replace(/^.*@/, ''), path, query };
 };
 
-export const isUrl = (text: string): boolean => split(text) !== undefined;
-
 const parse = (text: string): UrlValue => {
-  const parts = split(text);
-  if (parts === undefined) {
+  if (!isRequestUri(text)) {
     const why = text === '' ? 'empty url' : 'invalid URI for request';
     throw new EvaluationError(`URL parse error during conversion from string: parse ${JSON.stringify(text)}: ${why}`);
   }
-  return new UrlValue(text, parts);
+  return new UrlValue(text, split(text));
 };
 
 const partsOf = (value: CelValue): Parts => (value as UrlValue).parts;
@@ -97,7 +85,7 @@ export const urls: Library = {
   types: [urlType],
   functions: [
     ['url(string): kubernetes.URL', (text) => parse(text as string), traversal()],
-    ['isURL(string): bool', (text) => isUrl(text as string)],
+    ['isURL(string): bool', (text) => isRequestUri(text as string)],
     ['kubernetes.URL.getScheme(): string', (url) => partsOf(url).scheme],
     ['kubernetes.URL.getHost(): string', (url) => partsOf(url).host],
     ['kubernetes.URL.getHostname(): string', (url) => hostname(partsOf(url).host)],

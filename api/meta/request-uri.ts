@@ -1,0 +1,30 @@
+/** The grammar of Go's url.ParseRequestURI, which Kubernetes uses for the format `uri` and for URLs in CEL. */
+import { parseIp } from './ip.ts';
+
+const badEscape = /%(?![\da-f]{2})/i;
+const userInfo = /^[\w.:~!$&'()*+,;=%@-]*$/;
+/** Only `%` and bytes outside ASCII may be escaped in a host. */
+const badInHost = /[ #[\\^`{|}]|%(?!25)[0-7]/;
+
+function isHost(host: string, scheme: string): boolean {
+  if (host.startsWith('[')) {
+    const [, address = ''] = /^\[([\da-f:.]+)(?:%25[\w.~-]+)?\](?::\d*)?$/i.exec(host) ?? [];
+    return address.includes(':') && parseIp(address) !== undefined;
+  }
+  // only HTTP forbids several colons: database URLs list hosts, as in `mongodb://a:1,b:2`
+  const colon = /^https?$/i.test(scheme) ? host.indexOf(':') : host.lastIndexOf(':');
+  return !badInHost.test(host) && (colon < 0 || /^:\d*$/.test(host.slice(colon)));
+}
+
+/** True for an absolute URI, a path that starts with `/`, and `*`. */
+export function isRequestUri(text: string): boolean {
+  if (/[^\x20-\x7e\u0080-\uffff]/.test(text)) return false;
+  const [, scheme, rest = ''] = /^(?:([a-z][a-z\d+.-]*):)?([^?]*)/i.exec(text) ?? [];
+  // Go checks neither the query nor the rest of a URI such as `mailto:a@b`
+  if (!rest.startsWith('/')) return scheme !== undefined || text === '*';
+  if (badEscape.test(rest)) return false;
+  const [, authority] = /^\/\/([^/]*)/.exec(rest) ?? [];
+  if (scheme === undefined || authority === undefined) return true;
+  const hostStart = authority.lastIndexOf('@') + 1;
+  return userInfo.test(authority.slice(0, hostStart)) && isHost(authority.slice(hostStart), scheme);
+}
