@@ -56,7 +56,7 @@ interface UsageCurve {
 }
 
 /** Reads `250m`, or `100m..900m` with its period. Undefined for other strings. */
-function parseCurve(text: string | undefined, every: string | undefined): UsageCurve | undefined {
+export function parseCurve(text: string | undefined, every: string | undefined): UsageCurve | undefined {
   if (text === undefined) return undefined;
   const [low, high = text.includes('..') ? undefined : low] = text.split('..', 2).map(unitsIn);
   if (low === undefined || high === undefined) return undefined;

@@ -40,3 +40,16 @@ void t.test('conflicting ports are reported in the order of the ports', (t) => {
   t.equal(portsOf(...Array.from({ length: 100 }, () => at())).length, 256);
   t.end();
 });
+
+void t.test('a mistake in a setting of kuorum.dev/simulate is a warning', (t) => {
+  const key = 'kuorum.dev/simulate.web';
+  const warningsOf = (text: string) => podWarnings({ annotations: { [key]: text } }, { containers: [] }, '');
+  const valid =
+    'exit=1 after=2s term=ignore stop-after=3s start=fail pull=fail ready=false started=true live=false cpu=1m..9m memory=64Mi every=10m';
+  t.strictSame(['', 'true', valid].flatMap(warningsOf), []);
+  for (const setting of valid.split(' ')) {
+    t.strictSame(warningsOf(`x${setting}`), [`metadata.annotations[${key}]: unknown setting "x${setting}"`]);
+    t.strictSame(warningsOf(`${setting}x`), [`metadata.annotations[${key}]: invalid value in "${setting}x"`]);
+  }
+  t.end();
+});

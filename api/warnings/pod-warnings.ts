@@ -14,6 +14,7 @@ import type { ObjectMeta } from '../types/meta-v1.ts';
 import { claimSpecWarnings, fractionWarning } from './claim-warnings.ts';
 import { nodeLabelWarning, nodeSelectorTermWarnings } from './node-labels.ts';
 import { pairWarningsMax, pathOverlapWarnings } from './path-overlaps.ts';
+import { simulationWarnings } from './simulation-warnings.ts';
 
 const oldAnnotations: Readonly<Record<string, string>> = {
   'scheduler.alpha.kubernetes.io/critical-pod': 'non-functional in v1.16+; use the "priorityClassName" field instead',
@@ -223,6 +224,7 @@ export function podWarnings(meta: ObjectMeta | undefined, spec: PodSpec | undefi
   return [
     ...placementWarnings(spec, at),
     ...old.map((key) => `${annotations}[${key}]: ${oldAnnotations[key] as string}`),
+    ...simulationWarnings(meta?.annotations ?? {}, annotations),
     ...volumeWarnings(spec.volumes, at),
     ...pathOverlapWarnings(spec.volumes),
     ...repeated(spec.hostAliases, ({ ip }) => ip, `${at}.hostAliases`, 'ip'),
