@@ -173,6 +173,7 @@ export class FleetPods {
     const { clock, hostIps, client } = this.#options;
     const { name = '', namespace, uid, annotations = {} } = pod.metadata ?? {};
     const record = { ...newRecord(uid ?? ''), restarts: new Map(moment.restarts), waiting: new Map(moment.waiting) };
+    const containers = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])];
     const status: PodStatus = podStatus({
       pod,
       observed: moment.observed,
@@ -180,7 +181,12 @@ export class FleetPods {
       probes: (id) => {
         const container = moment.observed.containers.find((each) => each.id === id)?.metadata.name ?? '';
         const { ready, started } = simulationOf(annotations, container);
-        return { ready: ready !== 'false', started: started !== 'false', live: true };
+        const { readinessProbe, startupProbe } = containers.find((each) => each.name === container) ?? {};
+        return {
+          ready: !readinessProbe || ready !== 'false',
+          started: !startupProbe || started !== 'false',
+          live: true,
+        };
       },
       runtimeName: simulatedRuntimeName,
       hostIps,

@@ -105,6 +105,20 @@ for (const [name, [spec, phase, reason]] of Object.entries(endings)) {
   });
 }
 
+void t.test('start=fail fails a pod that does not restart, and only a probe that exists can fail', async (t) => {
+  const { create, get } = await start(t, 1);
+  const probed = { containers: [{ name: 'c', image: 'web', readinessProbe: { tcpSocket: { port: 80 } } }] };
+  create('unstarted', 'node-0', { restartPolicy: 'Never' }, { 'kuorum.dev/simulate': 'start=fail' });
+  create('probed', 'node-0', probed, { 'kuorum.dev/simulate': 'ready=false' });
+  create('plain', 'node-0', {}, { 'kuorum.dev/simulate': 'ready=false started=false' });
+  const all = () => ['unstarted', 'probed', 'plain'].map((name) => get(name)!);
+  await eventually('all have a status', () => all().every(({ status }) => status?.phase !== undefined));
+  t.strictSame(
+    all().map((pod) => `${pod.status?.phase} ${isReady(pod)}`),
+    ['Failed false', 'Running false', 'Running true'],
+  );
+});
+
 void t.test('the readiness of a pod follows its readiness gate in both directions', async (t) => {
   const { client, create, get } = await start(t, 1);
   create('a', 'node-0', { readinessGates: [{ conditionType: 'gate' }] });

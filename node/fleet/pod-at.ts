@@ -9,7 +9,7 @@ import type { BackoffEntry } from '../kubelet/plan/restart-backoff.ts';
 import { runsToCompletion } from '../kubelet/plan/runs-to-completion.ts';
 import { simulationOf } from '../../api/pods/simulation.ts';
 import { asStored } from '../../base/time/stored-times.ts';
-import { exitCodeSigkill, ownCommandOf, simulatedProcess } from '../simulator/simulated-process.ts';
+import { exitCodeSigkill, exitCodeStartError, ownCommandOf, simulatedProcess } from '../simulator/simulated-process.ts';
 import type { SimulatedProcess } from '../simulator/simulated-process.ts';
 
 /**
@@ -70,11 +70,12 @@ export function runsUntil(
 
 export function processOf(pod: Pod, container: Container): SimulatedProcess {
   const argv = [...(container.command ?? []), ...(container.args ?? [])];
-  return simulatedProcess(
+  const process = simulatedProcess(
     argv.length > 0 ? argv : ownCommandOf(container.image ?? ''),
     simulationOf(pod.metadata?.annotations ?? {}, container.name),
     runsToCompletion(pod, container),
   );
+  return process.startFails ? { ...process, exit: { code: exitCodeStartError, afterMs: 0 } } : process;
 }
 
 const idOf = (pod: Pod, index: number, attempt: number): string =>
@@ -103,13 +104,11 @@ function observedRun(pod: Pod, container: Container, index: number, run: Run): O
   };
 }
 
-/** Returns why a container never starts, from its annotation. */
-function obstacleOf(pod: Pod, container: Container): Waiting | undefined {
-  const { pull, start } = simulationOf(pod.metadata?.annotations ?? {}, container.name);
-  const why = 'the annotation kuorum.dev/simulate says so';
-  if (pull === 'fail') return { reason: 'ImagePullBackOff', message: why, retryAtMs: Infinity };
-  return start === 'fail' ? { reason: 'RunContainerError', message: why, retryAtMs: Infinity } : undefined;
-}
+const pullFailed: Waiting = {
+  reason: 'ImagePullBackOff',
+  message: 'the annotation kuorum.dev/simulate says so',
+  retryAtMs: Infinity,
+};
 
 /**
  * Returns the state at `nowMs` of a pod that started at `startedMs`. `ips` are the addresses of its sandbox.
@@ -124,10 +123,9 @@ export function podAt(pod: Pod, startedMs: number, nowMs: number, ips: readonly 
   let index = 0;
   /** Records the container's runs from `fromMs` on. Returns the exit time if its last run succeeded. */
   const simulate = (container: Container, fromMs: number): number | undefined => {
-    const obstacle = obstacleOf(pod, container);
     index++;
-    if (obstacle !== undefined) {
-      waiting.set(container.name, obstacle);
+    if (simulationOf(pod.metadata?.annotations ?? {}, container.name)['pull'] === 'fail') {
+      waiting.set(container.name, pullFailed);
       return undefined;
     }
     const isInit = pod.spec?.initContainers?.includes(container) === true && !isSidecar(container);

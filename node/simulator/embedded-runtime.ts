@@ -16,6 +16,7 @@ import { ImageStore } from './image-store.ts';
 import { PodAddresses } from '../cri/pod-addresses.ts';
 import {
   exitCodeSigkill,
+  exitCodeStartError,
   ownCommandOf,
   runsToCompletionAnnotation,
   simulatedBecauseAnnotation,
@@ -232,7 +233,7 @@ export class EmbeddedRuntime {
     const process = this.#process(container);
     container.state = containerState.running;
     if (process.startFails) {
-      this.#exit(container, 128); // as with containerd
+      this.#exit(container, exitCodeStartError);
       const text = 'failed to create containerd task: simulated failure to start (start=fail)';
       throw new GrpcError(grpcCode.unknown, text);
     }

@@ -46,6 +46,8 @@ export const instantSetting = 'instant';
 
 export const exitCodeSigterm = 143;
 export const exitCodeSigkill = 137;
+/** containerd reports this for a container that cannot be started */
+export const exitCodeStartError = 128;
 const linesMax = 1000;
 const unknownEndsAfterMs = 1000;
 
