@@ -5,6 +5,7 @@ import type { ResourceEntry } from '../registry/resource-entry.ts';
 import { groupResourceOf, keyOf } from '../registry/resource-names.ts';
 import type { CachedObject } from '../storage/cached-object.ts';
 import type { Change } from '../storage/resource-store.ts';
+import { dropDuplicateOwners } from './duplicate-owners.ts';
 import { guardManagedFields, isUnchanged, manageFields } from './field-management.ts';
 import { checkLarge, completeLarge, isLarge, preparedLarge } from './large-steps.ts';
 import { bumpGeneration, fillDefaults, normalized, prepareChange, type Prepared } from './object-preparation.ts';
@@ -79,6 +80,7 @@ async function nextVersion(
   const admitted = admissionRequest(write, 'UpdateOptions', { operation: 'UPDATE', object, old: current });
   await services.admission.mutate(admitted);
   guardManagedFields(write, object, managedFields);
+  dropDuplicateOwners(write, object);
   const { clock, features } = services;
   prepareChange(entry, object, current, subresource, { nowMs: clock.nowMs(), user, features });
   const checked = large ? await checkLarge(write, object, before) : undefined;

@@ -4,6 +4,7 @@ import { newAlreadyExists, newConflict, newGenerateNameConflict, StatusError } f
 import { groupResourceOf, keyOf } from '../registry/resource-names.ts';
 import { CachedObject } from '../storage/cached-object.ts';
 import { noLease } from '../storage/etcd-client.ts';
+import { dropDuplicateOwners } from './duplicate-owners.ts';
 import { guardManagedFields, manageFields } from './field-management.ts';
 import { checkLarge, isLarge } from './large-steps.ts';
 import {
@@ -43,6 +44,7 @@ export async function createObject(
   });
   await services.admission.mutate(admitted);
   guardManagedFields(write, object, managedFields);
+  dropDuplicateOwners(write, object);
   const { resourceVersion } = object.metadata ?? {};
   const generateName = object.metadata?.name ? '' : (object.metadata?.generateName ?? '');
   for (let attempt = 1; ; attempt++) {

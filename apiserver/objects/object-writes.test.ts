@@ -128,3 +128,16 @@ void t.test('replaceObject creates only kinds that allow it, and applyObject onl
   t.equal(await reasonOf(applyObject(b, { ...applying, applyLarge, mayCreate: forbidden })), 'Forbidden');
   t.match(await applyObject(b, { ...applying, applyLarge, mayCreate: allowed }), { created: true });
 });
+
+void t.test('a repeated owner reference is dropped with a warning, even that of a controller', async (t) => {
+  const warnings: string[] = [];
+  const write = { ...setUp(t).write, warn: (text: string) => void warnings.push(text) };
+  const other = { apiVersion: 'v1', kind: 'Pod', name: 'p', uid: '1' };
+  const controller = { ...other, uid: '2', controller: true };
+  const owned = (object: KubeObject): KubeObject =>
+    structuredClone({ ...object, metadata: { ...object.metadata, ownerReferences: [controller, other, controller] } });
+  for (const { object } of [await createObject(write, owned(map('1'))), await changeObject(write, owned)]) {
+    t.strictSame(object.metadata?.ownerReferences, [controller, other]);
+  }
+  t.match(warnings, [/duplicate entries.*: 2$/, /duplicate entries.*: 2$/]);
+});
