@@ -82,8 +82,10 @@ const scalarSchemas = {
 
 function schemaOfNode(node: TypeNode, fact?: FieldFact): TypedSchema {
   switch (node.kind) {
-    case 'struct':
-      return fact?.mapType === undefined ? tableSchema(node.name) : structAs(node.name, fact.mapType === 'atomic');
+    case 'struct': {
+      const override = fact?.structType ?? fact?.mapType;
+      return override === undefined ? tableSchema(node.name) : structAs(node.name, override === 'atomic');
+    }
     case 'list':
       return { list: listSchema(node.element, fact) };
     case 'map': {

@@ -157,3 +157,10 @@ void t.test('SetBuilder holds exactly the added paths, in any order of parents a
   }
   t.end();
 });
+
+void t.test('a field can make an atomic struct granular, as the claimRef of a volume does', (t) => {
+  const volume = tableSchema('io.k8s.api.core.v1.PersistentVolume');
+  const merged = mergeObjects({ spec: { claimRef: { uid: '1' } } }, { spec: { claimRef: { name: 'a' } } }, volume);
+  t.strictSame(merged, { spec: { claimRef: { uid: '1', name: 'a' } } });
+  t.end();
+});

@@ -19,6 +19,7 @@ export interface FieldFact {
   listType?: 'atomic' | 'set' | 'map';
   listMapKeys?: string[];
   mapType?: 'atomic' | 'granular';
+  structType?: 'atomic' | 'granular';
 }
 
 export interface TypeFact {
