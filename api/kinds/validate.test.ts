@@ -154,3 +154,28 @@ void t.test('no kind accepts a new finalizer while the object is being deleted',
     [],
   );
 });
+
+void t.test('an update refuses what a create refuses, unless the stored object already has it', (t) => {
+  const cases: [group: string, kind: string, valid: Json, mistake: Json][] = [
+    ['', 'Node', {}, { spec: { podCIDR: '10.0.0.0' } }],
+    [
+      'storage.k8s.io',
+      'StorageClass',
+      { provisioner: 'a' },
+      { allowedTopologies: [{ matchLabelExpressions: [{ key: 'a' }] }] },
+    ],
+    ['node.k8s.io', 'RuntimeClass', { handler: 'a' }, { overhead: { podFixed: { cpu: '-1' } } }],
+    ['node.k8s.io', 'RuntimeClass', { handler: 'a' }, { scheduling: { nodeSelector: { 'a b': 'c' } } }],
+  ];
+  for (const [group, kind, valid, mistake] of cases) {
+    const gvk = { group, version: 'v1', kind };
+    const metadata = { name: 'a', resourceVersion: '1' };
+    const old = completeObject(gvk, { metadata, ...valid });
+    const invalid = completeObject(gvk, { metadata, ...valid, ...mistake });
+    const errors = errorsOfNew(gvk, invalid);
+    t.equal(errors.length, 1, kind);
+    t.strictSame(validateUpdate(gvk, invalid, old).map(errorText), errors);
+    t.strictSame(validateUpdate(gvk, invalid, invalid), []);
+  }
+  t.end();
+});

@@ -1,5 +1,5 @@
 /** The validation of built-in kinds, as their records define it. */
-import { errorText, type FieldError } from '../meta/field-error.ts';
+import { newErrors, type FieldError } from '../meta/field-error.ts';
 import type { KubeObject } from '../meta/kube-object.ts';
 import { nameIsDnsSubdomain } from '../meta/names.ts';
 import { validateFinalizerDomain, validateObjectMeta, validateObjectMetaUpdate } from '../meta/object-meta.ts';
@@ -37,9 +37,7 @@ export function validateCreate(gvk: GroupVersionKind, object: KubeObject): Field
 /** Returns an update's metadata errors, followed by the kind's `own` errors that do not duplicate them. */
 function withMetadataErrors(object: KubeObject, old: KubeObject, own: FieldError[] = []): FieldError[] {
   const errors = validateObjectMetaUpdate(object.metadata, old.metadata);
-  if (errors.length === 0) return own;
-  const texts = new Set(errors.map(errorText));
-  return [...errors, ...own.filter((error) => !texts.has(errorText(error)))];
+  return [...errors, ...newErrors(own, errors)];
 }
 
 /** `object` has the old resourceVersion, uid and creationTimestamp if the client omitted them. */

@@ -118,6 +118,13 @@ export function errorBody(error: FieldError): string {
 
 export const errorText = (error: FieldError): string => `${error.field}: ${errorBody(error)}`;
 
+/** Returns the errors that are not among `known`, such as those that an object did not have before an update. */
+export function newErrors(errors: FieldError[], known: readonly FieldError[]): FieldError[] {
+  if (known.length === 0) return errors;
+  const texts = new Set(known.map(errorText));
+  return errors.filter((error) => !texts.has(errorText(error)));
+}
+
 /** Returns the text of a single error, or `[a, b]` for several, without duplicates. */
 export function aggregateText(errors: readonly FieldError[]): string {
   const texts = [...new Set(errors.map(errorText))];

@@ -18,16 +18,17 @@ function validateStatusResources(node: Node): FieldError[] {
   );
 }
 
-function validateNode(node: Node): FieldError[] {
-  const cidrs = node.spec?.podCIDRs ?? [];
+const validateNode = (node: Node): FieldError[] => [
+  ...validateObjectMeta(node.metadata, false, nameIsDnsSubdomain),
+  // like a real server, report taint errors under `metadata`, although taints are in `spec`
+  ...validateTaints(node.spec?.taints, 'metadata.taints'),
+  ...validateStatusResources(node),
+  ...validatePodCidrs(node.spec?.podCIDRs ?? []),
+];
+
+function validatePodCidrs(cidrs: readonly string[]): FieldError[] {
   const at = 'spec.podCIDRs';
-  const errors = [
-    ...validateObjectMeta(node.metadata, false, nameIsDnsSubdomain),
-    // like a real server, report taint errors under `metadata`, although taints are in `spec`
-    ...validateTaints(node.spec?.taints, 'metadata.taints'),
-    ...validateStatusResources(node),
-    ...each(cidrs, at, (cidr, cidrAt) => validateCidr(cidr, cidrAt)),
-  ];
+  const errors = each(cidrs, at, (cidr, cidrAt) => validateCidr(cidr, cidrAt));
   const bad = cidrs.findIndex((cidr) => validateCidr(cidr, at).length > 0);
   if (cidrs.length > 1 && bad >= 0) {
     const why = `invalid CIDR[${bad}]: <nil> (invalid CIDR address: ${cidrs[bad] ?? ''})`;
@@ -55,7 +56,8 @@ function validateNodeUpdate(node: Node, old: Node): FieldError[] {
   );
   const before = old.spec?.podCIDRs ?? [];
   const now = node.spec?.podCIDRs ?? [];
-  if (before.length > 0 && (before.length !== now.length || before.some((cidr, i) => cidr !== now[i]))) {
+  if (before.length === 0) errors.push(...validatePodCidrs(now));
+  else if (before.length !== now.length || before.some((cidr, i) => cidr !== now[i])) {
     errors.push(forbidden('spec.podCIDRs', 'node updates may not change podCIDR except from "" to valid'));
   }
   if (old.spec?.providerID && old.spec.providerID !== node.spec?.providerID) {

@@ -1,5 +1,5 @@
 import { age, nameOf } from '../../columns/cell-text.ts';
-import { duplicate, required, type FieldError } from '../../meta/field-error.ts';
+import { duplicate, newErrors, required, type FieldError } from '../../meta/field-error.ts';
 import { validateLabels } from '../../meta/labels.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../../meta/object-meta.ts';
@@ -26,19 +26,26 @@ function validateScheduling({ nodeSelector, tolerations }: Scheduling): FieldErr
   ];
 }
 
+const validatePodSettings = ({ overhead, scheduling }: Partial<RuntimeClass>): FieldError[] => [
+  ...(overhead ? validateResources({ limits: overhead.podFixed ?? {} }, 'overhead') : []),
+  ...(scheduling ? validateScheduling(scheduling) : []),
+];
+
 export const runtimeClass = kind<RuntimeClass>({
   group: 'node.k8s.io',
   version: 'v1',
   plural: 'runtimeclasses',
   unconditionalUpdate: false,
   createOnUpdate: true,
-  validate: ({ metadata, handler, overhead, scheduling }) => [
+  validate: ({ metadata, handler, ...settings }) => [
     ...validateObjectMeta(metadata, false, nameIsDnsSubdomain),
     ...(handler ? dnsLabel('handler', handler) : [required('handler')]),
-    ...(overhead ? validateResources({ limits: overhead.podFixed ?? {} }, 'overhead') : []),
-    ...(scheduling ? validateScheduling(scheduling) : []),
+    ...validatePodSettings(settings),
   ],
-  validateUpdate: (object, old) => validateImmutable(object.handler, old.handler, 'handler', null),
+  validateUpdate: (object, old) => [
+    ...newErrors(validatePodSettings(object), validatePodSettings(old)),
+    ...validateImmutable(object.handler, old.handler, 'handler', null),
+  ],
   warnings: ({ scheduling }) =>
     Object.keys(scheduling?.nodeSelector ?? {}).flatMap((label) => {
       const why = nodeLabelWarning(label);
