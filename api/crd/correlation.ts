@@ -1,6 +1,6 @@
 import { deepEqual } from '../meta/deep-equal.ts';
 import { getOwn, isObject } from '../meta/clone.ts';
-import { fieldSchemaOf, listMapKeys, listType, type SchemaProps } from './schema-props.ts';
+import { fieldSchemaOf, itemsOf, listMapKeys, listType, type SchemaProps } from './schema-props.ts';
 
 /** The value that the old object had at the same path. If it had none, callers pass undefined, not an OldValue. */
 export interface OldValue {
@@ -27,5 +27,19 @@ export function oldItems(old: OldValue | undefined, schema: SchemaProps): (item:
   return (item) => (isObject(item) ? byKey.get(keyOf(item)) : undefined);
 }
 
-export const isUnchanged = (value: unknown, old: OldValue | undefined): boolean =>
-  old !== undefined && deepEqual(value, old.value);
+/** As in Kubernetes, the order of items is ignored in lists of the type `map`. */
+export function isUnchanged(value: unknown, old: OldValue | undefined, schema: SchemaProps = {}): boolean {
+  if (old === undefined) return false;
+  const before = old.value;
+  if (isObject(value) && isObject(before)) {
+    const keys = Object.keys(value);
+    return (
+      keys.length === Object.keys(before).length &&
+      keys.every((key) => isUnchanged(value[key], { value: getOwn(before, key) }, fieldSchemaOf(schema, key)))
+    );
+  }
+  if (deepEqual(value, before)) return true;
+  if (!Array.isArray(value) || !Array.isArray(before) || value.length !== before.length) return false;
+  const oldOf = oldItems(old, schema);
+  return value.every((item) => isUnchanged(item, oldOf(item), itemsOf(schema)));
+}

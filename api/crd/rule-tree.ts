@@ -62,7 +62,7 @@ export function ruleRunnerOf(schema: SchemaProps | undefined): RuleRunner | unde
   return (object, old) => {
     const run = new RuleRun();
     const before: OldValue | undefined = old === undefined ? undefined : { value: old };
-    run.visit(root, object, { path: '', old: before, isUnchanged: () => isUnchanged(object, before) });
+    run.visit(root, object, { path: '', old: before, isUnchanged: () => isUnchanged(object, before, schema) });
     return run.errors;
   };
 }
@@ -94,7 +94,7 @@ class RuleRun {
     if (node.items === undefined) return;
     const oldOf = oldItems(place.old, node.schema);
     for (const [i, item] of list.entries()) {
-      this.visit(node.items, item, below(place, `${place.path}[${i}]`, item, oldOf(item)));
+      this.visit(node.items, item, below(place, node.items, `${place.path}[${i}]`, item, oldOf(item)));
     }
   }
 
@@ -108,7 +108,7 @@ class RuleRun {
       const named = place.path === '' ? key : `${place.path}.${key}`;
       const path = property === undefined ? `${place.path}[${key}]` : named;
       const old = before !== undefined && Object.hasOwn(before, key) ? { value: before[key] } : undefined;
-      this.visit(child, object[key], below(place, path, object[key], old));
+      this.visit(child, object[key], below(place, child, path, object[key], old));
     }
   }
 
@@ -165,13 +165,13 @@ class RuleRun {
 
 const joined = (path: string, fieldPath: string): string => (path === '' ? fieldPath : `${path}.${fieldPath}`);
 
-function below(parent: Place, path: string, value: unknown, old: OldValue | undefined): Place {
+function below(parent: Place, { schema }: Node, path: string, value: unknown, old: OldValue | undefined): Place {
   // compare once, because every item of a list may ask
   let known: boolean | undefined;
   return {
     path,
     old,
-    isUnchanged: () => (known ??= old === undefined ? parent.isUnchanged() : isUnchanged(value, old)),
+    isUnchanged: () => (known ??= old === undefined ? parent.isUnchanged() : isUnchanged(value, old, schema)),
   };
 }
 

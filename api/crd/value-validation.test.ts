@@ -1,4 +1,5 @@
 import t from 'tap';
+import { seededRandom } from '../../base/random.ts';
 import { ruleRunnerOf } from './rule-tree.ts';
 import { errorText } from '../meta/field-error.ts';
 import type { SchemaProps } from './schema-props.ts';
@@ -125,4 +126,30 @@ void t.test('validating an update reads each old list item only a few times', (t
     t.ok(reads < 10 * list.length, `${type}: ${reads} reads`);
   }
   t.end();
+});
+
+void t.test('an invalid list may be reordered only if its type is map, and never edited', async (t) => {
+  const random = seededRandom(1);
+  for (let round = 0; round < 40; round++) {
+    const type = random.below(2) === 0 ? 'map' : 'atomic';
+    const ports: SchemaProps = {
+      type: 'array',
+      maxItems: 1,
+      items: object({ name: { type: 'string' }, port: { type: 'integer' } }),
+      'x-kubernetes-list-type': type,
+      'x-kubernetes-list-map-keys': ['name'],
+    };
+    const schema = object({
+      spec: object({ ports }, { 'x-kubernetes-validations': [{ rule: 'size(self.ports) < 2' }] }),
+    });
+    const before = Array.from({ length: 2 + random.below(4) }, (_, port) => ({ name: `p${port}`, port }));
+    const cut = random.below(before.length);
+    const after = structuredClone([...before.slice(cut), ...before.slice(0, cut)]);
+    const isEdited = random.below(3) === 0;
+    if (isEdited) after[random.below(after.length)].port = 99;
+    const value = { spec: { ports: after } };
+    const old = { spec: { ports: before } };
+    const errors = isEdited || (cut > 0 && type !== 'map') ? 1 : 0;
+    t.strictSame([texts(value, schema, old).length, ruleRunnerOf(schema)?.(value, old).length], [errors, errors]);
+  }
 });

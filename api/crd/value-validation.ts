@@ -87,7 +87,7 @@ function checked(exact: unknown, schema: SchemaProps, place: Place): Findings {
 /** Validates a value, but ignores errors if it has not changed. */
 function ratcheted(value: unknown, schema: SchemaProps, place: Place): Findings {
   const findings = checked(value, schema, place);
-  if (findings.isValid || !isUnchanged(value, place.old)) return findings;
+  if (findings.isValid || !isUnchanged(value, place.old, schema)) return findings;
   const forgiven = new Findings();
   forgiven.matches = findings.matches;
   return forgiven;
