@@ -76,15 +76,18 @@ const userNamespaceOf = (pid: number): string => {
  * The launcher for ordinary users.
  * Its shell waits until the new user namespace has id mappings, and then becomes root there through `exec`.
  */
-const asUser = (prefix: readonly string[]): Launcher => ({
+export const asUser = (prefix: readonly string[], map = mapIds): Launcher => ({
   name: 'unshare',
   mountsEach: false,
   async launch(folder, logFile) {
-    const argv = [...prefix, 'unshare', '--user', ...namespaces, 'sh', '-c', 'read -r _; exec sh ./first.sh'];
+    const argv = [...prefix, 'unshare', '--user', ...namespaces, 'sh', '-c', 'read -r _ && exec sh ./first.sh'];
     const { pid: watcher, go } = await start(argv, folder, logFile);
     while (processStateOf(watcher) !== 'gone') {
       if (!['', userNamespaceOf(process.pid)].includes(userNamespaceOf(watcher))) {
-        await mapIds(watcher, ownIds());
+        await map(watcher, ownIds()).catch((error: unknown) => {
+          if (processStateOf(watcher) !== 'gone') process.kill(-watcher, 'SIGKILL');
+          throw error;
+        });
         break;
       }
       await sleep(pollMs);
@@ -156,7 +159,7 @@ export const launchers = (isRoot: boolean): readonly Launcher[] => {
   return isRoot
     ? prefixes.map(asRoot)
     : [
-        ...prefixes.map(asUser),
+        ...prefixes.map((prefix) => asUser(prefix)),
         ...prefixes.flatMap((prefix) => ociRuntimePaths().map((program) => byOciRuntime(program, prefix))),
       ];
 };
