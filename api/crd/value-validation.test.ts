@@ -144,9 +144,9 @@ void t.test('an invalid list may be reordered only if its type is map, and never
     });
     const before = Array.from({ length: 2 + random.below(4) }, (_, port) => ({ name: `p${port}`, port }));
     const cut = random.below(before.length);
-    const after = structuredClone([...before.slice(cut), ...before.slice(0, cut)]);
+    const after = [...before.slice(cut), ...before.slice(0, cut)];
     const isEdited = random.below(3) === 0;
-    if (isEdited) after[random.below(after.length)].port = 99;
+    if (isEdited) after[0] = { name: `p${cut}`, port: 99 };
     const value = { spec: { ports: after } };
     const old = { spec: { ports: before } };
     const errors = isEdited || (cut > 0 && type !== 'map') ? 1 : 0;
