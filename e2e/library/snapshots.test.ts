@@ -6,9 +6,10 @@ import t from 'tap';
 import type { Test } from 'tap';
 import type { Job } from '../../api/types/batch-v1.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
+import { seededRandom } from '../../base/random.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
-import { deployments, jobs, namespaces, nodes, pods } from '../../client/resources.ts';
+import { configMaps, deployments, jobs, namespaces, nodes, pods } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient, KubeObject } from '../../client/types.ts';
 import type * as library from '../../library/types.ts';
@@ -187,3 +188,44 @@ async function letTimePass(t: Test, cluster: library.RunningCluster, client: Kub
   t.hasStrict(who, { status: { userInfo: { username: 'system:serviceaccount:default:default' } } });
   await t.rejects(cluster.clock.advance('soon'), { message: /^"soon" is not a duration such as 90s/ });
 }
+
+void t.test('a watch that resumes after any event of a restore gets all later events', async (t) => {
+  const cluster = await startCluster();
+  t.teardown(() => cluster.stop());
+  const client = createKubeClient(loadKubeconfig(cluster.kubeconfig));
+  t.teardown(() => client.close());
+  const maps = client.resource(configMaps);
+  const namespace = 'default';
+  const random = seededRandom(1);
+  const write = (name: string, value: string) =>
+    cluster.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { value } });
+  const eventsAfter = async (resourceVersion: string | undefined) => {
+    const events = [];
+    for await (const { type, object } of maps.watch({ namespace, resourceVersion })) {
+      const { metadata } = object as KubeObject;
+      if (metadata?.name === 'end') break;
+      events.push({ type, name: metadata?.name, version: metadata?.resourceVersion });
+    }
+    return events;
+  };
+
+  const names = Array.from({ length: 180 }, (_, i) => `map-${i}`);
+  const old = names.filter(() => random.below(3) > 0);
+  await Promise.all(old.map((name) => write(name, 'old')));
+  const snapshot = await cluster.snapshot();
+  await Promise.all(
+    names.map((name) =>
+      old.includes(name) && random.below(2) === 0 ? maps.delete(name, namespace) : write(name, 'new'),
+    ),
+  );
+  const { metadata } = await maps.list({ namespace });
+  await cluster.restore(snapshot);
+  await write('end', '');
+
+  const events = await eventsAfter(metadata.resourceVersion);
+  t.equal(events.length, names.length);
+  let missed = 0;
+  for (const [i, { version }] of events.entries())
+    missed += events.length - i - 1 - (await eventsAfter(version)).length;
+  t.equal(missed, 0);
+});

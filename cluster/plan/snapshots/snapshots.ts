@@ -18,9 +18,7 @@ import { readState } from './stored-state.ts';
 import type { StoredState } from './stored-state.ts';
 import { requireOwnStore } from '../../state/config/external-store.ts';
 
-/** The store's default limits are 128 operations and 1.5 MB for a transaction. */
-const operationsMax = 100;
-const batchBytesMax = 1024 * 1024;
+const writesInFlightMax = 64;
 /** A cluster without changes for this long counts as settled. */
 const quietMs = 200;
 const quietWithinMs = 5_000;
@@ -32,22 +30,6 @@ const namespaceDefaults = [
   { controller: 'serviceaccount-controller', ref: serviceAccounts, name: 'default' },
   { controller: 'root-ca-certificate-publisher-controller', ref: configMaps, name: 'kube-root-ca.crt' },
 ] as const;
-
-/** Splits operations into transactions, in order. */
-export function batchesOf(operations: readonly Operation[]): Operation[][] {
-  const batches: Operation[][] = [];
-  let bytes = Infinity;
-  for (const operation of operations) {
-    const size = 'put' in operation ? operation.put.value.length : 0;
-    if (bytes + size > batchBytesMax || (batches.at(-1)?.length ?? 0) >= operationsMax) {
-      batches.push([]);
-      bytes = 0;
-    }
-    bytes += size;
-    batches.at(-1)?.push(operation);
-  }
-  return batches;
-}
 
 /** Takes snapshots of a running cluster's objects, and restores them later. */
 export class Snapshots {
@@ -101,12 +83,23 @@ export class Snapshots {
   async #write(snapshot: StoredState): Promise<number> {
     const { removed, written } = planRestore(await readState(this.#store), snapshot);
     const lease = written.some(({ expires }) => expires) ? await this.#store.leaseGrant(eventSeconds) : undefined;
-    const batches = [
-      ...batchesOf(removed.map((key) => ({ delete: { key } }))),
-      ...batchesOf(written.map(({ key, value, expires }) => ({ put: { key, value, ...(expires && { lease }) } }))),
-    ];
+    const deletes = removed.map((key) => ({ delete: { key } }));
+    const puts = written.map(({ key, value, expires }) => ({ put: { key, value, ...(expires && { lease }) } }));
+    const removedAt = await this.#writeEach(deletes);
+    return Math.max(removedAt, await this.#writeEach(puts));
+  }
+
+  /**
+   * Gives each operation its own revision, and returns the highest. If events shared a revision, a watch that resumes
+   * after one of them would miss the others.
+   */
+  async #writeEach(operations: readonly Operation[]): Promise<number> {
     let version = 0;
-    for (const operations of batches) version = (await this.#store.write({ guards: [], operations })).revision;
+    for (let start = 0; start < operations.length; start += writesInFlightMax) {
+      const batch = operations.slice(start, start + writesInFlightMax);
+      const results = await Promise.all(batch.map((one) => this.#store.write({ guards: [], operations: [one] })));
+      version = Math.max(version, ...results.map(({ revision }) => revision));
+    }
     return version;
   }
 
