@@ -202,7 +202,7 @@ void t.test('a watch that resumes after any event of a restore gets all later ev
   const eventsAfter = async (resourceVersion: string | undefined) => {
     const events = [];
     for await (const { type, object } of maps.watch({ namespace, resourceVersion })) {
-      const { metadata } = object;
+      const { metadata }: KubeObject = object;
       if (metadata?.name === 'end') break;
       events.push({ type, name: metadata?.name, version: metadata?.resourceVersion });
     }
