@@ -1,5 +1,7 @@
 import { QuantityError, millisOf, parseQuantity, unitsOf } from '../meta/quantity.ts';
-import type { Container, Pod } from '../types/core-v1.ts';
+import type { Pod } from '../types/core-v1.ts';
+import { heldPeakOf, isResizeInfeasible, peakOf, statusesByName } from './container-peak.ts';
+import type { Arithmetic, ResourceList } from './container-peak.ts';
 
 /** Amounts by resource name: millicores for CPU, bytes for memory, whole units for other resources. */
 export type Amounts = Readonly<Record<string, number>>;
@@ -15,7 +17,7 @@ export function amountOf(resource: string, quantity: string): number {
   }
 }
 
-export const amountsOf = (list: Readonly<Record<string, string>> | undefined): Record<string, number> =>
+export const amountsOf = (list: ResourceList): Record<string, number> =>
   Object.fromEntries(Object.entries(list ?? {}).map(([name, quantity]) => [name, amountOf(name, quantity)]));
 
 function combine(a: Amounts, b: Amounts, of: (x: number, y: number) => number): Record<string, number> {
@@ -26,50 +28,22 @@ function combine(a: Amounts, b: Amounts, of: (x: number, y: number) => number): 
 const sumOf = (a: Amounts, b: Amounts): Record<string, number> => combine(a, b, (x, y) => x + y);
 const maxOf = (a: Amounts, b: Amounts): Record<string, number> => combine(a, b, Math.max);
 
-export type ContainerAmounts = (container: Container) => Amounts;
-
-const requestsOf: ContainerAmounts = (container) => amountsOf(container.resources?.requests);
-
-/**
- * Computes the pod's peak demand. Init containers run one at a time, and then all main containers run together. A
- * sidecar runs alongside every container that starts after it.
- */
-function peakOf(pod: Pod, of: ContainerAmounts): Record<string, number> {
-  let running: Record<string, number> = {};
-  for (const container of pod.spec?.containers ?? []) running = sumOf(running, of(container));
-  let sidecars: Record<string, number> = {};
-  let starting: Record<string, number> = {};
-  for (const container of pod.spec?.initContainers ?? []) {
-    const own = of(container);
-    if (container.restartPolicy === 'Always') {
-      sidecars = sumOf(sidecars, own);
-      starting = maxOf(starting, sidecars);
-    } else starting = maxOf(starting, sumOf(sidecars, own));
-  }
-  return maxOf(sumOf(running, sidecars), starting);
-}
+const numbers: Arithmetic<Record<string, number>> = { zero: () => ({}), parse: amountsOf, sum: sumOf, max: maxOf };
 
 /** Returns a pod's peak requests. */
-export function podRequests(pod: Pod, of: ContainerAmounts = requestsOf): Record<string, number> {
-  const podLevel = amountsOf(pod.spec?.resources?.requests);
-  return sumOf({ ...peakOf(pod, of), ...podLevel }, amountsOf(pod.spec?.overhead));
+export function podRequests(pod: Pod, arithmetic = numbers): Record<string, number> {
+  const ofContainers = peakOf(pod, arithmetic, ({ resources }) => resources?.requests);
+  return sumOf({ ...ofContainers, ...amountsOf(pod.spec?.resources?.requests) }, amountsOf(pod.spec?.overhead));
 }
 
-type Requests = Readonly<Record<string, string>> | undefined;
-
 /** Compares the JSON text, which is fast. Equal amounts in different notations (`1`, `1000m`) count as different. */
-const mayDiffer = (a: Requests, b: Requests): boolean =>
+const mayDiffer = (a: ResourceList, b: ResourceList): boolean =>
   a !== undefined && JSON.stringify(a) !== JSON.stringify(b ?? {});
 
-/**
- * Returns the resources that a pod occupies on its node. During a resize, this is the maximum of the requested,
- * allocated and actual resources. If the resize is infeasible, the requested ones do not count.
- */
-export function heldRequests(pod: Pod, of: ContainerAmounts = requestsOf): Record<string, number> {
+/** Returns the resources that a pod occupies on its node, also during a resize. */
+export function heldRequests(pod: Pod, arithmetic = numbers): Record<string, number> {
   const { spec, status } = pod;
-  const statuses = new Map(
-    [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])].map((own) => [own.name, own]),
-  );
+  const statuses = statusesByName(pod);
   const isResized = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].some(({ name, resources }) => {
     const own = statuses.get(name);
     return (
@@ -77,33 +51,23 @@ export function heldRequests(pod: Pod, of: ContainerAmounts = requestsOf): Recor
       mayDiffer(own?.resources?.requests, resources?.requests)
     );
   });
-  const asked = podRequests(pod, of);
+  const asked = podRequests(pod, arithmetic);
   // without pod-level resources, the pod's status only repeats the sums of its containers
   const ofPod = [status?.allocatedResources, status?.resources?.requests].filter(
     (list) => spec?.resources !== undefined && mayDiffer(list, spec.resources.requests),
   );
-  if (!isResized && ofPod.length === 0) return asked;
-  const granted =
-    spec?.resources && status?.allocatedResources
-      ? { spec: { ...spec, resources: { requests: status.allocatedResources } } }
-      : pod;
-  const withRequests = (which: (container: Container) => Requests): Record<string, number> =>
-    podRequests(granted, (container) => of({ ...container, resources: { requests: { ...which(container) } } }));
-  const allocated = withRequests((one) => statuses.get(one.name)?.allocatedResources ?? one.resources?.requests);
-  const actual = withRequests(({ name, resources }) => {
-    const own = statuses.get(name);
-    return own?.resources?.requests ?? own?.allocatedResources ?? resources?.requests;
-  });
-  const overhead = amountsOf(spec?.overhead);
-  const held = ofPod.reduce((most, list) => maxOf(most, sumOf(amountsOf(list), overhead)), maxOf(allocated, actual));
-  const pending = status?.conditions?.find(({ type }) => type === 'PodResizePending');
-  return pending?.reason === 'Infeasible' ? held : maxOf(asked, held);
+  const isInfeasible = isResizeInfeasible(pod);
+  if (!isResized && !isInfeasible && ofPod.length === 0) return asked;
+  const podLevel = amountsOf(spec?.resources && (status?.allocatedResources ?? spec.resources.requests));
+  const granted = { ...heldPeakOf(pod, arithmetic, 'requests'), ...podLevel };
+  const held = sumOf(ofPod.map(amountsOf).reduce(maxOf, granted), amountsOf(spec?.overhead));
+  return isInfeasible ? held : maxOf(asked, held);
 }
 
 /** Returns the limits of a whole pod, for resources that the pod or all of its containers limit. */
 export function podLimits(pod: Pod): Record<string, number> {
   const { containers = [], initContainers = [], resources, overhead } = pod.spec ?? {};
-  const limits = peakOf(pod, (container) => amountsOf(container.resources?.limits));
+  const limits = peakOf(pod, numbers, (container) => container.resources?.limits);
   const unlimited = Object.keys(limits).filter((name) =>
     [...containers, ...initContainers].some((each) => !amountOf(name, each.resources?.limits?.[name] ?? '0')),
   );
@@ -117,8 +81,7 @@ export function podLimits(pod: Pod): Record<string, number> {
 const assumedMilliCpu = 100;
 const assumedMemoryBytes = 200 * 1024 * 1024;
 
-export const assumedRequests: ContainerAmounts = (container) => ({
-  cpu: assumedMilliCpu,
-  memory: assumedMemoryBytes,
-  ...requestsOf(container),
-});
+export const assumedRequests: typeof numbers = {
+  ...numbers,
+  parse: (list) => ({ cpu: assumedMilliCpu, memory: assumedMemoryBytes, ...amountsOf(list) }),
+};

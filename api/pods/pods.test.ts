@@ -4,6 +4,7 @@ import { nodeMatchesPod } from './node-selection.ts';
 import { assumedRequests, heldRequests, podRequests } from './pod-resources.ts';
 import { qosClassOf } from './qos-class.ts';
 import { untoleratedTaint } from './tolerations.ts';
+import { quantityTexts } from '../meta/quantity-list.ts';
 import { podQuantities } from './pod-quantities.ts';
 import { seededRandom } from '../../base/random.ts';
 
@@ -110,6 +111,7 @@ void t.test('quotas and the scheduler agree on the requests of a pod during a re
   const pods = Array.from({ length: 30 }, (): Pod => ({
     spec: { containers: names.map((name) => container(name, draw())) },
     status: {
+      conditions: [{ type: 'PodResizePending', status: 'True', reason: random.below(2) ? 'Infeasible' : 'Deferred' }],
       containerStatuses: names.map((name) => ({
         name,
         allocatedResources: draw(),
@@ -133,4 +135,17 @@ void t.test('heldRequests ignores an infeasible resize of pod-level requests', a
     });
   t.strictSame(held('Infeasible'), { cpu: 1000 });
   t.strictSame(held('Deferred'), { cpu: 100_000 });
+});
+
+void t.test('quotas count a deferred resize, but not an infeasible one', async (t) => {
+  const resourcesOf = (cpu: string) => ({ requests: { cpu }, limits: { cpu } });
+  const own = { name: 'a', image: '', imageID: '', ready: true, restartCount: 0, resources: resourcesOf('1') };
+  for (const [reason, cpu] of Object.entries({ Infeasible: '1', Deferred: '100' })) {
+    const resized: Pod = {
+      spec: { containers: [{ name: 'a', resources: resourcesOf('100') }] },
+      status: { containerStatuses: [own], conditions: [{ type: 'PodResizePending', status: 'True', reason }] },
+    };
+    for (const field of ['requests', 'limits'] as const)
+      t.strictSame(quantityTexts(podQuantities(resized, field, { actual: true })), { cpu }, `${reason}: ${field}`);
+  }
 });
