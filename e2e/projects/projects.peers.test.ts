@@ -8,7 +8,7 @@
  *     ingress-nginx/   deploy/static/provider/cloud/deploy.yaml of github.com/kubernetes/ingress-nginx 1.15.1, and the
  *                      files of its two images, with their owners and capabilities, in controller/ and certgen/
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { get } from 'node:http';
 import { get as getSecurely } from 'node:https';
 import { tmpdir } from 'node:os';
@@ -67,7 +67,8 @@ void t.test('public projects run with their published manifests', { skip }, asyn
   const read = (...path: string[]): string => readFileSync(join(...path), 'utf8').replaceAll(/@sha256:\w+/g, '');
   const guestbook = read(projects, 'guestbook.yaml');
   const boutique = read(projects, 'boutique.yaml');
-  const ingressNginx = read(projects, 'ingress-nginx', 'deploy.yaml');
+  const needsNginx = { skip: !existsSync(join(projects, 'ingress-nginx')) && 'KUORUM_PROJECTS has no ingress-nginx' };
+  const ingressNginx = needsNginx.skip ? '' : read(projects, 'ingress-nginx', 'deploy.yaml');
   const etcd = read(own, 'etcd.yaml');
   const manifests = [guestbook, boutique, ingressNginx, etcd, `image: ${traefikImage}`];
   const layout = await buildProjectImages(folder, manifests);
@@ -85,7 +86,7 @@ void t.test('public projects run with their published manifests', { skip }, asyn
 
   const ofNginx = ['-n', 'ingress-nginx'];
   const nginxUrls = () => urlsOf('ingress-nginx-controller', ...ofNginx);
-  await t.test('ingress-nginx serves Ingresses with TLS and rewritten paths, and refuses a broken one', async (t) => {
+  await t.test('ingress-nginx serves TLS, rewrites paths and refuses a broken Ingress', needsNginx, async (t) => {
     await apply(ingressNginx);
     const { cert, key } = await selfSigned(folder, ['secure.example'], 1);
     await cluster.kubectl(['create', 'secret', 'tls', 'secure', `--cert=${cert}`, `--key=${key}`]);
@@ -157,7 +158,7 @@ void t.test('public projects run with their published manifests', { skip }, asyn
     t.equal(members.match(/is healthy/g)?.length, 3, members);
   });
 
-  await t.test('subdomains of .localhost are routed through ingress-nginx, also to hosts with TLS', async (t) => {
+  await t.test('subdomains of .localhost go through ingress-nginx, also to hosts with TLS', needsNginx, async (t) => {
     const [url = ''] = await nginxUrls();
     const addressOf = ['get', 'ingress', 'secure', '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}'];
     const isTold = async () => new URL(url).hostname === (await cluster.kubectl(addressOf));
