@@ -1,5 +1,6 @@
 /** Adds up the resources of a pod's containers: exactly for quotas, and as numbers for the scheduler. */
 import type { Container, Pod } from '../types/core-v1.ts';
+import { isSidecar } from './restart-policy.ts';
 
 export type ResourceList = Readonly<Record<string, string>> | undefined;
 export type ResourceField = 'requests' | 'limits';
@@ -23,7 +24,7 @@ export function peakOf<T>({ spec }: Pod, arithmetic: Arithmetic<T>, listOf: (con
   let starting = zero();
   for (const container of spec?.initContainers ?? []) {
     const own = parse(listOf(container));
-    if (container.restartPolicy === 'Always') sidecars = sum(sidecars, own);
+    if (isSidecar(container)) sidecars = sum(sidecars, own);
     else starting = max(starting, sum(own, sidecars));
   }
   return max(sum(main, sidecars), starting);

@@ -1,50 +1,8 @@
 /** Resources of a whole pod, in addition to those of its containers. */
 import { setOwn } from '../meta/clone.ts';
-import { addQuantities, compareQuantities, formatQuantity, parseQuantity } from '../meta/quantity.ts';
-import type { Quantity } from '../meta/quantity.ts';
-import type { Container, PodSpec } from '../types/core-v1.ts';
-
-export type ResourceKind = 'requests' | 'limits';
-type Sums = Map<string, Quantity>;
-
-const isPodLevelResource = (name: string): boolean =>
-  name === 'cpu' || name === 'memory' || name.startsWith('hugepages-');
-
-function listOf(container: Container, kind: ResourceKind): Sums {
-  return new Map(Object.entries(container.resources?.[kind] ?? {}).map(([name, text]) => [name, parseQuantity(text)]));
-}
-
-function combined(a: Sums, b: Sums, of: (x: Quantity, y: Quantity) => Quantity): Sums {
-  const out = new Map(a);
-  for (const [name, value] of b) {
-    const other = out.get(name);
-    out.set(name, other === undefined ? value : of(other, value));
-  }
-  return out;
-}
-
-const larger = (a: Quantity, b: Quantity): Quantity => (compareQuantities(a, b) >= 0 ? a : b);
-
-/**
- * Returns the containers' peak demand: either one init container plus the sidecars before it, or all main containers
- * plus all sidecars.
- */
-export function aggregateResources(spec: PodSpec, kind: ResourceKind): ReadonlyMap<string, Quantity> {
-  let running: Sums = new Map();
-  for (const container of spec.containers ?? []) running = combined(running, listOf(container, kind), addQuantities);
-  let sidecars: Sums = new Map();
-  let starting: Sums = new Map();
-  for (const container of spec.initContainers ?? []) {
-    const own = listOf(container, kind);
-    const peak = combined(sidecars, own, addQuantities);
-    if (container.restartPolicy === 'Always') {
-      running = combined(running, own, addQuantities);
-      sidecars = peak;
-    }
-    starting = combined(starting, peak, larger);
-  }
-  return combined(running, starting, larger);
-}
+import { compareQuantities, formatQuantity, parseQuantity } from '../meta/quantity.ts';
+import type { PodSpec } from '../types/core-v1.ts';
+import { aggregateResources, isPodLevelResource } from './pod-quantities.ts';
 
 const has = (list: Record<string, string> | undefined, name: string): boolean =>
   list !== undefined && Object.hasOwn(list, name);

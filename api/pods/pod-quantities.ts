@@ -1,6 +1,6 @@
 import { addLists, maxLists, quantityList } from '../meta/quantity-list.ts';
 import type { Quantity } from '../meta/quantity.ts';
-import type { Pod } from '../types/core-v1.ts';
+import type { Pod, PodSpec } from '../types/core-v1.ts';
 import { heldPeakOf, peakOf, type Arithmetic, type ResourceField } from './container-peak.ts';
 
 export interface PodQuantityOptions {
@@ -16,16 +16,19 @@ const exact: Arithmetic<Map<string, Quantity>> = {
   sum: addLists,
   max: maxLists,
 };
-const isPodLevel = (name: string): boolean => name === 'cpu' || name === 'memory' || name.startsWith('hugepages-');
+export const isPodLevelResource = (name: string): boolean =>
+  name === 'cpu' || name === 'memory' || name.startsWith('hugepages-');
+
+/** Returns the peak of the containers alone, without pod-level resources and overhead. */
+export const aggregateResources = (spec: PodSpec | undefined, which: ResourceField): Map<string, Quantity> =>
+  peakOf({ spec }, exact, ({ resources }) => resources?.[which]);
 
 /** Returns the exact requests or limits of a pod at its peak. */
 export function podQuantities(pod: Pod, which: ResourceField, options: PodQuantityOptions = {}): Map<string, Quantity> {
   const { spec } = pod;
-  const total = options.actual
-    ? heldPeakOf(pod, exact, which)
-    : peakOf(pod, exact, ({ resources }) => resources?.[which]);
+  const total = options.actual ? heldPeakOf(pod, exact, which) : aggregateResources(spec, which);
   for (const [name, quantity] of quantityList(spec?.resources?.[which]))
-    if (isPodLevel(name)) total.set(name, quantity);
+    if (isPodLevelResource(name)) total.set(name, quantity);
   if (!options.overhead) return total;
   const overhead = quantityList(spec?.overhead);
   if (which === 'requests') return addLists(total, overhead);

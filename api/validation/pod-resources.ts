@@ -3,7 +3,7 @@ import { duplicate, forbidden, invalid, notFound, required } from '../meta/field
 import type { FieldError } from '../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../meta/names.ts';
 import { compareQuantities, formatQuantity, parseQuantity } from '../meta/quantity.ts';
-import { aggregateResources } from '../pods/pod-level-resources.ts';
+import { aggregateResources } from '../pods/pod-quantities.ts';
 import type { PodResourceClaim, PodSpec, ResourceClaim } from '../types/core-v1.ts';
 import { dnsLabel, each, named } from './field-checks.ts';
 import { validateResources } from './resources.ts';

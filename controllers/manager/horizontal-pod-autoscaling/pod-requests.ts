@@ -1,5 +1,5 @@
 import { millisOf, parseQuantity } from '../../../api/meta/quantity.ts';
-import { aggregateResources } from '../../../api/pods/pod-level-resources.ts';
+import { aggregateResources } from '../../../api/pods/pod-quantities.ts';
 import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 
