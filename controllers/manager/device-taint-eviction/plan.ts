@@ -1,4 +1,5 @@
 import { claimsOfPod, isOwnedBy, isReservedFor } from '../../../api/pods/pod-resource-claims.ts';
+import { tolerates } from '../../../api/pods/tolerations.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type {
   Device,
@@ -52,11 +53,6 @@ export function devicesOf(slices: readonly ResourceSlice[]): Device[] {
   const generation = Math.max(...slices.map(({ spec }) => spec.pool.generation));
   return slices.flatMap(({ spec }) => (spec.pool.generation === generation ? (spec.devices ?? []) : []));
 }
-
-const tolerates = (toleration: DeviceToleration, taint: DeviceTaint): boolean =>
-  (!toleration.effect || toleration.effect === taint.effect) &&
-  (!toleration.key || toleration.key === taint.key) &&
-  (toleration.operator === 'Exists' || (toleration.value ?? '') === (taint.value ?? ''));
 
 /**
  * Returns the time at which pods must stop using a device because of a taint; undefined if the pod tolerates it

@@ -1,6 +1,7 @@
 import t from 'tap';
+import { tolerates } from '../../../api/pods/tolerations.ts';
 import type { Node, Taint } from '../../../api/types/core-v1.ts';
-import { evictionTimeMs, tolerates } from '../taint-eviction/plan.ts';
+import { evictionTimeMs } from '../taint-eviction/plan.ts';
 import { healthAfterHeartbeat, planTaints, silentConditions } from './plan.ts';
 import { planEvictions, zoneState } from './zones.ts';
 
@@ -129,11 +130,10 @@ void t.test('evictionTimeMs uses the shortest toleration, counted from the taint
   test.equal(due(), addedMs, 'at once');
   test.equal(due({ operator: 'Exists' }), undefined, 'never');
   test.equal(due({ operator: 'Exists', tolerationSeconds: 300 }), addedMs + 300_000);
-  test.equal(
-    due({ operator: 'Exists' }, { key: 'k', operator: 'Exists', tolerationSeconds: 5 }),
-    addedMs + 5_000,
-    'the shortest toleration applies',
-  );
+  const matching = [undefined, 0, 5, 300].map((tolerationSeconds) => ({ operator: 'Exists', tolerationSeconds }));
+  for (const first of matching) {
+    for (const second of matching) test.equal(due({ key: 'x' }, first, second), due(first), 'the first match decides');
+  }
   const later = (ms: number): string => new Date(addedMs + ms).toISOString();
   const spec = { tolerations: [{ operator: 'Exists', tolerationSeconds: 300 }], containers: [] };
   const metadata = { creationTimestamp: later(3_600_000) };

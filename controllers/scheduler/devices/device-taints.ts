@@ -1,10 +1,5 @@
-import type {
-  Device,
-  DeviceTaint,
-  DeviceTaintRule,
-  DeviceToleration,
-  ResourceSlice,
-} from '../../../api/types/resource-v1.ts';
+import { tolerates } from '../../../api/pods/tolerations.ts';
+import type { Device, DeviceTaintRule, DeviceToleration, ResourceSlice } from '../../../api/types/resource-v1.ts';
 
 const selectsSlice = ({ deviceSelector: selector }: DeviceTaintRule['spec'], { spec }: ResourceSlice): boolean =>
   selector !== undefined &&
@@ -23,11 +18,6 @@ export function withRules(slice: ResourceSlice, rules: readonly DeviceTaintRule[
   };
   return { ...slice, spec: { ...slice.spec, devices: slice.spec.devices?.map(tainted) } };
 }
-
-const tolerates = ({ effect, key, operator, value }: DeviceToleration, taint: DeviceTaint): boolean =>
-  (!effect || effect === taint.effect) &&
-  (!key || key === taint.key) &&
-  (operator === 'Exists' || ((operator || 'Equal') === 'Equal' && (value ?? '') === (taint.value ?? '')));
 
 export const isTolerated = ({ taints }: Device, tolerations: readonly DeviceToleration[] | undefined): boolean =>
   (taints ?? []).every(
