@@ -4,12 +4,13 @@ import { forbidden, invalid, notSupported, required, type FieldError } from '../
 import { isDns1035Label, isDns1123Subdomain, nameIsDnsSubdomain, type NameCheck } from '../meta/names.ts';
 import { validateImmutable, validateObjectMeta } from '../meta/object-meta.ts';
 import type { CustomResourceDefinition, CustomResourceDefinitionVersion } from '../types/apiextensions-v1.ts';
+import { hasKnownReviewVersion } from '../validation/webhook-client.ts';
 import { validateApproval } from './approval.ts';
 import { isTrue } from './definition-status.ts';
 import { checkRules } from './rule-check.ts';
 import { CostCheck } from './rule-cost.ts';
 import { schemasWithin, validations, type SchemaProps } from './schema-props.ts';
-import { isCaBundle, hasKnownReviewVersion, validateConversion } from './validate-conversion.ts';
+import { isCaBundle, validateConversion } from './validate-conversion.ts';
 import { validateDefaults } from './validate-defaults.ts';
 import { requiredNames, validateNames } from './validate-names.ts';
 import { validateSchema } from './validate-schema.ts';
