@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { SecureContext, TLSSocket } from 'node:tls';
+import { unlessAborted } from '../../base/abort.ts';
 import type { Clock } from '../../base/clock.ts';
 import { NotSentError } from './http-exchange.ts';
 import type { HttpAnswer, HttpRequest } from './http-exchange.ts';
@@ -143,11 +144,4 @@ const waitForEvent = (emitter: TLSSocket, event: string): Promise<void> =>
     emitter.once(event, () => resolve());
     emitter.on('error', reject);
     emitter.once('close', () => reject(new Error('the server hung up')));
-  });
-
-const unlessAborted = <T>(promise: Promise<T>, signal: AbortSignal): Promise<T> =>
-  new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason as Error);
-    signal.addEventListener('abort', abort, { once: true });
-    promise.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
   });

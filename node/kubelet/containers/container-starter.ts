@@ -1,4 +1,5 @@
 import type { Container, Pod } from '../../../api/types/core-v1.ts';
+import { unlessAborted } from '../../../base/abort.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import type { CriClient } from '../../cri/client.ts';
@@ -55,14 +56,6 @@ export interface StartInput {
   /** aborts when the pod is deleted */
   readonly signal: AbortSignal;
 }
-
-/** Resolves with undefined as soon as the signal aborts. The work itself continues. */
-const unlessAborted = <T>(work: Promise<T>, signal: AbortSignal): Promise<T | undefined> =>
-  new Promise((resolve, reject) => {
-    const onAbort = (): void => resolve(undefined);
-    signal.addEventListener('abort', onAbort, { once: true });
-    void work.then(resolve, reject).finally(() => signal.removeEventListener('abort', onAbort));
-  });
 
 async function step<T>(reason: string, action: () => Promise<T>): Promise<T> {
   try {
@@ -136,9 +129,9 @@ function adviseToLoad(error: unknown): never {
 
 /**
  * Pulls the image, and creates and starts the container.
- * Resolves with its id, or undefined if the pod was deleted first. Rejects with a StartError.
+ * Resolves with its id. Rejects with a StartError, or with the signal's reason if the pod was deleted first.
  */
-export async function startContainer(options: StarterOptions, input: StartInput): Promise<string | undefined> {
+export async function startContainer(options: StarterOptions, input: StartInput): Promise<string> {
   const { cri, clock, files, sources, node, machineMemory, isSimulated } = options;
   const { pod, container, attempt, sandboxId, sandboxConfig, podIps, volumes, round, targetId, event, signal } = input;
   const nowMs = (): number => clock.monotonicMs();
@@ -146,8 +139,7 @@ export async function startContainer(options: StarterOptions, input: StartInput)
   const isOffline = options.missingImages?.isOffline ?? false;
   const pull = { cri, pod, container, sandboxConfig, sources, nowMs, event, isOffline };
   const image = await unlessAborted(isOffline ? ensureImage(pull).catch(adviseToLoad) : ensureImage(pull), signal);
-  const imageVolumes = image && (await unlessAborted(imageVolumesOf(pull), signal));
-  if (image === undefined || imageVolumes === undefined) return undefined;
+  const imageVolumes = await unlessAborted(imageVolumesOf(pull), signal);
   const config = await step('CreateContainerConfigError', async () => {
     refuseRoot(pod, container, isSimulated(sandboxId) ? undefined : image.user);
     const environment = await environmentOf({
@@ -186,7 +178,7 @@ export async function startContainer(options: StarterOptions, input: StartInput)
     await makeMountPoints(made.mounts ?? [], ({ hostPath }) => paths.includes(hostPath));
     return made;
   });
-  if (signal.aborted) return undefined;
+  signal.throwIfAborted();
   const { containerId } = await step('CreateContainerError', () =>
     cri.call('CreateContainer', { podSandboxId: sandboxId, config, sandboxConfig }),
   );

@@ -299,13 +299,13 @@ export class PodActions {
       const at = { attempt, sandboxId, sandboxConfig, runtimeHandler, podIps, volumes, volumeGroups, round };
       const input = { pod, container, ...at, targetId, event, signal };
       const id = await startContainer(this.#options, input);
-      if (id === undefined) return;
       noteResources(record, id, pod, container);
       record.waiting.delete(container.name);
       record.pulls.delete(container.name);
       countRestart();
       this.#postStart(record, pod, container, id, podIps[0] ?? '');
     } catch (error) {
+      if (error === signal.reason) return;
       if (!(error instanceof StartError)) throw error;
       if (error.reason === 'RunContainerError') countRestart();
       startFailed(record, container, error, event, elapsedMs(clock));
