@@ -21,7 +21,7 @@ interface StructDefaults {
   readonly nested: readonly { name: string; node: TypeNode }[];
 }
 
-function declaredDefault(text: string): unknown {
+export function declaredDefault(text: string): unknown {
   const constant = /^ref\((\w+)\)$/.exec(text)?.[1];
   return constant === undefined ? (JSON.parse(text) as unknown) : constants[constant];
 }

@@ -7,3 +7,10 @@ export interface KubeObject {
   metadata?: ObjectMeta;
   [field: string]: unknown;
 }
+
+/** Returns the same object if it has no managedFields, and otherwise a shallow copy without them. */
+export function withoutManagedFields(object: KubeObject): KubeObject {
+  if (object.metadata?.managedFields === undefined) return object;
+  const { managedFields: _, ...metadata } = object.metadata;
+  return { ...object, metadata };
+}

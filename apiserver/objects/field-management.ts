@@ -2,6 +2,7 @@
 import { manageUpdate } from '../../api/apply/field-manager.ts';
 import { checkManagedFields, ManagedFieldsError } from '../../api/apply/managed.ts';
 import { deepEqual } from '../../api/meta/deep-equal.ts';
+import { withoutManagedFields } from '../../api/meta/kube-object.ts';
 import type { ManagedFieldsEntry } from '../../api/types/meta-v1.ts';
 import { rfc3339 } from '../../base/clock.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
@@ -50,11 +51,6 @@ function sameButTimes(a: readonly ManagedFieldsEntry[] = [], b: readonly Managed
       return deepEqual(own, other) && deepEqual(fieldsV1, otherFields);
     })
   );
-}
-
-function withoutManagedFields(object: KubeObject): KubeObject {
-  const { managedFields: _, ...metadata } = object.metadata ?? {};
-  return { ...object, metadata };
 }
 
 /** True if the objects differ at most in the timestamps of managedFields, so that there is nothing to write. */

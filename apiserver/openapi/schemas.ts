@@ -1,4 +1,5 @@
 /** Creates the schemas of Kubernetes types from the type table, for OpenAPI v3 and v2. */
+import { declaredDefault } from '../../api/kinds/defaults.ts';
 import type { FieldFact } from '../../api/schema/table.ts';
 import { typeTable } from '../../api/schema/table.generated.ts';
 import { type GroupVersionKind, structOf } from '../../api/schema/schema.ts';
@@ -73,18 +74,8 @@ const extensions: readonly (readonly [keyof FieldFact, `x-kubernetes-${string}`]
   ['patchStrategy', 'x-kubernetes-patch-strategy'],
 ];
 
-/** The values of constants in defaults such as `ref(AzureDataDiskCachingReadWrite)`. */
-const constants: Readonly<Record<string, string>> = {
-  AzureDataDiskCachingReadWrite: 'ReadWrite',
-  AzureSharedBlobDisk: 'Shared',
-};
 const zeros: Readonly<Record<string, unknown>> = { string: '', boolean: false, integer: 0, number: 0 };
 const rawExtension = 'io.k8s.apimachinery.pkg.runtime.RawExtension';
-
-function declaredDefault(text: string): unknown {
-  const constant = /^ref\((.*)\)$/.exec(text)?.[1];
-  return constant === undefined ? (JSON.parse(text) as unknown) : (constants[constant.split('.').at(-1) ?? ''] ?? '');
-}
 
 /** Returns Go's value of an omitted field; undefined if there is none, or if a schema cannot express it. */
 function defaultOf(fact: FieldFact, value: Schema): unknown {

@@ -1,4 +1,5 @@
 import type { KubeObject } from '../../api/meta/kube-object.ts';
+import { withoutManagedFields } from '../../api/meta/kube-object.ts';
 import { CachedObject } from './cached-object.ts';
 import { commit, type Commit, type CommitResult } from './commit.ts';
 import type { CreateFence } from './create-fence.ts';
@@ -14,7 +15,7 @@ import {
 } from './etcd-client.ts';
 import { decodeAll } from './decode-all.ts';
 import type { ObjectCodec } from './object-codec.ts';
-import { storedForms, withoutManagers } from './stored-forms.ts';
+import { storedForms } from './stored-forms.ts';
 import type { LatestVersions } from './latest-versions.ts';
 import type { WatchCache } from './watch-cache.ts';
 
@@ -125,7 +126,7 @@ export class ResourceStore {
       try {
         const result = await this.#commit({ ...place, value, guards, rangeGuard, operations });
         if (!result.done) return result;
-        const written = isStripped ? withoutManagers(object) : object;
+        const written = isStripped ? withoutManagedFields(object) : object;
         return { done: true, object: await this.#written(key, written, value, result.revision, lease) };
       } catch (error) {
         if (!(error instanceof EtcdError) || error.kind !== 'too-large') throw error;

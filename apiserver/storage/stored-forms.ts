@@ -1,5 +1,6 @@
 import { encodeObject } from '../../api/codec/protobuf.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
+import { withoutManagedFields } from '../../api/meta/kube-object.ts';
 import { parseGroupVersion, typeOf } from '../../api/schema/schema.ts';
 import { encodeForStore } from './stored-json.ts';
 import { withProtobufMark } from './write-mark.ts';
@@ -33,10 +34,5 @@ function* encodings(object: KubeObject): Generator<Uint8Array> {
 export function* storedForms(object: KubeObject, keepsManagers: boolean): Generator<StoredForm> {
   for (const value of encodings(object)) yield { value, isStripped: false };
   if (keepsManagers || object.metadata?.managedFields === undefined) return;
-  for (const value of encodings(withoutManagers(object))) yield { value, isStripped: true };
-}
-
-export function withoutManagers(object: KubeObject): KubeObject {
-  const { managedFields: _, ...metadata } = object.metadata ?? {};
-  return { ...object, metadata };
+  for (const value of encodings(withoutManagedFields(object))) yield { value, isStripped: true };
 }

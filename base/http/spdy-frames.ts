@@ -4,6 +4,7 @@
  *     control:  1 | version (15 bits) | type (16 bits) | flags (8 bits) | length (24 bits) | payload
  *     data:     0 | stream id (31 bits)                | flags (8 bits) | length (24 bits) | payload
  */
+import { storedBlock } from './stored-block.ts';
 export const controlBit = 0x8000_0000;
 export const frameType = { synStream: 1, synReply: 2, rstStream: 3, ping: 6, goAway: 7 } as const;
 export const flagFin = 1;
@@ -38,13 +39,6 @@ export const dataFrame = (id: number, flags: number, data: Uint8Array): Buffer =
 
 export const controlFrame = (type: number, payload: Buffer): Buffer =>
   Buffer.concat([uint32s(controlBit | (version << 16) | type, payload.length), payload]);
-
-function storedBlock(bytes: Buffer): Buffer {
-  const head = Buffer.alloc(5);
-  head.writeUInt16LE(bytes.length, 1);
-  head.writeUInt16LE(bytes.length ^ 0xffff, 3);
-  return Buffer.concat([head, bytes]);
-}
 
 /**
  * Encodes headers as an uncompressed zlib block, followed by an empty block that flushes it. This is valid zlib data

@@ -5,7 +5,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import { endpointSlices, nodes, services } from '../../client/resources.ts';
-import { keyOf, type Informer, type KubeClient, type KubeObject } from '../../client/types.ts';
+import { keyOf, type Informer, type KubeClient } from '../../client/types.ts';
 import { localAddresses, type Family } from './endpoint-places.ts';
 import { HealthServers, healthPortOf, type ServiceHealth } from './health-servers.ts';
 import { isSimulatedOn, nodeFacts, zoneOf } from './known-nodes.ts';
@@ -79,11 +79,8 @@ class Proxy implements ServiceProxy {
     this.#backend = chooseBackend({ ...options, families });
     this.#health = new HealthServers(log);
     this.#factory = new InformerFactory(client, { log });
-    this.#services = this.#factory.informer(services, { transform: withoutManagedFields });
-    this.#slices = this.#factory.informer(endpointSlices, {
-      labelSelector: notHeadless,
-      transform: withoutManagedFields,
-    });
+    this.#services = this.#factory.informer(services);
+    this.#slices = this.#factory.informer(endpointSlices, { labelSelector: notHeadless });
     this.#nodes = this.#factory.informer(nodes);
     this.#slices.addIndex(bySlice, (slice) => [serviceOf(slice)]);
     this.#slices.addIndex(byAddress, ({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }) => addresses));
@@ -200,12 +197,6 @@ class Proxy implements ServiceProxy {
     await this.#backend.stop();
     this.#health.stop();
   }
-}
-
-/** Drops the managed fields, which take more memory than the fields that they describe. */
-function withoutManagedFields<T extends KubeObject>(object: T): T {
-  const { managedFields: _managedFields, ...metadata } = object.metadata ?? {};
-  return { ...object, metadata };
 }
 
 const serviceOf = ({ metadata }: EndpointSlice): string =>

@@ -24,7 +24,7 @@ const policies = ['Cluster', 'Local'];
 const clusterIpTypes = ['ClusterIP', 'NodePort', 'LoadBalancer'];
 
 const isHeadless = (spec: ServiceSpec): boolean => spec.clusterIPs?.length === 1 && spec.clusterIPs[0] === 'None';
-const isExternal = (spec: ServiceSpec): boolean =>
+export const isExternallyAccessible = (spec: ServiceSpec): boolean =>
   spec.type === 'LoadBalancer' ||
   spec.type === 'NodePort' ||
   (spec.type === 'ClusterIP' && (spec.externalIPs?.length ?? 0) > 0);
@@ -140,7 +140,7 @@ function validateLoadBalancer(spec: ServiceSpec, old: ServiceSpec | undefined): 
 function validateTraffic(spec: ServiceSpec): FieldError[] {
   const errors: FieldError[] = [];
   const external = spec.externalTrafficPolicy;
-  if (isExternal(spec)) errors.push(...oneOf('spec.externalTrafficPolicy', external, policies));
+  if (isExternallyAccessible(spec)) errors.push(...oneOf('spec.externalTrafficPolicy', external, policies));
   else if (external) {
     const why = 'may only be set for externally-accessible services';
     errors.push(invalid('spec.externalTrafficPolicy', external, why));

@@ -3,7 +3,12 @@ import { loadBalancerText } from '../../columns/load-balancer-text.ts';
 import { fieldPaths, metadataLabels } from '../../meta/fields.ts';
 import type { Service } from '../../types/core-v1.ts';
 import { kind } from '../kind.ts';
-import { validateService, validateServiceStatusUpdate, validateServiceUpdate } from './service-validation.ts';
+import {
+  isExternallyAccessible,
+  validateService,
+  validateServiceStatusUpdate,
+  validateServiceUpdate,
+} from './service-validation.ts';
 
 const usesNodePorts = (service: Service): boolean =>
   service.spec?.type === 'NodePort' || service.spec?.type === 'LoadBalancer';
@@ -43,10 +48,6 @@ function keepAllocated(service: Service, old: Service): void {
 
 const same = (a: readonly unknown[] | undefined, b: readonly unknown[] | undefined): boolean =>
   (a ?? []).join() === (b ?? []).join();
-const isExternallyAccessible = ({ spec }: Service): boolean =>
-  spec?.type === 'LoadBalancer' ||
-  spec?.type === 'NodePort' ||
-  (spec?.type === 'ClusterIP' && (spec.externalIPs?.length ?? 0) > 0);
 
 /** Removes fields that the new type does not need. Fields that the request changed stay, so validation reports them. */
 function dropUnused(service: Service, old: Service): void {
@@ -75,8 +76,8 @@ function dropUnused(service: Service, old: Service): void {
     }
   }
   if (
-    isExternallyAccessible(old) &&
-    !isExternallyAccessible(service) &&
+    isExternallyAccessible(old.spec ?? {}) &&
+    !isExternallyAccessible(service.spec ?? {}) &&
     spec.externalTrafficPolicy === before.externalTrafficPolicy
   ) {
     delete spec.externalTrafficPolicy;

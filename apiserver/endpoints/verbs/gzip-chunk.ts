@@ -1,4 +1,5 @@
 import { constants, crc32, deflateRaw } from 'node:zlib';
+import { storedBlock } from '../../../base/http/stored-block.ts';
 
 const header = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff]);
 /** An empty deflate block, like the one that a zlib flush writes. It makes Go's reader return the data before it. */
@@ -14,14 +15,6 @@ const compressedMin = 4 * 1024;
 
 /** Node.js 20.15 and 22.2 added `crc32`. */
 export const canGzipChunks = typeof crc32 === 'function';
-
-/** Returns an uncompressed block (RFC 1951), which holds at most 64 KiB. */
-function storedBlock(bytes: Uint8Array): Buffer {
-  const head = Buffer.alloc(5);
-  head.writeUInt16LE(bytes.length, 1);
-  head.writeUInt16LE(~bytes.length & 0xffff, 3);
-  return Buffer.concat([head, bytes]);
-}
 
 /**
  * Turns each chunk into a separate gzip file, as kube-apiserver does: the client can read it at once, and nothing stays

@@ -1,3 +1,4 @@
+import { withoutManagedFields } from '../../../api/meta/kube-object.ts';
 import { applyPatch, parsePatch, patchMediaTypes, type PatchKind } from '../../../api/patch/apply-patch.ts';
 import { newUnsupportedMediaType, StatusError } from '../../../api/meta/status.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
@@ -18,16 +19,6 @@ import type { GroupVersionKind } from '../../../api/schema/schema.ts';
 import type { BodyContext } from '../../request/body-context.ts';
 
 const utf8 = new TextDecoder();
-
-/**
- * Returns the object without managedFields.
- * They are computed again after the patch, so the patch's input needs them only if the patch mentions them.
- */
-function withoutManagedFields(object: KubeObject): KubeObject {
-  if (object.metadata?.managedFields === undefined) return object;
-  const { managedFields: _, ...metadata } = object.metadata;
-  return { ...object, metadata };
-}
 
 /** The patches for custom resources. A strategic merge patch needs merge keys, which only built-in types have. */
 const customPatchTypes: readonly string[] = ['application/json-patch+json', 'application/merge-patch+json'];
@@ -56,6 +47,7 @@ export function patcherOf(
   const patch = parsePatch(ctx.body, kind);
   const namesManaged = utf8.decode(ctx.body).includes('managedFields');
   return (current) => {
+    // managedFields are computed again afterwards, so the patch needs them only if it mentions them
     const shown = namesManaged ? current : withoutManagedFields(current);
     const { object, warnings } = applyPatch(kind, shown, patch, gvk, validation, custom);
     for (const warning of warnings) ctx.reply.warn(warning);

@@ -4,6 +4,7 @@ import * as x509 from '@peculiar/x509';
 import { webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import { dayMs, machineTimeMs, systemClock } from '../../../base/clock.ts';
+import { serialNumber } from '../../../base/crypto/serial-number.ts';
 
 x509.cryptoProvider.set(webcrypto as unknown as Parameters<typeof x509.cryptoProvider.set>[0]);
 
@@ -31,12 +32,6 @@ const distinguishedName = ({ commonName, organizations = [] }: Subject): Record<
 ];
 
 const pem = (label: string, der: ArrayBuffer): string => pemText(label, Buffer.from(der).toString('base64'));
-
-const serialNumber = (): string => {
-  const bytes = Buffer.from(webcrypto.getRandomValues(new Uint8Array(16)));
-  bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x01; // the number must be positive and without a leading zero
-  return bytes.toString('hex');
-};
 
 async function newKeys(): Promise<{ keys: webcrypto.CryptoKeyPair; keyPem: string }> {
   const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);

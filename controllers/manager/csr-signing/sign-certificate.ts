@@ -1,6 +1,7 @@
 import 'reflect-metadata'; // @peculiar/x509 needs this import before its own
 import * as x509 from '@peculiar/x509';
-import { createPrivateKey, randomBytes, webcrypto } from 'node:crypto';
+import { createPrivateKey, webcrypto } from 'node:crypto';
+import { serialNumber } from '../../../base/crypto/serial-number.ts';
 
 x509.cryptoProvider.set(webcrypto as unknown as Parameters<typeof x509.cryptoProvider.set>[0]);
 
@@ -99,12 +100,6 @@ function validity(
   const lifeMs = seconds * 1000;
   const endMs = nowMs + lifeMs - (lifeMs < shortMs ? 0 : backdateMs);
   return { notBefore: new Date(nowMs - backdateMs), notAfter: new Date(Math.min(endMs, lastMs)) };
-}
-
-function serialNumber(): string {
-  const bytes = randomBytes(16);
-  bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x01; // positive and without a leading zero
-  return bytes.toString('hex');
 }
 
 /** Returns the requested certificate as PEM. Throws if the request is invalid or not signed by its own key. */
