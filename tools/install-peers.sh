@@ -18,7 +18,7 @@ cri_tools_release=1.37.0
 helm_releases=(3.22.2 4.3.2)
 runc_release=1.4.1
 collector_release=0.165.0
-debian_packages=(etcd-server etcd-client nghttp2-client containerd runc umoci docker-registry busybox-static containernetworking-plugins
+debian_packages=(etcd-server etcd-client nghttp2-client containerd runc crun umoci docker-registry busybox-static containernetworking-plugins
   iptables nftables iproute2 curl bind9-dnsutils netcat-openbsd dnsperf libcap2-bin redis-server uidmap zstd e2fsprogs wget socat iperf stress)
 # for all suites but `peers`
 ci_packages=(etcd-server etcd-client runc uidmap nftables iptables iproute2 busybox-static chromium curl e2fsprogs zstd)
