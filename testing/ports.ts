@@ -1,14 +1,14 @@
 import { createServer } from 'node:net';
 
 /**
- * Chooses ports below those that clusters choose for themselves (cluster/processes/reserve-ports.ts), in blocks of a
- * hundred:
+ * Chooses ports above the defaults of Kubernetes' components (10248 to 10259), and below those that clusters choose for
+ * themselves (cluster/processes/reserve-ports.ts), in blocks of a hundred:
  *
- *     10 000 · balancer   10 010 · replica 1 (API server, store, peers)   …   10 050 · replica 5   10 060 to 10 099 · single ports
+ *     10 300 · balancer   10 310 · replica 1 (API server, store, peers)   …   10 350 · replica 5   10 360 to 10 399 · single ports
  *
  * Concurrent test files use different blocks.
  */
-const firstPort = 10_000;
+const firstPort = 10_300;
 const blockPorts = 100;
 const blocks = 96;
 const singleOffset = 60;

@@ -74,6 +74,7 @@ class SeparateComponents {
       '--hostname-override=node-1',
       `--root-dir=${join(this.layout.dataDir, 'node-1')}`,
       '--pod-cidr=10.244.1.0/24',
+      '--port=0',
     ]);
   }
 
