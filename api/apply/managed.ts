@@ -2,6 +2,7 @@
  * metadata.managedFields in the form that apply needs: a set of fields for each manager.
  * A manager is identified by its name, its operation, its subresource and, for updates, the version in which it wrote.
  */
+import { memoized } from '../../base/memoized.ts';
 import { isObject } from '../meta/clone.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import { goQuote } from '../meta/go-text.ts';
@@ -41,13 +42,6 @@ export const emptyManaged = (): Managed => ({ fields: new Map(), times: new Map(
 /** the size of the cache of identifiers. Caching pays off because the same few managers write again and again */
 const knownManagersMax = 4_096;
 const knownIds = new Map<string, ManagerId>();
-const knownInfos = new Map<ManagerId, ManagerInfo>();
-
-function remember<T>(map: Map<string, T>, key: string, value: T): T {
-  if (map.size >= knownManagersMax) map.clear();
-  map.set(key, value);
-  return value;
-}
 
 export function managerId({ manager, operation, apiVersion, subresource }: ManagerInfo): ManagerId {
   const version = operation === 'Update' ? apiVersion : '';
@@ -60,11 +54,12 @@ export function managerId({ manager, operation, apiVersion, subresource }: Manag
     ...(version && { apiVersion: version }),
     ...(subresource && { subresource }),
   });
-  return remember(knownIds, key, id);
+  if (knownIds.size >= knownManagersMax) knownIds.clear();
+  knownIds.set(key, id);
+  return id;
 }
 
-export const managerInfo = (id: ManagerId): ManagerInfo =>
-  knownInfos.get(id) ?? remember(knownInfos, id, JSON.parse(id) as ManagerInfo);
+export const managerInfo = memoized(knownManagersMax, (id: ManagerId) => JSON.parse(id) as ManagerInfo);
 
 /** The entries are invalid. The message matches Kubernetes. */
 export class ManagedFieldsError extends Error {

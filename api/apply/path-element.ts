@@ -8,6 +8,7 @@
  *
  * Steps can be compared as strings, because keys are sorted and values are always encoded as Kubernetes does.
  */
+import { memoized } from '../../base/memoized.ts';
 import { isObject } from '../meta/clone.ts';
 import { goJson, goQuote } from '../meta/go-text.ts';
 import { withMarkedIntegers } from '../meta/large-integer.ts';
@@ -16,15 +17,8 @@ export type PathElement = string;
 
 /** the maximum number of field names whose path elements are cached */
 const knownNamesMax = 16_384;
-const known = new Map<string, PathElement>();
 
-export function fieldElement(name: string): PathElement {
-  const found = known.get(name);
-  if (found !== undefined) return found;
-  const made = `f:${name}`;
-  if (known.size < knownNamesMax) known.set(name, made);
-  return made;
-}
+export const fieldElement = memoized(knownNamesMax, (name: string): PathElement => `f:${name}`);
 
 export const valueElement = (value: unknown): PathElement => `v:${goJson(value)}`;
 

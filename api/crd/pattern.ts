@@ -1,9 +1,10 @@
 /** Go's regular expressions. RE2 matches in linear time, so no pattern can block a server. */
 import { RE2JS, RE2JSException } from 're2js';
+import { memoized } from '../../base/memoized.ts';
 
 /** the size of the cache of compiled patterns */
 const patternsMax = 4_096;
-const compiled = new Map<string, RE2JS>();
+const compile = memoized(patternsMax, (pattern: string) => RE2JS.compile(pattern));
 
 /** Returns the reason if a pattern is invalid; undefined if it is valid. */
 export function patternError(pattern: string): string | undefined {
@@ -14,16 +15,6 @@ export function patternError(pattern: string): string | undefined {
     if (error instanceof RE2JSException) return error.message;
     throw error;
   }
-}
-
-function compile(pattern: string): RE2JS {
-  let made = compiled.get(pattern);
-  if (made === undefined) {
-    made = RE2JS.compile(pattern);
-    if (compiled.size >= patternsMax) compiled.clear();
-    compiled.set(pattern, made);
-  }
-  return made;
 }
 
 /** True if the pattern matches anywhere in the text. Invalid patterns match nothing. */

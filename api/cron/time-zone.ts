@@ -1,3 +1,5 @@
+import { memoized } from '../../base/memoized.ts';
+
 /** True for names of the IANA database. Its names are case-sensitive, unlike those of Intl. */
 export function isTimeZone(name: string): boolean {
   if (/^[+\-\d]/.test(name)) return false;
@@ -9,18 +11,12 @@ export function isTimeZone(name: string): boolean {
   }
 }
 
-const formats = new Map<string, Intl.DateTimeFormat>();
 const zonesMax = 100;
-
-function formatOf(zone: string): Intl.DateTimeFormat {
-  const known = formats.get(zone);
-  if (known) return known;
-  const fields = { year: 'numeric', month: 'numeric', day: 'numeric', hour: 'numeric', minute: 'numeric' } as const;
-  const format = new Intl.DateTimeFormat('en-u-ca-gregory', { timeZone: zone, hourCycle: 'h23', ...fields });
-  if (formats.size >= zonesMax) formats.clear();
-  formats.set(zone, format);
-  return format;
-}
+const fields = { year: 'numeric', month: 'numeric', day: 'numeric', hour: 'numeric', minute: 'numeric' } as const;
+const formatOf = memoized(
+  zonesMax,
+  (timeZone: string) => new Intl.DateTimeFormat('en-u-ca-gregory', { timeZone, hourCycle: 'h23', ...fields }),
+);
 
 /** Returns the zone's local time, to the minute, in the UTC fields of a Date. */
 export function localTime(ms: number, zone: string): Date {

@@ -1,3 +1,4 @@
+import { memoized } from '../../base/memoized.ts';
 import type { Container, Pod } from '../types/core-v1.ts';
 import { parseQuantity, QuantityError } from '../meta/quantity.ts';
 import { parseDurationMs, settingsIn, simulationOf } from './simulation.ts';
@@ -25,19 +26,11 @@ const idle: Use = { nanoCores: 1e6, bytes: 10 * 1024 * 1024 };
 const periodMsDefault = 10 * 60_000;
 const nano = 1e9;
 
-/** Caches parsed quantities, because thousands of pods use the same few strings. */
-const knownUnits = new Map<string, number | undefined>();
 const knownUnitsMax = 1_000;
+/** Caches parsed quantities, because thousands of pods use the same few strings. */
+const unitsIn = memoized(knownUnitsMax, readUnits);
 
 /** Returns the quantity in units, or undefined for an invalid or negative one. */
-function unitsIn(text: string): number | undefined {
-  if (knownUnits.has(text)) return knownUnits.get(text);
-  if (knownUnits.size >= knownUnitsMax) knownUnits.clear();
-  const units = readUnits(text);
-  knownUnits.set(text, units);
-  return units;
-}
-
 function readUnits(text: string): number | undefined {
   try {
     const units = Number(parseQuantity(text).nano) / nano;

@@ -1,4 +1,5 @@
 /** Finds the manager's name for the fields that a request sets. */
+import { memoized } from '../../base/memoized.ts';
 import { byteLength } from '../../api/meta/names.ts';
 import { fieldManagerLengthMax } from '../../api/meta/object-meta.ts';
 import type { BodyContext } from '../request/body-context.ts';
@@ -8,20 +9,11 @@ export const isPrintable = (character: string): boolean => printable.test(charac
 
 /** The maximum number of cached user agents. */
 const knownAgentsMax = 1_024;
-const knownAgents = new Map<string, string>();
+const knownManagerOf = memoized(knownAgentsMax, managerOfAgent);
 
 /** Returns the request's fieldManager, or the first word of its user agent. */
-export function managerOf(ctx: Pick<BodyContext, 'query' | 'headers'>): string {
-  const named = ctx.query.get('fieldManager');
-  if (named) return named;
-  const agent = ctx.headers['user-agent'] ?? '';
-  const known = knownAgents.get(agent);
-  if (known !== undefined) return known;
-  if (knownAgents.size >= knownAgentsMax) knownAgents.clear();
-  const manager = managerOfAgent(agent);
-  knownAgents.set(agent, manager);
-  return manager;
-}
+export const managerOf = (ctx: Pick<BodyContext, 'query' | 'headers'>): string =>
+  ctx.query.get('fieldManager') || knownManagerOf(ctx.headers['user-agent'] ?? '');
 
 function managerOfAgent(agent: string): string {
   const [program = ''] = agent.split('/');

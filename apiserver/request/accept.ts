@@ -1,3 +1,5 @@
+import { memoized } from '../../base/memoized.ts';
+
 /** One media range of an Accept header: `application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList`. */
 export interface MediaRange {
   readonly type: string;
@@ -6,23 +8,17 @@ export interface MediaRange {
 
 const rangesMax = 32;
 const anything: readonly MediaRange[] = [{ type: '*/*', parameters: {} }];
-/** a cache, because clients send the same few headers with each request */
-const known = new Map<string, readonly MediaRange[]>();
 const knownMax = 256;
 const knownLengthMax = 1024;
+/** Caches the result, because clients send the same few headers with each request. */
+const knownRanges = memoized(knownMax, readRanges);
 
 /** Returns the ranges of an Accept header, sorted by quality. A missing header accepts everything. */
-export function parseAccept(header = ''): readonly MediaRange[] {
-  let ranges = known.get(header);
-  if (ranges === undefined) {
-    ranges = header.trim() === '' ? anything : readRanges(header);
-    if (known.size >= knownMax) known.clear();
-    if (header.length <= knownLengthMax) known.set(header, ranges);
-  }
-  return ranges;
-}
+export const parseAccept = (header = ''): readonly MediaRange[] =>
+  header.length <= knownLengthMax ? knownRanges(header) : readRanges(header);
 
-function readRanges(header: string): MediaRange[] {
+function readRanges(header: string): readonly MediaRange[] {
+  if (header.trim() === '') return anything;
   const ranges = header
     .split(',')
     .slice(0, rangesMax)

@@ -1,3 +1,4 @@
+import { memoized } from '../../base/memoized.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { exactJson } from '../../api/meta/large-integer.ts';
 import { markedJsonBytes, withMark } from './write-mark.ts';
@@ -22,16 +23,10 @@ const quote = 0x22;
 const joined = Buffer.allocUnsafeSlow(16 * 1024);
 
 /** caches kind and apiVersion by the JSON prefix that contains them, so that all objects of a kind share one object */
-const typesByStart = new Map<string, StoredJson['type'] | undefined>();
-
-function typeOfStart(start: string): StoredJson['type'] | undefined {
-  if (typesByStart.has(start)) return typesByStart.get(start);
-  if (typesByStart.size >= startsMax) typesByStart.clear();
+const typeOfStart = memoized(startsMax, (start: string): StoredJson['type'] | undefined => {
   const [, kind, apiVersion] = startPattern.exec(start) ?? [];
-  const type = kind === undefined ? undefined : { kind, apiVersion };
-  typesByStart.set(start, type);
-  return type;
-}
+  return kind === undefined ? undefined : { kind, apiVersion };
+});
 
 /**
  * Encodes an object for the store: its JSON without the resourceVersion, followed by the mark of this write (see

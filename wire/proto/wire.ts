@@ -4,6 +4,7 @@
  * The writer fills its buffer from back to front, so that the length of a nested message is known by the time its
  * prefix is written, without measuring first.
  */
+import { memoized } from '../../base/memoized.ts';
 
 const empty = new Uint8Array(0);
 const two32 = 4294967296;
@@ -295,12 +296,7 @@ export class WireWriter {
    * the rest of a message.
    */
   uint64Big(value: bigint): void {
-    let bytes = varints.get(value);
-    if (bytes === undefined) {
-      bytes = varintOf(value);
-      if (varints.size >= varintsMax) varints.clear();
-      varints.set(value, bytes);
-    }
+    const bytes = knownVarintOf(value);
     this.#reserve(10);
     this.#pos -= bytes.length;
     for (let i = 0; i < bytes.length; i++) this.#buffer[this.#pos + i] = bytes[i]!;
@@ -378,8 +374,7 @@ export class WireWriter {
 }
 
 const varintsMax = 1024;
-/** the encodings of recently written 64-bit integers */
-const varints = new Map<bigint, readonly number[]>();
+const knownVarintOf = memoized(varintsMax, varintOf);
 
 function varintOf(value: bigint): number[] {
   const bytes: number[] = [];

@@ -1,3 +1,4 @@
+import { memoized } from '../../../base/memoized.ts';
 import { deviceSelector } from '../../../api/cel/device-selector.ts';
 import type { DeviceSelects } from '../../../api/cel/device-selector.ts';
 import type { Node } from '../../../api/types/core-v1.ts';
@@ -37,17 +38,12 @@ export interface RequestAlternative {
 
 export type DeviceClassLookup = (name: string) => DeviceClass | undefined;
 
-const selectors = new Map<string, DeviceSelects>();
 const selectorsMax = 100;
+const compiled = memoized(selectorsMax, deviceSelector);
 
 function selectorOf({ cel }: DeviceSelector): DeviceSelects {
   if (cel === undefined) throw new Error('CEL expression empty (unsupported selector type?)');
-  const known = selectors.get(cel.expression);
-  if (known) return known;
-  const selects = deviceSelector(cel.expression);
-  if (selectors.size >= selectorsMax) selectors.clear();
-  selectors.set(cel.expression, selects);
-  return selects;
+  return compiled(cel.expression);
 }
 
 /** Throws an error that names the class or claim if one of its selectors fails. */
