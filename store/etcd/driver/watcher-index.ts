@@ -13,6 +13,9 @@ function isPrefix({ start, end, single }: KeyRange): boolean {
   return end === start.slice(0, last) + String.fromCharCode(start.charCodeAt(last) + 1);
 }
 
+/** Combines the length of a prefix and its last byte, which a key can be checked against without a lookup. */
+const shapeOf = (name: KeyName, length = name.length): number => length * 256 + name.charCodeAt(length - 1);
+
 function addTo<K, V>(map: Map<K, Set<V>>, key: K, value: V): void {
   const same = map.get(key);
   if (same) same.add(value);
@@ -26,12 +29,12 @@ function deleteFrom<K, V>(map: Map<K, Set<V>>, key: K, value: V): void {
 }
 
 /**
- * Finds the watchers of a key: one lookup for the key itself, and one for each prefix length that is watched.
+ * Finds the watchers of a key: one lookup for the key itself, and one for each watched prefix that may fit.
  * Other ranges are rare, so it scans them linearly.
  */
 export class WatcherIndex<W extends Ranged> {
   readonly #singles = new Map<KeyName, Set<W>>();
-  /** watchers by length and prefix */
+  /** watchers by the shape of their prefix, and by the prefix */
   readonly #prefixes = new Map<number, Map<KeyName, Set<W>>>();
   readonly #others = new Set<W>();
 
@@ -44,9 +47,9 @@ export class WatcherIndex<W extends Ranged> {
     if (range.single) addTo(this.#singles, range.start, watcher);
     else if (!isPrefix(range)) this.#others.add(watcher);
     else {
-      const ofLength = this.#prefixes.get(range.start.length) ?? new Map<KeyName, Set<W>>();
-      this.#prefixes.set(range.start.length, ofLength);
-      addTo(ofLength, range.start, watcher);
+      const ofShape = this.#prefixes.get(shapeOf(range.start)) ?? new Map<KeyName, Set<W>>();
+      this.#prefixes.set(shapeOf(range.start), ofShape);
+      addTo(ofShape, range.start, watcher);
     }
   }
 
@@ -54,17 +57,18 @@ export class WatcherIndex<W extends Ranged> {
     const { range } = watcher.options;
     deleteFrom(this.#singles, range.start, watcher);
     this.#others.delete(watcher);
-    const ofLength = this.#prefixes.get(range.start.length);
-    if (ofLength === undefined) return;
-    deleteFrom(ofLength, range.start, watcher);
-    if (ofLength.size === 0) this.#prefixes.delete(range.start.length);
+    const ofShape = this.#prefixes.get(shapeOf(range.start));
+    if (ofShape === undefined) return;
+    deleteFrom(ofShape, range.start, watcher);
+    if (ofShape.size === 0) this.#prefixes.delete(shapeOf(range.start));
   }
 
   visit(name: KeyName, found: (watcher: W) => void): void {
     for (const watcher of this.#singles.get(name) ?? []) found(watcher);
-    for (const [length, ofLength] of this.#prefixes) {
-      if (length > name.length) continue;
-      for (const watcher of ofLength.get(name.slice(0, length)) ?? []) found(watcher);
+    for (const [shape, ofShape] of this.#prefixes) {
+      const length = Math.floor(shape / 256);
+      if (length > name.length || shapeOf(name, length) !== shape) continue;
+      for (const watcher of ofShape.get(name.slice(0, length)) ?? []) found(watcher);
     }
     for (const watcher of this.#others) if (inRange(watcher.options.range, name)) found(watcher);
   }
