@@ -1,6 +1,6 @@
 /**
  * Merges an applied configuration into an object (structured-merge-diff, typed/merge.go).
- * The result shares unchanged parts.
+ * The result shares unchanged parts with the object, so later comparisons skip them.
  */
 import { isObject, setOwn } from '../meta/clone.ts';
 import { isEmptyValue } from './compare.ts';
@@ -22,14 +22,16 @@ function mergeMaps(left: unknown, right: unknown, schema: MapSchema, leaf: unkno
   const mapRight = isObject(right) ? right : undefined;
   if (schema.atomic || (isEmptyValue(mapLeft) && isEmptyValue(mapRight))) return leaf;
   const merged: Record<string, unknown> = {};
-  const add = (key: string): void => {
+  let isChanged = false;
+  const add = (key: string, ofLeft: unknown, ofRight: unknown): void => {
     const own = valueSchema(schema, key);
-    if (own === undefined) return;
-    const value = mergeValues(valueOf(mapLeft, key), valueOf(mapRight, key), own);
+    const value = own && mergeValues(ofLeft, ofRight, own);
     if (value !== undefined) setOwn(merged, key, value);
+    isChanged ||= value === undefined || value !== ofLeft;
   };
-  for (const key of Object.keys(mapLeft ?? {})) add(key);
-  for (const key of Object.keys(mapRight ?? {})) if (valueOf(mapLeft, key) === undefined) add(key);
+  for (const key in mapLeft) add(key, mapLeft[key], valueOf(mapRight, key));
+  for (const key in mapRight) if (valueOf(mapLeft, key) === undefined) add(key, undefined, mapRight[key]);
+  if (!isChanged) return mapLeft;
   return isEmptyValue(merged) ? undefined : merged;
 }
 
@@ -63,7 +65,8 @@ function mergeLists(left: unknown, right: unknown, schema: ListSchema, leaf: unk
   const listRight = Array.isArray(right) ? right : [];
   if (!schema.associative || (listLeft.length === 0 && listRight.length === 0)) return leaf;
   const merged = new ListMerge(schema, listLeft, listRight).run();
-  return merged.length === 0 ? undefined : merged;
+  if (merged.length === 0) return undefined;
+  return merged.length === listLeft.length && merged.every((item, i) => item === listLeft[i]) ? listLeft : merged;
 }
 
 class ListMerge {
@@ -132,7 +135,7 @@ class ListMerge {
   }
 }
 
-/** Throws ListItemError. `live` and `config` must match the schema. */
+/** Returns a new object, even if nothing changes. Throws ListItemError. `live` and `config` must match the schema. */
 export function mergeObjects(live: object, config: object, schema: TypedSchema): Record<string, unknown> {
-  return (mergeValues(live, config, schema) ?? {}) as Record<string, unknown>;
+  return { ...(mergeValues(live, config, schema) as Record<string, unknown> | undefined) };
 }

@@ -12,7 +12,7 @@ export class SetBuilder {
 
   /** Call it when the walk leaves the path element at `depth`, where the first element has depth 1. */
   leave(depth: number): void {
-    if (this.#nodes.length > depth) this.#nodes.length = depth;
+    while (this.#nodes.length > depth) this.#nodes.pop(); // setting `length` is several times slower
   }
 
   /** Adds the path that consists of the first `depth` elements of `path`. */

@@ -32,6 +32,42 @@ void t.test('mergeObjects keeps the right side’s order for common items', (t) 
   t.end();
 });
 
+void t.test('mergeObjects returns a new object that shares exactly the unchanged parts', async (t) => {
+  const random = seededRandom(5);
+  const names = ['a', 'b', 'c'];
+  const podOf = (chosen: string[]) => ({
+    metadata: { labels: { a: String(random.below(2)) } },
+    spec: { containers: chosen.map((name) => ({ name, image: String(random.below(2)) })) },
+  });
+  for (let round = 0; round < 200; round++) {
+    const live = podOf(names);
+    const before = structuredClone(live);
+    const config = podOf(names.filter(() => random.below(2) === 0));
+    const merged = mergeObjects(live, config, pod) as typeof live;
+    const wanted = live.spec.containers.map((own) => config.spec.containers.find((c) => c.name === own.name) ?? own);
+    const isSame = wanted.map(({ image }, i) => image === live.spec.containers[i]!.image);
+    t.strictSame(
+      {
+        merged,
+        live,
+        isNew: merged !== live,
+        sharesMetadata: merged.metadata === live.metadata,
+        sharesSpec: merged.spec === live.spec,
+        sharesItems: merged.spec.containers.map((item, i) => item === live.spec.containers[i]),
+      },
+      {
+        merged: { metadata: config.metadata, spec: { containers: wanted } },
+        live: before,
+        isNew: true,
+        sharesMetadata: config.metadata.labels.a === live.metadata.labels.a,
+        sharesSpec: !isSame.includes(false),
+        sharesItems: isSame,
+      },
+      `round ${round}`,
+    );
+  }
+});
+
 void t.test('mergeObjects replaces atomic values and merges others', (t) => {
   const live = { spec: { nodeSelector: { a: '1', b: '2' } }, metadata: { labels: { a: '1', b: '2' } } };
   const config = { spec: { nodeSelector: { c: '3' } }, metadata: { labels: { b: '3' } } };
