@@ -142,11 +142,12 @@ function decodeText(
   return { object: withKind(object, gvk), warnings: validation === 'Warn' ? strictErrors : [] };
 }
 
-const withKind = (object: JsonObject, gvk: GroupVersionKind): JsonObject => ({
-  ...object,
-  apiVersion: apiVersionOf(gvk),
-  kind: gvk.kind,
-});
+/** Sets the type of an object that was just decoded. */
+function withKind(object: JsonObject, gvk: GroupVersionKind): JsonObject {
+  object['apiVersion'] = apiVersionOf(gvk);
+  object['kind'] = gvk.kind;
+  return object;
+}
 
 const notRegistered = (gvk: GroupVersionKind): string =>
   `no kind ${goQuote(gvk.kind)} is registered for version ${goQuote(apiVersionOf(gvk))} in scheme ${goQuote(schemeName)}`;

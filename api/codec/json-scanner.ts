@@ -54,14 +54,12 @@ function readValue(json: JsonCursor, duplicates: Map<object, Set<string>>, depth
   return object;
 }
 
-const [quote, colon, point, minus, zero, nine] = ['"', ':', '.', '-', '0', '9'].map((c) => c.charCodeAt(0)) as [
-  number,
-  number,
-  number,
-  number,
-  number,
-  number,
-];
+const quote = 0x22;
+const colon = 0x3a;
+const point = 0x2e;
+const minus = 0x2d;
+const zero = 0x30;
+const nine = 0x39;
 const isDigit = (code: number): boolean => code >= zero && code <= nine;
 
 /** Counts the keys in valid JSON; undefined if it contains a number that is not a plain integer. */

@@ -7,7 +7,7 @@ import { largeIntegerOf } from '../meta/large-integer.ts';
 import { goQuote } from '../meta/go-text.ts';
 import { formatQuantity, parseQuantity } from '../meta/quantity.ts';
 import { formatMicroTime, formatTime, isNormalTime, parseMicroTime, parseTime, zeroTimeSeconds } from '../meta/time.ts';
-import type { SchemaField, StructSchema, TypeNode } from '../schema/schema.ts';
+import type { StructSchema, TypeNode } from '../schema/schema.ts';
 import { jsonSchemaType, structOf } from '../schema/schema.ts';
 import { fieldValue, finishStruct, omitted, writableInteger, zeroOf } from './go-values.ts';
 import { JsonNumber, plain } from './json-scanner.ts';
@@ -31,13 +31,18 @@ interface Context {
   readonly strictErrors: Set<string>;
 }
 
-/** The location of a value. Strict errors include list indexes in its path; type errors do not. */
+/** The location of a value: the last step of its path. Only errors need the whole path. */
 interface Place {
-  readonly path: string;
-  /** the struct that contains the value, and the field's path without indexes; '' at the root */
-  readonly struct: string;
-  readonly field: string;
+  readonly parent: Place | undefined;
+  /** the name of a field, the key of a map, or the index of an item */
+  readonly step: string | number;
+  /** for a field, the struct that has it */
+  readonly struct: StructSchema | undefined;
 }
+
+const root: Place = { parent: undefined, step: '', struct: undefined };
+const below = (parent: Place, step: Place['step'], struct?: StructSchema): Place => ({ parent, step, struct });
+const stepsTo = (place: Place): Place[] => (place.parent === undefined ? [] : [...stepsTo(place.parent), place]);
 
 const noDuplicates: ReadonlyMap<object, ReadonlySet<string>> = new Map();
 
@@ -48,15 +53,15 @@ export function decodeStruct(
   duplicates: ReadonlyMap<object, ReadonlySet<string>> = noDuplicates,
 ): StructDecoding {
   const context: Context = { duplicates, strictErrors: new Set() };
-  const root: Place = { path: '', struct: '', field: '' };
   const node: TypeNode = { kind: 'struct', name: schema.name, go: `v1.${schema.goName}` };
   const object = decodeNode(value, node, root, context) as Record<string, unknown> | null;
   return { object: object ?? finishStruct(schema, {}), strictErrors: [...context.strictErrors] };
 }
 
-function strict(context: Context, what: 'unknown' | 'duplicate', path: string, key: string): void {
+function strict(context: Context, what: 'unknown' | 'duplicate', place: Place, key: string): void {
   if (context.strictErrors.size >= strictErrorsMax) return;
-  context.strictErrors.add(`${what} field ${goQuote(path === '' ? key : `${path}.${key}`)}`);
+  const steps = stepsTo(below(place, key)).map(({ step }) => (typeof step === 'number' ? `[${step}]` : `.${step}`));
+  context.strictErrors.add(`${what} field ${goQuote(steps.join('').slice(1))}`);
 }
 
 /** Names the type of a JSON value, as the errors of Go's decoder do. */
@@ -69,7 +74,10 @@ export function goJsonType(value: unknown): string {
 }
 
 function wrongType(value: unknown, node: TypeNode, place: Place, what = goJsonType(value)): DecodeError {
-  const into = place.struct === '' ? 'Go value' : `Go struct field ${place.struct}.${place.field}`;
+  // Go names only fields here, without indexes and keys
+  const fields = stepsTo(place).filter(({ struct }) => struct !== undefined);
+  const path = fields.map(({ step }) => step).join('.');
+  const into = fields.length === 0 ? 'Go value' : `Go struct field ${fields.at(-1)?.struct?.goName}.${path}`;
   return new DecodeError(`json: cannot unmarshal ${what} into ${into} of type ${node.go}`);
 }
 
@@ -115,7 +123,7 @@ function decodeSchemaOr(
   // Go ignores other values here without an error.
   if (!Array.isArray(value)) return undefined;
   if (node.other === 'strings') return plain(value);
-  return value.map((item, i) => decodeNode(item, jsonSchema, { ...place, path: `${place.path}[${i}]` }, context) ?? {});
+  return value.map((item, i) => decodeNode(item, jsonSchema, below(place, i), context) ?? {});
 }
 
 function decodeObject(value: unknown, node: TypeNode & { kind: 'struct' }, place: Place, context: Context): unknown {
@@ -126,37 +134,21 @@ function decodeObject(value: unknown, node: TypeNode & { kind: 'struct' }, place
   for (const key of Object.keys(value)) {
     const field = schema.fields.get(key);
     if (field === undefined) {
-      strict(context, 'unknown', place.path, key);
+      strict(context, 'unknown', place, key);
       continue;
     }
-    if (duplicates?.has(key)) strict(context, 'duplicate', place.path, key);
-    decodeField(value[key], field, schema, object, place, context);
+    if (duplicates?.has(key)) strict(context, 'duplicate', place, key);
+    const decoded = fieldValue(field, decodeNode(value[key], field.node, below(place, key, schema), context));
+    if (decoded !== omitted) object[key] = decoded;
   }
   return finishStruct(schema, object);
-}
-
-function decodeField(
-  value: unknown,
-  field: SchemaField,
-  schema: StructSchema,
-  into: Record<string, unknown>,
-  place: Place,
-  context: Context,
-): void {
-  const at: Place = {
-    path: place.path === '' ? field.name : `${place.path}.${field.name}`,
-    struct: schema.goName,
-    field: place.field === '' ? field.name : `${place.field}.${field.name}`,
-  };
-  const decoded = fieldValue(field, decodeNode(value, field.node, at, context));
-  if (decoded !== omitted) into[field.name] = decoded;
 }
 
 function decodeList(value: unknown, node: TypeNode & { kind: 'list' }, place: Place, context: Context): unknown {
   if (!Array.isArray(value)) throw wrongType(value, node, place);
   const { element } = node;
   return value.map((item, i) => {
-    const at = element.kind === 'struct' || element.kind === 'map' ? { ...place, path: `${place.path}[${i}]` } : place;
+    const at = element.kind === 'struct' || element.kind === 'map' ? below(place, i) : place;
     const decoded = decodeNode(item, element, at, context);
     return decoded === undefined ? zeroOf(element) : decoded;
   });
@@ -167,8 +159,8 @@ function decodeMap(value: unknown, node: TypeNode & { kind: 'map' }, place: Plac
   const duplicates = context.duplicates.get(value);
   const map: Record<string, unknown> = {};
   for (const key of Object.keys(value)) {
-    if (duplicates?.has(key)) strict(context, 'duplicate', place.path, key);
-    const at = node.element.kind === 'struct' ? { ...place, path: `${place.path}.${key}` } : place;
+    if (duplicates?.has(key)) strict(context, 'duplicate', place, key);
+    const at = node.element.kind === 'struct' ? below(place, key) : place;
     const decoded = decodeNode(value[key], node.element, at, context);
     // Kubernetes stores protobuf, whose maps of bytes cannot contain null
     const zero = node.element.kind === 'bytes' ? '' : zeroOf(node.element);
@@ -180,11 +172,13 @@ function decodeMap(value: unknown, node: TypeNode & { kind: 'map' }, place: Plac
 const int32Range: [bigint, bigint] = [-(2n ** 31n), 2n ** 31n - 1n];
 const int64Range: [bigint, bigint] = [-(2n ** 63n), 2n ** 63n - 1n];
 
-function decodeInteger(value: unknown, node: TypeNode, place: Place, [low, high]: [bigint, bigint]): number {
+function decodeInteger(value: unknown, node: TypeNode, place: Place, range: [bigint, bigint]): number {
+  if (typeof value === 'number' && value === (value | 0)) return value | 0; // every range contains it
   if (typeof value !== 'number' && !(value instanceof JsonNumber)) throw wrongType(value, node, place);
   const text = value instanceof JsonNumber ? value.text : String(value);
   if (!/^-?[0-9]{1,20}$/.test(text)) throw wrongType(value, node, place, `number ${text}`);
   const exact = BigInt(text);
+  const [low, high] = range;
   if (exact < low || exact > high) throw wrongType(value, node, place, `number ${text}`);
   return writableInteger(Number(exact));
 }
