@@ -28,28 +28,17 @@ function askedMs(query: URLSearchParams): number | undefined {
  */
 export const requestDeadline =
   (timeoutMs: number): Stage =>
-  async (ctx, next) => {
-    if (isLongRunning(ctx.info)) {
-      await next();
-      return;
-    }
-    const asked = askedMs(ctx.query);
-    const limitMs = asked === undefined ? timeoutMs : Math.min(asked, timeoutMs);
-    if (limitMs <= 0) {
-      await next();
-      return;
-    }
-    let cancel = (): void => {};
-    const late = new Promise<never>((_, reject) => {
-      cancel = systemClock.after(limitMs, () => {
+  (ctx, next) => {
+    if (isLongRunning(ctx.info)) return next();
+    const limitMs = Math.min(askedMs(ctx.query) ?? timeoutMs, timeoutMs);
+    if (limitMs <= 0) return next();
+    return new Promise((resolve, reject) => {
+      const running = next();
+      const cancel = systemClock.after(limitMs, () => {
         if (ctx.reply.code === switchingProtocols) return; // upgraded connections of extension API servers have no limit
         if (ctx.reply.sent) ctx.reply.cut();
         reject(newTimeout('request did not complete within the allotted timeout'));
       });
+      void running.then(resolve, reject).then(cancel);
     });
-    try {
-      await Promise.race([next(), late]);
-    } finally {
-      cancel();
-    }
   };

@@ -8,7 +8,8 @@ import { headerBytesMax } from '../../base/http/http-limits.ts';
 import { parseFromStream } from '../../base/http/parse-from-stream.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { parseHead } from './parsed-head.ts';
-import { maxRequestBytes, type IncomingRequest, type Intake } from './intake.ts';
+import type { IncomingRequest } from './http-context.ts';
+import { maxRequestBytes, type Intake } from './intake.ts';
 import { ResponseOutlet } from './outlet.ts';
 
 const timeoutCheckMs = 5_000;

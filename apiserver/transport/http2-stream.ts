@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/clock.ts';
 import type { ServedStream } from '../../wire/http2/connection.ts';
 import { SendingStream } from '../../wire/http2/sending-stream.ts';
-import type { IncomingRequest } from './intake.ts';
+import type { IncomingRequest } from './http-context.ts';
 import type { AnswerHeaders, Outlet } from './outlet.ts';
 
 /** The part of the connection that a request needs. */

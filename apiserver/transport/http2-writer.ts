@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { memoized } from '../../base/memoized.ts';
 import { systemClock } from '../../base/clock.ts';
 import { errorCode, frameFlag, frameType, type ErrorCode } from '../../wire/http2/frame.ts';
 import { FrameWriter } from '../../wire/http2/frame-writer.ts';
@@ -10,12 +11,8 @@ import type { RequestStream } from './http2-stream.ts';
 const noBytes = Buffer.alloc(0);
 const continueHead = answerBlock(100, []);
 
-let date = { second: 0, text: '' };
-function dateNow(): string {
-  const second = Math.floor(systemClock.nowMs() / 1000);
-  if (second !== date.second) date = { second, text: new Date(second * 1000).toUTCString() };
-  return date.text;
-}
+const dateOf = memoized(1, (second: number) => new Date(second * 1000).toUTCString());
+const dateNow = (): string => dateOf(Math.floor(systemClock.nowMs() / 1000));
 
 /** False for responses to HEAD and for some statuses (RFC 9110, section 6.4.1). */
 const hasBody = (method: string, code: number): boolean => method !== 'HEAD' && code !== 204 && code !== 304;

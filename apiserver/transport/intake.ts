@@ -1,15 +1,11 @@
-import { randomUUID } from 'node:crypto';
-import type { IncomingHttpHeaders } from 'node:http';
 import type { TLSSocket } from 'node:tls';
 import { newBadRequest, newRequestEntityTooLarge } from '../../api/meta/status.ts';
-import { systemClock } from '../../base/clock.ts';
 import type { ReplyStream } from '../request/reply.ts';
 import type { RequestContext, UpgradeOffer } from '../request/request-context.ts';
 import type { RequestInfo } from '../request/request-info.ts';
-import type { ParsedHead } from './parsed-head.ts';
+import { HttpContext, type IncomingRequest, type ShownCertificate } from './http-context.ts';
 import { HttpReply } from './http-reply.ts';
 import { isLongRunning } from '../request/long-running.ts';
-import type { Outlet } from './outlet.ts';
 import { RequestEnd } from './request-end.ts';
 import { SlowReaders } from './slow-readers.ts';
 
@@ -21,25 +17,6 @@ export const unknownBodyBytesMax = 64 * 1024;
 const interactiveTimeoutMs = 3_600_000;
 
 const noBody = new Uint8Array();
-const auditIdPattern = /^[\w.:-]{1,64}$/;
-
-type ShownCertificate = Required<Pick<RequestContext, 'clientCertificate' | 'hasBadCertificate'>>;
-
-/** A request after its headers have arrived, over any protocol. */
-export interface IncomingRequest {
-  readonly method: string;
-  /** the path and query */
-  readonly uri: string;
-  readonly headers: IncomingHttpHeaders;
-  readonly parsed: ParsedHead;
-  readonly rawHeaders: readonly string[];
-  readonly socket: TLSSocket;
-  readonly outlet: Outlet;
-  /** the length of the body; undefined if the headers do not contain it */
-  readonly bodyBytes: number | undefined;
-  /** the user, if the credentials were checked before the body was read */
-  identified?: RequestContext['identified'];
-}
 
 export interface IntakeOptions {
   /** handles every request; must not throw */
@@ -93,7 +70,7 @@ export class Intake {
     if (method !== 'PATCH') headers['content-type'] ??= 'application/json';
     const isKnown = knows === undefined || this.#certificateOf(socket).clientCertificate !== undefined;
     if (isKnown || bodyBytes <= unknownBodyBytesMax) return true;
-    const { ctx } = this.#contextOf(arrival, noBody);
+    const ctx = this.#contextOf(arrival, noBody);
     return knows(ctx).then((known) => {
       arrival.identified = ctx.identified;
       return known;
@@ -101,26 +78,31 @@ export class Intake {
   }
 
   answer(arrival: IncomingRequest, body: Uint8Array = noBody, upgrade?: UpgradeOffer['take']): void {
-    const { ctx, http, error } = this.#contextOf(arrival, body);
-    if (error !== undefined) this.#options.refuse(ctx, error);
-    else {
-      const take = upgrade && ((): ReturnType<UpgradeOffer['take']> => (http.switchedProtocols(), upgrade()));
-      void this.#options.handle(take === undefined ? ctx : { ...ctx, upgrade: { take } }, http);
+    const { error } = arrival.parsed;
+    const ctx = this.#contextOf(arrival, body);
+    if (error !== undefined) return this.#options.refuse(ctx, error);
+    if (upgrade !== undefined) {
+      const take: UpgradeOffer['take'] = () => {
+        ctx.reply.switchedProtocols();
+        return upgrade();
+      };
+      ctx.upgrade = { take };
     }
+    void this.#options.handle(ctx, ctx.reply);
   }
 
   refuse(arrival: IncomingRequest, why: string): void {
-    this.#options.refuse(this.#contextOf(arrival, noBody).ctx, newBadRequest(why));
+    this.#options.refuse(this.#contextOf(arrival, noBody), newBadRequest(why));
   }
 
   refuseTooLarge(arrival: IncomingRequest): void {
     const error = newRequestEntityTooLarge(`limit is ${maxRequestBytes}`);
-    this.#options.refuse(this.#contextOf(arrival, noBody).ctx, error);
+    this.#options.refuse(this.#contextOf(arrival, noBody), error);
   }
 
-  #contextOf(arrival: IncomingRequest, body: Uint8Array): { ctx: RequestContext; http: HttpReply; error: unknown } {
-    const { method, uri, headers, parsed, outlet, identified } = arrival;
-    const { info, query, takesGzip, error } = parsed;
+  #contextOf(arrival: IncomingRequest, body: Uint8Array): HttpContext {
+    const { outlet } = arrival;
+    const { info, takesGzip } = arrival.parsed;
     const end = new RequestEnd(outlet, () => this.#slowReaders.delete(http));
     const onStream = (stream: ReplyStream): void => {
       this.#streams.add(stream);
@@ -128,30 +110,9 @@ export class Intake {
     };
     const timeoutMs = this.#timeoutMs(info);
     const http = new HttpReply({ outlet, end, onStream, takesGzip, slowReaders: this.#slowReaders, timeoutMs });
-    const requestId = auditIdOf(headers) ?? randomUUID();
-    http.header('audit-id', requestId);
-    const { clientCertificate, hasBadCertificate } = this.#certificateOf(arrival.socket);
-    const ctx: RequestContext = {
-      info,
-      method,
-      headers,
-      rawHeaders: arrival.rawHeaders,
-      query,
-      uri,
-      body,
-      clientCertificate,
-      hasBadCertificate,
-      remoteAddress: arrival.socket.remoteAddress ?? '',
-      requestId,
-      get signal() {
-        return end.signal;
-      },
-      reply: http,
-      user: undefined,
-      startedMs: systemClock.monotonicMs(),
-    };
-    if (identified !== undefined) ctx.identified = identified;
-    return { ctx, http, error };
+    const ctx = new HttpContext(arrival, body, this.#certificateOf(arrival.socket), http, end);
+    http.header('audit-id', ctx.requestId);
+    return ctx;
   }
 
   #timeoutMs(info: RequestInfo): number {
@@ -170,10 +131,4 @@ export class Intake {
     }
     return known;
   }
-}
-
-/** Returns the client's own id for the request, if any, which also appears in the audit log. */
-function auditIdOf(headers: IncomingHttpHeaders): string | undefined {
-  const asked = headers['audit-id'];
-  return typeof asked === 'string' && auditIdPattern.test(asked) ? asked : undefined;
 }
