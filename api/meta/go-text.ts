@@ -36,6 +36,7 @@ const codes: Readonly<Record<string, number>> = { '\\b': 8, '\\f': 12 };
 /** JSON in Go's format, which also escapes `<`, `>`, `&` and line separators. */
 export function goJson(value: unknown): string {
   if (typeof value === 'string' && isPlain.test(value)) return `"${value}"`;
+  if (Number.isSafeInteger(value)) return String(value);
   return exactJson(value).replaceAll(escapeOrUnlike, (found) => {
     const code = found.length === 1 ? found.charCodeAt(0) : codes[found];
     return code === undefined ? found : `\\u${code.toString(16).padStart(4, '0')}`;

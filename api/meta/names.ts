@@ -101,14 +101,17 @@ export function isDns1035Label(value: string): string[] {
   return [...errors, regexMessage(what, dns1035Label, 'my-name', 'abc-123')];
 }
 
+const qualifiedNameCharacters = `must consist of alphanumeric characters, '-', '_' or '.', ${alphanumericEnds}`;
+const qualifiedNameRule = regexMessage(qualifiedNameCharacters, qualifiedName, 'MyName', 'my.name', '123-abc');
+
 /** `[prefix/]name`: label keys, annotation keys (lower-cased first), finalizers, taint keys, condition types */
 export function isQualifiedName(value: string): string[] {
   const parts = value.split('/');
   const name = parts.length === 2 ? (parts[1] as string) : (parts[0] as string);
-  const what = `must consist of alphanumeric characters, '-', '_' or '.', ${alphanumericEnds}`;
-  const message = regexMessage(what, qualifiedName, 'MyName', 'my.name', '123-abc');
   if (parts.length > 2) {
-    return [`a valid label key ${message} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`];
+    return [
+      `a valid label key ${qualifiedNameRule} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`,
+    ];
   }
   const errors: string[] = [];
   if (parts.length === 2) {
@@ -118,7 +121,7 @@ export function isQualifiedName(value: string): string[] {
   }
   if (name === '') errors.push('name part must be non-empty');
   else if (byteLength(name) > 63) errors.push(`name part ${maxLenMessage(63, 'bytes')}`);
-  if (!qualifiedNameRegex.test(name)) errors.push(`name part ${message}`);
+  if (!qualifiedNameRegex.test(name)) errors.push(`name part ${qualifiedNameRule}`);
   return errors;
 }
 

@@ -217,10 +217,18 @@ export function typeOf(group: string, version: string, kind: string): string | u
 
 const isStruct = (name: string): boolean => Object.hasOwn(typeTable, name) && typeTable[name]?.kind === 'object';
 
+/** The latest result of `schemaOf` for each built-in kind, because a write asks for the same type many times. */
+const latestOfKind = new Map<string, { group: string; version: string; schema: StructSchema }>();
+
 /** `typeOf` + `structOf`. */
-export function schemaOf(gvk: GroupVersionKind): StructSchema | undefined {
-  const name = typeOf(gvk.group, gvk.version, gvk.kind);
-  return name === undefined ? undefined : structOf(name);
+export function schemaOf({ group, version, kind }: GroupVersionKind): StructSchema | undefined {
+  const latest = latestOfKind.get(kind);
+  if (latest?.group === group && latest.version === version) return latest.schema;
+  const name = typeOf(group, version, kind);
+  if (name === undefined) return undefined;
+  const schema = structOf(name);
+  latestOfKind.set(kind, { group, version, schema });
+  return schema;
 }
 
 /** Splits `apps/v1` into group and version. `v1` has the core group ''. */

@@ -1,4 +1,5 @@
 import { featuresOf, newestMinor, type Feature, type FeatureChoice, type Features } from '../../api/schema/features.ts';
+import { apiVersionOf } from '../../api/schema/schema.ts';
 import { endOf, unstableVersion } from '../../api/schema/unstable-versions.ts';
 import { servedInfo } from './registry.ts';
 
@@ -9,7 +10,7 @@ const stabilityOf = (version: string): Stability =>
 
 /** Returns the settings for a resource, the most specific first: `batch/v1/jobs`, `batch/v1`, `api/ga`, `api/all`. */
 const keysFor = (group: string, version: string, resource: string): string[] => {
-  const groupVersion = group === '' ? version : `${group}/${version}`;
+  const groupVersion = apiVersionOf({ group, version });
   const named = [`${groupVersion}/${resource}`, groupVersion];
   const isBuiltIn = servedInfo(group, version, resource) !== undefined;
   return isBuiltIn ? [...named, `api/${stabilityOf(version)}`, 'api/all'] : named;
@@ -50,11 +51,10 @@ export function enablement(served: ServedApi): (group: string, version: string, 
   const features = featuresOf(served);
   const known = new Map<string, boolean>();
   return (group, version, resource) => {
-    const keys = keysFor(group, version, resource);
-    const own = keys[0] ?? '';
+    const own = `${apiVersionOf({ group, version })}/${resource}`;
     let enabled = known.get(own);
     if (enabled === undefined) {
-      const decisive = keys.find((key) => settings.has(key));
+      const decisive = keysFor(group, version, resource).find((key) => settings.has(key));
       const unstable = unstableVersion(group, version, resource);
       enabled =
         (minor === newestMinor || !newIn37.has(own)) &&

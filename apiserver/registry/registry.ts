@@ -1,6 +1,7 @@
 /** The built-in resources, from the records in api/kinds. */
 import { allKinds as kinds } from '../../api/kinds/all-kinds.ts';
 import { unstableResources, resources, type ResourceInfo } from '../../api/schema/resources.ts';
+import { grouped } from '../../base/grouped.ts';
 import { isStoredVersion, type ResourceEntry } from './resource-entry.ts';
 
 /** All stored resources. */
@@ -8,21 +9,18 @@ export const entries: readonly ResourceEntry[] = kinds.filter(({ stored }) => st
 
 const keyOf = ({ group, version, resource }: ResourceInfo): string => `${group}/${version}/${resource}`;
 
-const byResource = new Map(entries.map((entry) => [keyOf(entry.info), entry]));
+/** The entries by the name of their resource. Stored versions come last. */
+const byName = grouped(
+  entries.toSorted((a, b) => Number(isStoredVersion(a)) - Number(isStoredVersion(b))),
+  ({ info }) => info.resource,
+);
 
 export const entryFor = (group: string, version: string, resource: string): ResourceEntry | undefined =>
-  byResource.get(`${group}/${version}/${resource}`);
-
-/** The entries by group and resource. If a resource has several versions, the stored version wins. */
-const byGroup = new Map(
-  [...entries]
-    .sort((a, b) => Number(isStoredVersion(a)) - Number(isStoredVersion(b)))
-    .map((entry) => [`${entry.info.group}/${entry.info.resource}`, entry]),
-);
+  byName.get(resource)?.find(({ info }) => info.group === group && info.version === version);
 
 /** Returns a version of the resource, if possible the stored one. */
 export const entryOfGroup = (group: string, resource: string): ResourceEntry | undefined =>
-  byGroup.get(`${group}/${resource}`);
+  byName.get(resource)?.findLast(({ info }) => info.group === group);
 
 /** Returns the entries of all versions of this resource, including `entry` itself. */
 export const siblingsOf = (entry: ResourceEntry): readonly ResourceEntry[] =>

@@ -3,10 +3,10 @@ import { etcdWire } from './etcd-channel.ts';
 import { EtcdError, type EtcdErrorKind, type KeyValue } from './etcd-client.ts';
 import { isCallFailure } from './etcd-transport.ts';
 
-const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 export const utf8 = {
-  encode: (text: string): Uint8Array => encoder.encode(text),
+  // TextEncoder would allocate new memory for each key; a Buffer comes from a pool
+  encode: (text: string): Uint8Array => Buffer.from(text),
   decode: (bytes: Uint8Array): string => decoder.decode(bytes),
 };
 

@@ -17,9 +17,9 @@ export interface StoredForm {
 /** Returns the encodings of an object that are worth a try. Custom objects have only JSON. */
 function* encodings(object: KubeObject): Generator<Uint8Array> {
   const json = encodeForStore(object);
-  const gvk = { ...parseGroupVersion(object.apiVersion ?? ''), kind: object.kind ?? '' };
   const mayFit = json.length <= requestBytesMax;
   if (mayFit) yield json;
+  const gvk = { ...parseGroupVersion(object.apiVersion ?? ''), kind: object.kind ?? '' };
   if (typeOf(gvk.group, gvk.version, gvk.kind) !== undefined) {
     const metadata = { ...object.metadata, resourceVersion: undefined };
     yield withProtobufMark(encodeObject({ ...object, metadata }, gvk));

@@ -5,7 +5,6 @@ const lineFeed = 0x0a;
 const space = 0x20;
 const tab = 0x09;
 const bits = 32;
-const encoder = new TextEncoder();
 const placeholder = `\n${' '.repeat(2 * bits)}`;
 
 /** the length of a mark */
@@ -38,7 +37,7 @@ const checksumOf = (json: Uint8Array): number | undefined => (zlib as Partial<ty
  *     {"kind":"ConfigMap",…}\n␉␠␠␉…
  */
 export function withMark(json: string, random: Random = systemRandom): Uint8Array {
-  const value = encoder.encode(json + placeholder);
+  const value = Buffer.from(json + placeholder);
   const end = value.length - markBytes;
   writeBits(value, end + 1, random.below(2 ** bits));
   writeBits(value, end + 1 + bits, checksumOf(value.subarray(0, end)) ?? 0);
