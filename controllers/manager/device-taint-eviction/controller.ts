@@ -66,7 +66,7 @@ export function deviceTaintEvictionController(context: ControllerContext): Contr
   return controller;
 }
 
-class DeviceTaintEvictor {
+export class DeviceTaintEvictor {
   readonly pods: Informer<Pod>;
   readonly claims: Informer<ResourceClaim>;
   readonly slices: Informer<ResourceSlice>;
@@ -78,8 +78,8 @@ class DeviceTaintEvictor {
   readonly #podClient: ResourceClient<Pod>;
   readonly #ruleClient: ResourceClient<DeviceTaintRule>;
   readonly #reportLater: (rule: string) => void;
-  /** the uids of pods whose eviction is not due yet */
-  readonly #waiting = new Set<string>();
+  /** by the uid of a pod, its eviction from the time that it is planned until the pod is gone or may stay */
+  readonly #pending = new Map<string, Eviction>();
   /** by the uid of a rule, the number of pods that it has evicted */
   readonly #evicted = new Map<string, number>();
 
@@ -101,7 +101,7 @@ class DeviceTaintEvictor {
     this.slices.addIndex(poolIndex, ({ spec }) => [poolOf(spec.driver, spec.pool.name)]);
     this.pods.addHandlers({
       deleted: ({ metadata }) => {
-        this.#waiting.delete(metadata?.uid ?? '');
+        this.#setPending(metadata?.uid ?? '', undefined);
         this.#times.forget(metadata?.uid ?? '');
       },
     });
@@ -119,22 +119,17 @@ class DeviceTaintEvictor {
   async syncPod(key: string): Promise<Requeue> {
     const { namespace, name } = splitKey(key);
     const pod = this.pods.lister.get(name, namespace);
-    if (pod === undefined || isPodFinished(pod)) return undefined;
+    if (pod === undefined) return undefined;
     const uid = pod.metadata?.uid ?? '';
-    const eviction = evictionOf(pod, { ...this.#view, correct: this.#times.of(uid) });
-    if (eviction === undefined) {
-      const wasWaiting = this.#waiting.delete(uid);
-      if (wasWaiting && !pod.metadata?.deletionTimestamp)
-        this.#recorder.event(pods, pod, 'Normal', reason, 'Cancelling deletion');
-      return undefined;
-    }
+    const isFinished = isPodFinished(pod);
+    const eviction = isFinished ? undefined : evictionOf(pod, { ...this.#view, correct: this.#times.of(uid) });
+    const isCancelled = this.#pending.has(uid) && eviction === undefined;
+    this.#setPending(uid, eviction);
+    if (isCancelled && !isFinished && !pod.metadata?.deletionTimestamp)
+      this.#recorder.event(pods, pod, 'Normal', reason, 'Cancelling deletion');
+    if (eviction === undefined) return undefined;
     const nowMs = this.#clock.nowMs();
-    this.#reportEviction(eviction);
-    if (eviction.dueMs > nowMs) {
-      this.#waiting.add(uid);
-      return { requeueAfterMs: eviction.dueMs - nowMs };
-    }
-    this.#waiting.delete(uid);
+    if (eviction.dueMs > nowMs) return { requeueAfterMs: eviction.dueMs - nowMs };
     await this.#evict(pod, eviction, rfc3339(nowMs));
     return undefined;
   }
@@ -150,10 +145,15 @@ class DeviceTaintEvictor {
     for (const rule of rules) this.#evicted.set(rule, (this.#evicted.get(rule) ?? 0) + 1);
   }
 
-  /** More pods may follow, so the rules' status is written later, not once per pod. */
-  #reportEviction({ rules }: Eviction): void {
-    for (const rule of this.rules.lister.list())
-      if (rules.has(rule.metadata?.uid ?? '')) this.#reportLater(keyOf(rule));
+  /** Updates the status of the pod's old and new rules. More pods may follow, so it is written later. */
+  #setPending(podUid: string, eviction: Eviction | undefined): void {
+    const before = this.#pending.get(podUid);
+    if (eviction === undefined) this.#pending.delete(podUid);
+    else this.#pending.set(podUid, eviction);
+    for (const rule of this.rules.lister.list()) {
+      const uid = rule.metadata?.uid ?? '';
+      if (before?.rules.has(uid) || eviction?.rules.has(uid)) this.#reportLater(keyOf(rule));
+    }
   }
 
   async syncRule(name: string): Promise<Requeue> {
@@ -166,7 +166,7 @@ class DeviceTaintEvictor {
     if (waitMs > 0 && waitMs <= statusMs) return { requeueAfterMs: waitMs };
     const view = {
       ...this.#view,
-      pods: this.pods.lister.byIndex(withClaimsIndex, 'yes'),
+      pods: this.pods.lister.byIndex(withClaimsIndex, 'yes').filter((pod) => !isPodFinished(pod)),
       claims: this.claims.lister.list(),
       slices: this.slices.lister.list(),
       evictedPods: this.#evicted.get(rule.metadata?.uid ?? '') ?? 0,

@@ -1,0 +1,57 @@
+import t from 'tap';
+import type { Pod } from '../../../api/types/core-v1.ts';
+import type { DeviceTaintRule, ResourceClaim } from '../../../api/types/resource-v1.ts';
+import { systemClock } from '../../../base/clock.ts';
+import { deviceTaintRules, pods, resourceClaims } from '../../../client/resources.ts';
+import type { ControllerContext } from '../controller-context.ts';
+import { FakeInformers } from '../testing/fake-informers.ts';
+import { DeviceTaintEvictor } from './controller.ts';
+
+const pod: Pod = {
+  metadata: { name: 'p', namespace: 'n', uid: 'p' },
+  spec: { nodeName: 'n1', containers: [], resourceClaims: [{ name: 'gpu', resourceClaimName: 'c' }] },
+};
+const tolerations = [{ operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 3600 }];
+const claim: ResourceClaim = {
+  metadata: { name: 'c', namespace: 'n' },
+  status: {
+    allocation: { devices: { results: [{ request: 'r', driver: 'd', pool: 'pool', device: 'gpu-1', tolerations }] } },
+    reservedFor: [{ resource: 'pods', name: 'p', uid: 'p' }],
+  },
+};
+const rule: DeviceTaintRule = {
+  metadata: { name: 'rule', uid: 'rule', generation: 1 },
+  spec: {
+    deviceSelector: { driver: 'd' },
+    taint: { key: 'broken', effect: 'NoExecute', timeAdded: new Date().toISOString() },
+  },
+};
+
+const ends: Record<string, (informers: FakeInformers) => void> = {
+  'is deleted': (informers) => informers.delete(pods, pod),
+  finishes: (informers) => informers.set(pods, { ...pod, status: { phase: 'Succeeded' } }),
+  'loses its claim': (informers) => informers.delete(resourceClaims, claim),
+};
+
+for (const [title, end] of Object.entries(ends)) {
+  void t.test(`a rule reports no eviction in progress after its last waiting pod ${title}`, async (t) => {
+    const informers = new FakeInformers();
+    const written: (string | undefined)[] = [];
+    const updateStatus = async ({ status }: DeviceTaintRule) => written.push(status?.conditions?.[0]?.status);
+    const client = { resource: () => ({ updateStatus }) };
+    const context = { client, clock: systemClock, informers, recorder: () => ({ event() {} }) };
+    const reported: string[] = [];
+    const evictor = new DeviceTaintEvictor(context as unknown as ControllerContext, (name) => reported.push(name));
+    const settle = async (): Promise<void> => {
+      await evictor.syncPod('n/p');
+      for (const name of reported.splice(0)) await evictor.syncRule(name);
+    };
+    informers.set(deviceTaintRules, rule);
+    informers.set(resourceClaims, claim);
+    informers.set(pods, pod);
+    await settle();
+    end(informers);
+    await settle();
+    t.strictSame(written, ['True', 'False']);
+  });
+}
