@@ -39,7 +39,7 @@ interface ProgramCredentials extends CredentialSource {
 }
 
 const outputBytesMax = 1024 * 1024;
-/** The timeout is long, because a login program may open a browser and wait for the user. */
+/** The timeout is long, because a credential plugin may open a browser and wait for the user. */
 const programTimeoutMs = 5 * 60_000;
 
 /** As with kubectl, the program writes its prompts and errors to our stderr, and reads the terminal itself. */

@@ -51,7 +51,7 @@ function withProgram(test: Test, script: string) {
 }
 
 void t.test(
-  'a login program gets its cluster’s extension, and the request timeout does not start while it runs',
+  'a credential plugin gets the cluster’s exec extension, and the request timeout starts only after it',
   async (t) => {
     const { url } = await serve(t, echo);
     const { write, runs } = withProgram(t, `echo '{"status":{"token":"t"}}'`);
@@ -59,7 +59,7 @@ void t.test(
     const extensions = [{ name: 'other' }, { name: 'client.authentication.k8s.io/exec', extension }];
     const paths = write({ server: url, extensions }, { provideClusterInfo: true });
     const after = (delayMs: number, action: () => void): (() => void) => {
-      runs(); // fails the test if a timeout starts before the login program has run
+      runs(); // fails the test if a timeout starts before the credential plugin has run
       return systemClock.after(delayMs, action);
     };
     const client = createKubeClient(loadUsersCluster(paths, undefined, {}).config, { ...systemClock, after });
@@ -74,14 +74,14 @@ void t.test(
   },
 );
 
-void t.test('a login program writes its prompts to our stderr', async (t) => {
+void t.test('a credential plugin writes its prompts to our stderr', async (t) => {
   const { url: server } = await serve(t, echo);
   const script = 'console.log(JSON.stringify({ status: { token: String(fs.fstatSync(2).ino) } }))';
   const paths = withProgram(t, '').write({ server }, { command: process.execPath, args: ['-e', script] });
   t.equal(await authorizationBy(paths), `Bearer ${fstatSync(2).ino}`);
 });
 
-void t.test('a login program that fails runs only once, and the error names it', async (t) => {
+void t.test('a credential plugin that fails runs only once, and the error names it', async (t) => {
   const { url: server } = await serve(t, echo);
   const { write, runs } = withProgram(t, 'exit 3');
   await t.rejects(authorizationBy(write({ server })), { message: /login ended with exit code 3$/ });

@@ -141,7 +141,7 @@ export function connectionOf(
   };
   const ca = pem(cluster['certificate-authority-data'], cluster['certificate-authority']);
   const cert = pem(user['client-certificate-data'], user['client-certificate']);
-  // as in kubectl, static credentials take precedence over login programs
+  // as in kubectl, static credentials take precedence over credential plugins
   const hasSecret = Boolean(user.token || user.tokenFile || username);
   return {
     servers: [cluster.server ?? fail(`cluster "${context.cluster ?? ''}" has no server`)],
@@ -186,7 +186,7 @@ function providerOf(
   fail: (what: string) => never,
 ): Pick<ClientConfig, 'credentials'> {
   if (name !== 'oidc')
-    fail(`there is no auth-provider "${name}"; use exec with ${successors[name] ?? 'a login program'}`);
+    fail(`there is no auth-provider "${name}"; use exec with ${successors[name] ?? 'a credential plugin'}`);
   if (!config?.['idp-issuer-url'] || !config['client-id'])
     fail('the auth-provider oidc needs idp-issuer-url and client-id');
   return { credentials: oidcCredential(config, file, user) };

@@ -41,7 +41,7 @@ void t.test('loadUsersCluster merges files like kubectl: the first that sets a n
   t.end();
 });
 
-void t.test('a client runs its kubeconfig’s login program to get a token, and again after a 401', async (t) => {
+void t.test('a client runs its kubeconfig’s credential plugin to get a token, and again after a 401', async (t) => {
   const dir = folder(t);
   const asked: string[] = [];
   const server = createServer((request, response) => {

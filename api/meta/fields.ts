@@ -1,7 +1,4 @@
-/**
- * Parses and matches field selectors (`spec.nodeName=a,status.phase!=Failed`), and defines the selectable fields of
- * each kind.
- */
+/** Parses and matches field selectors, such as `spec.nodeName=a,status.phase!=Failed`. */
 import { SelectorError } from './labels.ts';
 import { largeIntegerOf } from './large-integer.ts';
 

@@ -70,5 +70,5 @@ export interface ProviderContext {
   readonly warn: (service: Service, reason: string, message: string) => void;
 }
 
-/** The default export of a provider's file, unless that is the provider itself. */
+/** Creates a provider. The default export of a provider's module is such a function, or a CloudProvider. */
 export type ProviderFactory = (context: ProviderContext) => CloudProvider | Promise<CloudProvider>;

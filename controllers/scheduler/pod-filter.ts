@@ -23,7 +23,10 @@ export class PodFilter {
   /** copies of the nodes whose pods were hypothetically changed, by name */
   readonly #changed = new Map<string, NodePods>();
 
-  /** A node must pass both with and without the `expected` pods on their nominated nodes, since they may never come. */
+  /**
+   * `expected` are the pods that are nominated to a node but not yet bound. They may never be bound, so a node must
+   * pass the filters both with and without them.
+   */
   constructor(
     pod: PodInfo,
     view: ClusterView,

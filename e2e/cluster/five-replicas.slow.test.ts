@@ -36,7 +36,7 @@ void t.test('five replicas', async (t) => {
   await t.test('writes continue after two replicas, including the leader, are killed at once', async (t) => {
     const { replicas } = await cluster.until('all are healthy', converged);
     const follower = replicas.find((replica) => replica.role === 'follower');
-    process.kill(follower?.pid ?? 0, 'SIGKILL');
+    process.kill(follower!.pid!, 'SIGKILL');
     const outage = await faultLeader(cluster, 'kill', [counting]);
     t.comment(`kill of ${follower?.name} and ${outage.replica}: ${Math.round(outage.outagesMs[0] ?? NaN)} ms`);
     t.equal((await running()).length, 3);
@@ -70,7 +70,7 @@ void t.test('five replicas', async (t) => {
     await cluster.until('the replicas have converged', converged);
     t.strictSame(await counting.faults(), []);
     const after = await answered(() => rest.request('POST', path, { body: configMap('with-a-quorum') }));
-    t.ok([201, 409].includes(after.status), 'a write is accepted, maybe at the first of two attempts', { after });
+    t.ok([201, 409].includes(after.status), 'a write succeeds (409 if an earlier attempt already did)', { after });
     await cluster.until('the replicas have converged', converged);
   });
 });

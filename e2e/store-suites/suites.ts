@@ -1,14 +1,14 @@
 /** An upstream Go test suite, as `npm run peers` builds it. */
 export interface Suite {
   readonly program: string;
-  /** its package, relative to the parent of the programs' folder; tests read files relative to it */
+  /** the tests' working directory, which is their Go package; relative to the folder above the test program's */
   readonly folder: string;
   /** the files of the tests to run */
   readonly files: RegExp;
   /** true if its tests take the folder with `etcd` as a flag; others search PATH */
   readonly takesBinDir: boolean;
   readonly env?: Readonly<Record<string, string>>;
-  /** set by the script `etcd`, because etcd's tests do not pass their own environment on */
+  /** a `NAME=value` that our wrapper script `etcd` sets, because etcd's tests do not pass their environment to members */
   readonly memberEnv?: string;
   /** tests that cannot pass; docs/internals/store-suites.md gives the reasons */
   readonly known: readonly string[];

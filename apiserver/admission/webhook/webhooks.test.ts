@@ -141,7 +141,7 @@ void t.test('validating webhooks', async (t) => {
     await t.rejects(install(setup, 'validating', 'effects', { sideEffects: 'Some' }), /webhooks\[0\]\.sideEffects/);
   });
 
-  await t.test('behind a Service of type ExternalName are called at that name', async (t) => {
+  await t.test('a webhook behind an ExternalName Service is called at the external name', async (t) => {
     const body = { metadata: { name: 'hook' }, spec: { type: 'ExternalName', externalName: 'localhost' } };
     const services = '/api/v1/namespaces/default/services';
     await server.admin.request('POST', services, { body });
@@ -163,7 +163,7 @@ void t.test('validating webhooks', async (t) => {
     .find(({ family, internal }) => family === 'IPv4' && !internal)?.address;
 
   await t.test(
-    'behind a Service are called at one of its endpoints',
+    'a webhook behind a Service is called at one of its endpoints',
     { skip: address === undefined && 'no network' },
     async (t) => {
       const inDefault = (group: string, resource: string): string => `/${group}/namespaces/default/${resource}`;

@@ -81,7 +81,10 @@ function nodeResourcesFit(args: Section, ignored: readonly string[]): Configured
   ratio.end();
   own.end();
   if ((type === 'RequestedToCapacityRatio') !== shape.length > 0)
-    own.fail('requestedToCapacityRatio', 'needs a shape, and belongs to the type RequestedToCapacityRatio');
+    own.fail(
+      'requestedToCapacityRatio',
+      'must have a shape if the type is RequestedToCapacityRatio, and otherwise none',
+    );
   const strategy: ScoringStrategy = type === 'RequestedToCapacityRatio' ? { type, shape } : { type };
   return configured({ filter: resourcesFitFilter(isIgnored), score: resourcesFitScore(strategy, weights) });
 }

@@ -108,7 +108,7 @@ const programName = /(?<=exec: )"[^"]*"(: stat [^:]*)?|(?<=executable file )`[^`
 function startCause({ pod, path, cluster }: PodContainer, message: string): Cause {
   const cause =
     causeByRules(startRules, 'cannot start: ', message.replace(programName, '')) ??
-    bad('cannot start: the node could not create its container', message, 'Correct what the message names.');
+    bad('cannot start: the node could not create its container', message, 'Fix the problem in the message.');
   const source = /find key \S+ in \w+ (?:\S+\/)?(\S+)/.exec(message)?.[1];
   const reference = requiredBy(pod.spec, namespaceOf(pod)).find(
     ({ name, field }) => name === source && field?.startsWith(path),

@@ -93,7 +93,7 @@ const sandboxRules: readonly Rule[] = [
   [
     /^/,
     "the node cannot create the pod's sandbox",
-    "Correct what the message names, or check the node's container runtime.",
+    "Fix the problem in the message, or check the node's container runtime.",
   ],
 ];
 

@@ -148,7 +148,7 @@ export function gatewayCause(object: AnyObject, cluster: ClusterView): Cause | u
       bad(
         `is refused by its controller (${refusal.reason})`,
         refusal.message ?? '',
-        "Correct what the message names. A reference to another namespace needs a ReferenceGrant, or the Gateway's allowedRoutes.",
+        'Fix the problem in the message. A backend in another namespace needs a ReferenceGrant. A Gateway in another namespace must allow the route in allowedRoutes.',
       ),
   ]);
 }

@@ -86,7 +86,7 @@ const refusalRules: readonly Rule[] = [
   [/being terminated/, 'the namespace is being deleted', 'Wait until it is gone, and create it again.'],
   [/already exists/, 'an object with the same name exists', 'Delete or rename the object that the message names.'],
   [/ is invalid/, 'they are invalid', 'Correct the field that the message names.', 'spec'],
-  [/^/, 'the API server refuses them', 'Correct what the message names.', 'spec'],
+  [/^/, 'the API server refuses them', 'Fix the problem in the message.', 'spec'],
 ];
 
 /**

@@ -151,8 +151,8 @@ const kinds: readonly [writer: Writer, what: string, body: Json, other: Json][] 
 export const others: readonly KindCase[] = [
   ...kinds.flatMap(([writer, what, body, other]) => [
     writer.create(`a ${what}`, 'k-made', body),
-    writer.apply(`a ${what} by another's apply`, 'k-made', other, 'other'),
-    writer.apply(`a ${what} by another's apply with force`, 'k-made', other, 'other&force=true'),
+    writer.apply(`${what}: apply by another manager`, 'k-made', other, 'other'),
+    writer.apply(`${what}: apply by another manager with force`, 'k-made', other, 'other&force=true'),
     writer.apply(`a ${what} by apply`, 'k-applied', body, 'applier'),
     writer.apply(`a ${what} by a second applier`, 'k-applied', other, 'other&force=true'),
     writer.apply(`a ${what} by the first applier again`, 'k-applied', body, 'applier&force=true'),

@@ -78,7 +78,7 @@ export const operatorGroup: KindGroup = {
         status: { acceptedNames: { kind: '', plural: '' }, conditions: [], storedVersions: [] },
       },
     },
-    apply('apply what Go writes', 'a', 'flux', {
+    apply('apply with nulls and empty objects, as Go clients send them', 'a', 'flux', {
       spec: { values: { a: null, b: [null], c: {} }, labels: {} },
       status: {},
     }),

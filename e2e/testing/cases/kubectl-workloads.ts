@@ -37,7 +37,7 @@ export const deploymentSteps: readonly Step[] = [
   ["kubectl get deploy app -o jsonpath='{.metadata.labels.team}{.metadata.annotations.note}'", /^b$/],
   [env, /^\[\{"name":"B","value":"2"\}\]$/],
   rolledOut,
-  // the status may still change between the two reads of a diff
+  // retry, because the status may change between the GET of `kubectl diff` and its dry run
   [`until ${withStdin(manifest(without), 'kubectl diff -f - > $HOME/diff')}\ndo sleep 0.5; done`, /^$/],
   {
     line: withStdin(

@@ -83,10 +83,7 @@ const socketFamilies = [
   { op: 'SCMP_CMP_EQ', value: algFamily + 1 },
   { op: 'SCMP_CMP_GT', value: vsockFamily },
 ];
-/**
- * personalities of Linux and of 32-bit programs, with and without fixed addresses; the last value queries the current
- * personality
- */
+/** arguments of personality(2): PER_LINUX and PER_LINUX32, each also with UNAME26; the last one only queries */
 const personalities = [0, 0x8, 0x20000, 0x20008, 0xffffffff];
 /** the flags of clone(2) that make namespaces */
 const namespaceFlags = 0x7e020000;

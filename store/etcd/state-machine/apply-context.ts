@@ -12,7 +12,7 @@ export type AuthEvent =
   | { readonly kind: 'forget'; readonly user: string }
   | { readonly kind: 'disabled' };
 
-/** Receives events of applied commands that the store does not record. */
+/** Is notified when a command changes anything besides keys: leases, alarms, members or authentication. */
 export interface ApplyObserver {
   leaseStarted(lease: Lease): void;
   leaseEnded(id: bigint): void;
