@@ -3,26 +3,28 @@ import type { Socket } from 'node:net';
 /**
  * Passes bytes between two sockets that allow half-open connections, at the pace of the slower one.
  * It also forwards half-closes and resets, so that clients notice a dead server at once.
+ * One socket may have closed while the other was connecting.
  */
 export function joinSockets(a: Socket, b: Socket): void {
   for (const [from, to] of [
     [a, b],
     [b, a],
   ] as const) {
-    let isReset = false;
-    from.on('error', () => (isReset = true));
-    from.once('close', () => {
+    const closed = (): void => {
       if (to.destroyed) return;
-      if (isReset || !from.readableEnded) abort(to);
-      else to.destroySoon(); // after it has sent its buffer
-    });
-    from.pipe(to);
+      // a reset would drop the bytes that a slow reader has not received yet
+      if (from.readableEnded) to.unpipe(from).resume().destroySoon();
+      else abort(to);
+    };
+    from.on('error', () => {}); // 'close' follows
+    if (from.destroyed) closed();
+    else from.once('close', closed).pipe(to);
   }
 }
 
 /** Ends a connection so that the other side sees an error, if the kind of socket supports that. */
 export function abort(socket: Socket): void {
-  // unix sockets have no reset
-  if (socket.remoteAddress === undefined) socket.destroy();
+  // unix sockets and TLS sockets have no reset
+  if (socket.remoteAddress === undefined || 'encrypted' in socket) socket.destroy();
   else socket.resetAndDestroy();
 }

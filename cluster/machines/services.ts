@@ -3,6 +3,7 @@
  */
 import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
+import { joinSockets } from '../../base/net/join-sockets.ts';
 import { listenUnix, socketIn } from '../../base/net/unix-socket.ts';
 import { UserError } from '../../base/user-error.ts';
 import { serveConnect } from '../../node/router/connect-server.ts';
@@ -13,7 +14,6 @@ import type { Layout } from '../state/layout/layout.ts';
 import { loopbacksFor } from '../state/layout/loopbacks.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
 import { isAddresses } from '../link/addresses.ts';
-import { joinStreams } from '../link/join-streams.ts';
 import type { OpeningMessage, Request } from '../link/link.ts';
 import { answerCall, readMessage } from '../link/messages.ts';
 import { handshakeTimeoutMs } from '../link/port.ts';
@@ -94,7 +94,7 @@ export async function serveCommands({ link, layout }: Host, serve: Service): Pro
     const machine = link.table.machines.find(({ key }) => key === to);
     if (machine === undefined) throw new UserError('the machine is not in the cluster');
     if (to === link.table.own) serve(socket, machine, request);
-    else joinStreams(socket, await link.open(machine, request));
+    else joinSockets(socket, await link.open(machine, request));
   };
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     socket.on('error', () => socket.destroy());
