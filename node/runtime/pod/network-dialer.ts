@@ -31,7 +31,7 @@ net.createServer({ allowHalfOpen: true }, (client) => {
     }
     if (target instanceof Error) return client.end(target.message + '\\n');
     target.on('error', () => client.destroy());
-    client.on('close', () => target.destroy());
+    client.on('close', () => (client.readableEnded ? target.destroySoon() : target.destroy()));
     client.write('ok\\n');
     client.pipe(target).pipe(client);
   });
