@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { systemClock } from '../../base/clock.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
 import { connectUnix } from '../../base/net/unix-socket.ts';
 import { failureOf, framed, idOf, messageReader, withId } from './dns-message.ts';
 
@@ -10,41 +10,34 @@ const queriesMax = 10_000;
 
 interface Pending {
   readonly query: Buffer;
-  readonly atMs: number;
   readonly settle: (answer: Buffer) => void;
 }
 
 /** Sends queries to the nameserver at a unix socket, each with a new id. */
 export class ResolverConnection {
   readonly #path: string;
+  readonly #clock: Clock;
   readonly #pending = new Map<number, Pending>();
   #socket: Socket | undefined;
   #next = 0;
 
-  constructor(path: string) {
+  constructor(path: string, clock = systemClock) {
     this.#path = path;
+    this.#clock = clock;
   }
 
-  /**
-   * Resolves with SERVFAIL if the connection closes, too many queries are pending, or the query times out. There is no
-   * timer: each call fails the earlier queries that have timed out.
-   */
+  /** Resolves with SERVFAIL if the connection closes, too many queries are pending, or the query times out. */
   ask(query: Buffer): Promise<Buffer> {
-    const atMs = systemClock.monotonicMs();
-    // the oldest queries come first
-    for (const [id, { atMs: askedMs }] of this.#pending) {
-      if (atMs - askedMs < timeoutMs) break;
-      this.#fail(id);
-    }
     if (this.#pending.size >= queriesMax) return Promise.resolve(failureOf(query));
     do this.#next = (this.#next + 1) % 0x1_0000;
     while (this.#pending.has(this.#next));
     const id = this.#next;
-    return new Promise((settle) => {
-      this.#pending.set(id, { query, atMs, settle });
+    const cancel = this.#clock.after(timeoutMs, () => this.#fail(id));
+    return new Promise<Buffer>((settle) => {
+      this.#pending.set(id, { query, settle });
       this.#socket ??= this.#connect();
       this.#socket.write(framed(withId(query, id)));
-    });
+    }).finally(cancel);
   }
 
   close(): void {
