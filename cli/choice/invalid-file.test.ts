@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
 import { dataDirOf, findFolder } from '../../cluster/state/project/find-folder.ts';
@@ -24,6 +24,19 @@ void t.test('a mistake in another key than dataDir is a warning, except for up, 
   t.end();
 });
 
+void t.test('broken YAML in another key than dataDir is a warning that names the folder', (t) => {
+  const documented = readFileSync('cluster.yaml', 'utf8');
+  const mistakes = ['tls: [a', 'name: "a', 'replicas 3', 'nodes:\n\tcount: 1', 'port: 1\nport: 2', 'cloud: a: b\r'];
+  for (const mistake of mistakes) {
+    t.equal(folderFor(mistake), join(dir, '.kuorum'), mistake);
+    t.equal(folderFor(`${documented}${mistake}`), join(dir, '.kuorum'));
+    t.equal(folderFor(`---\n${mistake}\n# dataDir: .kuorum\ndataDir: other # mine`), join(dir, 'other'));
+    t.match(warnings.args().at(-1)?.[0], /^kuorum: .*cluster\.yaml:\d+: .*\nUsing the cluster in \S+other /);
+    t.throws(() => findFolder({ file }, 'project'), /cluster\.yaml:\d+: /);
+  }
+  t.end();
+});
+
 void t.test('a mistake that may concern dataDir selects no cluster', (t) => {
   const random = seededRandom(1);
   const typos = Array.from({ length: 40 }, () => {
@@ -40,8 +53,18 @@ void t.test('a mistake that may concern dataDir selects no cluster', (t) => {
     'dataDir: [other]',
     'dataDir: other\ndataDir: .kuorum',
     'dataDir: none',
+    'dataDir other',
+    'dataDir: "other',
+    'dataDir:\nother',
+    ' dataDir: other',
+    '"folder": other',
+    'port: 6443dataDir: other',
+    '---\ndataDir: other',
+    '<<<<<<< HEAD\ndataDir: other\n=======\n>>>>>>> main',
   ];
-  for (const text of [...typos, ...others])
-    t.throws(() => folderFor(`replicas: 2\n${text}`), /cluster\.yaml:\d: /, JSON.stringify(text));
+  for (const mistake of ['replicas: 2', 'tls: [a']) {
+    for (const text of [...typos, ...others].map((each) => `${mistake}\n${each}`))
+      t.throws(() => folderFor(text), /cluster\.yaml:\d: /, JSON.stringify(text));
+  }
   t.end();
 });
