@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
+import { missingDnsService } from '../state/config/check-networks.ts';
 import { loadDescription } from '../state/config/cluster-config.ts';
 import { homePath } from '../state/config/home-path.ts';
 import { withChoices } from '../state/config/with-choices.ts';
@@ -40,7 +41,7 @@ export interface Wanted {
 
 interface WantedByUser extends Wanted {
   readonly origin: Origin;
-  /** tells the user which file and settings are in effect */
+  /** tells the user which file and settings are in effect, and warns about settings */
   readonly notes: readonly string[];
 }
 
@@ -79,9 +80,12 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
   const edited = isWhole ? now.config : file === undefined ? existing : withEdits(existing, last.given, now);
   const port = options.port === anyPort ? undefined : options.port;
   const config = withChoices({ ...edited, dataDir }, { ...options, port }, 'flags', existing === undefined);
-  if (file === undefined) return { config, origin: { given: last.given ?? {} }, notes: [] };
+  const missing = missingDnsService(config);
+  const warnings = missing === undefined ? [] : [`Warning: ${missing.what}. ${missing.next}`];
+  if (file === undefined) return { config, origin: { given: last.given ?? {} }, notes: warnings };
   const kept = keptFromFlags(config, now.given, options);
   const notes = [
+    ...warnings,
     ...(kept.length > 0
       ? [`Earlier flags still override ${file}: ${kept.join(', ')}. To change them, pass the flags again`]
       : []),

@@ -9,7 +9,7 @@ import { awaitedMachines, awaitedText } from '../../processes/other-machines.ts'
 import { everyComponent, stateOf, stopReasonOf } from '../../processes/processes.ts';
 import { prefersOci } from '../../state/layout/node-network.ts';
 import { checkIpv6 } from '../../state/config/check-kernel.ts';
-import { checkNetworks } from '../../state/config/check-networks.ts';
+import { checkNetworks, missingDnsService } from '../../state/config/check-networks.ts';
 import { damagesOf, lossText, lostReplicas, repairOf } from '../lost-replicas.ts';
 import { familiesOf } from '../../state/config/network-ranges.ts';
 import { missingNetworkFeature } from '../../processes/runtime/network-note.ts';
@@ -36,6 +36,8 @@ export function checkRanges({ config }: Layout): Finding {
   try {
     checkNetworks(config);
     checkIpv6(config.network);
+    const missing = missingDnsService(config);
+    if (missing !== undefined) return warning('networks', missing.what, missing.next);
     return ok('networks', `Services ${config.network.serviceCidr}, pods ${config.network.podCidr}`);
   } catch (error) {
     return faultOf('networks', messageOf(error));

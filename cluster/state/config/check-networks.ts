@@ -48,14 +48,13 @@ function checkSizes({ podCidr, serviceCidr, nodeCidr }: NetworkRanges, count: nu
   }
 }
 
-/** Refuses ranges that would give the same addresses to nodes, Services and pods, or to pods of two nodes. */
-export function checkNetworks({
-  network,
-  nodes,
-}: {
+interface Networks {
   readonly network: NetworkRanges;
   readonly nodes: { readonly count: number };
-}): void {
+}
+
+/** Refuses ranges that would give the same addresses to nodes, Services and pods, or to pods of two nodes. */
+export function checkNetworks({ network, nodes }: Networks): void {
   const { serviceCidr, podCidr, nodeCidr } = network;
   if (overlap(serviceCidr, podCidr)) {
     throw new UserError(
@@ -78,4 +77,17 @@ export function checkNetworks({
   }
   checkFamilies(network);
   checkSizes(network, nodes.count);
+}
+
+/** The position of the address of the Service `kube-dns` in each range of Services. */
+export const dnsAddressNumber = 10;
+
+/** Returns a warning if a range of Services ends before the address of `kube-dns`. Such a cluster starts anyway. */
+export function missingDnsService({ network, nodes }: Networks): { what: string; next: string } | undefined {
+  const small = blocksOf(network.serviceCidr).find(({ size }) => size <= dnsAddressNumber);
+  if (small === undefined || nodes.count === 0) return undefined;
+  return {
+    what: `network.serviceCidr (${String(small)}) is too small for the Service kube-dns, which needs the range's tenth address`,
+    next: `Choose a range of at least /${small.bits - 1}. A cluster that has data needs \`kuorum reset\` first, which deletes the data`,
+  };
 }

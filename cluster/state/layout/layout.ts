@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { familyItems, IpBlock } from '../../../base/net/ip-block.ts';
+import { dnsAddressNumber } from '../config/check-networks.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
 import { hasOwnStore } from '../config/external-store.ts';
 import { linkName, otherMachines, ownMachine } from '../config/machine-table.ts';
@@ -139,7 +140,7 @@ export function layoutOf(config: ClusterConfig, places = config.replicas): Layou
     balancerUrl: `https://${host}:${config.port}`,
     apiAddresses: addressesAt(config.network.nodeCidr, 1),
     apiServiceAddresses: addressesAt(config.network.serviceCidr, 1),
-    dnsServiceAddresses: addressesAt(config.network.serviceCidr, 10),
+    dnsServiceAddresses: addressesAt(config.network.serviceCidr, dnsAddressNumber),
     replicas: (own?.replicas ?? numbers(places)).map((n) => replicaPlace(config, n)),
     nodes: (own?.nodes ?? numbers(count > nodeProcessesMax ? 0 : count)).map((n) => nodePlace(config, n)),
     fleet: numbers(count > nodeProcessesMax ? count : 0).map((n) => ({
