@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasProc } from '../../base/system/process-table.ts';
+import { plainName } from '../../cluster/state/layout/component-names.ts';
 
 /** The unit of times in /proc/<pid>/stat (USER_HZ), which is 100 on every common Linux. */
 const ticksPerSecond = 100;
@@ -62,5 +63,5 @@ export function componentPids(dataDir: string): Map<string, number> {
   const folder = join(dataDir, 'run');
   const pidOf = (file: string): number => (JSON.parse(readFileSync(join(folder, file), 'utf8')) as { pid: number }).pid;
   const files = readdirSync(folder).filter((file) => file.endsWith('.json'));
-  return new Map(files.sort().map((file) => [file.replace('.json', ''), pidOf(file)]));
+  return new Map(files.sort().map((file) => [plainName(file.replace('.json', '')), pidOf(file)]));
 }
