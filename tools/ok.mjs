@@ -2,6 +2,7 @@
 // The static checks run in parallel, since several use only one CPU. The tests run after them.
 import { spawn } from 'node:child_process';
 import { resolve as resolvePath } from 'node:path';
+import { refuseUsage, scriptFlags } from '../base/testing/script-flags.mjs';
 
 const commands = {
   types: 'tsc --noEmit && tsc --noEmit -p dashboard/page',
@@ -10,9 +11,12 @@ const commands = {
   layers: 'tsx tools/layers.ts',
   tidy: 'tsx tools/tidy.ts',
 };
-const names = process.argv.slice(2).filter((word) => word !== '--no-tests');
+const { values: flags, positionals: names } = scriptFlags(import.meta.url, {
+  allowPositionals: true,
+  options: { 'no-tests': { type: 'boolean' } },
+});
 const known = [...Object.keys(commands), 'tests'];
-if (names.some((name) => !known.includes(name))) throw new Error(`the checks are ${known.join(', ')}`);
+if (names.some((name) => !known.includes(name))) refuseUsage(`the checks are ${known.join(', ')}`);
 const isWanted = (name) => names.length === 0 || names.includes(name);
 const checks = Object.keys(commands).filter(isWanted);
 // tsc and the linter are Go programs, whose garbage collector takes a good part of their time
@@ -40,7 +44,7 @@ function test() {
 
 const passed = await Promise.all(checks.map(check));
 const failed = checks.filter((_, i) => !passed[i]);
-if (isWanted('tests') && !process.argv.includes('--no-tests') && !(await test())) failed.push('tests');
+if (isWanted('tests') && !flags['no-tests'] && !(await test())) failed.push('tests');
 if (failed.length > 0) {
   console.error(`not ok: ${failed.join(', ')}`);
   process.exitCode = 1;

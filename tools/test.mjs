@@ -11,7 +11,7 @@ import { availableParallelism, cpus } from 'node:os';
 import { join, relative } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../base/testing/script-flags.mjs';
 import { build } from './build.mjs';
 import { compileTests } from './compile-tests.mjs';
 import { likeMacos } from './like-macos.mjs';
@@ -151,7 +151,7 @@ async function runAll(groups, jobs, start) {
   await Promise.all(jobsRunning.values());
 }
 
-const { values: options, positionals: paths } = parseArgs({
+const { values: options, positionals: paths } = scriptFlags(import.meta.url, {
   allowPositionals: true,
   options: {
     suite: { type: 'string', multiple: true, default: ['quick', 'long'] },

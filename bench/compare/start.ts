@@ -3,6 +3,7 @@
  * Each benchmark lists its flags at the top of its file. The benchmarks that `npm run figures` uses also take `--out
  * FILE`, to save all rounds.
  */
+import { refuseUsage } from '../../base/testing/script-flags.mjs';
 import { measurements } from './figures/measurements.ts';
 
 const benchmarks: Readonly<Record<string, string>> = {
@@ -24,10 +25,12 @@ const benchmarks: Readonly<Record<string, string>> = {
 const isNamed = process.argv[2]?.startsWith('-') === false;
 const [name = 'store'] = isNamed ? process.argv.splice(2, 1) : [];
 const file = benchmarks[name];
-if (file === undefined)
-  throw new Error(`there is no benchmark "${name}". Choose one of ${Object.keys(benchmarks).join(', ')}`);
+const names = Object.keys(benchmarks).join(', ');
+if (file === undefined) refuseUsage(`there is no benchmark "${name}". Choose one of ${names}`);
+if (!isNamed && process.argv.includes('--help')) console.log(`npm run bench -- NAME runs one of ${names}.\n`);
 // only the benchmarks of `npm run figures` support `--out`. For the others it stays in argv, so their parser rejects it
 const isOfFigures = Object.values(measurements).some(({ args }) => args.startsWith(`${name} `));
 const outAt = process.argv.indexOf('--out');
-if (outAt > 0 && isOfFigures) process.env['KUORUM_BENCH_OUT'] = process.argv.splice(outAt, 2)[1];
+if (outAt > 0 && isOfFigures)
+  process.env['KUORUM_BENCH_OUT'] = process.argv.splice(outAt, 2)[1] ?? refuseUsage('--out needs a file');
 await import(`./${file}`);

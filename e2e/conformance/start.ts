@@ -15,7 +15,7 @@ import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, 
 import { networkInterfaces, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../base/testing/script-flags.mjs';
 import { print } from '../../base/print.ts';
 import { systemClock } from '../../base/clock.ts';
 import { goDurationMs } from '../../base/time/go-duration.ts';
@@ -34,7 +34,7 @@ import type { TestOutcome } from './report.ts';
 import type { RunningCluster } from './running-cluster.ts';
 import { setNames, setOf, whyUnsupported } from './sets.ts';
 
-const { values: flags } = parseArgs({
+const { values: flags } = scriptFlags(import.meta.url, {
   options: {
     focus: { type: 'string', default: '' },
     feature: { type: 'string' },

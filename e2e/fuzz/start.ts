@@ -3,13 +3,13 @@
  * It alternates between requests and broken exec, attach and port-forward connections. `--only requests` or `--only
  * streams` chooses one.
  */
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../base/testing/script-flags.mjs';
 import { print } from '../../base/print.ts';
 import { systemClock } from '../../base/clock.ts';
 import { FuzzSession, type Failure } from './session.ts';
 import { StreamSession } from './stream-session.ts';
 
-const { values } = parseArgs({
+const { values } = scriptFlags(import.meta.url, {
   options: {
     seed: { type: 'string', default: '1' },
     minutes: { type: 'string', default: '1' },

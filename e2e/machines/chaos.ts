@@ -10,7 +10,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../base/testing/script-flags.mjs';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { print } from '../../base/print.ts';
 import { seededRandom } from '../../base/random.ts';
@@ -18,7 +18,7 @@ import { joinBy, longTimeoutsYaml } from '../testing/machine-session.ts';
 import { type TestMachine, startMachines } from '../testing/test-machines.ts';
 import { commands } from './chaos-commands.ts';
 
-const { values: flags } = parseArgs({
+const { values: flags } = scriptFlags(import.meta.url, {
   options: {
     minutes: { type: 'string', default: '30' },
     seed: { type: 'string', default: '1' },

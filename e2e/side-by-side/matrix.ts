@@ -4,7 +4,7 @@
  * peers -- kubernetes` and etcd. With `--nodes`, it tests the four combinations of our and upstream's kubelet and proxy
  * instead.
  */
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../base/testing/script-flags.mjs';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { seededRandom } from '../../base/random.ts';
 import { makers } from '../testing/maker.ts';
@@ -14,7 +14,7 @@ import { printNodeMatrix } from './node-matrix.ts';
 import { differences, settledState, type State } from './settled-state.ts';
 import { namespace, prepare, randomActions } from './user-actions.ts';
 
-const { values } = parseArgs({
+const { values } = scriptFlags(import.meta.url, {
   options: {
     seed: { type: 'string', default: '1' },
     steps: { type: 'string', default: '6' },

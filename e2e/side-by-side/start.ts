@@ -3,11 +3,11 @@
  * Kubernetes' own, the same random user actions, and prints where the clusters end up in different states. Needs
  * `npm run peers -- kubernetes`.
  */
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../base/testing/script-flags.mjs';
 import { print } from '../../base/print.ts';
 import { compareControllers } from './compare.ts';
 
-const { values } = parseArgs({
+const { values } = scriptFlags(import.meta.url, {
   options: {
     seed: { type: 'string', default: '1' },
     runs: { type: 'string', default: '1' },

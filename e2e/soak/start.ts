@@ -3,7 +3,7 @@
  * It exits with 1 if the workload fails, or if memory, descriptors, mounts, processes, disk or metric series still grow
  * in the second half.
  */
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../base/testing/script-flags.mjs';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { print } from '../../base/print.ts';
@@ -14,7 +14,7 @@ import { trendsOf, type Figure, type Trend } from './growth.ts';
 import { Load } from './load.ts';
 import { measure } from './measure.ts';
 
-const { values } = parseArgs({ options: { minutes: { type: 'string', default: '60' } } });
+const { values } = scriptFlags(import.meta.url, { options: { minutes: { type: 'string', default: '60' } } });
 const minutes = Number(values.minutes);
 if (!(minutes >= 1)) throw new Error(`--minutes must be a number of at least 1, not ${values.minutes}`);
 

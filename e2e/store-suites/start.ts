@@ -17,7 +17,7 @@ import {
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../base/testing/script-flags.mjs';
 import { print } from '../../base/print.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
@@ -26,7 +26,7 @@ import { type Suite, suites } from './suites.ts';
 const kuorum = fileURLToPath(new URL('../../bin/kuorum.cjs', import.meta.url));
 const outputBytesMax = 256 * 1024 * 1024;
 
-const { values, positionals } = parseArgs({
+const { values, positionals } = scriptFlags(import.meta.url, {
   allowPositionals: true,
   options: { focus: { type: 'string', default: '' }, logs: { type: 'string' } },
 });

@@ -8,7 +8,7 @@
 import { execFileSync } from 'node:child_process';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../base/testing/script-flags.mjs';
 import { messageOf } from '../../base/message-of.ts';
 import { print } from '../../base/print.ts';
 import { longTimeoutsYaml } from '../testing/machine-session.ts';
@@ -16,7 +16,7 @@ import { findPeer } from '../../testing/peers.ts';
 import { Emulator } from './emulator.ts';
 import { onOtherSystem } from './other-system.ts';
 
-const { values } = parseArgs({
+const { values } = scriptFlags(import.meta.url, {
   options: {
     system: { type: 'string', multiple: true, default: ['bookworm', 'trixie', 'unstable'] },
     node: { type: 'string', multiple: true, default: ['node-22', 'node-24', 'node-26'] },

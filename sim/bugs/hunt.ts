@@ -10,8 +10,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { parseArgs } from 'node:util';
 import { format } from 'oxfmt';
+import { scriptFlags } from '../../base/testing/script-flags.mjs';
 import { print } from '../../base/print.ts';
 import { allBugs } from './all-bugs.ts';
 import { defaultMaxSeeds } from './bug.ts';
@@ -25,7 +25,7 @@ const recordFile = join(root, 'bench', 'results', 'simulation-bugs.json');
 const tableFile = join(root, 'docs', 'internals', 'simulation-bugs.md');
 const textMax = 300;
 
-const { values } = parseArgs({
+const { values } = scriptFlags(import.meta.url, {
   options: {
     bug: { type: 'string', multiple: true },
     'max-seeds': { type: 'string' },

@@ -6,7 +6,7 @@
  *     npm run bench -- api [--rounds 3] [--seconds 2] [--only PART-OF-NAME ...]
  */
 import { setMaxListeners } from 'node:events';
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { sleep } from '../../../base/clock.ts';
 import { loadKubeconfig } from '../../../client/kubeconfig.ts';
 import { measure } from '../../load/measure.ts';
@@ -24,7 +24,7 @@ const namespace = 'bench';
 /** A pause that lets buffers flush. */
 const settleMs = 5000;
 
-const { values: flags } = parseArgs({
+const { values: flags } = scriptFlags(import.meta.url, {
   options: {
     rounds: { type: 'string', default: '3' },
     seconds: { type: 'string', default: '2' },

@@ -5,14 +5,14 @@
  *
  *   npm run bench -- machines [--vxlan] [--seconds 5] [--turns 5]
  */
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { sleep } from '../../../base/clock.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
 import type { ClusterStatus } from '../../../cluster/cluster.ts';
 import { joinBy } from '../../../e2e/testing/machine-session.ts';
 import { startMachines } from '../../../e2e/testing/test-machines.ts';
 
-const { values: flags } = parseArgs({
+const { values: flags } = scriptFlags(import.meta.url, {
   options: {
     vxlan: { type: 'boolean', default: false },
     seconds: { type: 'string', default: '5' },

@@ -10,7 +10,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { startCluster } from '../../../testing/local-cluster.ts';
 import { findPeer } from '../../../testing/peers.ts';
 import { LoggedProcess } from '../../../testing/logged-process.ts';
@@ -19,7 +19,7 @@ import { latenessMetrics, latenessOf, worstMs } from './loop-lateness.ts';
 import type { Buckets } from './loop-lateness.ts';
 import { PodsToSchedule, podKinds } from '../controllers/pods-to-schedule.ts';
 
-const { values: flags } = parseArgs({
+const { values: flags } = scriptFlags(import.meta.url, {
   options: {
     definitions: { type: 'string', default: '100' },
     nodes: { type: 'string', default: '1000' },

@@ -7,13 +7,13 @@
  * Percentages refer to one core. A wake-up is a voluntary context switch of a thread, which had nothing to
  * do and was then woken.
  */
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { startCluster } from '../../../testing/local-cluster.ts';
 import { componentPids, cpuSeconds, wakeUps } from '../../load/process-usage.ts';
 import { Results } from '../report/comparison.ts';
 
-const { values: flags } = parseArgs({
+const { values: flags } = scriptFlags(import.meta.url, {
   options: {
     seconds: { type: 'string', default: '60' },
     // seconds before the measurement. Certificates, caches and first objects are ready by then, but V8 optimizes code

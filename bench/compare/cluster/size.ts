@@ -7,7 +7,7 @@
  * For each simulated node there are six pods and eighteen ConfigMaps.
  * Prints the figures of both sizes, and the ratio of the larger size's figure to the smaller size's.
  */
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
 import { loadKubeconfig } from '../../../client/kubeconfig.ts';
@@ -20,7 +20,7 @@ import { latenessMetrics, latenessOf, worstMs } from './loop-lateness.ts';
 import type { Buckets } from './loop-lateness.ts';
 import { componentPids, cpuSeconds, shareBytes } from '../../load/process-usage.ts';
 
-const { values: flags } = parseArgs({
+const { values: flags } = scriptFlags(import.meta.url, {
   options: {
     nodes: { type: 'string', default: '500' },
     times: { type: 'string', default: '10' },

@@ -8,7 +8,7 @@
  * Prints medians of the rounds.
  * Other work on the machine changes the elapsed time, but hardly the CPU time.
  */
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
 import { loadKubeconfig } from '../../../client/kubeconfig.ts';
@@ -22,7 +22,7 @@ const replicas = 3;
 /** A pause that lets the remaining startup work finish and buffers flush. */
 const settleMs = 8000;
 
-const { values: flags } = parseArgs({
+const { values: flags } = scriptFlags(import.meta.url, {
   options: {
     rounds: { type: 'string', default: '3' },
     objects: { type: 'string', default: '0' },

@@ -10,7 +10,7 @@
  * take an hour. They run without that limit unless you pass --limited. The benchmark needs kube-controller-manager and
  * kube-scheduler (npm run peers).
  */
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { createKubeClient } from '../../../client/kube-client.ts';
 import { loadKubeconfig } from '../../../client/kubeconfig.ts';
 import { LoggedProcess } from '../../../testing/logged-process.ts';
@@ -20,7 +20,7 @@ import { ControllerWork } from './controller-work.ts';
 import { cpuSeconds, residentBytes } from '../../load/process-usage.ts';
 import { Results } from '../report/comparison.ts';
 
-const { values: flags } = parseArgs({
+const { values: flags } = scriptFlags(import.meta.url, {
   options: {
     rounds: { type: 'string', default: '1' },
     nodes: { type: 'string', default: '1000' },

@@ -7,14 +7,14 @@
  * The real one sends only 50 requests per second by default, so it is also measured without that limit. It is skipped
  * if kube-scheduler is not installed.
  */
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { LoggedProcess } from '../../../testing/logged-process.ts';
 import { findPeer } from '../../../testing/peers.ts';
 import { ControlPlane } from '../api/control-plane.ts';
 import { PodsToSchedule, podKinds } from './pods-to-schedule.ts';
 import { cpuSeconds } from '../../load/process-usage.ts';
 
-const { values: flags } = parseArgs({
+const { values: flags } = scriptFlags(import.meta.url, {
   options: {
     nodes: { type: 'string', default: '1000' },
     pods: { type: 'string', default: '900' },

@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { cpus, tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { sleep } from '../../../base/clock.ts';
 import { thisHardware } from '../../report/bench-result.ts';
 import { versionOf } from '../../run/run-bench.ts';
@@ -62,7 +62,7 @@ async function measure(name: Name, commit: string): Promise<void> {
   }
 }
 
-if (!parseArgs({ options: { pages: { type: 'boolean' } } }).values.pages) {
+if (!scriptFlags(import.meta.url, { options: { pages: { type: 'boolean' } } }).values.pages) {
   const changed = git('status', '--porcelain', '--', '.', ':!bench/results', ':!*.md');
   if (changed !== '') throw new Error(`figures belong to a commit, so commit these changes first:\n${changed}`);
   const commit = git('rev-parse', '--short=8', 'HEAD');

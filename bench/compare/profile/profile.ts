@@ -9,7 +9,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
 import type { SourceMapPayload } from 'node:module';
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { systemClock } from '../../../base/clock.ts';
 import { generate } from '../../load/generate.ts';
 import { workloadName } from '../../report/bench-result.ts';
@@ -22,7 +22,9 @@ import type { WorkloadProfile } from './profile-table.ts';
 import { StoreProcesses } from '../../targets/store-processes.ts';
 import { furtherWorkloads, storeWorkloads } from '../../workloads/store-workloads.ts';
 
-const { values: flags } = parseArgs({ options: { only: { type: 'string', multiple: true, default: [] } } });
+const { values: flags } = scriptFlags(import.meta.url, {
+  options: { only: { type: 'string', multiple: true, default: [] } },
+});
 const isWanted = (name: string): boolean => flags.only.length === 0 || flags.only.some((part) => name.includes(part));
 const warmUpMs = 2000;
 /** Enough for thousands of samples. */

@@ -11,7 +11,7 @@
  * one round of the main workloads with phases of 1.5 s. It skips the million-key stores unless `--only` names them, and
  * then fills them with only 100,000 keys.
  */
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { systemClock } from '../../../base/clock.ts';
 import { workloadName } from '../../report/bench-result.ts';
 import type { Measurement } from '../../report/bench-result.ts';
@@ -35,7 +35,7 @@ const bigName = '1,000,000 keys of 256 B';
 const bigKeys = 1_000_000;
 const bigKeysQuick = 100_000;
 
-const { values: flags } = parseArgs({
+const { values: flags } = scriptFlags(import.meta.url, {
   options: {
     rounds: { type: 'string' },
     minutes: { type: 'string', default: '18' },

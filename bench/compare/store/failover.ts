@@ -8,7 +8,7 @@
  * through the balancer of `kuorum up`. The fault `disk` works only on our store, and its figure is the longest time
  * between two acknowledgements.
  */
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { converged, faultLeader } from '../../../e2e/testing/outage.ts';
 import { countingWriter, creatingWriter } from '../../../e2e/testing/writers.ts';
 import { startCluster } from '../../../testing/local-cluster.ts';
@@ -18,7 +18,7 @@ import { type LeaderFault, failLeader, leaderFaults } from '../../workloads/kill
 import { realEtcd } from '../api/control-plane.ts';
 import { Results } from '../report/comparison.ts';
 
-const { values: flags } = parseArgs({
+const { values: flags } = scriptFlags(import.meta.url, {
   options: {
     tries: { type: 'string', default: '20' },
     fault: { type: 'string', default: 'kill' },

@@ -4,7 +4,7 @@
  *
  *     npm run bench -- store-size [--only keys] [--etcd PROGRAM]
  */
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { numbered, repeat } from '../../load/generate.ts';
 import { cpuSeconds, residentBytes } from '../../load/process-usage.ts';
 import { StoreClient } from '../../targets/store-client.ts';
@@ -43,7 +43,9 @@ const growths: Record<string, Growth> = {
   },
 };
 
-const { values: flags } = parseArgs({ options: { only: { type: 'string' }, etcd: { type: 'string' } } });
+const { values: flags } = scriptFlags(import.meta.url, {
+  options: { only: { type: 'string' }, etcd: { type: 'string' } },
+});
 const usageOf = ({ process: { pid } }: StoreMember): object => ({
   'CPU s': cpuSeconds(pid!),
   MiB: Math.round(residentBytes(pid!) / 2 ** 20),

@@ -5,7 +5,7 @@
  *
  * The fault point walBeforeSync of each member (GOFAIL_HTTP) simulates the slow disk.
  */
-import { parseArgs } from 'node:util';
+import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { generate } from '../../load/generate.ts';
 import { connect, targetOf } from '../../targets/store-target.ts';
@@ -13,7 +13,7 @@ import { puts } from '../../workloads/store-calls.ts';
 import { StoreProcesses } from '../../targets/store-processes.ts';
 
 const members = 3;
-const { values: flags } = parseArgs({
+const { values: flags } = scriptFlags(import.meta.url, {
   options: {
     minutes: { type: 'string', default: '10' },
     fault: { type: 'string', default: '0.2%sleep("500ms")' },
